@@ -1,14 +1,17 @@
 /**
- * Every bar of the design in one run: each benchmark in turn, with clusters of its own that end
- * before the next one starts, and one table of all bars at the end.
+ * Runs the benchmarks of the design one after the other, each with new clusters. With a baseline,
+ * it runs those that can compare two builds.
  */
+import { compareWithBaseline } from "./baseline.js";
 import { benchRead, benchWrite, type Run } from "./compare.js";
 import { benchFailover } from "./failover.js";
 import { benchHandOver } from "./hand-over.js";
 import { Lifetime } from "./lifetime.js";
 import { machineLoad } from "./machine.js";
+import { benchMemory } from "./memory.js";
 import { benchOrders } from "./orders.js";
 import { benchPlan } from "./plan.js";
+import { baselineFolder } from "./programs.js";
 import { benchReady } from "./ready/ready.js";
 import type { Part } from "./report.js";
 import { benchScale } from "./scale.js";
@@ -26,19 +29,34 @@ interface Chapter {
 const planner: Chapter = { title: "planner, large states", run: benchPlan, roundsFactor: 1 };
 const scale: Chapter = { title: "large states", run: benchScale, roundsFactor: 1 };
 
-/** See the file comment. */
+const clusters: readonly Chapter[] = [
+  { title: "reads of a search", run: benchSearchReads, roundsFactor: 1 },
+  { title: "writes", run: benchWrite, roundsFactor: 1 },
+  { title: "linearizable reads", run: benchRead, roundsFactor: 1 },
+  { title: "new indices", run: benchReady, roundsFactor: 1 },
+  { title: "orders", run: benchOrders, roundsFactor: 1 },
+  { title: "failover", run: benchFailover, roundsFactor: 4 },
+];
+
+function chaptersOf(run: Run, folder: string | undefined): readonly Chapter[] {
+  if (folder === undefined) {
+    return [
+      ...clusters,
+      { title: "hand-over", run: benchHandOver, roundsFactor: 4 },
+      run.isQuick ? scale : planner,
+      { title: "simulator", run: benchSimulator, roundsFactor: 1 },
+    ];
+  }
+  const memory: Chapter = { title: "memory", run: benchMemory, roundsFactor: 1 };
+  return [...clusters, scale, memory].map(({ title, run: benchmark, roundsFactor }) => ({
+    title,
+    run: (part) => compareWithBaseline(benchmark, part, { folder, turnRounds: roundsFactor }),
+    roundsFactor: 1,
+  }));
+}
+
 export async function benchAll(run: Run): Promise<Part> {
-  const chapters: readonly Chapter[] = [
-    { title: "reads of a search", run: benchSearchReads, roundsFactor: 1 },
-    { title: "writes", run: benchWrite, roundsFactor: 1 },
-    { title: "linearizable reads", run: benchRead, roundsFactor: 1 },
-    { title: "new indices", run: benchReady, roundsFactor: 1 },
-    { title: "orders", run: benchOrders, roundsFactor: 1 },
-    { title: "failover", run: benchFailover, roundsFactor: 4 },
-    { title: "hand-over", run: benchHandOver, roundsFactor: 4 },
-    run.isQuick ? scale : planner,
-    { title: "simulator", run: benchSimulator, roundsFactor: 1 },
-  ];
+  const chapters = chaptersOf(run, baselineFolder);
   const lines: string[] = [];
   const verdicts: Part["verdicts"][number][] = [];
   for (const { title, run: measure, roundsFactor } of chapters) {

@@ -108,7 +108,7 @@ async function main(args: readonly string[]): Promise<number> {
 }
 
 function measure({ run: benchmark, turnRounds = 1 }: Benchmark, run: Run): Promise<Part> {
-  if (baselineFolder === undefined) return benchmark(run);
+  if (baselineFolder === undefined || benchmark === benchAll) return benchmark(run);
   return compareWithBaseline(benchmark, run, { folder: baselineFolder, turnRounds });
 }
 
