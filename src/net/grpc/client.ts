@@ -61,7 +61,6 @@ interface Line {
 export class UnaryClient<Failure> implements ClientConnectionOwner, CallOwner {
   readonly #options: UnaryClientOptions<Failure>;
   readonly #heads: CallHeads;
-  /** Calls that wait for a connection, oldest first. */
   readonly #waiting = new Set<ClientCall>();
   #line: Line | undefined;
   #isClosed = false;
@@ -235,7 +234,6 @@ function encoded<Request>(
 type CallEnd = Buffer | CallStatus;
 
 interface CallOwner {
-  /** The server has not processed the request. */
   onUnserved(call: ClientCall, breach: RequestFailure): void;
   onOver(call: ClientCall): void;
 }
@@ -251,10 +249,7 @@ interface CallParts {
 
 const okCode: number = grpcCodes.OK;
 
-/**
- * A unary call in progress. It ends once: with the response, at the deadline, when its signal is
- * aborted, or with the connection.
- */
+/** A call ends once: with the response, at the deadline, on abort, or with the connection. */
 class ClientCall implements AnswerListener {
   readonly parts: CallParts;
   readonly #owner: CallOwner;
@@ -339,7 +334,6 @@ const noMessage: CallStatus = { code: grpcCodes.UNIMPLEMENTED, details: "No mess
 
 let lastRules: MessageRules | undefined;
 
-/** Almost all clients have the same limit, so they share one object. */
 function rulesOf(bytesMax: number): MessageRules {
   if (lastRules?.bytesMax !== bytesMax) {
     lastRules = { name: "answer", bytesMax, inflate: refuseCompressed };
@@ -378,8 +372,8 @@ export class CallHeads {
   }
 
   /**
-   * Returns the block for a method. Its timeout is slightly longer than `callLeftMs`. After the
-   * deadline, it is the shortest possible. Without a deadline, it is the longest.
+   * The timeout in the block is slightly longer than `callLeftMs`. After the deadline, it is the
+   * shortest possible, and without a deadline the longest.
    */
   of(path: string, callLeftMs: number): Buffer {
     const leftMs = callLeftMs > 0 ? Math.min(callLeftMs, timeoutMsMax) : 0;
@@ -418,8 +412,8 @@ interface Cancellable extends BagMember {
 }
 
 /**
- * Calls with the same signal. Thousands of calls share one, and a separate listener for each would
- * take more time than the rest of a short call.
+ * Thousands of calls share one signal. A separate listener for each would take more time than the
+ * rest of a short call.
  */
 class CancelGroup {
   readonly #signal: AbortSignal;
@@ -454,7 +448,6 @@ class CancelGroup {
 
 const groups = new Map<AbortSignal, CancelGroup>();
 
-/** Returns the group of a signal that is not aborted. All clients share it. */
 function cancelGroupOf(signal: AbortSignal): CancelGroup {
   const known = groups.get(signal);
   if (known !== undefined) return known;

@@ -44,19 +44,17 @@ interface Member extends ServedCall {
   end(outcome: Outcome): void;
 }
 
-/** A server has one instance. */
 export class EqualCallFinder {
   #open: EqualCalls | undefined;
   readonly #close = (): void => {
     this.#open = undefined;
   };
 
-  /** Adds a call to equal ones that have just started. Returns undefined if there are none. */
+  /** Undefined if no equal call has just started. */
   join(call: Member, body: Buffer): EqualCalls | undefined {
     return this.#open?.add(call, body) === true ? this.#open : undefined;
   }
 
-  /** Starts a call that equal ones can join. */
   begin(call: Member, body: Buffer): EqualCalls {
     if (this.#open === undefined) process.nextTick(this.#close);
     this.#open = new EqualCalls(call, body);

@@ -2,13 +2,10 @@
 
 /** Maximum difference between the deadlines of equal calls. */
 export const sharedDeadlineMs = 10;
-/**
- * Maximum size of a request that is compared with others. For larger ones, the comparison takes too
- * long.
- */
+/** Larger requests are not compared with others, because that takes too long. */
 export const sharedRequestBytesMax = 1024;
 
-/** Maximum time for opening a connection. TCP repeats a lost packet after a second. */
+/** TCP repeats a lost packet after a second. */
 export const connectMsMax = 1_000;
 /** Maximum time for which a new connection may be silent before it is replaced. */
 export const firstSignMsMax = 5_000;

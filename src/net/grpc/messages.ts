@@ -5,7 +5,6 @@ import { Metadata, status as grpcCodes } from "@grpc/grpc-js";
 
 import type { CallStatus } from "./status.js";
 
-/** Size of the prefix of a message: a flag for compression, and the length. */
 export const prefixBytes = 5;
 
 export class MessageError extends Error {
@@ -25,7 +24,6 @@ export interface MessageRules {
   readonly inflate: (message: Buffer) => Buffer;
 }
 
-/** A request or response needs a separate reader. */
 export class MessageReader {
   readonly #rules: MessageRules;
   /** An incomplete message. The buffer may be larger. */

@@ -4,7 +4,7 @@ import { Metadata } from "@grpc/grpc-js";
 import type { RequestHead } from "../http2/headers.js";
 import { valueIn, type HeaderField } from "../http2/hpack.js";
 
-/** Fields of the gRPC protocol. Handlers do not see them. */
+/** Handlers do not see these fields. */
 const protocolFields: ReadonlySet<string> = new Set([
   "accept-encoding",
   "content-type",
@@ -27,10 +27,9 @@ export function fieldOf({ fields }: RequestHead, name: string): string | undefin
   return valueIn(fields, name);
 }
 
-/** Result for the last headers, because connections repeat them. */
 let last: { readonly head: RequestHead; readonly timeoutMs: number | undefined } | undefined;
 
-/** Returns the timeout. Infinity if the client has set none, undefined if it is invalid. */
+/** Infinity if the client has set no timeout, undefined if it is invalid. */
 export function timeoutMsOf(head: RequestHead): number | undefined {
   if (last?.head !== head) last = { head, timeoutMs: timeoutMsIn(fieldOf(head, "grpc-timeout")) };
   return last.timeoutMs;

@@ -1,9 +1,8 @@
 /**
- * A gRPC call on the server. It decodes the request, starts the handler, and sends the response.
+ * A gRPC call on the server.
  *
  * The handler of a unary call receives this object instead of one from grpc-js. Metadata and other
- * parts are only created when the handler reads them. Equal calls can share a response; see
- * equal-calls.ts.
+ * parts are only created when the handler reads them.
  */
 import { status as grpcCodes } from "@grpc/grpc-js";
 import type { Metadata } from "@grpc/grpc-js";
@@ -32,7 +31,6 @@ export interface Method {
   readonly hasOneRequest: boolean;
   /** True if equal calls can share a response. */
   readonly isShared: boolean;
-  /** Calls the handler. `served` stands for the call, or for all equal ones. */
   readonly begin: (call: Call, served: ServedCall) => void;
 }
 
@@ -48,7 +46,6 @@ export interface CallServer {
 export interface CallListener {
   /** Returns false if no message may follow until {@link Call.resume}. */
   onMessage(message: unknown): boolean;
-  /** The client has sent all messages. */
   onHalfClose(): void;
   onOver(): void;
 }
@@ -124,7 +121,6 @@ export class Call implements StreamListener, ServedCall {
     return fieldOf(this.head, name);
   }
 
-  /** Address of the client, as `host:port`. */
   getPeer(): string {
     return this.#stream.peer;
   }
@@ -170,7 +166,7 @@ export class Call implements StreamListener, ServedCall {
     this.#stream.sendHeaders(tailOf(status, !this.#hasHead), true);
   }
 
-  /** Ends a unary call. The function is only created for calls that reach a handler. */
+  /** The function is only created for calls that reach a handler. */
   get respond(): ServedCall["respond"] {
     return (error, message, trailer) => {
       if (!this.#hasStatus) this.end(this.outcomeOf({ error, message, trailer }));
@@ -192,7 +188,7 @@ export class Call implements StreamListener, ServedCall {
     return { head: answerHead, body: [prefixOf(bytes), bytes], tail };
   }
 
-  /** Ends a unary call. Later calls have no effect. */
+  /** Later calls have no effect. */
   end(outcome: Outcome): void {
     if (this.#hasStatus) return;
     if ("code" in outcome) {

@@ -46,10 +46,8 @@ export interface ArrivingCall {
   readonly field: (name: string) => string | undefined;
 }
 
-/** A handler of any kind, as in grpc-js. */
 type Handler = (call: unknown, respond?: (error: unknown, message?: unknown) => void) => void;
 
-/** Marks methods whose equal calls can share a response. */
 export interface SharedAnswers {
   readonly isShared?: boolean;
 }
@@ -86,7 +84,6 @@ export class NativeServer {
     });
   }
 
-  /** Adds the methods of a service that have an implementation. */
   addService(definition: ServiceDefinition, implementation: UntypedServiceImplementation): void {
     for (const [name, method] of Object.entries(definition)) {
       const { path, requestStream, responseStream, originalName = name } = method;
@@ -109,7 +106,6 @@ export class NativeServer {
     }
   }
 
-  /** Accepts connections from other listeners. */
   createConnectionInjector(): {
     injectConnection(connection: Duplex): void;
     drain(graceMs: number): void;

@@ -22,7 +22,6 @@ const head: readonly Header[] = [
 ];
 /** Headers of a response without metadata. */
 export const answerHead: Buffer = encodeHeaders(head);
-/** Trailers of a successful call without metadata. */
 export const okTail: Buffer = encodeHeaders([["grpc-status", "0"]]);
 
 export function headWith(metadata: Metadata): Buffer {
@@ -30,7 +29,7 @@ export function headWith(metadata: Metadata): Buffer {
   return headers.length === 0 ? answerHead : encodeHeaders([...head, ...headers]);
 }
 
-/** Returns the trailers of a call. `isWhole` is true if no headers were sent. */
+/** `isWhole` is true if no headers were sent. */
 export function tailOf(status: CallStatus, isWhole: boolean): Buffer {
   const { code, details, metadata } = status;
   const headers: Header[] = isWhole ? [...head] : [];
@@ -88,7 +87,6 @@ const codesOfHttp: ReadonlyMap<number, number> = new Map([
   [504, grpcCodes.UNAVAILABLE],
 ]);
 
-/** Statuses for codes of RST_STREAM, as in grpc-js. All others are INTERNAL. */
 const statusesOfReset: ReadonlyMap<number, CallStatus> = new Map([
   [8, { code: grpcCodes.CANCELLED, details: "Call cancelled" }],
   [
@@ -138,7 +136,6 @@ export function statusOfBreach(breach: RequestFailure): CallStatus {
   return { code, details: breach.text };
 }
 
-/** If the text is encoded incorrectly, returns it unchanged. */
 function decoded(text: string): string {
   if (!text.includes("%")) return text;
   try {

@@ -1,6 +1,6 @@
 /**
- * The client side of an HTTP/2 connection (RFC 9113). It sends requests and reads responses. If a
- * request fails, it reports whether the server may have processed it.
+ * The client side of an HTTP/2 connection (RFC 9113). If a request fails, it reports whether the
+ * server may have processed it.
  */
 import type { Duplex } from "node:stream";
 
@@ -40,7 +40,7 @@ export type RequestFailure =
   | { readonly kind: "unserved" | "broken" | "lost"; readonly text: string }
   | { readonly kind: "reset"; readonly code: number };
 
-/** Receives a response. No call follows after `isLast`, trailers or a breach. */
+/** No call follows after `isLast`, trailers or a breach. */
 export interface AnswerListener {
   onHead(status: number, fields: readonly HeaderField[], isLast: boolean): void;
   /** A part of the body. The next read overwrites it. */
@@ -64,7 +64,6 @@ export interface ClientConnectionOwner {
   onGone(connection: ClientConnection, problem: string | undefined): void;
 }
 
-/** A request without a complete response. */
 export class ClientStream implements SendingStream {
   readonly id: number;
   readonly listener: AnswerListener;
@@ -166,13 +165,13 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
   request(message: HttpMessage, listener: AnswerListener): ClientStream {
     assert(this.hasRoom, "a request has a place");
     const { sender, output, counts } = this.#endpoint;
-    // More requests permit more frames of the server.
+    // Each request permits more frames from the server.
     counts.forgive();
     const beginning = { sendWindow: sender.streamWindow, roundsCount: output.roundsCount };
     const stream = new ClientStream(this.#nextStreamId, listener, beginning);
     this.#nextStreamId += 2;
     this.streams.add(stream);
-    // No other data can share the write.
+    // With one stream, no other data can share the write, so it is flushed immediately.
     const isAlone = this.streams.size === 1;
     output.isHeld = isAlone;
     sender.message(stream, message);
@@ -387,9 +386,7 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
   }
 }
 
-/**
- * Returns the message of an error. If several addresses were tried, it contains the error of each.
- */
+/** If several addresses were tried, the text contains the error of each. */
 function textOf(error: Error): string {
   if (error instanceof AggregateError) return error.errors.map(String).join(", ");
   const isOfName = "syscall" in error && error.syscall === "getaddrinfo";

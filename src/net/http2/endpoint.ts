@@ -28,7 +28,7 @@ import * as limits from "./limits.js";
 import { frameAllowances, type LimitedFrame, windowUpdatesPerDataFrame } from "./limits.js";
 import { Output, Sender, type SendingStream } from "./sender.js";
 
-/** Manages the streams of a connection. All methods may throw a ConnectionError. */
+/** All methods may throw a ConnectionError. */
 export interface EndpointOwner<Stream extends SendingStream> {
   readonly streams: Pick<OpenStreams<Stream>, "get" | "all">;
   /** A DATA frame. It is already counted in the window of the connection. */
@@ -79,14 +79,11 @@ export class Endpoint<Stream extends SendingStream> {
     this.#reader.read(chunk, start);
   }
 
-  /** Ignores all further data, including the rest of the current read. */
   stop(): void {
     this.#reader.stop();
   }
 
-  /**
-   * Writes a response to a frame. Fails if the other side requests responses without reading them.
-   */
+  /** Fails if the other side requests responses without reading them. */
   control(frame: Buffer): void {
     const { output } = this;
     output.write(frame);
@@ -166,7 +163,6 @@ export class Endpoint<Stream extends SendingStream> {
     }
   }
 
-  /** Counts received data, and enlarges the window of the connection when half of it is used. */
   #countBack(bytes: number): void {
     this.#receivedBytes += bytes;
     if (this.#receivedBytes > limits.connectionWindowBytes) {
@@ -330,12 +326,10 @@ export class FrameCounts {
 }
 
 /**
- * Open streams of a connection, by ID. IDs only increase, and few streams are open, so a sorted
- * array is sufficient. A Map would allocate a new table whenever it becomes empty, which is after
- * every request on most connections.
+ * IDs only increase, and few streams are open, so a sorted array is sufficient. A Map would
+ * allocate a new table whenever it becomes empty, which is after every request on most connections.
  */
 export class OpenStreams<Stream extends { readonly id: number }> {
-  /** Oldest first. */
   readonly #streams: Stream[] = [];
 
   get size(): number {
@@ -365,7 +359,6 @@ export class OpenStreams<Stream extends { readonly id: number }> {
     return this.#streams.slice();
   }
 
-  /** Returns the position of the first stream with this ID or a higher one. */
   #positionOf(id: number): number {
     let low = 0;
     let high = this.#streams.length;

@@ -81,7 +81,6 @@ export class FrameWriter {
     return this;
   }
 
-  /** Returns the buffer, which must be full. */
   done(): Buffer {
     if (this.#at !== this.#out.length) throw new RangeError("frames do not fill their buffer");
     return this.#out;
@@ -125,7 +124,6 @@ export const settingsAck: Buffer = new FrameWriter(frameHeadBytes)
   .head(0, frameType.settings, frameFlag.ack, 0)
   .done();
 
-/** Error codes in RST_STREAM and GOAWAY (RFC 9113, section 7). */
 export const errorCode = {
   none: 0,
   protocol: 1,
@@ -170,7 +168,7 @@ export function uint31(bytes: Buffer, at: number): number {
 
 const nothing = Buffer.alloc(0);
 
-/** Splits received data into frames. It only copies frames that arrive in several reads. */
+/** Only copies frames that arrive in several reads. */
 export class FrameReader {
   readonly #onFrame: (frame: Frame) => void;
   readonly #frame: { -readonly [K in keyof Frame]: Frame[K] };
@@ -214,7 +212,6 @@ export class FrameReader {
       this.#emit(part, 0, size);
       return start + taken;
     }
-    // Only the header was known until now.
     const whole = Buffer.allocUnsafe(size);
     this.#partBytes = part.copy(whole);
     this.#part = whole;
@@ -246,10 +243,8 @@ function payloadLength(bytes: Buffer, at: number): number {
   throw new ConnectionError(errorCode.frameSize, `a frame has ${String(length)} bytes`);
 }
 
-/** A complete header block: the part of `bytes` from `start` to `end`. */
 export interface HeaderBlock {
   readonly streamId: number;
-  /** True if the request ends with this block. */
   readonly isLast: boolean;
   readonly bytes: Buffer;
   readonly start: number;

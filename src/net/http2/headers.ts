@@ -33,7 +33,6 @@ interface CheckedHead {
 export class RequestHeads {
   readonly #decoder = new HeaderDecoder();
   readonly #repeated = new RepeatedBlocks<RequestHead>(this.#decoder);
-  /** The last valid header. */
   #last: CheckedHead | undefined;
 
   /** @throws ConnectionError if the block cannot be decoded. */
@@ -71,8 +70,8 @@ function isRegular({ name, value, isLegal }: HeaderField): boolean {
 }
 
 /**
- * Compares a header with the previous one. Clients usually repeat all fields except `grpc-timeout`.
- * Then only the changed values need a check.
+ * Clients usually repeat all fields except `grpc-timeout`. Then only the changed values need a
+ * check.
  */
 function headLike(
   { all: known, head }: CheckedHead,
@@ -115,12 +114,10 @@ function contentLengthOf(fields: readonly HeaderField[]): number | undefined {
 
 const pseudoFields: ReadonlySet<string> = new Set([":method", ":scheme", ":path", ":authority"]);
 
-/** A header block of a response: its header or its trailers. */
 export interface AnswerBlock {
   /** HTTP status. Undefined for trailers. */
   readonly status: number | undefined;
   readonly fields: readonly HeaderField[];
-  /** True if all fields are allowed there. */
   readonly isLegal: boolean;
 }
 
@@ -153,10 +150,7 @@ interface RepeatedBlock<T> {
   readonly meaning: T;
 }
 
-/**
- * Remembers the results of the last header blocks of a connection. A repeated block has the same
- * meaning only while the table of the decoder is unchanged.
- */
+/** A repeated block has the same meaning only while the table of the decoder is unchanged. */
 class RepeatedBlocks<T> {
   readonly #decoder: HeaderDecoder;
   #blocks: RepeatedBlock<T>[] = [];

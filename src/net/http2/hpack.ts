@@ -91,10 +91,7 @@ const staticFields: readonly HeaderField[] = staticTable.map(([name, value]) => 
   isLegal: true,
 }));
 
-/**
- * Decodes the header blocks of a connection. Blocks can refer to earlier ones, so each block must
- * be decoded, in order.
- */
+/** Blocks can refer to earlier ones, so each block must be decoded, in order. */
 export class HeaderDecoder {
   /** Newest last. */
   readonly #table: HeaderField[] = [];
@@ -310,7 +307,7 @@ interface Automaton {
 const invalidCode = -1;
 const { steps, mayEnd } = makeAutomaton();
 
-/** Buffer for decoded text. It grows to the length of the longest value. */
+/** Grows to the length of the longest value. */
 let decodedText = Buffer.allocUnsafe(1024);
 
 function decodeHuffman(bytes: Buffer, start: number, end: number): string | undefined {

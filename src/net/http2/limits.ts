@@ -41,16 +41,12 @@ export const endedStreamsMax = 64;
 
 /** Number of bytes after which the sender checks whether the socket accepts more. */
 export const writeRoundBytesMax: number = 128 * 1024;
-/** Maximum size of frames that are joined for one write. */
 export const writeJoinedBytesMax: number = 64 * 1024;
-/** Minimum size of data that is written without a copy. */
+/** Data up to this size is copied into its frame. */
 export const dataCopiedBytesMax = 2048;
 /** Maximum size of a sent frame, even if the client accepts more. Other frames must wait for it. */
 export const sentFrameBytesMax: number = 64 * 1024;
-/**
- * Maximum size of unread responses to PING and similar frames. Only a client that does not read
- * reaches it.
- */
+/** Limits unread responses to PING and similar frames, for clients that do not read. */
 export const controlUnsentBytesMax: number = 1024 * 1024;
 
 /**

@@ -57,7 +57,7 @@ interface SentCounts {
 
 interface SenderBounds {
   readonly unsentBytesMax: number;
-  /** Called if more data waits than that. Nothing is sent after that. */
+  /** Called if more than `unsentBytesMax` waits. Nothing is sent afterwards. */
   readonly onUnread: () => void;
 }
 
@@ -65,7 +65,6 @@ export class Sender {
   readonly #output: Output;
   readonly #counts: SentCounts;
   readonly #bounds: SenderBounds;
-  /** Streams with waiting data. The last one was served last. */
   readonly #waiting = new Set<SendingStream>();
   #waitingBytes = 0;
   #window = windowBytesDefault;
@@ -124,7 +123,6 @@ export class Sender {
     if (tail !== undefined) this.headers(stream, tail, true);
   }
 
-  /** `isLast` ends the message. */
   headers(stream: SendingStream, block: Buffer, isLast: boolean): void {
     const first = this.#firstBytes();
     const whole = first.length === 0 ? block : Buffer.concat([first, block]);
@@ -144,11 +142,6 @@ export class Sender {
     this.#waiting.delete(stream);
   }
 
-  /**
-   * Enlarges the window of the connection.
-   *
-   * @throws ConnectionError
-   */
   widen(bytes: number): void {
     this.#window += bytes;
     if (this.#window > windowBytesMax) throw overflow();
@@ -174,7 +167,6 @@ export class Sender {
     this.pump();
   }
 
-  /** Sets the maximum frame size of the other side. */
   resizeFrames(bytesMax: number): void {
     this.#frameBytesMax = Math.min(bytesMax, sentFrameBytesMax);
   }
@@ -210,7 +202,6 @@ export class Sender {
     }
   }
 
-  /** `bytes` is the size of the body. */
   #writeBody(writer: FrameWriter, streamId: number, message: HttpMessage, bytes: number): void {
     const { body, tail } = message;
     let left = bytes;
@@ -247,7 +238,6 @@ export class Sender {
     this.pump();
   }
 
-  /** Returns false if the stream must still wait. */
   #sendNext(stream: SendingStream): boolean {
     const next = stream.waiting?.[0];
     if (next === undefined) return false;
@@ -325,7 +315,7 @@ export class Output {
   #bytes = 0;
   #isFull = false;
   #roundsCount = 0;
-  /** Set it during calls that end with `flush`. */
+  /** While true, `write` schedules no flush, and the caller must call `flush`. */
   isHeld = false;
 
   /** `onRoom` is called when `hasRoom` becomes true again. */

@@ -28,7 +28,6 @@ import * as limits from "./limits.js";
 import { endedStreamsMax, resetStreamsMax } from "./limits.js";
 import type { HttpMessage, Output, Sender, SendingStream } from "./sender.js";
 
-/** Limits that depend on the server. limits.ts contains the others. */
 export interface ConnectionLimits extends AgeLimits {
   readonly streamsCountMax: number;
   /** Maximum size of unprocessed data of a request. */
@@ -52,7 +51,6 @@ export interface ConnectionOwner {
 }
 
 export class Connection implements EndpointOwner<Http2Stream> {
-  /** Address of the client, as `host:port`. */
   readonly peer: string;
   readonly socket: Duplex;
   readonly streams: OpenStreams<Http2Stream> = new OpenStreams<Http2Stream>();
@@ -63,7 +61,6 @@ export class Connection implements EndpointOwner<Http2Stream> {
   readonly #age: ConnectionAge;
   readonly #ended = new EndedStreams();
   #prefaceBytes = 0;
-  /** Highest ID of a stream from the client. */
   #lastStreamId = 0;
   #heldBytes = 0;
   /** Remaining time for requests. Undefined if the connection does not have to close. */
@@ -172,7 +169,6 @@ export class Connection implements EndpointOwner<Http2Stream> {
     this.#end(stream, !stream.isRequestWhole);
   }
 
-  /** Called when a listener has processed a part of the body. */
   consumed(stream: Http2Stream, bytes: number): void {
     const used = Math.min(bytes, stream.heldBytes);
     stream.heldBytes -= used;
@@ -192,7 +188,7 @@ export class Connection implements EndpointOwner<Http2Stream> {
       stream.incompleteMs += ms;
       if (stream.incompleteMs > limits.requestMsMax) this.reset(stream, errorCode.cancel);
     }
-    // Only one reader of the client may be slow, so the other calls continue.
+    // Resets only the unread streams, because the client may still read its other calls.
     for (const { id } of this.sender.findUnread(ms)) {
       const stream = this.streams.get(id);
       if (stream !== undefined) this.reset(stream, errorCode.enhanceYourCalm);
@@ -243,7 +239,9 @@ export class Connection implements EndpointOwner<Http2Stream> {
     if (this.#refusesRequests && this.streams.size === 0) this.#close();
   }
 
-  /** A reset could overtake the GOAWAY frame. So the rest of the input is read and ignored. */
+  /**
+   * Drains the input instead of closing the socket: a TCP reset could overtake the GOAWAY frame.
+   */
   #close(): void {
     if (this.#closingMs !== undefined) return;
     this.#closingMs = 0;
@@ -291,7 +289,6 @@ export class Connection implements EndpointOwner<Http2Stream> {
       this.reset(stream, problem);
       return;
     }
-    // Padding needs no processing.
     if (frameBytes > end - start) this.consumed(stream, frameBytes - (end - start));
     if (isLast) this.#wholeRequest(stream);
     stream.listener?.onData(frame.bytes.subarray(start, end), isLast);
@@ -397,7 +394,6 @@ export class Connection implements EndpointOwner<Http2Stream> {
 
 const nothing = Buffer.alloc(0);
 
-/** Compares the size of a body with its `content-length`. */
 function checkLength(stream: Http2Stream, bytes: number, isLast: boolean): ErrorCode | undefined {
   if (stream.missingBytes === undefined) return undefined;
   stream.missingBytes -= bytes;
@@ -427,7 +423,7 @@ interface StreamBeginning {
   readonly receiveWindow: number;
 }
 
-/** A request and its response. After it is closed, methods that send have no effect. */
+/** After the stream is closed, methods that send have no effect. */
 export class Http2Stream implements SendingStream {
   readonly id: number;
   readonly #owner: StreamOwner;
@@ -443,7 +439,6 @@ export class Http2Stream implements SendingStream {
   heldBytes = 0;
   /** Number of bytes that are missing according to `content-length`. */
   missingBytes: number | undefined;
-  /** Time for which the request was incomplete. */
   incompleteMs = 0;
   /** Set by the listener if the request has no time limit. */
   isOpenEnded = false;
@@ -464,17 +459,14 @@ export class Http2Stream implements SendingStream {
     return this.#owner.socket;
   }
 
-  /** Sends a complete response, in one write if possible. */
   answer(answer: HttpMessage): void {
     if (!this.isClosed) this.#owner.sender.message(this, answer);
   }
 
-  /** `isLast` ends the response. */
   sendHeaders(block: Buffer, isLast: boolean): void {
     if (!this.isClosed) this.#owner.sender.headers(this, block, isLast);
   }
 
-  /** `isLast` ends the response. */
   sendData(bytes: Buffer, isLast: boolean, onSent?: () => void): void {
     if (!this.isClosed) this.#owner.sender.data(this, bytes, isLast, onSent);
   }
@@ -484,7 +476,6 @@ export class Http2Stream implements SendingStream {
     if (!this.isClosed) this.#owner.consumed(this, bytes);
   }
 
-  /** Resets the stream without a response. */
   cancel(): void {
     if (!this.isClosed) this.#owner.reset(this, errorCode.cancel);
   }
@@ -511,10 +502,7 @@ interface AgeLimits {
  */
 type AgeVerdict = "ping" | "dead" | "expired" | undefined;
 
-/**
- * Decides when a connection needs a PING or must end. It has no clock: the connection passes the
- * elapsed time.
- */
+/** It has no clock: the connection passes the elapsed time. */
 export class ConnectionAge {
   readonly #limits: AgeLimits;
   #silentMs = 0;
@@ -532,7 +520,6 @@ export class ConnectionAge {
     this.#isAsked = false;
   }
 
-  /** `isBusy` is true if there are requests in progress. */
   pass(ms: number, isBusy: boolean): AgeVerdict {
     const { keepaliveIntervalMs, keepaliveTimeoutMs, idleMsMax, ageMsMax } = this.#limits;
     this.#silentMs += ms;

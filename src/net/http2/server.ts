@@ -83,7 +83,7 @@ export class Http2Server {
   }
 }
 
-/** Varies the maximum age, so that connections do not end at the same time. */
+/** See {@link ageSpreadPercent}. */
 function spread(ms: number, n: number): number {
   const goldenRatio = 0.618_034;
   const share = ((n * goldenRatio) % 1) - 0.5;

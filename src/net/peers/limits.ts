@@ -3,27 +3,22 @@ import type { ChannelOptions } from "@grpc/grpc-js";
 
 import { assert } from "../../base/assert.js";
 
-/** Maximum size of a message. An append of the maximum size must fit. */
+/** An append of the maximum size must fit. */
 export const peerMessageBytesMax: number = 16 * 1024 * 1024;
-/** Maximum size of data that waits for one peer. Further messages are dropped. */
+/** Limit for one peer. Further messages are dropped. */
 export const outboxBytesMax: number = 64 * 1024 * 1024;
 export const reconnectBackoffMaxMs: number = 1000;
 export const reconnectBackoffMinMs = 50;
-/** Maximum number of members or addresses in a message. */
 export const membersCountMax = 64;
-/** Maximum number of removed member IDs in a message. No cluster has as many. */
+/** No cluster has this many removed members. */
 export const removedCountMax = 65_536;
 /** Maximum number of unknown members that are connected at the same time. */
 export const guestsCountMax = 9;
-/** Maximum number of connections to port 9300. Each needs a file descriptor. */
+/** Each connection to port 9300 needs a file descriptor. */
 export const peerConnectionsMax = 1_024;
-/**
- * Maximum number of connections from one host. Several members can share a host, but another
- * program must not block them.
- */
+/** Several members can share a host, but another program must not block them. */
 export const peerConnectionsPerHostMax = 256;
 export const peerAddressesMax = 6;
-/** Maximum length of a name, an address or a reason. */
 export const memberTextCharsMax = 1024;
 /** Additional time for the response to an operation on members. */
 export const administerGraceMs = 500;
@@ -38,7 +33,6 @@ export const openingPatienceMaxMs: number = 60_000;
 export const openingStaleMs: number = 1000;
 /** Time without a response to a PING after which a connection is closed. */
 export const peerKeepaliveTimeoutMs = 2000;
-/** Interval between PINGs on an idle connection. */
 export const peerKeepaliveIntervalMs = 5000;
 /**
  * Maximum size of a frame on a plain connection: a full frame, and a last record of the maximum
@@ -52,8 +46,7 @@ export const plainOpeningTimeoutMs = 2000;
 /** Number of failures in a row after which plain connections to a peer pause. */
 export const plainFailuresMax = 3;
 /**
- * Duration of that pause. All messages use gRPC in the meantime. A connection that lasts as long
- * counts as successful.
+ * During the pause, all messages use gRPC. A connection that lasts this long counts as successful.
  */
 export const plainPauseMs = 60_000;
 /** Time for which responses to accepted proposals are collected. */

@@ -1,6 +1,6 @@
 /**
- * Converts messages between members to and from protobuf. The decoders check all values. An invalid
- * value makes the whole message fail.
+ * Converts messages between members to and from protobuf. The decoders reject the whole message if
+ * any value is invalid.
  */
 import { assertNever } from "../../base/assert.js";
 import { MasterError } from "../../base/errors.js";
@@ -265,13 +265,11 @@ function memberIds(values: readonly number[], field: string): MemberId[] {
   return values.map((value) => memberId(value, field));
 }
 
-/** Checks a member ID: a positive safe integer. */
 export function memberId(value: number, field: string): MemberId {
   if (!Number.isSafeInteger(value) || value <= 0) throw malformed(field, value);
   return value;
 }
 
-/** Checks a count or log position: a safe integer from 0. */
 export function position(value: number, field: string): number {
   if (!Number.isSafeInteger(value) || value < 0) throw malformed(field, value);
   return value;

@@ -161,7 +161,6 @@ export class PeerLink {
     this.#redirect(address);
   }
 
-  /** Call it when the peer has responded at an address. */
   onFound(address: string): void {
     this.#redirect(address);
   }
@@ -237,7 +236,6 @@ export class PeerLink {
     }
   }
 
-  /** Sends a report, or drops it. */
   sendReport(report: StateReport): void {
     const state = this.#state;
     if (state.kind !== "up" || state.outstandingBytes > outboxBytesMax) return;
@@ -245,7 +243,7 @@ export class PeerLink {
   }
 
   /**
-   * Sends a proposal to the peer, which is the leader of an epoch.
+   * The peer must be the leader of the request's epoch.
    *
    * @throws MasterError `leader_lost` if the result is unknown.
    */
@@ -285,7 +283,7 @@ export class PeerLink {
       log_index: snapshot.logIndex,
       term: snapshot.term,
     });
-    // If the reader stops early, the call fails without an effect.
+    // Cancelling the call emits an error, which does not matter if the reader has stopped early.
     call.on("error", () => undefined);
     try {
       for await (const chunk of call as AsyncIterable<SnapshotChunk__Output>) yield chunk.data;
@@ -342,7 +340,6 @@ export class PeerLink {
     else this.#openLater();
   }
 
-  /** Tries the next address immediately. Pauses after the last one. */
   #openElsewhere(timer: TimerHandle): void {
     if (this.#addresses.isLast) this.#openLater();
     else this.#openNext(timer);
@@ -448,7 +445,6 @@ function refusalOf(error: ServiceError): RefusalCode | undefined {
   return refusalCodes.find((code) => code === text);
 }
 
-/** Splits messages into frames that respect both limits. */
 function* framesOf(
   messages: readonly Message[],
 ): Generator<{ readonly part: readonly Message[]; readonly bytes: number }, undefined> {
@@ -485,17 +481,14 @@ class PeerAddresses {
     this.#current = recorded;
   }
 
-  /** The address that is in use, or tried now. */
   get current(): string {
     return this.#current;
   }
 
-  /** The applied address. */
   get recorded(): string {
     return assertDefined(this.#all[0], "a member has an address");
   }
 
-  /** True if all addresses were tried. */
   get isLast(): boolean {
     return this.#current === this.#all.at(-1);
   }

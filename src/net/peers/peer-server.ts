@@ -75,7 +75,6 @@ export class PeerServer {
   readonly #context: PeerServerContext;
   readonly #server: SharedPortServer;
   readonly #plain: PlainAcceptor;
-  /** Functions that reject the open streams of a member. */
   readonly #open = new Map<MemberId, Set<(refused: Refused) => void>>();
   /** Functions that end the open streams without an error. */
   readonly #endings = new Set<() => void>();

@@ -58,7 +58,6 @@ export interface GrpcTransportOptions {
   readonly featureVersion: number;
   /** Software version. */
   readonly release?: string | undefined;
-  /** Configured zone. */
   readonly zone?: string | undefined;
   /** False disables plain connections, as in releases before they existed. The default is true. */
   readonly plain?: boolean;

@@ -4,7 +4,6 @@
  */
 import type { MemberId, Message, SnapshotMeta } from "../../raft/types.js";
 
-/** A member and the address of its port 9300. */
 export interface PeerAddress {
   readonly memberId: MemberId;
   readonly nodeId: string;
@@ -31,7 +30,6 @@ export interface ClusterPeers extends PeerSet {
 
 type Suffrage = "voter" | "learner";
 
-/** A member that another member has applied. */
 export interface CurrentMember extends PeerAddress {
   readonly suffrage: Suffrage;
 }
@@ -64,19 +62,16 @@ export interface ProbeAnswer {
   readonly givesWay: boolean;
   /** UUID of an existing cluster that has recently probed this member, while it has none itself. */
   readonly probedBy?: string | undefined;
-  /** Configured zone. */
   readonly zone?: string | undefined;
   /** True if a member with an empty disk can take the place of its previous identity. */
   readonly takesEmptyDisks?: boolean;
 }
 
-/** A cluster, and the addresses of its members. */
 export interface KnownCluster {
   readonly clusterUuid: string;
   readonly addresses: readonly string[];
 }
 
-/** Information for the receiver of a probe. */
 export interface ProbeNotice {
   /** If the receiver has founded a cluster alone, these founders invite it to theirs. */
   readonly founders?: readonly string[];
@@ -97,7 +92,6 @@ export interface PeerBoot {
 }
 
 export type RefusalCode =
-  /** The receiver is not in a cluster yet. */
   | "noCluster"
   | "otherCluster"
   /** The receiver is not the member that the hello names. */
@@ -131,7 +125,6 @@ export interface StateReport {
 }
 
 export type MemberRequest =
-  /** Returns the members without a change. */
   | { readonly kind: "list" }
   /** `origin` identifies the caller for the audit log. */
   | (MemberChangeRequest & { readonly origin?: string });
@@ -169,7 +162,6 @@ export interface AdministerCall {
   readonly budgetMs: number;
 }
 
-/** A member, as the leader sees it. */
 export interface MemberDescription {
   readonly memberId: MemberId;
   readonly nodeId: string;
@@ -254,7 +246,6 @@ export interface PeerFacts {
   readonly peerAddress: string;
   /** Software version. Undefined if the peer does not report it. */
   readonly release?: string | undefined;
-  /** Configured zone. */
   readonly zone?: string | undefined;
 }
 
@@ -266,11 +257,10 @@ export interface PeerHello extends PeerFacts {
   readonly featureVersion: number;
 }
 
-/** The part of a hello that decides whether a member may connect. */
 export type AdmittedHello = Pick<PeerHello, "memberId" | "boot" | "featureVersion">;
 
 export interface PeerHandlers {
-  /** Receives messages from a peer, in order. Must not throw or block. */
+  /** Must not throw or block. */
   onMessages(messages: readonly Message[]): void;
   onForward(request: ForwardRequest): Promise<ForwardResult>;
   describe(): ProbeAnswer;
@@ -278,22 +268,18 @@ export interface PeerHandlers {
    * Called by founders whose configuration contains this member, if it has founded a cluster alone.
    */
   onCalled(founders: readonly string[]): void;
-  /** A member of an existing cluster has probed this one. */
   onProbedBy(cluster: KnownCluster): void;
-  /** Returns the content of a snapshot, or undefined if it no longer exists. */
+  /** Undefined if the snapshot no longer exists. */
   openSnapshot(snapshot: SnapshotId): AsyncIterable<Uint8Array> | undefined;
   /** A message to `member` was dropped, because the peer is slow or not connected. */
   onUnreachable(member: MemberId): void;
   /** The connection to `member` has broken, and could not be opened again immediately. */
   onPeerLost(member: MemberId): void;
-  /** Decides about a hello from a member that was not removed. Returns a code to reject it. */
+  /** Called for a hello from a member that was not removed. Returns a code to reject it. */
   admit(hello: AdmittedHello): RefusalCode | undefined;
   onRefused(member: MemberId, code: RefusalCode): void;
   onReport(member: MemberId, report: StateReport): void;
-  /**
-   * Receives an operation on members. Rejects it with `not_leader` if this member is not the
-   * leader.
-   */
+  /** Rejects the call with `not_leader` if this member is not the leader. */
   onAdminister(call: AdministerCall): Promise<AdministerResult>;
 }
 
@@ -307,7 +293,6 @@ export interface TransportStats {
 }
 
 export interface Transport {
-  /** Resolves with the port. */
   listen(): Promise<number>;
   /** Sets the cluster and connects to its members. */
   join(cluster: ClusterPeers): void;
@@ -319,14 +304,13 @@ export interface Transport {
   forward(to: MemberId, request: ForwardRequest, timeoutMs: number): Promise<ForwardResult>;
   /** @throws MasterError `leader_lost` if the result is unknown. */
   administer(address: string, call: AdministerCall): Promise<AdministerResult>;
-  /** Requests the identity of the member at an address. */
   probe(address: string, timeoutMs: number, notice?: ProbeNotice): Promise<ProbeAnswer>;
   fetchSnapshot(from: MemberId, snapshot: SnapshotId): AsyncIterable<Uint8Array>;
   /** Returns undefined if `member` was never connected. */
   factsOf(member: MemberId): PeerFacts | undefined;
   /** Undefined if the member is not connected. */
   connectedAt(member: MemberId): string | undefined;
-  /** Call it when a member of this cluster has responded to a probe. Connects to it. */
+  /** Connects to a member of this cluster that has responded to a probe. */
   onFound(peer: PeerAddress): void;
   stats(): TransportStats;
   close(): Promise<void>;

@@ -101,7 +101,6 @@ export class HostLimit {
     this.#deps = deps;
   }
 
-  /** Counts a connection until it closes. Closes it and returns false if its host has too many. */
   take(socket: Socket): boolean {
     const host = socket.remoteAddress ?? "";
     const count = this.#perHost.get(host) ?? 0;
@@ -120,7 +119,6 @@ export class HostLimit {
     return true;
   }
 
-  /** Call it for each connection that was refused for another reason. */
   refused(host: string): void {
     this.#refusedCount += 1;
     const nowMs = this.#deps.clock.monotonicMs();

@@ -80,9 +80,6 @@ export class FreshConnection<Client extends { close(): void }> {
   #knocking: Promise<boolean> | undefined;
   #isClosed = false;
 
-  /**
-   * `dial` creates a client for `address` (`host:port`). The client connects with its first call.
-   */
   constructor(address: string, dial: () => Client) {
     this.#address = address;
     this.#dial = dial;
@@ -102,10 +99,7 @@ export class FreshConnection<Client extends { close(): void }> {
     return (this.#client ??= this.#dial());
   }
 
-  /**
-   * Makes a call with the client, and remembers whether there was a response. Rejects with the
-   * error of grpc-js.
-   */
+  /** Remembers whether there was a response. Rejects with the error of grpc-js. */
   async call<T>(waitMs: number, make: (client: Client) => Promise<T>): Promise<T> {
     const client = await this.ready(waitMs);
     const answersCount = this.#answersCount;
@@ -130,7 +124,6 @@ export class FreshConnection<Client extends { close(): void }> {
     this.#isWorn = true;
   }
 
-  /** `answersCount` is the number of responses at the start of the call. */
   #noteFailure(code: unknown, answersCount: number): void {
     if (code === status.CANCELLED) return;
     if (code === status.DEADLINE_EXCEEDED) this.#isSilent ||= answersCount === this.#answersCount;
@@ -160,7 +153,6 @@ function codeOf(thrown: unknown): unknown {
   return thrown instanceof Error && "code" in thrown ? thrown.code : undefined;
 }
 
-/** True if the host responds, even if it refuses the connection. */
 function takesConnections(address: string, waitMs: number): Promise<boolean> {
   const [, host = "", port = ""] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? [];
   return new Promise((resolve) => {

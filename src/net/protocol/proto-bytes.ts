@@ -12,7 +12,6 @@ export class ProtoBytes {
     this.#bytes = bytes;
   }
 
-  /** Position of the next field. */
   get at(): number {
     return this.#at;
   }
@@ -53,14 +52,14 @@ export class ProtoBytes {
     return value;
   }
 
-  /** Reads the length of a message or text. Returns the position after it. */
+  /** Reads a length prefix, and returns the position after the message or text. */
   end(): number {
     const length = this.uint();
     if (this.#at + length > this.#bytes.length) throw tooShort();
     return this.#at + length;
   }
 
-  /** Reads a text. If it equals `guess`, returns that string, which needs no memory. */
+  /** Returns `guess` if the text equals it, which avoids an allocation. */
   text(guess: string): string {
     const end = this.end();
     const from = this.#at;

@@ -12,11 +12,9 @@ export interface Gate {
 }
 
 export interface IncomingSecurity {
-  /** `serve` is called for each accepted connection. */
   gate(serve: (connection: Duplex) => void): Gate;
 }
 
-/** Address of a TLS connection, with options of node:tls. */
 export interface SecuredAddress extends Pick<
   TcpNetConnectOpts,
   "autoSelectFamilyAttemptTimeout" | "lookup" | "onread"
@@ -29,8 +27,8 @@ export interface SecuredAddress extends Pick<
 export interface OutgoingSecurity {
   readonly credentials: ChannelCredentials;
   /**
-   * Opens a TLS connection. Data can be written immediately; it waits for the handshake. `onOpen`
-   * is called after the handshake.
+   * Data can be written immediately; it waits for the handshake. `onOpen` is called after the
+   * handshake.
    */
   connect(address: SecuredAddress, onOpen?: () => void): Duplex;
   /** Access token for each call, if there is one. */

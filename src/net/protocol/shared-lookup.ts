@@ -10,7 +10,6 @@ type Answer = (error: NodeJS.ErrnoException | null, addresses: LookupAddress[]) 
 
 const waiting = new Map<string, Answer[]>();
 
-/** Option for `connect` of node:net and node:tls. */
 export const sharedLookup: LookupFunction = (name, { all }, callback) => {
   const answer: Answer = (error, addresses) => {
     const [first] = addresses;

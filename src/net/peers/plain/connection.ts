@@ -70,7 +70,6 @@ export class PlainConnection {
     return this.#isOver;
   }
 
-  /** True if too much data waits for the other side. */
   get isFull(): boolean {
     return this.#socket.writableLength + this.#recordsBytes > outboxBytesMax;
   }
@@ -108,7 +107,6 @@ export class PlainConnection {
     this.#socket.destroy();
   }
 
-  /** Calls `onEnd` with the reason. */
   abort(reason: string): void {
     this.#end(reason, false);
   }
@@ -178,7 +176,7 @@ export class PlainConnection {
   }
 }
 
-/** Splits received data into frames. It only copies frames that arrive in several reads. */
+/** Only copies frames that arrive in several reads. */
 export class FrameCutter {
   readonly #head = Buffer.alloc(frameHeadBytes);
   #headFilled = 0;

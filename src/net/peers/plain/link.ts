@@ -156,7 +156,6 @@ export class PlainLink {
   #onForwardResult(record: ForwardRecord): void {
     if (record.kind !== "forwardResult") throw malformed("kind", record.kind);
     const waiting = this.#forwards.get(record.id);
-    // The time for the response may have ended.
     if (waiting === undefined) return;
     this.#forwards.delete(record.id);
     waiting.timer.cancel();

@@ -12,12 +12,12 @@ import { appendEntriesMax, frameMessagesMax } from "../limits.js";
 import { malformed, memberId } from "../message-codec.js";
 import type { ForwardRequest, ForwardResult } from "../types.js";
 
-/** Messages for plain connections. The others are rare and use gRPC. */
+/** The other messages are rare and use gRPC. */
 export type PlainMessage = Exclude<Message, { kind: "snapshot" }>;
 
 export type PlainRecord =
   | PlainMessage
-  /** A proposal for the leader. The response has the same ID. */
+  /** The response has the same ID. */
   | { readonly kind: "forward"; readonly id: number; readonly request: ForwardRequest }
   | { readonly kind: "forwardResult"; readonly id: number; readonly result: ForwardResult }
   /** The receiver has accepted the connection. Repeated as a sign of life. */
@@ -28,7 +28,6 @@ export interface Ends {
   readonly to: MemberId;
 }
 
-/** Size of the length and the checksum. */
 export const frameHeadBytes = 8;
 
 const kindCodes: Readonly<Record<PlainRecord["kind"], number>> = {
@@ -59,7 +58,7 @@ const entryHeadBytes = 8 + 1 + 4;
 const wordRange = 2 ** 32;
 const highWordMax = 2 ** 21;
 
-/** True if a plain connection can send the message. `self` is this member. */
+/** `self` is this member. */
 export function isPlain(message: Message, self: MemberId): message is PlainMessage {
   if (message.kind === "snapshot") return false;
   if (message.from !== self) return false;
@@ -258,7 +257,7 @@ function writeShortMessage(writer: Writer, message: ShortMessage): void {
   }
 }
 
-/** Reads one record at a time. The fields contain the beginning of the current record. */
+/** The fields contain the beginning of the current record. */
 class Reader {
   readonly #bytes: Buffer;
   readonly #view: DataView;

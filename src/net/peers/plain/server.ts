@@ -92,9 +92,8 @@ interface Invited {
 }
 
 /**
- * Decides who can open a plain connection. Each member receives a token with the response to its
- * hello. The token is valid until the gRPC stream with that hello ends. So plain connections have
- * the same access control as gRPC.
+ * Each member receives a token with the response to its hello. The token is valid until the gRPC
+ * stream with that hello ends. So plain connections have the same access control as gRPC.
  */
 export class PlainAcceptor {
   readonly #deps: ServedDeps;
@@ -104,7 +103,6 @@ export class PlainAcceptor {
     this.#deps = deps;
   }
 
-  /** Creates a token, in hexadecimal digits. */
   invite(ends: Ends): string {
     const token = randomBytes(tokenBytes).toString("hex");
     this.#invited.set(token, { ends, connection: undefined });
@@ -143,8 +141,6 @@ interface ServedDeps {
 }
 
 /**
- * The side of a plain connection that receives messages and proposals.
- *
  * The sender of an accepted proposal waits until the proposal is applied, and not for the response.
  * So these responses are delayed by a few milliseconds and sent together. A rejection is sent
  * immediately.
