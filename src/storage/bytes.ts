@@ -16,7 +16,6 @@ export function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-/** Writes a non-negative safe integer as 8 bytes. */
 export function putUint64(view: DataView, offset: number, value: number): void {
   assert(offset + 8 <= view.byteLength, "the field is inside its bytes");
   assert(Number.isSafeInteger(value) && value >= 0, "only safe integers are stored");
@@ -32,18 +31,17 @@ export function getUint64(view: DataView, offset: number): number {
   return high * wordRange + view.getUint32(offset, true);
 }
 
-/** Returns the CRC-32 of `bytes`. Different seeds never give the same sum. */
+/** CRC-32. Different seeds never give the same sum. */
 export function checksum(bytes: Uint8Array | string, seed: number): number {
   return crc32(bytes, seed);
 }
 
-/** Returns 8 hexadecimal digits, as checksums are shown to operators. */
 export function hex32(value: number): string {
   assert(Number.isInteger(value), "a checksum is a whole number");
   return `0x${(value >>> 0).toString(16).padStart(8, "0")}`;
 }
 
-/** Returns 16 hexadecimal digits, so that names sort like numbers. */
+/** Always 16 digits, so that names sort like numbers. */
 export function hex64(value: number): string {
   assert(Number.isSafeInteger(value) && value >= 0, "a name contains safe integers");
   const text = value.toString(16).padStart(16, "0");

@@ -64,7 +64,6 @@ export interface FoundingMember {
   readonly address: string;
 }
 
-/** The cluster of this member. */
 export interface Formation {
   /** The same on all members. */
   readonly clusterUuid: string;
@@ -202,7 +201,6 @@ export function markArriving(disk: Disk, directory: string): void {
   assert(readIdentity(disk, directory)?.arrives === true, "the mark was written");
 }
 
-/** True if the directory belongs to a cluster. */
 export function isFormed(disk: Disk, directory: string): boolean {
   const { formation } = dataPaths(directory);
   assert(formation !== directory, "the record is a file in the directory");
@@ -310,7 +308,6 @@ export function holdsCluster(disk: Disk, directory: string): boolean {
   return leftBehind(disk, paths) !== undefined;
 }
 
-/** Returns the log, the snapshots or the state store, if one of them exists. */
 function leftBehind(disk: Disk, paths: DataPaths): string | undefined {
   if (holdsLog(disk, paths)) return paths.wal;
   return [paths.snapshots, paths.state].find((path) => disk.stat(path) !== undefined);
@@ -372,7 +369,6 @@ export function isIdentity(value: unknown): value is Identity {
   return typeof value["nodeId"] === "string" && value["nodeId"] !== "";
 }
 
-/** True if the text can be the name of a directory below `set-aside/`. */
 export function isPlaceName(name: string): boolean {
   return /^[A-Za-z0-9-]+$/.test(name);
 }

@@ -49,7 +49,7 @@ export interface Disk {
   close(file: FileId): void;
   /** Reads up to `target.byteLength` bytes. It returns fewer only at the end of the file. */
   pread(file: FileId, target: Uint8Array, position: number): number;
-  /** Writes all of `source`. */
+  /** Never writes only a part of `source`. */
   pwrite(file: FileId, source: Uint8Array, position: number): void;
   /** Makes the contents and the length of the file durable. */
   fdatasync(file: FileId): void;
@@ -57,7 +57,7 @@ export interface Disk {
   syncDirectory(path: string): void;
   rename(from: string, to: string): void;
   unlink(path: string): void;
-  /** Returns the sorted names of the files and directories. */
+  /** Sorted names of the files and directories. */
   list(path: string): string[];
   /** Creates a directory and its parents with mode 0700, if it does not exist. */
   makeDirectory(path: string): void;
@@ -119,7 +119,6 @@ export function createDisk(): Disk {
   };
 }
 
-/** Returns the system code of an error, such as `ENOENT`, or an empty text. */
 export function systemCode(thrown: unknown): string {
   if (!(thrown instanceof Error) || !("code" in thrown)) return "";
   return typeof thrown.code === "string" ? thrown.code : "";
@@ -147,7 +146,6 @@ export function isOutOfRoom(thrown: unknown): thrown is FatalError {
   return true;
 }
 
-/** Closes and removes an incomplete file, so that it takes no space. */
 export function discardFile(disk: Disk, file: FileId, path: string): void {
   try {
     disk.close(file);
@@ -264,7 +262,6 @@ export type DiskWork<T> = Generator<DiskCall, T, unknown>;
 /** One call. `R` is the type of result on this kind of disk. */
 type DiskCall = <R>(disk: DiskCalls<R>) => R;
 
-/** Calls that both kinds of disk have. */
 interface DiskCalls<R> {
   open(path: string, mode: OpenMode): R;
   close(file: FileId): R;
@@ -275,7 +272,6 @@ interface DiskCalls<R> {
   unlink(path: string): R;
 }
 
-/** Blocks the calling thread. */
 export function workNow<T>(disk: Disk, work: DiskWork<T>): T {
   let step = work.next();
   while (step.done !== true) {
@@ -291,7 +287,6 @@ export function workNow<T>(disk: Disk, work: DiskWork<T>): T {
   return step.value;
 }
 
-/** Does not block the calling thread. */
 export async function workInBackground<T>(disk: BackgroundDisk, work: DiskWork<T>): Promise<T> {
   let step = work.next();
   while (step.done !== true) {

@@ -44,7 +44,6 @@ export interface Finding {
   readonly lastLogIndex?: number | undefined;
 }
 
-/** The decision that recovery would make. */
 export interface WalVerdict {
   readonly decision: RecoveryDecision;
   /** Row of the recovery table. */
@@ -69,7 +68,6 @@ export interface WalInspection extends WalVerdict {
   readonly tornCopies: readonly string[];
 }
 
-/** Information about a log from other files. */
 export interface WalClaims {
   /** Expected owner of the log. Undefined = the owner of its first segment. */
   readonly identity: WalIdentity | undefined;
@@ -79,7 +77,6 @@ export interface WalClaims {
 
 const nothingClaimed: WalClaims = { identity: undefined, witnesses: [] };
 
-/** Returns the contents of the log, or undefined if it has no segments. */
 export function inspectWal(
   disk: Disk,
   directory: string,
@@ -188,7 +185,6 @@ interface EntryRange {
   readonly lastTerm: number;
 }
 
-/** A batch with valid sectors and checksums. */
 interface InspectedBatch {
   readonly batchNo: number;
   readonly offset: number;
@@ -287,7 +283,7 @@ class SegmentInspector {
     return header;
   }
 
-  /** Reads all batches. After a problem, it continues with the next valid batch. */
+  /** After a problem, continues with the next valid batch. */
   #walk(header: SegmentHeader | undefined): void {
     assert(this.#batches.length === 0, "a segment is walked once");
     let next: BatchExpectation | undefined = header;
@@ -333,7 +329,7 @@ class SegmentInspector {
     return undefined;
   }
 
-  /** Skips a sector that is not the start of a batch. It is reported unless it is zero. */
+  /** The sector is reported unless it is zero. */
   #skip(offset: number): number {
     assertAligned(offset);
     const reading = readSector(this.#reader.sector(offset), { sequence: this.#sequence, offset });
@@ -446,7 +442,6 @@ export interface SnapshotInspection {
   readonly bodyBytes: number;
   /** Number of lines in these parts. Each item of the state has one line. */
   readonly itemCount: number;
-  /** True if there are no findings. */
   readonly isWhole: boolean;
   readonly findings: readonly Finding[];
 }

@@ -6,7 +6,6 @@ import { assert } from "../base/assert.js";
 import { sectorBytes } from "./limits.js";
 import type { SegmentHeader, WalState } from "./wal/types.js";
 
-/** Sectors are read and written at multiples of their size. */
 export function assertAligned(offset: number): void {
   assert(offset % sectorBytes === 0, "sectors are aligned");
 }

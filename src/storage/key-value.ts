@@ -6,8 +6,7 @@
 export type KeyValuePair = readonly [key: string, value: string];
 
 /**
- * A batch. Each key is in at most one of the two lists. They are iterated once, while the batch is
- * written.
+ * Each key is in at most one of the two lists. They are iterated once, while the batch is written.
  */
 export interface KeyValueChanges {
   readonly puts: Iterable<KeyValuePair>;
@@ -16,7 +15,7 @@ export interface KeyValueChanges {
 
 /** Calls must not overlap. Each call rejects if the disk fails. */
 export interface KeyValueStore {
-  /** Returns for each key if it exists, in the same order. */
+  /** The results are in the order of `keys`. */
   hasMany(keys: readonly string[]): Promise<readonly boolean[]>;
   /** Returns all pairs, sorted by key, in pages. */
   pages(pairsCountMax: number): AsyncIterable<readonly KeyValuePair[]>;

@@ -17,7 +17,6 @@ import {
   stateWriteBufferBytes,
 } from "./limits.js";
 
-/** See `OpenKeyValue` in `key-value.ts`. */
 export async function openLevel(path: string, mode: KeyValueMode): Promise<KeyValueStore> {
   assert(stateWriteBufferBytes > 0, "the store has a write buffer");
   const level = new ClassicLevel(path, {
@@ -80,8 +79,8 @@ async function* pages(
 }
 
 /**
- * True if another process has the lock. The library uses one code for all failures of a lock, so
- * only the message of the system shows the reason.
+ * The library uses one code for all failures of a lock, so only the message of the system shows the
+ * reason.
  */
 export function isHeldElsewhere(error: unknown): boolean {
   if (codeOf(error) !== "LEVEL_LOCKED") return false;
@@ -89,7 +88,6 @@ export function isHeldElsewhere(error: unknown): boolean {
   return /already held|temporarily unavailable|permission denied/i.test(message);
 }
 
-/** Returns the library's code for a failed open. */
 function codeOf(error: unknown): unknown {
   const cause = error instanceof Error ? error.cause : undefined;
   return cause instanceof Error && "code" in cause ? cause.code : undefined;

@@ -7,7 +7,7 @@ import { assert } from "../base/assert.js";
  */
 export const sectorBytes = 512;
 
-/** Minimum size of a segment. Tests use it for frequent rotation. */
+/** Tests use this size for frequent rotation. */
 export const walSegmentBytesMin: number = 8 * sectorBytes;
 
 /** Maximum size of the records in a batch. */
@@ -21,27 +21,23 @@ export const walRecordBytesMax: number = 4 * 1024 * 1024;
  */
 export const walMergedBytesMax: number = 1024 * 1024;
 
-/** Maximum payload of an entry. */
 export const walEntryBytesMax: number = 3 * 1024 * 1024;
 
 /** Part of the next segment that is filled with zeros and synced in one step, between batches. */
 export const walPrepareStepBytes: number = 512 * 1024;
 
-/**
- * Number of copies of tails that were cut off. Each one contains one batch that was never
- * acknowledged.
- */
+/** Each copy of a tail that was cut off contains one batch that was never acknowledged. */
 export const tornCopiesKeptCount = 8;
 
 export const walReadWindowBytes: number = 1024 * 1024;
 
-/** Maximum number of appends that are not durable. The driver stays far below. */
+/** Limits appends that are not durable. The driver stays far below. */
 export const walQueuedAppendsCountMax = 65_536;
 
-/** Maximum number of their records. A large append has several. */
+/** A large append has several records. */
 export const walQueuedRecordsCountMax: number = 2 * walQueuedAppendsCountMax;
 
-/** Upper bounds of the buckets for sync times. Another bucket contains the rest. */
+/** Upper bounds of the buckets. Another bucket contains the rest. */
 export const walSyncBucketsMs: readonly number[] = [
   0.1, 0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000, 10_000,
 ];
@@ -49,7 +45,6 @@ export const walSyncBucketsMs: readonly number[] = [
 /** Maximum size of a part of a snapshot, in the file and in a response to a peer. */
 export const snapshotChunkBytesMax: number = 1024 * 1024;
 
-/** Maximum size of the membership in the header of a snapshot. */
 export const snapshotMetaBytesMax: number = 1024 * 1024;
 
 /** A snapshot is synced after this many bytes, so that the last sync is short. */
@@ -76,10 +71,7 @@ export const stateReadAheadBytes: number = 1024 * 1024;
 /** Size of the changes that LevelDB keeps in memory before it writes a table. */
 export const stateWriteBufferBytes: number = 16 * 1024 * 1024;
 
-/**
- * Maximum number of previous identities below `set-aside/`. An operator must remove some before the
- * next one.
- */
+/** At this number of previous identities, an operator must remove some from `set-aside/`. */
 export const setAsideCountMax = 5;
 
 assert(walEntryBytesMax < walRecordBytesMax, "an entry fits into a record");

@@ -9,7 +9,6 @@ import { assert } from "../base/assert.js";
 import { FatalError, exitCode } from "../base/errors.js";
 import { KeyValueLocked, type KeyValueStore, type OpenKeyValue } from "./key-value.js";
 
-/** The lock is held until `release`. */
 export interface ProcessLock {
   release(): Promise<void>;
 }

@@ -1,6 +1,6 @@
 /**
  * The format of items in the key-value store. Each item has a checksum of its key and value.
- * Another record contains the applied position and the number of items. Reading checks everything.
+ * Another record contains the applied position and the number of items.
  */
 import { assert, assertDefined } from "../base/assert.js";
 import { checksum } from "./bytes.js";
@@ -36,7 +36,6 @@ export interface AppliedRecord {
   readonly count: number;
 }
 
-/** A pass over all items of a store, with checks. */
 export interface ItemPass {
   /** Throws {@link failure} if the items cannot be read, or have changed. */
   pages(): AsyncIterable<readonly KeyValuePair[]>;

@@ -49,7 +49,6 @@ export interface RebirthPlan {
   readonly identity: Identity;
 }
 
-/** Contents of the file with the plan. */
 interface Rebirth {
   /** Name of the directory below `set-aside/`. */
   readonly name: string;
@@ -184,12 +183,10 @@ const suspicionReasons = [
 type SuspicionReason = (typeof suspicionReasons)[number];
 
 /**
- * A mark that the data of a member is not trusted. It is durable, so that the next start knows it
- * before it contacts other members.
+ * This mark is durable, so that the next start distrusts the data before it contacts other members.
  */
 export interface Suspicion {
   readonly reason: SuspicionReason;
-  /** Description of the problem, with its place. */
   readonly detail: string;
 }
 
@@ -227,7 +224,6 @@ function isSuspicion(value: unknown): value is Suspicion {
   return suspicionReasons.some((reason) => reason === value["reason"]);
 }
 
-/** The data of a member from which a cluster can be restarted. */
 export interface Remains {
   readonly identity: Identity;
   readonly formation: Formation;

@@ -25,7 +25,7 @@ const headerBytes = 24;
 const fields = { version: 8, length: 12, seed: 16, crc: 20 } as const;
 
 /**
- * Replaces the file with `value` as JSON, atomically and durably.
+ * Writes `value` as JSON, atomically and durably.
  *
  * @throws FatalError (temporary) if the disk has failed.
  */
@@ -125,7 +125,6 @@ export function isRecord(value: unknown): value is Readonly<Record<string, unkno
   return typeof value === "object" && value !== null;
 }
 
-/** Creates the temporary file, after removing one from an earlier attempt. */
 function openTemporary(disk: Disk, path: string): { readonly file: FileId; readonly path: string } {
   const temporary = `${path}.tmp`;
   if (disk.stat(temporary) !== undefined) disk.unlink(temporary);

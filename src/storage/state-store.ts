@@ -30,14 +30,13 @@ import {
 } from "./sealed-items.js";
 import { isRecord, readSmallFile, replaceSmallFile, type SmallFileKind } from "./small-file.js";
 
-/** Changed items of one or more entries. Each key is in at most one of the two lists. */
+/** Each key is in at most one of the two lists. */
 export interface StateChange {
   readonly puts: ReadonlyMap<string, string>;
   readonly deletes: readonly string[];
   readonly applied: AppliedState;
 }
 
-/** All items of a state, in any order. */
 export type ItemSource =
   Iterable<readonly [string, string]> | AsyncIterable<readonly [string, string]>;
 
@@ -69,7 +68,7 @@ const remedy = "the state is rebuilt from snapshot and log";
 const currentKind: SmallFileKind = { name: "state generation", version: 1, remedy };
 const sessionKind: SmallFileKind = { name: "state session", version: 1, remedy };
 
-/** Returns an ID of the current boot, or an empty text if the system has none. */
+/** Empty if the system has no boot ID. */
 export function readBootId(disk: Disk): string {
   const path = "/proc/sys/kernel/random/boot_id";
   if (disk.stat(path) === undefined) return "";
@@ -97,7 +96,6 @@ export function knownAppliedLogIndex(place: StatePlace): number {
   }
 }
 
-/** Reads how the last run has ended. */
 function readSession({ disk, directory, bootId }: StatePlace): {
   readonly logIndex: number;
   readonly doubt: string | undefined;
@@ -116,7 +114,9 @@ function readSession({ disk, directory, bootId }: StatePlace): {
   };
 }
 
-/** Opens the store, or creates it. Damage is not an error: {@link StateStore.load} reports it. */
+/**
+ * Creates the store if it is missing. Damage is not an error: {@link StateStore.load} reports it.
+ */
 export async function openStateStore(options: StateStoreOptions): Promise<StateStore> {
   const store = new StateStore(options);
   await store.open();
@@ -131,7 +131,7 @@ export class StateStore {
   #generation = 0;
   #itemCount = 0;
   #applied: AppliedState = nothingApplied;
-  /** The reason not to use the contents. Undefined if they are valid. */
+  /** The reason not to use the contents, if any. */
   #doubt: string | undefined = "the store was not loaded yet";
   /** Position that was applied according to other files. Damage can restore an older batch. */
   #knownLogIndex = 0;
@@ -299,7 +299,6 @@ export class StateStore {
     await this.#trust();
   }
 
-  /** True if the next start would use this generation. */
   #isCurrent(generation: number): boolean {
     const { disk, directory } = this.#options;
     assert(generation > 0, "generations are counted from 1");
@@ -311,7 +310,7 @@ export class StateStore {
     }
   }
 
-  /** Reads which generation is current. Returns the reason if it cannot be trusted. */
+  /** Returns the reason if the current generation cannot be trusted. */
   #findCurrent(): string | undefined {
     const { disk, directory } = this.#options;
     assert(this.#content === undefined, "a store is opened once");
@@ -417,7 +416,7 @@ export class StateStore {
   }
 }
 
-/** Fills a new store. Closing and opening it moves its log to synced tables. */
+/** Closing and opening the new store moves its log to synced tables. */
 async function fillGeneration(
   content: KeyValueStore,
   items: ItemSource,

@@ -42,7 +42,7 @@ export interface SnapshotFooter {
   readonly sha256: Uint8Array;
 }
 
-/** Reason why bytes are invalid. `offset` is the position in these bytes. */
+/** `offset` is relative to the bytes that were decoded. */
 export interface FormatProblem {
   readonly problem: string;
   readonly offset: number;
@@ -73,7 +73,6 @@ function encodeSnapshotHeader(header: SnapshotHeader): Uint8Array {
 /** Number of bytes that contain the length of the header. */
 export const headerPrefixBytes: number = fixedHeaderBytes;
 
-/** Returns the length of the header that starts with `prefix`. */
 export function snapshotHeaderBytes(prefix: Uint8Array): number | FormatProblem {
   assertSize(prefix, fixedHeaderBytes);
   if (prefix.byteLength < fixedHeaderBytes) {
@@ -148,7 +147,6 @@ export function decodeChunkHeader(
   return { byteLength, crc: view.getUint32(4, true) };
 }
 
-/** Returns a problem unless `data` matches the header of its chunk. */
 export function chunkProblem(
   data: Uint8Array,
   ordinal: number,
@@ -173,7 +171,6 @@ function encodeFooter(footer: SnapshotFooter): Uint8Array {
   return bytes;
 }
 
-/** Returns a problem unless `bytes` are this footer. */
 export function footerProblem(
   bytes: Uint8Array,
   wanted: SnapshotFooter,
@@ -200,7 +197,6 @@ function mismatch(
   return { problem, offset };
 }
 
-/** Encodes a snapshot file whose body arrives in parts. */
 export class SnapshotEncoder {
   readonly #hash = createHash("sha256");
   #chunkCount = 0;

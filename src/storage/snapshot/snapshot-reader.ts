@@ -23,8 +23,8 @@ import {
 export interface SnapshotReading {
   readonly header: SnapshotHeader;
   /**
-   * The body. Throws MasterError (corrupt) if the file is damaged. The file is closed when the
-   * iteration ends.
+   * Throws MasterError (corrupt) if the file is damaged. The file is closed when the iteration
+   * ends.
    */
   readonly chunks: AsyncIterableIterator<Uint8Array>;
 }

@@ -17,7 +17,6 @@ import {
 import { SnapshotEncoder, type SnapshotHeader } from "./format.js";
 import { readSnapshot, type SnapshotReading, verifySnapshot } from "./snapshot-reader.js";
 
-/** A complete snapshot file. */
 export interface SnapshotFile {
   /** `<term>-<logIndex>`, with 16 hexadecimal digits each. The file name without its suffix. */
   readonly id: string;
@@ -26,7 +25,7 @@ export interface SnapshotFile {
   readonly bytes: number;
 }
 
-/** An incomplete snapshot. End it with `finish` or `abort`. */
+/** End it with `finish` or `abort`. */
 export interface SnapshotWriter {
   /** Wait for the promise before the next call. */
   write(bytes: Uint8Array): Promise<void>;
@@ -35,14 +34,11 @@ export interface SnapshotWriter {
    * (temporary) if the disk has failed.
    */
   finish(): Promise<SnapshotFile>;
-  /** Removes the incomplete file. */
   abort(): void;
 }
 
-/** Part of a snapshot file for a peer. */
 export interface SnapshotPiece {
   readonly bytes: Uint8Array;
-  /** Length of the whole file. */
   readonly totalBytes: number;
 }
 
@@ -73,8 +69,8 @@ export class SnapshotStore {
   #nextTemporary = 1;
 
   /**
-   * Creates the directory, and removes incomplete snapshots. It also syncs the directory, because
-   * the last process may have ended between the rename of a snapshot and the sync.
+   * Removes incomplete snapshots. Also syncs the directory, because the last process may have ended
+   * between the rename of a snapshot and the sync.
    */
   constructor(options: SnapshotStoreOptions) {
     const { disk, directory, clusterUuid } = options;
@@ -98,7 +94,7 @@ export class SnapshotStore {
     return this.#options.directory;
   }
 
-  /** Returns all complete files, the newest position first. They are not checked. */
+  /** Complete files, newest first, without any check. */
   list(): SnapshotFile[] {
     const { disk, directory } = this.#options;
     const files: SnapshotFile[] = [];
@@ -112,7 +108,6 @@ export class SnapshotStore {
     return files.sort((a, b) => b.logIndex - a.logIndex || b.term - a.term);
   }
 
-  /** Starts a snapshot of this member's state. */
   async create(header: Omit<SnapshotHeader, "clusterUuid">): Promise<SnapshotWriter> {
     assert(header.logIndex > 0, "the position of a snapshot is at least 1");
     const file = this.#openTemporary();
@@ -177,7 +172,7 @@ export class SnapshotStore {
   }
 
   /**
-   * Checks a whole snapshot. If it is damaged, it no longer counts as usable.
+   * A damaged snapshot no longer counts as usable.
    *
    * @throws MasterError like {@link open}.
    */

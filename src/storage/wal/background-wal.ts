@@ -63,7 +63,7 @@ function openInThread(options: WalOptions): Promise<OpeningReply> {
   });
 }
 
-/** Writes one batch at a time. At the same time, it runs one chore. */
+/** Runs at most one batch and one chore at a time. */
 class BackgroundTransport implements WalTransport {
   readonly #engine: WalEngine;
   readonly #ledger: LedgeredWal;

@@ -20,7 +20,6 @@ const at = {
   recordCount: 20,
   last: 24,
 } as const;
-/** Bytes before the records. */
 const batchHeaderBytes = 32;
 const chainBytes = 4;
 
@@ -35,13 +34,11 @@ export interface BatchParts {
   readonly records: readonly Uint8Array[];
 }
 
-/** A batch, with the chain value for the next one. */
 export interface EncodedBatch {
   readonly content: Uint8Array;
   readonly chain: number;
 }
 
-/** Returns the contents of the sectors. */
 export function encodeBatch(parts: BatchParts): EncodedBatch {
   assert(parts.batchNo > 0, "batches are numbered from 1");
   const body = parts.records.reduce((sum, record) => sum + record.byteLength, 0);
@@ -72,7 +69,6 @@ export interface DecodedBatch {
   readonly records: Uint8Array;
 }
 
-/** Reason why the contents of valid sectors are not the next batch. */
 export type BatchProblem =
   | { readonly kind: "unknownKind"; readonly found: number }
   | { readonly kind: "broken"; readonly expected: string; readonly actual: string };
@@ -82,7 +78,7 @@ export interface BatchExpectation {
   readonly prevChain: number;
 }
 
-/** Decodes the contents of sectors, which can have zeros at the end. */
+/** `content` can have zeros at the end. */
 function decodeBatch(
   content: Uint8Array,
   expectation: BatchExpectation,
@@ -144,10 +140,7 @@ type BatchReading =
     }
   | { readonly kind: "batch"; readonly batch: DecodedBatch; readonly sectorCount: number };
 
-/**
- * Reads one batch from a segment. All its sectors must be valid, and it must follow the previous
- * batch. Recovery and inspection both use this function.
- */
+/** All sectors of the batch must be valid, and it must follow the previous batch. */
 export function readBatch(reader: SegmentReader, place: BatchPlace): BatchReading {
   const { sequence, offset, batchNo, prevChain } = place;
   assertAligned(offset);

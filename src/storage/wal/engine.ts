@@ -88,10 +88,8 @@ export class WalEngine {
   }
 
   /**
-   * Runs one chore. While there are batches to write, it runs only urgent ones, because they share
-   * the disk.
-   *
-   * @returns True if there may be another chore.
+   * While there are batches to write, only urgent chores run, because they share the disk. Returns
+   * true if there may be another chore.
    */
   *choreStep(): DiskWork<boolean> {
     assertWalState(this.#writer.state);
@@ -131,7 +129,7 @@ export class WalEngine {
   }
 }
 
-/** Options for the thread that opens the log. They contain only data. */
+/** Only plain data, because these options are sent to the thread that opens the log. */
 export interface WalOptions {
   readonly directory: string;
   readonly identity: WalIdentity;

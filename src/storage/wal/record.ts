@@ -33,13 +33,12 @@ const at = {
   entryCount: 72,
   crc: 76,
 } as const;
-/** Bytes before the entries. */
 export const recordHeaderBytes = 80;
 const entryAt = { term: 0, byteLength: 8, kind: 12 } as const;
 const entryHeaderBytes = 16;
 const entryKinds: readonly EntryKind[] = ["normal", "membership"];
 
-/** A decoded record. Its entries use the memory of the input. */
+/** The entries use the memory of the input. */
 export interface WalRecord {
   /** 0 if the caller does not wait for it. */
   readonly seq: number;
@@ -91,13 +90,11 @@ function commitWith(entries: readonly Entry[], hardState?: HardState): number | 
   return commit;
 }
 
-/** Encodes that entries up to this position are no longer needed. */
 export function encodeFloor(floorLogIndex: number): Uint8Array {
   assert(floorLogIndex > 0, "positions are counted from 1");
   return encodeRecord({ seq: 0, floorLogIndex, entries: [] });
 }
 
-/** Encodes that a snapshot replaces the log. */
 export function encodeReset(snapshot: LogMarker): Uint8Array {
   assert(snapshot.logIndex > 0, "the position of a snapshot is at least 1");
   return encodeRecord({ seq: 0, snapshot, entries: [] });
@@ -157,7 +154,7 @@ function encodeRecord(parts: RecordParts): Uint8Array {
   return bytes;
 }
 
-/** Writes the optional fields. Returns the flags of those that are present. */
+/** Returns the flags of the optional fields that are present. */
 function encodeFields(view: DataView, parts: RecordParts): number {
   const { voteFrom, commit, snapshot, floorLogIndex } = parts;
   assert(view.byteLength >= recordHeaderBytes, "a record has a header");
@@ -191,7 +188,7 @@ function encodeFields(view: DataView, parts: RecordParts): number {
   return flags;
 }
 
-/** Returns the length of the record at the start of `bytes`, or undefined if it is invalid. */
+/** Undefined if the record at the start of `bytes` is invalid. */
 export function recordLength(bytes: Uint8Array): number | undefined {
   assertSize(bytes, walBatchBytesMax);
   if (bytes.byteLength < recordHeaderBytes) return undefined;
@@ -233,7 +230,7 @@ export function decodeRecordHeader(bytes: Uint8Array): WalRecord | RecordProblem
   return hasImpossibleNumber(record) ? impossibleRecord : record;
 }
 
-/** Decodes the entries. They must fill the record exactly. */
+/** The entries must fill the record exactly. */
 export function decodeEntries(bytes: Uint8Array, record: WalRecord): Entry[] | RecordProblem {
   assert(record.byteLength === bytes.byteLength, "the record is the one whose header was read");
   const view = viewOf(bytes);
@@ -265,10 +262,8 @@ const brokenEntries: RecordProblem = {
 };
 
 /**
- * Returns the state of the log after a record. Writer and recovery both use it, so that the header
- * of a segment matches the result of a replay.
- *
- * @returns A text if the record cannot follow `state`.
+ * Writer and recovery share this function, so that the header of a segment matches the result of a
+ * replay. Returns a text if the record cannot follow `state`.
  */
 export function advancedState(state: WalState, record: WalRecord): WalState | string {
   assertWalState(state);
@@ -325,7 +320,6 @@ function recordChecksum(bytes: Uint8Array): number {
 }
 
 const tagBytes = 16;
-/** Content bytes in a sector. */
 const sectorContentBytes: number = sectorBytes - tagBytes;
 /** Maximum number of sectors in a batch, because their numbers have 16 bits. */
 const batchSectorsMax = 65_535;
@@ -352,7 +346,6 @@ export function sectorsFor(contentBytes: number): number {
   return Math.ceil(contentBytes / sectorContentBytes);
 }
 
-/** Returns the start value for the checksum of a sector. */
 export function sectorSeed(sequence: number, offset: number): number {
   assert(offset % sectorBytes === 0, "sectors are aligned");
   const place = Math.imul(offset / sectorBytes + 1, 0x9e3779b1);
@@ -364,7 +357,7 @@ interface SectorPlace {
   readonly offset: number;
 }
 
-/** Writes `content` into sectors. `target` must have exactly their length. */
+/** `target` must have exactly the length of the sectors. */
 export function writeSectors(
   target: Uint8Array,
   content: Uint8Array,
@@ -414,7 +407,6 @@ export function readSector(sector: Uint8Array, place: SectorPlace): SectorReadin
   return { kind: "valid", tag: { batchNo, ordinal, count: view.getUint16(fields.count, true) } };
 }
 
-/** Returns the contents of consecutive sectors, without their tags. */
 export function contentOf(sectors: Uint8Array): Uint8Array {
   assert(sectors.byteLength > 0, "a read is not empty");
   const count = sectors.byteLength / sectorBytes;

@@ -43,7 +43,7 @@ export interface OpenLogOptions extends WriterOptions {
   readonly snapshot: LogMarker | undefined;
 }
 
-/** A log that is ready for a writer. None of its files is open. */
+/** None of the files of the log is open. */
 export interface OpenedLog {
   readonly position: WriterPosition;
   readonly recovered: RecoveredLog;
@@ -159,7 +159,6 @@ function takeOver(options: OpenLogOptions, scan: LogScan, row: RecoveryRow): Ope
   return { position, recovered: { ...scan.state, entries: scan.entries, finding, segmentCount } };
 }
 
-/** Applies {@link OpenLogOptions.snapshot}. */
 function adoptSnapshot(opened: OpenedLog, options: OpenLogOptions): OpenedLog {
   const { recovered } = opened;
   const { disk, snapshot } = options;
@@ -182,7 +181,6 @@ function removeLeftovers(disk: Disk, directory: string): void {
   }
 }
 
-/** Makes a durable copy of the part that will be cut off. */
 function keepTornTail(disk: Disk, directory: string, last: ScannedSegment): string {
   assertAligned(last.end);
   assertAligned(last.writtenEnd);
@@ -210,7 +208,6 @@ function keepTornTail(disk: Disk, directory: string, last: ScannedSegment): stri
   return path;
 }
 
-/** Operators can use the copies to examine a power cut. Only the newest ones are kept. */
 function removeOldCopies(disk: Disk, directory: string, newest: string): void {
   const names = disk.list(directory).filter((name) => tornOrder(name) !== undefined);
   assert(names.includes(basename(newest)), "the newest copy exists");

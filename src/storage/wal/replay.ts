@@ -1,6 +1,6 @@
 /**
  * Rebuilds the state and the entries of a log from its batches, in order. Each record must follow
- * the previous one. Otherwise the batch is reported as invalid.
+ * the previous one.
  */
 import { assert } from "../../base/assert.js";
 import type { Entry } from "../../raft/types.js";
@@ -62,7 +62,6 @@ export class Replay {
     return kept;
   }
 
-  /** Returns a problem if the batch cannot follow. */
   apply(batch: DecodedBatch): RecordProblem | undefined {
     let rest = batch.records;
     for (let n = 0; n < batch.recordCount; n += 1) {

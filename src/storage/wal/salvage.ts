@@ -26,7 +26,6 @@ export interface SalvageOptions {
   readonly identity: WalIdentity;
 }
 
-/** The entries that a log adds to a state. */
 export interface Salvage {
   /** Consecutive, starting after the position of the state. */
   readonly entries: readonly Entry[];
@@ -185,7 +184,6 @@ class StretchReader {
     return header.memberId === identity.memberId && header.clusterHash === clusterHash(identity);
   }
 
-  /** Starts a new stretch, unless the segment continues the last one. */
   #begin({ batchNo, prevChain, state }: SegmentHeader): void {
     assert(batchNo > 0, "batches are numbered from 1");
     const isNext = batchNo === this.#next.batchNo && prevChain === this.#next.prevChain;
@@ -194,7 +192,7 @@ class StretchReader {
     this.#next = { batchNo, prevChain };
   }
 
-  /** Adds the batch at this place. Returns the number of its sectors, or 0 if it is not valid. */
+  /** Returns the number of sectors of the batch, or 0 if it is not valid. */
   #takeBatch(
     reader: SegmentReader,
     place: { readonly sequence: number; readonly offset: number },

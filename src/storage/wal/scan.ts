@@ -39,7 +39,6 @@ export interface LogProblem {
   readonly actual: string;
 }
 
-/** A segment that was read completely. */
 export interface ScannedSegment {
   readonly name: string;
   readonly header: SegmentHeader;
@@ -292,7 +291,7 @@ class LogScanner {
     return assertDefined(this.#replay, "a replay exists once a segment was opened").state;
   }
 
-  /** Adds the batch at `offset`. Returns the number of its sectors, or 0 if it is incomplete. */
+  /** Returns the number of sectors of the batch, or 0 if it is incomplete. */
   #applyBatch(reader: SegmentReader, sequence: number, offset: number): number {
     assertAligned(offset);
     const place = { sequence, offset, batchNo: this.#batchNo, prevChain: this.#chain };
@@ -329,7 +328,6 @@ interface TailPlace {
   readonly batchNo: number;
 }
 
-/** A sector that is not zero. */
 interface TailProblem {
   readonly fact: "tailWritten" | "laterWritten" | "foreignTail";
   readonly offset: number;

@@ -70,7 +70,6 @@ function segmentName(header: SegmentHeader): string {
   return name;
 }
 
-/** Returns undefined for other files. */
 export function parseSegmentName(
   name: string,
 ): { readonly sequence: number; readonly firstLogIndex: number } | undefined {
@@ -169,7 +168,6 @@ function damagedHeader(offset: number, expected: string, actual: string): Header
  */
 export const preparedName = "prepared.tmp";
 
-/** A segment with its final name. */
 export interface NamedSegment {
   readonly name: string;
   readonly header: SegmentHeader;
@@ -250,7 +248,6 @@ export class PreparedSegment {
     this.#filled += length;
   }
 
-  /** Removes an incomplete file, so that it takes no space. */
   *#discard(): DiskWork<void> {
     assertAligned(this.#filled);
     try {
@@ -267,8 +264,8 @@ const zeros = new Uint8Array(walPrepareStepBytes);
 const unreadableFill = 0xee;
 
 /**
- * Reads a segment in parts, so that the memory does not depend on the size of the segment. Sectors
- * that the disk cannot read are returned as damaged ones.
+ * Reads in parts, so that memory use does not depend on the size of the segment. Sectors that the
+ * disk cannot read are returned as damaged ones.
  */
 export class SegmentReader {
   readonly byteLength: number;
@@ -284,7 +281,6 @@ export class SegmentReader {
     this.#window = new Uint8Array(Math.min(walReadWindowBytes, this.byteLength));
   }
 
-  /** End of the last complete sector. */
   get sectorsEnd(): number {
     return this.byteLength - (this.byteLength % sectorBytes);
   }

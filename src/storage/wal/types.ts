@@ -1,7 +1,7 @@
 /** Types of the write-ahead log. For the log, an entry is a position, a term and opaque bytes. */
 import type { Entry, HardState, MemberId } from "../../raft/types.js";
 
-/** Owner of a log. Each segment contains it, and segments of other owners are rejected. */
+/** Each segment names its owner, and segments of other owners are rejected. */
 export interface WalIdentity {
   readonly memberId: MemberId;
   /** The log is created after the cluster UUID is known. */
@@ -13,7 +13,7 @@ export interface LogMarker {
   readonly term: number;
 }
 
-/** One append. It is completely durable before its `seq` is reported. */
+/** An append is completely durable before its `seq` is reported. */
 export interface WalBatch {
   /**
    * Increasing number from the caller. It is reported when this append and all earlier ones are
@@ -30,10 +30,7 @@ export interface WalBatch {
   readonly snapshot?: LogMarker | undefined;
 }
 
-/**
- * The state of the log, without its entries. The header of each segment contains the state at its
- * start.
- */
+/** The state of the log, without its entries. */
 export interface WalState {
   readonly hardState: HardState;
   /** The last installed snapshot, or position 0. */
@@ -51,7 +48,6 @@ export interface SegmentHeader {
   readonly memberId: number;
   /** Digest of the cluster UUID, in hexadecimal digits. */
   readonly clusterHash: string;
-  /** Number of the first batch. */
   readonly batchNo: number;
   /** Chain value of the previous batch. */
   readonly prevChain: number;
@@ -66,7 +62,6 @@ export interface LogWitness {
   readonly logIndex: number;
 }
 
-/** Changes that recovery has made. */
 export type WalFinding =
   | { readonly kind: "created" }
   | { readonly kind: "clean" }
@@ -80,7 +75,6 @@ export type WalFinding =
       readonly copy: string;
     };
 
-/** Contents of the log at the start. */
 export interface RecoveredLog {
   readonly hardState: HardState;
   readonly marker: LogMarker;

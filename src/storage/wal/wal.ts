@@ -215,11 +215,9 @@ export class LedgeredWal implements Wal {
 
 export interface WalTransport {
   send(records: readonly Uint8Array[]): void;
-  /** Resolves when everything is durable or has failed, and the files are closed. */
   close(): Promise<void>;
 }
 
-/** Writes one batch on the calling thread whenever the schedule runs it. */
 class InlineTransport implements WalTransport {
   readonly #engine: WalEngine;
   readonly #ledger: LedgeredWal;
