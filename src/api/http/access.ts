@@ -23,7 +23,6 @@ declare module "fastify" {
   }
 }
 
-/** Settings that open the port to other hosts and to other web pages. */
 export interface HttpOpenness {
   /** `http_writes` */
   readonly takesWrites: boolean;
@@ -41,7 +40,7 @@ const preflight = {
   "access-control-max-age": "600",
 };
 
-/** Rejects requests from foreign web pages. Must be called before all other hooks are added. */
+/** Must be called before all other hooks are added. */
 export function checkOrigins(app: FastifyInstance, openness: HttpOpenness): void {
   app.addHook("onRequest", (request, reply, done) => {
     const { origin } = request.headers;

@@ -86,7 +86,7 @@ export function actionsOf(body: unknown): readonly RequestedAction[] {
 function actionOf(given: unknown): RequestedAction {
   const [first, second] = Object.entries(parseObject("alias_action", given, actionFields));
   if (first === undefined) {
-    // The type of OpenSearch for this error.
+    // OpenSearch reports an empty action with this error type.
     throw new RestError(
       400,
       "null_pointer_exception",
@@ -116,7 +116,6 @@ function unsupportedField(name: string): Field {
   return { kinds: textsField.kinds, parse };
 }
 
-/** One name, or a list of names. */
 function nameFields(one: string, many: string): Fields {
   const requireText = (name: string): void => {
     if (name === "") throw illegalArgument(`[${one}] can't be empty string`);
@@ -209,13 +208,12 @@ const singleAliasFields: readonly string[] = [
   ...["is_write_index", "is_hidden"],
 ];
 
-/** In a list, the last value counts, as in OpenSearch. Only indices can be several. */
+/** If a field is a list, its last value counts, as in OpenSearch. Only `index` keeps its list. */
 function valueOf(name: string, given: unknown): unknown {
   const value: unknown = Array.isArray(given) && name !== "index" ? given.at(-1) : given;
   return name.startsWith("is_") ? flagField.parse(value) : value;
 }
 
-/** Returns an alias in OpenSearch's format. */
 export function shownAlias({ filter, options }: GivenAlias): object {
   const { indexRouting, searchRouting, isWriteIndex, isHidden } = options;
   return {

@@ -4,9 +4,7 @@ import { bodyLevelsCountMax } from "../limits.js";
 import { RestError } from "./errors.js";
 import { collectionOf, withoutRuns, type Piece } from "./lazy-json.js";
 
-/** Encodes the tokens of a document. */
 export interface BinaryEncoding {
-  /** First bytes of a document. */
   readonly header: Uint8Array;
   readonly brackets: Readonly<Record<"{}" | "[]", readonly [start: Uint8Array, end: Uint8Array]>>;
   readonly literals: Readonly<Record<"true" | "false" | "null", Uint8Array>>;
@@ -57,7 +55,6 @@ function scalarBytes(value: unknown, encoding: BinaryEncoding): Uint8Array {
 
 const endsEarly = "it ends too early; send the whole body";
 
-/** Reads the bytes of a request body. */
 export class ByteReader {
   readonly #bytes: Buffer;
   readonly #formatName: string;
@@ -72,7 +69,6 @@ export class ByteReader {
     return this.#at === this.#bytes.length;
   }
 
-  /** Returns undefined at the end. */
   peek(): number | undefined {
     return this.#bytes[this.#at];
   }
@@ -100,7 +96,6 @@ export class ByteReader {
     return taken;
   }
 
-  /** @throws RestError if objects and arrays nest too deep */
   checkLevel(level: number): void {
     if (level > bodyLevelsCountMax) {
       throw this.fault(`it nests deeper than ${String(bodyLevelsCountMax)} levels`);

@@ -9,7 +9,6 @@ import { RestError } from "./errors.js";
 export type Access = "none" | "read" | "write" | "delete";
 
 interface Block {
-  /** Setting that adds the block. */
   readonly key: string;
   readonly description: string;
   readonly rejects: readonly Access[];

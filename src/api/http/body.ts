@@ -20,8 +20,8 @@ import { formatOfMediaType, type DataFormat } from "./response-format.js";
 import { smileToJson } from "./smile.js";
 
 /**
- * Adds the parser for request bodies. The result is undefined if a request has no body. Until all
- * masters keep the digits of numbers, 1.0 is read as 1, as in older releases.
+ * The result is undefined if a request has no body. Until all masters keep the digits of numbers,
+ * 1.0 is read as 1, as in older releases.
  */
 export function acceptBodies(
   app: FastifyInstance,
@@ -84,9 +84,12 @@ async function bodyOf({ headers, routeOptions }: FastifyRequest, body: Buffer): 
 }
 
 /**
- * Way in which OpenSearch reads a body. It decides the type of errors. `map`: converts the whole
- * body first. `settings`: ignores a body that is not an object. `object`: each error has a cause.
- * `fields`: only errors in parts of the body have one.
+ * Parser that OpenSearch uses for a route, which determines the error types:
+ *
+ * - `map` converts the whole body first.
+ * - `settings` ignores a body that is not an object.
+ * - `object` gives each error a cause.
+ * - `fields` gives a cause only to errors in parts of the body.
  */
 type BodyReader = "fields" | "map" | "settings" | "object";
 
@@ -144,7 +147,6 @@ export function requireKnown(fields: JsonObject, known: readonly string[], where
   throw parseError(`unknown key [${unknown}] in ${place}; use [${known.join(", ")}]`);
 }
 
-/** Formats a value for an error message. */
 export function shown(value: unknown): string {
   const text = JSON.stringify(value) as string | undefined;
   return `[${(text ?? "nothing").slice(0, 200)}]`;

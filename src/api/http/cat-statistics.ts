@@ -4,7 +4,6 @@
  */
 import { Quantity, right, type Cell, type Column } from "./cat-table.js";
 
-/** Columns with their aliases and descriptions, by topic. */
 const texts = {
   completion: ["completion.size cs completionSize: memory for completions"],
   fielddata: [
@@ -116,10 +115,7 @@ const texts = {
   memory: ["memory.total tm memoryTotal: total memory"],
 } as const;
 
-/**
- * Returns the columns of some topics. The cells of rows for which `isActive` returns false are
- * empty.
- */
+/** The cells of rows for which `isActive` returns false are empty. */
 export function statisticColumns<T>(
   topics: readonly (keyof typeof texts)[],
   isActive: (row: T) => boolean,

@@ -62,7 +62,6 @@ export function left<T>(text: string, cellOf?: Column<T>["cellOf"]): Column<T> {
   };
 }
 
-/** Defines a right-aligned column, like {@link left}. */
 export function right<T>(text: string, cellOf?: Column<T>["cellOf"]): Column<T> {
   return { ...left(text, cellOf), isRightAligned: true };
 }
@@ -72,9 +71,8 @@ export interface Table<T = Row> {
   readonly summary: string;
   /** Query parameters besides those of every table. */
   readonly parameters?: readonly string[];
-  /** A text is the argument of {@link left}. */
+  /** A string is shorthand for `left(string)`. */
   readonly columns: readonly (string | Column<T>)[];
-  /** Columns of the response, unless the client requests others. */
   readonly defaultColumns: readonly string[];
   readonly find: (request: ReadRequest, deps: HttpDeps) => Rows<T> | Promise<Rows<T>>;
 }
@@ -100,7 +98,6 @@ export function tableRoute<T = Row>(table: Table<T>): ApiRoute {
   });
 }
 
-/** Rows of a short table. */
 export function listed<T>(rows: readonly T[]): Rows<T> {
   return () => rows;
 }
@@ -139,7 +136,6 @@ function* helpPieces<T>(columns: readonly Column<T>[]): Generator<string, undefi
 
 interface ShownColumn<T> {
   readonly column: Column<T>;
-  /** The name or alias that the client used. */
   readonly title: string;
 }
 
@@ -204,7 +200,6 @@ function columnOf<T>(known: readonly Column<T>[], title: string): Column<T> | un
   );
 }
 
-/** Yields after each row. @throws MasterError */
 function* sortedRows<T>(
   rows: Iterable<T | undefined>,
   keys: readonly SortKey<T>[],
@@ -234,7 +229,6 @@ interface SortKey<T> {
   readonly sign: 1 | -1;
 }
 
-/** @throws RestError */
 function sortKeys<T>(known: readonly Column<T>[], order: string): readonly SortKey<T>[] {
   const keys = order.split(",").filter((key) => key.trim() !== "");
   return keys.map((key) => {
@@ -243,7 +237,7 @@ function sortKeys<T>(known: readonly Column<T>[], order: string): readonly SortK
     if (column !== undefined) return { ...column, sign: direction === "desc" ? -1 : 1 };
     const names = known.map(({ name }) => name).join(", ");
     const text = `Unable to sort by unknown sort key \`${title}\`; use one of [${names}]`;
-    // OpenSearch has this status for it, too.
+    // OpenSearch also responds with 500.
     throw new RestError(500, "unsupported_operation_exception", text);
   });
 }
@@ -346,7 +340,6 @@ function lineOf<C extends { readonly width: number; readonly isRightAligned: boo
   return `${line.trimEnd()}\n`;
 }
 
-/** A size or duration, whose unit the client can select. */
 export class Quantity {
   readonly kind: "bytes" | "ms";
   readonly value: number;

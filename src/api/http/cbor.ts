@@ -9,7 +9,6 @@ const bigTags = { positive: 2, negative: 3 } as const;
 const indefinite = 31;
 const end = 0xff;
 
-/** Returns the first byte of a value with its count, length or number. */
 function headOf(kind: number, count: bigint): Buffer {
   const first = kind << 5;
   if (count < 24n) return Buffer.of(first | Number(count));
@@ -111,7 +110,6 @@ function simpleText(reader: ByteReader, info: number): string {
   throw reader.fault("unknown kind of value");
 }
 
-/** Decodes a floating-point number of 16 bits. */
 function halfOf(bits: number): number {
   const sign = bits >> 15 === 1 ? -1 : 1;
   const exponent = (bits >> 10) & 31;

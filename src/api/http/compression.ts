@@ -5,13 +5,11 @@ import type { Transform } from "node:stream";
 
 import type { Piece } from "./lazy-json.js";
 
-/** Compression of a response, as in the header `Content-Encoding`. */
 type Coding = "gzip" | "deflate";
 
 /** As in OpenSearch: little processor time, and most of the effect. */
 const options = { level: 3 } as const;
 
-/** Returns undefined if the client accepts neither. */
 export function acceptedCoding(header: string | undefined): Coding | undefined {
   if (header === undefined) return undefined;
   const weights = new Map(header.toLowerCase().split(",").map(weightOf));

@@ -67,7 +67,6 @@ function notDateMath(math: string): RestError["details"] {
   return { caused_by: { type: "illegal_argument_exception", reason, caused_by: cause } };
 }
 
-/** Named formats of OpenSearch that are valid in an index name. */
 const named: ReadonlyMap<string, string> = new Map([
   ["basic_date", "yyyyMMdd"],
   ["basic_ordinal_date", "yyyyDDD"],

@@ -47,7 +47,6 @@ export function shownDeciders(decisions: readonly Decision[], withYes: boolean):
   ];
 }
 
-/** Returns the verdict as OpenSearch names it. */
 export function wordOf(decision: Decision | null | undefined): ShownDecision["decision"] {
   if (decision?.verdict === "ALLOCATION_VERDICT_NO") return "NO";
   return decision?.verdict === "ALLOCATION_VERDICT_THROTTLE" ? "THROTTLE" : "YES";

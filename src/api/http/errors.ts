@@ -35,7 +35,6 @@ export interface ErrorCause extends ErrorText {
   readonly caused_by?: ErrorCause;
 }
 
-/** Additional members of the error in the response, such as `index`. */
 interface Details {
   readonly [name: string]: unknown;
   readonly caused_by?: ErrorCause;

@@ -25,7 +25,6 @@ interface FiguresDeps {
   readonly clock: Clock;
 }
 
-/** Caches the figures of the cluster for all HTTP requests of a server. */
 export class ClusterFigures {
   readonly #deps: FiguresDeps;
   readonly #shards: Cache<ShardFiguresByIndex>;
@@ -131,7 +130,6 @@ export function recoveryKey(indexName: string, shard: number, targetNode: string
   return `${indexName}/${String(shard)}/${targetNode}`;
 }
 
-/** @throws MasterError */
 async function listRecoveries({ api }: FiguresDeps, context: CallContext): Promise<RecoveredBytes> {
   const found = new Map<string, number>();
   const request = { page_size: entriesPerPageCountMax };
@@ -150,13 +148,12 @@ async function eachPage(clock: Clock, load: (token: string) => Promise<string>):
   for (let token = await load(""); token !== ""; token = await load(token)) await slicer.pause();
 }
 
-/** Document count and size of one copy, or the sum of several copies. */
 export interface CopyFigures {
   readonly docsCount: number;
   readonly bytes: number;
 }
 
-/** Sums of the usable copies on each node. Yields after each index. */
+/** Sums of the usable copies on each node. */
 export function* sumsByNode(
   indices: Iterable<IndexRecord>,
   figures: ShardFiguresByIndex,
@@ -211,7 +208,7 @@ class ShardFigures {
     return Number.isNaN(bytes) ? 0 : bytes;
   }
 
-  /** Calculates the totals again only after the index record has changed. */
+  /** Cached until the index record changes. */
   totalsOf(index: IndexRecord): IndexTotals {
     if (this.#totals?.index !== index) this.#totals = { index, totals: this.#add(index) };
     return this.#totals.totals;

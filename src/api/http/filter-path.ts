@@ -15,7 +15,6 @@ interface PathStep {
   readonly next: Path;
 }
 
-/** The paths that apply at the current level. */
 interface Filter {
   /** Undefined if everything is included. */
   readonly included: ReadonlySet<Path> | undefined;
@@ -68,7 +67,6 @@ function scopeOf({ included, excluded }: Filter): Filter | "all" | "none" {
   return { included: isIncluded ? undefined : included, excluded };
 }
 
-/** Returns undefined if no part of the value is selected. */
 function selectedValue(value: unknown, filter: Filter): unknown {
   const scope = scopeOf(filter);
   if (scope === "all") return value;

@@ -71,7 +71,6 @@ const durationUnits: Units = [
   ["micros", 1e-3],
 ];
 
-/** Returns a size such as `1.2kb`. */
 export function sizeText(bytes: number): string {
   return inUnits(bytes, sizeUnits) ?? `${String(bytes)}b`;
 }

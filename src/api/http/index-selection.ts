@@ -48,7 +48,6 @@ export function withKinds<R extends Pick<ReadRequest, "query">>(request: R, kind
   return { ...request, query: { expand_wildcards: kinds, ...request.query } };
 }
 
-/** Returns a response with one member for each index for which `toBody` returns something. */
 export function eachIndex(
   indices: readonly IndexRecord[],
   toBody: (index: IndexRecord) => object | undefined,
@@ -101,7 +100,6 @@ interface Rules {
   /** Indices that patterns match. */
   readonly kinds: Kinds;
   readonly skipsMissing: boolean;
-  /** If false, a pattern or an expression that selects no index fails. */
   readonly allowsNone: boolean;
   /** If false, aliases are rejected by name, and patterns do not match them. */
   readonly hasAliases: boolean;
@@ -195,7 +193,6 @@ function exists(name: string, { state, hasAliases }: Rules): boolean {
   return state.indices.has(name) || (hasAliases && indexNamesOfAlias(state, name).length > 0);
 }
 
-/** Returns the indices that a pattern selects. Undefined if it matches no name. */
 function* matchesOf(
   pattern: string,
   { state, kinds, hasAliases }: Rules,
@@ -301,10 +298,7 @@ export function kindsOf(query: Query, fallback: Kinds = notHidden): Kinds {
   return selected;
 }
 
-/**
- * Tests if a pattern matches a hidden name. One that begins with a dot also matches hidden names
- * that begin with a dot.
- */
+/** A pattern that begins with a dot also matches hidden names that begin with a dot. */
 export function isVisibleTo(
   pattern: string,
   allowed: Kinds,
@@ -323,7 +317,6 @@ export function isHiddenAlias(alias: string, state: ClusterState): boolean {
   return optionsOf(state.indices.get(name) ?? {}, alias).isHidden === true;
 }
 
-/** An empty expression matches every name. */
 export function matcherOf(expression: string): (name: string) => boolean {
   if (expression === "" || expression === "_all") return () => true;
   const matchers = expression.split(",").map(globOf);

@@ -27,7 +27,6 @@ const uploadOfTranslog = {
   total_upload_size: zeros("started_bytes failed_bytes succeeded_bytes"),
 };
 
-/** By metric. */
 const unused: Readonly<Record<string, object>> = {
   indexing: {
     ...zeros(`index_total index_time_in_millis index_current index_failed delete_total
@@ -96,14 +95,12 @@ export function hasFields(query: Query): boolean {
 interface IndexStatisticsOptions {
   /** False if the cluster has no indices. */
   readonly hasCopies: boolean;
-  /** The result of {@link hasFields}. */
   readonly hasFields: boolean;
 }
 
 /** OpenSearch's value for nodes without copies. */
 const noTimestamp = new ExactNumber("-9223372036854775808");
 
-/** The selected statistics of a request. */
 export class IndexStatistics {
   readonly #hasDocs: boolean;
   readonly #hasStore: boolean;
@@ -134,7 +131,6 @@ export class IndexStatistics {
     this.#unusedCopy = constantMembers(withPhases, "text");
   }
 
-  /** Statistics of an index, or of all indices. */
   ofIndex(figures: CopyFigures): readonly Step[] {
     return [...this.#reported(figures), ...this.#unusedIndex];
   }
@@ -176,7 +172,6 @@ export function routingOf({ state, role, nodeId }: ShardCopy): object {
   return { state, primary: role === "primary", node: nodeId };
 }
 
-/** Returns the node to which a copy moves. */
 function targetOf(copy: ShardCopy, { copies }: ShardRecord): string | null {
   if (copy.state !== "RELOCATING") return null;
   return copies.find(({ slot }) => slot === copy.targetSlot)?.nodeId ?? null;

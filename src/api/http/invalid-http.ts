@@ -16,7 +16,7 @@ export function respondToInvalidHttp(error: NodeJS.ErrnoException, socket: Socke
   const { code = "", message } = error;
   if (code === "ECONNRESET" || socket.destroyed) return;
   const response = (socket as WithResponse)._httpMessage;
-  // Some clients send a body without its length. Then the request is complete, and the rest is not.
+  // If a client sends a body without a length, the body is read as a second, invalid request.
   if (response?.req.complete === true) {
     if (!response.headersSent) response.setHeader("connection", "close");
     response.once("finish", () => socket.end());

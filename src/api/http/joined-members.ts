@@ -1,7 +1,6 @@
 /** Parts of responses that are encoded together, so that large responses are fast. */
 import { compactText, TextRun, type Member, type Piece } from "./lazy-json.js";
 
-/** Returns an object with these names, which are separated by spaces. Each value is 0. */
 export function zeros(names: string): Readonly<Record<string, number>> {
   return Object.fromEntries(names.split(/\s+/).map((name) => [name, 0]));
 }

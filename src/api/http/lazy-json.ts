@@ -41,18 +41,16 @@ export class LazyJson {
   }
 }
 
-/** A {@link LazyJson} that is being written. */
 interface Level {
   readonly members: Iterator<Step>;
   readonly brackets: string;
   /** Line break and indentation. Empty for compact text. */
   readonly lineStart: string;
-  /** `lineStart` of the next level. */
   readonly memberStart: string;
   isEmpty: boolean;
 }
 
-/** Generates the JSON text of a value. With `pretty`, it has line breaks, also at the end. */
+/** With `pretty`, it has line breaks, also at the end. */
 export function* jsonPieces(value: unknown, pretty: boolean): Generator<Piece, undefined> {
   const lineStart = pretty ? "\n" : "";
   if (value instanceof LazyJson) yield* unfoldingPieces(value, lineStart);
@@ -113,7 +111,6 @@ function levelOf(value: LazyJson, lineStart: string): Level {
   return { members: steps[Symbol.iterator](), brackets, lineStart, memberStart, isEmpty: true };
 }
 
-/** Replaces each {@link TextRun} by its members. */
 export function* withoutRuns(steps: Iterable<Step>): Generator<Member | undefined, undefined> {
   for (const step of steps) {
     if (step instanceof TextRun) yield* step.members;
@@ -122,7 +119,6 @@ export function* withoutRuns(steps: Iterable<Step>): Generator<Member | undefine
   return undefined;
 }
 
-/** Returns the compact JSON text of members, without brackets. */
 export function compactText(brackets: "{}" | "[]", members: Iterable<Member>): string {
   return [...unfoldingPieces(new LazyJson(brackets, members), "")].join("").slice(1, -1);
 }
@@ -132,7 +128,7 @@ function textOf(value: unknown, lineStart: string): string {
   return JSON.stringify(value, undefined, 2).replaceAll("\n", lineStart);
 }
 
-/** Generates a YAML document. Strings are written as in JSON, which is valid YAML. */
+/** Strings are written as in JSON, which is valid YAML. */
 export function* yamlPieces(value: unknown): Generator<string, undefined> {
   yield "---";
   yield* after(value, { lineStart: "\n", isInList: false });
@@ -140,7 +136,6 @@ export function* yamlPieces(value: unknown): Generator<string, undefined> {
   return undefined;
 }
 
-/** Position of a value: after the name of a member, or after the dash of a list item. */
 interface Place {
   /** Line break and indentation of the lines below the value. */
   readonly lineStart: string;
@@ -173,7 +168,6 @@ function* after(value: unknown, place: Place): Generator<string, undefined> {
   return undefined;
 }
 
-/** Returns undefined if the value is neither an object nor an array. */
 export function collectionOf(value: unknown): LazyJson | undefined {
   if (value instanceof LazyJson) return value;
   if (!isJsonObject(value) && !Array.isArray(value)) return undefined;

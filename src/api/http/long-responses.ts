@@ -22,7 +22,6 @@ import { acceptedCoding, compressed, compressor } from "./compression.js";
 import type { Piece } from "./lazy-json.js";
 
 export interface ResponseText {
-  /** Media type. */
   readonly type: string;
   readonly pieces: Iterable<Piece>;
 }
@@ -166,7 +165,6 @@ export class ChunkBuffer {
     this.#text = "";
   }
 
-  /** Returns a buffer with space for `count` more bytes. */
   #room(count: number): Buffer {
     const needed = this.#bytesLength + count;
     if (this.#bytes !== undefined && needed <= this.#bytes.length) return this.#bytes;

@@ -10,7 +10,6 @@ export interface MachineStats {
   readonly group: ControlGroup;
 }
 
-/** The mounted file system that contains a directory. */
 export interface Volume {
   readonly directory: string;
   readonly mount: string;
@@ -84,7 +83,6 @@ export async function measureMachine(directory: string | undefined): Promise<Mac
   };
 }
 
-/** Returns the name of the Linux distribution. */
 export async function distributionName(): Promise<string> {
   const release = await textOf("/etc/os-release");
   return /^PRETTY_NAME="?([^"\n]*)/m.exec(release)?.[1] ?? "Linux";
@@ -108,7 +106,6 @@ export interface ThreadTime {
   readonly cpuMs: number;
 }
 
-/** Returns "" if the file cannot be read. */
 async function textOf(path: string): Promise<string> {
   return readFile(path, "utf8").catch(() => "");
 }

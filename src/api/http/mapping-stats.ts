@@ -4,7 +4,6 @@ import { sortedBy } from "../../base/sorted.js";
 import { propertiesOf, toMappingTree, typeOf } from "../../state/mapping.js";
 import type { IndexRecord } from "../../state/model.js";
 
-/** Numbers by name, such as `{ text: 3 }`. */
 type Counts = Map<string, number>;
 
 const analysisLists = [
@@ -18,7 +17,6 @@ type CountsByList = ReadonlyMap<ListName, Counts>;
 /** Records are immutable, so each is evaluated once. */
 const known = new WeakMap<IndexRecord, CountsByList>();
 
-/** Sums the numbers of several indices. */
 export class MappingStats {
   readonly #totals = new Map<ListName, Map<string, { count: number; indices: number }>>();
 

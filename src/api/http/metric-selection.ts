@@ -1,7 +1,6 @@
 /** Reads the metrics in the path of a request for statistics. */
 import { MasterError } from "../../base/errors.js";
 
-/** Splits a list at its commas. Omits empty names. */
 export function namesIn(list: string): readonly string[] {
   return list.split(",").flatMap((name) => (name.trim() === "" ? [] : [name.trim()]));
 }

@@ -6,7 +6,6 @@ import { constantMembers } from "./joined-members.js";
 import type { TextRun } from "./lazy-json.js";
 import { threadPools } from "./thread-pools.js";
 
-/** Names of aggregations by the types of fields that they support. */
 const aggregationsByTypes: readonly (readonly [types: string, names: string])[] = [
   [
     "other",

@@ -45,7 +45,7 @@ const rolesOf: Readonly<Record<NodeType, readonly string[]>> = {
   unknown: [],
 };
 
-/** Last result by the registered nodes, which rarely change. `of` describes the masters. */
+/** Cached by the registered nodes, which rarely change. `of` describes the masters. */
 const lists = new WeakMap<ClusterState["nodes"], { readonly of: string; nodes: ListedNodes }>();
 type ListedNodes = readonly ListedNode[];
 
@@ -122,7 +122,6 @@ export function selectNodes(nodes: readonly ListedNode[], expression: string): L
   return nodes.filter((node) => selected.has(node));
 }
 
-/** @throws MasterError `invalid_argument` */
 function toBoolean(text: string): boolean {
   if (text === "true" || text === "false") return text === "true";
   const reason = `Failed to parse value [${text}] as only [true] or [false] are allowed.`;
@@ -131,7 +130,6 @@ function toBoolean(text: string): boolean {
 
 interface NodeSelection {
   readonly isSelected: (node: ListedNode) => boolean;
-  /** True if the nodes are removed from the selection. */
   readonly isRemoved?: boolean;
 }
 

@@ -15,7 +15,6 @@ export interface NodeMeasures {
   readonly connections: ConnectionCounts;
 }
 
-/** HTTP connections of a server. */
 export interface ConnectionCounts {
   readonly openCount: number;
   /** Since the start. */
@@ -30,7 +29,6 @@ export const unknownNode: NodeMeasures = {
 
 type Section = (measures: NodeMeasures, timestamp: number) => object;
 
-/** By metric. */
 const measured: Readonly<Record<string, Section>> = {
   os: ({ process, machine }, timestamp) => {
     const [load1, load5, load15] = process.loads;
@@ -217,7 +215,6 @@ const cancellable = {
 };
 const admission = { transport: { rejection_count: {} } };
 
-/** By metric. */
 const unused: Readonly<Record<string, object>> = {
   thread_pool: Object.fromEntries(
     Object.entries(threadPools).map(([name, pool]) => [
@@ -292,7 +289,6 @@ export const nodeMetrics: readonly string[] = [
 /** Metrics that data nodes report. */
 const reportedMetrics: readonly string[] = ["os", "process", "fs"];
 
-/** The selected statistics of a request, without `indices`. */
 export class NodeStatistics {
   readonly #timestamp: number;
   readonly #measured: readonly (readonly [name: string, section: Section])[];
@@ -316,7 +312,6 @@ export class NodeStatistics {
     this.#unreported = constantMembers([...this.#bodies(unreported, unknownNode), ...members]);
   }
 
-  /** Statistics of the master that responds. */
   ofSelf(measures: NodeMeasures): readonly TextRun[] {
     return [...joinedMembers(this.#bodies(this.#measured, measures)), ...this.#unused];
   }

@@ -11,9 +11,8 @@ import { RestError, type ErrorCause } from "./errors.js";
 type Kind = "text" | "number" | "flag" | "object" | "list" | "null";
 
 export interface Field {
-  /** Other values are rejected. */
   readonly kinds: readonly Kind[];
-  /** Converts the value. @throws RestError or MasterError */
+  /** @throws RestError or MasterError */
   readonly parse: (value: unknown) => unknown;
 }
 
@@ -52,7 +51,6 @@ export function parseFailure(what: string, thrown?: unknown): RestError {
   return failureBecauseOf("x_content_parse_exception", what, thrown);
 }
 
-/** Like {@link parseFailure}, with another type. */
 export function failureBecauseOf(type: string, what: string, thrown: unknown): RestError {
   if (thrown === undefined) return new RestError(400, type, what);
   const cause = causeOf(thrown);
@@ -95,7 +93,6 @@ function unchanged(value: unknown): unknown {
   return value;
 }
 
-/** An object with any fields. */
 export const anyObject: Field = { kinds: ["object"], parse: unchanged };
 
 export const wordField: Field = { kinds: ["text", "number"], parse: String };

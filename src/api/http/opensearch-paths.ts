@@ -81,7 +81,6 @@ const pathsByMethods: readonly (readonly [methods: string, paths: string])[] = [
   ["GET HEAD PUT", "/:/_alias"],
 ];
 
-/** Methods by path. */
 export const openSearchPaths: ReadonlyMap<string, ReadonlySet<string>> = new Map(
   pathsByMethods.flatMap(([methods, paths]) => {
     const known = new Set(methods.split(" "));

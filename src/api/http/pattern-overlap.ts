@@ -1,6 +1,5 @@
 /** Finds out if two patterns of index names can match the same name. */
 
-/** True if a name can match both patterns, in which `*` is a wildcard. */
 export function doOverlap(one: string, other: string): boolean {
   if (!havePossiblePrefixes(one, other) || !havePossibleSuffixes(one, other)) return false;
   // For each character of `one`, tracks the positions in `other` that it can match.
@@ -38,7 +37,6 @@ function havePossiblePrefixes(one: string, other: string): boolean {
   return a.startsWith(b) || b.startsWith(a);
 }
 
-/** Compares the text after the last `*` of both patterns. */
 function havePossibleSuffixes(one: string, other: string): boolean {
   const [a, b] = [one.slice(one.lastIndexOf("*") + 1), other.slice(other.lastIndexOf("*") + 1)];
   return a.endsWith(b) || b.endsWith(a);

@@ -44,7 +44,6 @@ interface Collections {
   readonly ms: number;
 }
 
-/** For a process whose statistics are unknown. */
 export const unknownProcess: ProcessStats = {
   uptimeMs: 0,
   cpuMs: 0,

@@ -19,7 +19,6 @@ import {
   wordField,
 } from "./object-parser.js";
 
-/** Queries of OpenSearch and its plugins. */
 const queryNames: ReadonlySet<string> = new Set(
   `bool boosting combined_fields common constant_score dis_max distance_feature exists
     field_masking_span function_score fuzzy geo_bounding_box geo_distance geo_polygon geo_shape
@@ -55,7 +54,6 @@ const requiredKeys: Readonly<Record<string, string | undefined>> = {
   simple_query_string: "query",
 };
 
-/** Keys with queries inside other queries. */
 const innerQueries: Readonly<Record<string, readonly string[] | undefined>> = {
   boosting: ["positive", "negative"],
   constant_score: ["filter"],
@@ -233,13 +231,11 @@ class QueryCheck {
   }
 }
 
-/** Queries inside a query, of all kinds. */
 function partsOf(name: string, body: JsonObject): readonly JsonObject[] {
   const keys = name === "bool" ? ["must", "filter", "should", "must_not"] : innerQueries[name];
   return (keys ?? []).flatMap((key) => [body[key] ?? []].flat() as JsonObject[]);
 }
 
-/** @throws RestError if a nested query is for a field that does not exist */
 function requireNestedFields(query: JsonObject, mapping: MappingTree): void {
   // OpenSearch ignores the other parts of a query that cannot match.
   if (isEmptyFor(query, mapping)) return;

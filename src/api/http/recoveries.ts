@@ -21,7 +21,6 @@ import { addressOf } from "../../state/node-attributes.js";
 import type { ShardFiguresByIndex } from "./figures.js";
 import { recoverySources } from "./shard-routing.js";
 
-/** A node that sends or receives a copy. */
 export interface RecoveryEnd {
   readonly id: string;
   readonly host: string;

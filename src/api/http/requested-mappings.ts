@@ -41,7 +41,6 @@ export function newMappingOf(
   throw new MasterError("invalid_argument", `unknown index sort field:[${missing}]`);
 }
 
-/** @throws RestError if a field refers to something that is not defined. */
 function requireUsable(mapping: MappingTree, settings: Readonly<Record<string, string>>): void {
   withRestErrors(() => {
     requireDefined(mapping, settings);

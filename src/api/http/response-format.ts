@@ -11,7 +11,6 @@ export type DataFormat = "json" | "yaml" | "cbor" | "smile";
 
 const formatNames: readonly DataFormat[] = ["json", "yaml", "cbor", "smile"];
 
-/** Returns undefined for another media type, and for a list of them. */
 export function formatOfMediaType(mediaType: string): DataFormat | undefined {
   const [type = ""] = mediaType.split(";", 1);
   const [, name] =

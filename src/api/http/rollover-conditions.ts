@@ -80,7 +80,6 @@ const conditionFields: Readonly<Record<string, Field>> = {
   },
 };
 
-/** @throws RestError `parse_exception` */
 function bytesOf(given: string): number {
   const [, count, unit = ""] = /^\s*(\d{1,15})\s*([kmgtp]?)b?\s*$/.exec(given.toLowerCase()) ?? [];
   const bytes = Number(count) * 1024 ** " kmgtp".indexOf(unit || " ");

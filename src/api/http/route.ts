@@ -37,7 +37,6 @@ export interface HttpDeps extends Omit<AllocationDeps, "findings">, WithFindings
   /** Address of the coordination nodes, for error messages. */
   readonly coordinationUrl: string | undefined;
   readonly connections: () => Promise<ConnectionCounts>;
-  /** True once this master has started to shut down. */
   readonly isStopping: () => boolean;
 }
 
@@ -50,11 +49,9 @@ export interface Route<Deps = HttpDeps> {
   readonly permission: Permission;
   /** Undefined if a body is ignored. */
   readonly body?: RequestBody;
-  /** Creates the handler when a server starts. */
   readonly handler: (deps: Deps) => Handler;
 }
 
-/** Description of a route in `/_openapi.json`. */
 interface Description {
   readonly paths: readonly string[];
   readonly summary: string;
@@ -99,7 +96,6 @@ export interface RouteRequest {
   readonly query: Query;
   /** Undefined if the client requests no data format. Tables are then plain text, the rest JSON. */
   readonly format: DataFormat | undefined;
-  /** Undefined if the request has no body. */
   readonly body: unknown;
   /** Returns a part of the path or a query parameter. Empty if the request has neither. */
   readonly part: (name: string) => string;

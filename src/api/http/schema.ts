@@ -6,7 +6,6 @@ export const text: Schema = { type: "string" };
 export const count: Schema = { type: "integer" };
 export const figure: Schema = { type: "number" };
 export const flag: Schema = { type: "boolean" };
-/** Any object. */
 export const open: Schema = { type: "object" };
 
 /** An object with these members. Names that end with `?` are optional. Other members are allowed. */
@@ -21,7 +20,6 @@ export function object(members: Readonly<Record<string, Schema>>): Schema {
   };
 }
 
-/** Members with the same schema. */
 export function all(schema: Schema, names: string): Readonly<Record<string, Schema>> {
   return Object.fromEntries(names.split(/\s+/).map((name) => [name, schema]));
 }
@@ -30,7 +28,6 @@ export function listOf(items: Schema): Schema {
   return { type: "array", items };
 }
 
-/** An object with arbitrary member names. */
 export function mapOf(additionalProperties: Schema): Schema {
   return { type: "object", additionalProperties };
 }
@@ -56,7 +53,6 @@ export function optionalBody(schema: Schema): RequestBody {
   return { schema, required: false };
 }
 
-/** Body of a successful response. */
 export interface ResponseBody {
   /** Undefined for plain text. */
   readonly name?: string;
@@ -71,7 +67,6 @@ export function responseBody(name: string, schema: Schema): ResponseBody {
 
 export const plainText: ResponseBody = { schema: text, isText: true };
 
-/** A successful response without a body. */
 export const emptyResponse: ResponseBody = { schema: {} };
 
 export const acknowledged: ResponseBody = responseBody(
@@ -79,7 +74,6 @@ export const acknowledged: ResponseBody = responseBody(
   object({ acknowledged: flag }),
 );
 
-/** Total, successful and failed shards or nodes. */
 export const participants: Schema = object(all(count, "total successful failed"));
 
 export const healthStatus: Schema = { type: "string", enum: ["green", "yellow", "red"] };
@@ -87,7 +81,6 @@ export const docs: Schema = object(all(count, "count deleted"));
 export const store: Schema = object(all(count, "size_in_bytes reserved_in_bytes"));
 export const disk: Schema = object(all(count, "total_in_bytes free_in_bytes available_in_bytes"));
 
-/** Settings, mappings and aliases in the body of an index or a template. */
 export const indexParts: Readonly<Record<string, Schema>> = {
   "settings?": described(open, "Nested, or with full names such as `index.number_of_shards`"),
   "mappings?": described(open, "The fields, in `properties`"),

@@ -42,7 +42,6 @@ function timeText(ms: number): string {
   return `${String(ms / size)}${unit}`;
 }
 
-/** Returns the settings as OpenSearch shows them. */
 export function openSearchSettingsOf(index: IndexRecord): Texts {
   return {
     "index.replication.type": "DOCUMENT",

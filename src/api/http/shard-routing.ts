@@ -30,7 +30,6 @@ export const reasonNames: Readonly<Record<UnassignedReason, string>> = {
   allocation_cancelled: "REROUTE_CANCELLED",
 };
 
-/** OpenSearch's names of the sources from which a copy recovers. */
 export const recoverySources: Readonly<Record<RecoverySource, string>> = {
   empty: "EMPTY_STORE",
   stale: "EXISTING_STORE",
@@ -73,7 +72,6 @@ function sourceOf({ everStarted }: ShardRecord, copy: UnassignedCopy): object {
   return { type: recoverySources[everStarted ? "stale" : "empty"] };
 }
 
-/** Returns the other copy of a move. */
 function partnerOf({ copies }: ShardRecord, copy: ShardCopy): ShardCopy | undefined {
   if (copy.state === "RELOCATING") return copies.find(({ slot }) => slot === copy.targetSlot);
   if (copy.state !== "INITIALIZING" || !isRelocationTarget(copy)) return undefined;
@@ -249,7 +247,6 @@ export class CopiesByNode {
     return new CopiesByNode(indices, [...positions.keys()], { firstShards, ...lists });
   }
 
-  /** Returns the shards of the node at this position, in the order of the state. */
   shardsOf(position: number): NamedShards {
     const names: string[] = [];
     const shards: ShardRecord[] = [];

@@ -32,7 +32,7 @@ function isEmpty(value: object | undefined): boolean {
   return value === undefined || Object.keys(value).length === 0;
 }
 
-/** Objects with fields do not need their type. */
+/** Omits `"type": "object"` from objects that have fields. */
 function tidyGroup(holder: JsonObject): JsonObject {
   const others = Object.fromEntries(Object.entries(holder).filter(([key]) => key !== "properties"));
   const fields = Object.entries(propertiesOf(holder)).map(([name, field]) => {

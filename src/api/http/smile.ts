@@ -5,7 +5,6 @@ import { ByteReader, type BinaryEncoding } from "./binary-json.js";
 const header = Buffer.from(":)\n");
 /** Flags in the fourth byte of the header. */
 const flags = { sharedNames: 1, sharedTexts: 2 } as const;
-/** Ends a long text. */
 const textEnd = 0xfc;
 const [objectStart, objectEnd, listStart, listEnd] = [0xfa, 0xfb, 0xf8, 0xf9] as const;
 const sharedCountMax = 1024;
@@ -142,7 +141,6 @@ class SmileReader {
     throw this.#input.fault("a name must follow");
   }
 
-  /** Returns undefined if the value is not a text. */
   #text(token: number): string | undefined {
     if (token === 0x20) return "";
     if (token >= 0x01 && token <= 0x1f) return this.#repeated(this.#texts, token - 1);

@@ -133,7 +133,6 @@ function legacyPatterns(given: unknown): readonly string[] {
   throw illegalArgument(`${text}, not ${shown(given)}`);
 }
 
-/** @throws MasterError or RestError */
 function partOf({ settings, mappings, aliases }: JsonObject): JsonObject {
   return {
     ...(settings === undefined ? {} : { settings: settingsOf(settings) }),
@@ -158,7 +157,6 @@ function isEmpty(value: unknown): boolean {
   return typeof value === "object" && value !== null && Object.keys(value).length === 0;
 }
 
-/** Returns a template in OpenSearch's format. */
 export function shownTemplate({ kind, body }: Template, query: Query): JsonObject {
   const stored = parseJson(body) as JsonObject;
   if (kind !== "legacy") {

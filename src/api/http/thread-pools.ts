@@ -5,7 +5,7 @@ export interface ThreadPool {
   readonly type: "fixed" | "fixed_auto_queue_size" | "scaling";
   /** Only if the size is fixed. */
   readonly size?: number;
-  /** Minimum number of threads. Only if it is scaling, like the next two. */
+  /** Minimum number of threads. Only scaling pools have this and the next two members. */
   readonly core?: number;
   readonly max?: number;
   /** Time after which an idle thread ends. */

@@ -12,7 +12,6 @@ import { openSearchPaths, pathPattern } from "./opensearch-paths.js";
 interface KnownPath {
   readonly parts: readonly string[];
   readonly methods: Set<string>;
-  /** Methods that masters serve. */
   readonly served: Set<string>;
 }
 
@@ -61,7 +60,9 @@ export function respondToUnserved(app: FastifyInstance, coordinationUrl: string 
 const specialNames: ReadonlySet<string> = new Set([
   ...["_all", "_local", "_master", "_cluster_manager"],
 ]);
-/** Parts of paths of OpenSearch in a place where a path of masters has a name. */
+/**
+ * Literal parts of OpenSearch's paths, at positions where a route of the masters has a parameter.
+ */
 const partsLikeNames: ReadonlySet<string> = new Set([
   ...["hot_threads", "hotthreads", "usage", "reload_secure_settings"],
 ]);
@@ -71,7 +72,6 @@ function mayBePath(name: string): boolean {
   return (name.startsWith("_") || name.includes(",_")) && !specialNames.has(name);
 }
 
-/** A response without an error type. */
 interface TextResponse {
   readonly status: number;
   readonly error?: string;

@@ -50,7 +50,6 @@ export interface Overview {
   readonly clusterName: string;
   readonly clusterUuid: string;
   readonly version: number;
-  /** Node ID of the master that sent the response. */
   readonly answeredBy: string;
   readonly health: Health;
   readonly heading: Heading;
@@ -77,7 +76,6 @@ export interface Page<Row> {
   readonly nowMs: number;
   /** Position of the first row, from 0. */
   readonly from: number;
-  /** Number of rows on a full page. */
   readonly size: number;
   /** Number of matching rows on all pages. */
   readonly count: number;
@@ -110,7 +108,7 @@ export interface DataNodeRow {
   readonly status: "healthy" | "degraded" | "unhealthy" | "offline";
   readonly statusReason: string;
   readonly diskStage: DiskStage;
-  /** Null if it is unknown. This also applies to the following members. */
+  /** This and the following members are null if they are unknown. */
   readonly diskTotalBytes: number | null;
   readonly diskUsedBytes: number | null;
   readonly cpuPercent: number | null;
@@ -154,7 +152,6 @@ export interface ShardGrid extends Page<ShardColumn> {
   readonly indexName: string;
 }
 
-/** A copy that is recovering. */
 export interface MoveRow {
   readonly indexName: string;
   readonly shard: number;

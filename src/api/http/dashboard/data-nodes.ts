@@ -12,7 +12,7 @@ import type { DataNode__Output } from "../../../net/protocol/gen/quidditch/maste
 import type { NodeFiguresById } from "../figures.js";
 import type { DataNodeRow, DiskStage, Intent, NodeOrder, NodeTotals } from "./answers.js";
 
-/** Returns all data nodes, sorted by node ID. */
+/** Sorted by node ID. */
 export function dataNodeRows(
   state: ClusterState,
   reported: NodeFiguresById,

@@ -37,7 +37,7 @@ export class LatencySamples {
     this.#deps = deps;
   }
 
-  /** Returns the samples, oldest first, and measures reads for the next `watchedMs`. */
+  /** Returns the samples, and measures reads for the next `watchedMs`. */
   shown(): readonly LatencySample[] {
     this.#watchedUntilMs = this.#deps.clock.monotonicMs() + watchedMs;
     return this.#samples;
@@ -79,7 +79,6 @@ export class LatencySamples {
     this.#samples = [...this.#samples, sample].slice(-samplesKeptCount);
   }
 
-  /** Returns null if the read fails. */
   async #readMs(): Promise<number | null> {
     const { clock, controlPlane } = this.#deps;
     const startedMs = clock.monotonicMs();

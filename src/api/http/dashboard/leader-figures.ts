@@ -25,7 +25,6 @@ interface Reported<T> {
   readonly atMs: number;
 }
 
-/** A value that only the leader knows. If there is no leader, the last value remains. */
 class Figure<T> {
   readonly #clock: Clock;
   readonly #ask: (signal: AbortSignal) => Promise<T>;
@@ -45,7 +44,7 @@ class Figure<T> {
     return this.#cache.last("");
   }
 
-  /** Returns the newest available value. Never rejects: callers show the age of the value. */
+  /** Never rejects: callers show the age of the value. */
   async latest(signal: AbortSignal): Promise<Reported<T> | undefined> {
     if (signal.aborted) return this.last;
     const ask = async (): Promise<Reported<T>> => ({

@@ -37,7 +37,6 @@ import type { ListRecoveriesResponse__Output } from "../../../net/protocol/gen/q
 
 export interface ListSelection {
   readonly from: number;
-  /** Text that the names must contain, or empty for all. */
   readonly find: string;
 }
 
@@ -45,7 +44,7 @@ type Steps<Result> = Generator<undefined, Result>;
 
 const ranks = { RED: 0, YELLOW: 1, GREEN: 2 } as const;
 
-/** Returns one page of the indices, worst health first. Yields after each index. */
+/** Returns one page of the indices, worst health first. */
 export function* indexPage(
   state: ClusterState,
   { from, find }: ListSelection,
@@ -167,9 +166,7 @@ export function movePage(
   };
 }
 
-/**
- * Returns one page of the history, newest first. `find` selects by the name of an index or node.
- */
+/** `find` selects by the name of an index or node. */
 export function* historyPage(
   state: ClusterState,
   { from, find }: ListSelection,
@@ -218,7 +215,7 @@ const reasons = {
 
 /**
  * Groups unassigned copies by reason, primaries first: if a lost node leaves 30,000 copies, the
- * node is the useful information. Yields after each index.
+ * node is the useful information.
  */
 export function* unassignedGroups(state: ClusterState): Generator<undefined, Unexplained[]> {
   const groups = new Map<string, Gathering>();

@@ -152,7 +152,7 @@ export class OverviewFeed {
     };
   }
 
-  /** Waits for a late report only if the page would contradict itself without it. */
+  /** Waits for a late report only if the page would be inconsistent without it. */
   async #updateFindings(): Promise<void> {
     const update = this.#deps.findings(false).then(({ findings }) => {
       this.#findings = findings;

@@ -105,7 +105,6 @@ function sendJson(reply: FastifyReply, text: string): FastifyReply {
   return reply.headers(headers).type("application/json; charset=utf-8").send(text);
 }
 
-/** The data of the page, from the local state and from what the leader last reported. */
 class Dashboard {
   readonly deps: HttpDeps;
   readonly files: PageFiles = new PageFiles();
@@ -237,7 +236,6 @@ const contentSecurityPolicy = [
   "frame-ancestors 'none'",
 ].join("; ");
 
-/** Headers of all responses for the page. */
 const protectiveHeaders: Readonly<Record<string, string>> = {
   "x-content-type-options": "nosniff",
   "referrer-policy": "no-referrer",

@@ -62,7 +62,6 @@ const namedAliases = {
   "aliases?": listOf(text),
 };
 
-/** Names can be in the path or in the query. */
 const nameParameters: readonly string[] = ["index", "name"];
 
 const addRoute: Omit<Parameters<typeof changeRoute>[0], "methods" | "paths"> = {
@@ -230,7 +229,6 @@ function* selectOpenIndices(
   return yield* selectNamedIndices(names.join(","), query, state);
 }
 
-/** Checks the names and filters of new aliases. @throws MasterError or RestError */
 function requirePossible(actions: readonly AliasAction[], state: ClusterState): void {
   const removed = new Set(
     actions.flatMap((one) => (one.action === "removeIndex" ? [one.indexName] : [])),

@@ -122,7 +122,6 @@ async function explain(request: ReadRequest, deps: HttpDeps): Promise<RouteRespo
   };
 }
 
-/** Context of an explanation. */
 interface Known {
   readonly state: ClusterState;
   readonly explained: ExplainShardResponse__Output;
@@ -294,7 +293,6 @@ function startedBody(copy: CopyExplanation__Output, known: Known): object {
   };
 }
 
-/** OpenSearch's names of the rules that forbid moves for balance. */
 const rebalanceDeciders: Readonly<Record<string, string>> = {
   rebalance_disabled: "enable",
   rebalance_not_allowed: "cluster_rebalance",
@@ -319,7 +317,7 @@ function rebalanceBody(anywhere: Decision | null, state: ClusterState): object {
   };
 }
 
-/** Returns the decisions about the other nodes. OpenSearch omits the list if it is empty. */
+/** OpenSearch omits the list if it is empty. */
 function nodeDecisions(
   copy: CopyExplanation__Output,
   { nodes, withYes }: Known,

@@ -58,7 +58,6 @@ interface Held {
   readonly bytes: number;
 }
 
-/** Yields after each index. */
 function* heldBy(
   { view: { state } }: ReadRequest,
   figures: ShardFiguresByIndex,

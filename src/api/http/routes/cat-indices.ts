@@ -78,7 +78,6 @@ export const indicesTable: Pick<Table<IndexRow>, "columns" | "defaultColumns" | 
 
 const statuses: readonly string[] = ["green", "yellow", "red"];
 
-/** Omits indices with another status than the parameter `health`. @throws MasterError */
 export async function indexRows(
   indices: readonly IndexRecord[],
   { query, context }: Pick<ReadRequest, "query" | "context">,
@@ -129,7 +128,6 @@ export const catCount: ApiRoute = tableRoute({
   },
 });
 
-/** Yields after each index. */
 function* documentsOf(
   indices: readonly IndexRecord[],
   known: ShardFiguresByIndex,

@@ -27,7 +27,6 @@ interface NodeRow {
   readonly nowMs: number;
 }
 
-/** Returns a cell from the statistics of a process. They are 0 for processes that report none. */
 function ofProcess(cellOf: (stats: ProcessStats) => number): (row: NodeRow) => number {
   return ({ own }) => (own === undefined ? 0 : cellOf(own));
 }

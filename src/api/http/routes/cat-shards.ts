@@ -38,7 +38,7 @@ interface ShardRow {
   readonly known: Known;
 }
 
-/** Of a shard. Each copy that can serve documents is as large. */
+/** Size of a shard, which is shown for each copy that can serve documents. */
 interface SizeCells {
   readonly docs: number | null;
   readonly store: Quantity | null;
@@ -50,7 +50,6 @@ function hasStatistics({ size }: ShardRow): boolean {
   return size !== undefined;
 }
 
-/** Returns a constant cell that is empty for copies without statistics. */
 function ofActive(value: Cell): (row: ShardRow) => Cell {
   return ({ size }) => (size === undefined ? null : value);
 }
@@ -136,7 +135,7 @@ export async function shardRows(
       for (const shard of index.shards) {
         const sizes = hasSizes ? sizeOf(figuresOf(shard.number)) : undefined;
         for (const copy of shard.copies) {
-          // The target of a move is the other end of its source's row.
+          // The target of a move appears in the row of its source.
           if (isRelocationTarget(copy)) continue;
           yield { index, shard, copy, size: isActive(copy) ? sizes : undefined, known };
         }
@@ -156,7 +155,6 @@ function nodeCell({ copy, shard, known: { state } }: ShardRow): string | null {
   return copy.state === "RELOCATING" ? wayOf(copy, shard, state) : copy.nodeId;
 }
 
-/** From where to where a copy moves. */
 function wayOf(
   { nodeId, targetSlot }: RelocatingCopy,
   { copies }: ShardRecord,

@@ -100,7 +100,6 @@ function levelOf(query: Query, expression: string): string {
   throw new RestError(400, "action_request_validation_exception", text);
 }
 
-/** Number of requests that wait at this server. */
 interface Waiting {
   count: number;
 }
@@ -151,7 +150,6 @@ async function respondHealth(
   return { status: timedOut ? 408 : 200, body: new LazyJson("{}", members) };
 }
 
-/** Returns false on timeout. */
 async function waitUntil(
   isMet: (state: ClusterState) => boolean,
   limits: AwaitLimits,
@@ -180,7 +178,6 @@ interface Conditions {
 
 const statusRank: Readonly<Record<HealthStatus, number>> = { GREEN: 0, YELLOW: 1, RED: 2 };
 
-/** @throws MasterError `invalid_argument` */
 function conditionsOf(query: Query): Conditions {
   const ofTotals: Conditions["ofTotals"][number][] = [];
   const status = choiceOf(query, "wait_for_status", ["green", "yellow", "red"]);
@@ -470,7 +467,7 @@ interface Counts {
   weight: number;
 }
 
-/** Counts copies by the values of one awareness attribute, or of all. Yields after each index. */
+/** Counts copies by the values of one awareness attribute, or of all. */
 function* awarenessHealth(
   state: ClusterState,
   attribute: string | undefined,

@@ -72,7 +72,6 @@ async function reroute(request: ChangeRequest, deps: HttpDeps): Promise<unknown>
   ]);
 }
 
-/** Returns the state after the change. It only includes metadata if the client requests it. */
 async function stateBody(request: ChangeRequest, deps: HttpDeps): Promise<LazyJson> {
   const { query } = request;
   const metrics = new Set(metricsOf(query["metric"] ?? "_all"));
@@ -125,7 +124,6 @@ async function execute(
     return answer === undefined ? [] : [{ command, answer }];
   });
   const rejected = results.find(({ answer }) => !answer.is_accepted);
-  // With `explain`, the response contains the rejection. Otherwise, the request fails.
   if (rejected !== undefined && !explains) throw rejection(rejected);
   return results;
 }

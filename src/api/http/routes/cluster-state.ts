@@ -38,7 +38,6 @@ const metrics: readonly StateMetric[] = [
 interface StateSelection {
   readonly metrics: ReadonlySet<StateMetric>;
   readonly indices: readonly IndexRecord[];
-  /** True if the client has named indices. */
   readonly isFiltered: boolean;
   readonly query: Query;
 }
@@ -165,7 +164,6 @@ export function* stateMembers(
 
 const nodeMetrics: readonly StateMetric[] = ["nodes", "master_node", "cluster_manager_node"];
 
-/** Returns undefined if the client does not wait. @throws RestError */
 function awaitedVersion({ wait_for_metadata_version: given }: Query): number | undefined {
   if (given === undefined) return undefined;
   const version = /^[-+]?\d{1,15}$/.test(given) ? Number(given) : undefined;
@@ -176,7 +174,6 @@ function awaitedVersion({ wait_for_metadata_version: given }: Query): number | u
   throw new RestError(400, "illegal_argument_exception", text, details);
 }
 
-/** Returns false on timeout. */
 async function reachedVersion(
   minimum: number | undefined,
   { query, context, view }: ReadRequest,

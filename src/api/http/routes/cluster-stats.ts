@@ -117,7 +117,6 @@ export const clusterStatsRoutes: readonly ApiRoute[] = [
 
 type Metrics = ReadonlySet<string>;
 
-/** @throws RestError for unknown names, and for names beside `_all` */
 function selectedMetrics({ part }: Pick<ReadRequest, "part">): {
   readonly ofIndices: Metrics;
   readonly ofNodes: Metrics;
@@ -160,7 +159,6 @@ interface IndexScope {
   readonly metrics: Metrics;
 }
 
-/** Yields after each index. */
 function* indicesBody(
   indices: readonly IndexRecord[],
   { figures, nodeIds, metrics }: IndexScope,

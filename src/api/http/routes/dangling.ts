@@ -75,7 +75,6 @@ interface Entry {
   readonly shards: { readonly node_id: string; readonly shard: number }[];
 }
 
-/** Yields after each node. */
 function* danglingBody(state: ClusterState): Generator<undefined, LazyJson> {
   const entries = new Map<string, Entry>();
   for (const node of state.nodes.sortedValues()) {

@@ -54,7 +54,6 @@ async function addBlock(change: ChangeRequest, deps: HttpDeps): Promise<unknown>
   };
 }
 
-/** @throws MasterError or RestError for a name that is not in {@link blocks}. */
 function blockOf(name: string): (typeof blocks)[number] {
   const found = blocks.find((one) => one === name);
   if (found !== undefined) return found;

@@ -102,7 +102,6 @@ function readableTexts({ createdAtMs }: IndexRecord): Readonly<Record<string, st
   };
 }
 
-/** The settings of a gRPC message without any setting. */
 export const noSettings = {
   number_of_shards: 0,
   refresh_interval: "",

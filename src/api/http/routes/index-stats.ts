@@ -139,7 +139,6 @@ interface Sum extends IndexTotals {
   readonly activeCount: number;
 }
 
-/** Yields after each index. */
 function* sumOf(
   indices: readonly IndexRecord[],
   known: ShardFiguresByIndex,
@@ -167,7 +166,6 @@ function participantsOf({ copiesCount, activeCount }: Sum): object {
   return { total: copiesCount, successful: activeCount, failed: 0 };
 }
 
-/** Omits indices without a usable copy. */
 function* indexBodies(
   indices: readonly IndexRecord[],
   toMembers: (index: IndexRecord) => readonly Step[],

@@ -240,7 +240,6 @@ function countOf(copiesMin: number | "all", { settings }: Pick<IndexRecord, "set
   return copiesMin === "all" ? settings.numberOfReplicas + 1 : copiesMin;
 }
 
-/** Number of copies of each shard to wait for. @throws RestError */
 export function copiesMinOf(query: Query): number | "all" {
   const given = query[waitParameter] ?? "1";
   if (given === "all") return given;
@@ -277,7 +276,6 @@ function isGone(thrown: unknown): boolean {
   return thrown instanceof MasterError && thrown.code === "index_not_found";
 }
 
-/** @throws RestError `parse_exception` */
 function indexFieldsOf(body: unknown): JsonObject {
   const fields = objectAt(body ?? {}, "request body");
   requireKnown(fields, ["settings", "mappings", "aliases"], "");

@@ -16,7 +16,6 @@ type Place = Pick<IndexRecord, "createdAtMs" | "name">;
 
 interface Page {
   readonly indices: readonly IndexRecord[];
-  /** Token of the next page. Undefined on the last page. */
   readonly next: string | undefined;
 }
 
@@ -30,7 +29,6 @@ const indexPageSizes: PageSizes = { usual: 500, least: 1, most: 5_000 };
 /** Numbers of copies. */
 const shardPageSizes: PageSizes = { usual: 2_000, least: 2_000, most: 20_000 };
 
-/** @throws RestError */
 function sizeOf({ size: given }: Query, { usual, least, most }: PageSizes): number {
   if (given === undefined) return usual;
   if (!/^[+-]?\d{1,9}$/.test(given)) {
@@ -44,7 +42,6 @@ function sizeOf({ size: given }: Query, { usual, least, most }: PageSizes): numb
   throw new RestError(400, "illegal_argument_exception", text);
 }
 
-/** Returns a comparison of places in the requested order. @throws RestError */
 function orderOf({ sort = "asc" }: Query): (one: Place, other: Place) => number {
   if (sort !== "asc" && sort !== "desc") {
     const text = `value of sort can either be asc or desc, not [${sort}]`;
@@ -55,7 +52,7 @@ function orderOf({ sort = "asc" }: Query): (one: Place, other: Place) => number 
     sign * (one.createdAtMs - other.createdAtMs || compareStrings(one.name, other.name));
 }
 
-/** Returns the parts of a token. Undefined for the first page. @throws RestError */
+/** Undefined for the first page. @throws RestError */
 function tokenParts({ next_token: token }: Query, form: RegExp): readonly string[] | undefined {
   if (token === undefined) return undefined;
   const parts = form.exec(Buffer.from(token, "base64").toString());

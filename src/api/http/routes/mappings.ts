@@ -111,7 +111,6 @@ async function addFields(change: ChangeRequest, deps: HttpDeps): Promise<unknown
   return { acknowledged: true };
 }
 
-/** @throws MasterError or RestError if the mapping cannot be added. */
 function requireMergeable({ mappings, settings }: IndexRecord, added: MappingTree): void {
   const existing = toMappingTree(mappings);
   requireSameObjects(existing, added, "");
@@ -126,15 +125,15 @@ function requireMergeable({ mappings, settings }: IndexRecord, added: MappingTre
   });
 }
 
-/** Cannot change, besides the parameters that `apply` checks. */
+/** Field parameters that cannot change, in addition to those that `apply` checks. */
 const fixedOfFields = [
   ...["index_phrases", "index_prefixes", "locale", "null_value", "position_increment_gap"],
   ...["preserve_position_increments", "preserve_separators", "print_format"],
 ];
 
-/** @throws MasterError if a parameter would change that existing documents were indexed with. */
+/** Rejects changes of parameters with which existing documents were indexed. */
 function requireSameParameters(old: JsonObject, field: JsonObject, name: string): void {
-  // Points store their documents in the same way for every such value.
+  // These parameters do not affect how a `geo_point` is stored.
   const fixed = typeOf(old) === "geo_point" ? [] : fixedOfFields;
   for (const key of fixed) {
     const [from, to] = [old, field].map((one) => textOf(one[key] ?? null));

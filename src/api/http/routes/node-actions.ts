@@ -121,7 +121,6 @@ interface ThreadOptions {
   readonly ignoresIdle: boolean;
 }
 
-/** @throws MasterError or RestError */
 function threadOptionsOf(query: Query): ThreadOptions {
   countOf(query, "snapshots", 10);
   const intervalMs = durationMsOf(query, "interval") ?? 500;
@@ -133,7 +132,6 @@ function threadOptionsOf(query: Query): ThreadOptions {
   };
 }
 
-/** @throws RestError */
 function countOf(query: Query, name: string, fallback: number): number {
   const given = query[name];
   if (given === undefined) return fallback;

@@ -92,7 +92,6 @@ async function statsResponse(request: ReadRequest, deps: HttpDeps): Promise<Rout
   ]);
 }
 
-/** Returns undefined if the statistics of indices are not selected. @throws MasterError */
 function selectIndexMetrics(
   { part }: ReadRequest,
   metrics: readonly string[],
@@ -135,7 +134,6 @@ function reported(node: DataNode__Output | undefined): NodeMeasures {
 
 const none: CopyFigures = { docsCount: 0, bytes: 0 };
 
-/** Returns a function for the member `indices` of each node. */
 async function indicesOfNodes(
   { view: { state }, query, slicer, context }: ReadRequest,
   deps: HttpDeps,

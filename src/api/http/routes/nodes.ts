@@ -35,7 +35,6 @@ import {
 } from "../schema.js";
 import { openSearchVersion, shownSettings } from "../settings.js";
 
-/** Members of a node in all responses about nodes. */
 export const nodeHead: Readonly<Record<string, Schema>> = {
   ...all(text, "name transport_address host ip"),
   roles: listOf(text),
@@ -155,13 +154,11 @@ interface KnownNodes {
   readonly distribution: string;
 }
 
-/** Returns undefined if the node does not have the member. */
 type Section = (node: ListedNode, known: KnownNodes) => object | undefined;
 
 /** Clients repeat a request after this time. The values are measured for each request. */
 const refreshed = { refresh_interval_in_millis: 1000 };
 
-/** By metric. */
 const informed: Readonly<Record<string, Section>> = {
   settings: ({ id, record }, { state, query }) => {
     const labels = Object.entries(attributesOf(record));
@@ -209,7 +206,6 @@ const informed: Readonly<Record<string, Section>> = {
 
 const infoMetrics: readonly string[] = [...Object.keys(informed), ...featureMetrics, "indices"];
 
-/** Java's names of processor architectures, which OpenSearch uses. */
 const javaNames: Readonly<Record<string, string>> = { x64: "amd64", arm64: "aarch64" };
 
 interface Runtime {

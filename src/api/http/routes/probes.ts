@@ -96,10 +96,8 @@ async function metricsText(registry: Registry, slicer: Slicer): Promise<string> 
   return `${texts.join("\n\n")}\n`;
 }
 
-/** A condition that must hold for a master to serve requests. */
 interface Check {
   readonly status: "pass" | "fail";
-  /** Empty if the check passes. */
   readonly reason: string;
 }
 

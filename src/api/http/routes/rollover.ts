@@ -87,7 +87,6 @@ async function rollOver(change: ChangeRequest, deps: HttpDeps): Promise<unknown>
   return { ...response, acknowledged: true, shards_acknowledged: isActive, rolled_over: true };
 }
 
-/** @throws MasterError if the name is not an alias with a write index. */
 function oldIndexOf(alias: string, state: ClusterState): IndexRecord {
   const writer = writeIndexOf(state, alias);
   if (writer !== undefined) return writer;

@@ -37,7 +37,6 @@ export const shardStoreRoutes: readonly ApiRoute[] = [
 const statuses = ["green", "yellow", "red", "all"] as const;
 type Status = (typeof statuses)[number];
 
-/** @throws MasterError `invalid_argument` */
 function statusesOf({ status: given }: Query): ReadonlySet<Status> {
   if (given === undefined) return new Set(["yellow", "red"]);
   const names = (given === "" ? [] : given.split(",")).map((name) => {
@@ -49,7 +48,6 @@ function statusesOf({ status: given }: Query): ReadonlySet<Status> {
   return new Set(names);
 }
 
-/** Omits indices without a shard that has one of the statuses. */
 function* storesOf(
   indices: readonly IndexRecord[],
   selected: ReadonlySet<Status>,

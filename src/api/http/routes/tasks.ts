@@ -75,7 +75,6 @@ export const taskRoutes: readonly ApiRoute[] = [
   }),
 ];
 
-/** @throws MasterError or RestError for an invalid parameter */
 function emptyList(query: Query): object {
   const { group_by: groupBy = "nodes", parent_task_id: parentId = "" } = query;
   durationMsOf(query, "timeout");

@@ -72,7 +72,6 @@ const indexTemplate = object({
   "priority?": count,
 });
 
-/** Routes that create, replace and delete the templates of one kind. */
 function writeRoutes(kind: TemplateKind, path: string, body: RequestBody): readonly ApiRoute[] {
   return [
     changeRoute({
@@ -220,7 +219,6 @@ async function removeTemplates(
   return { acknowledged: true };
 }
 
-/** Selects templates by one name or pattern, or all if it is empty. */
 function selectedTemplates(
   kind: TemplateKind,
   expression: string,
@@ -312,7 +310,6 @@ function storedTemplate(name: string, { templates }: ClusterState): Template {
   throw new MasterError("invalid_argument", text, { template: name });
 }
 
-/** Returns the other templates for the same names. */
 function othersLike(template: Template, state: ClusterState): readonly Template[] {
   const { indexPatterns } = outlineOf(template);
   return [

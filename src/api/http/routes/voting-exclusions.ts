@@ -94,7 +94,6 @@ function unmatched(names: readonly string[], members: readonly MemberView[]): Ma
   return new MasterError("invalid_argument", text);
 }
 
-/** The leader is always reachable. */
 function isReachable({ lastContactMs, isLeader }: MemberView): boolean {
   return isLeader || (lastContactMs !== undefined && lastContactMs <= exclusionHeardMs);
 }
