@@ -36,7 +36,6 @@ export interface Proposed {
   readonly result: CommandResult;
 }
 
-/** The leader, as far as this member knows. */
 export interface LeaderView {
   /** Increases with each new leader. 0 before the first. */
   readonly epoch: number;
@@ -74,7 +73,6 @@ export function isSameLeader(one: LeaderView, other: LeaderView): boolean {
   );
 }
 
-/** A version of the state, as applied on one member. */
 export interface ReadView {
   readonly state: ClusterState;
   readonly leader: LeaderView;
@@ -125,7 +123,6 @@ export interface ControlPlane {
    *   away.
    */
   read(consistency: Consistency, options: CallOptions): Promise<ReadView>;
-  /** Returns the state that this member has applied. */
   local(): ReadView;
   /**
    * Delivers every version after `fromVersion` once and in order. Undefined starts at the current

@@ -55,7 +55,6 @@ export const failoverAttemptsMax = 4;
 /** Interval at which a founder checks whether all others are connected. */
 export const foundersCheckIntervalMs = 50;
 export const formationProbeIntervalMs = 250;
-/** Interval between log messages of a member without a cluster. */
 export const formationReminderMs = 30_000;
 export const formationProbeTimeoutMs = 1000;
 /**
@@ -116,7 +115,7 @@ export const successorLagEntriesMax = 1000;
 export const lagSamplesCount = 600;
 /** Interval between probes while a member with damaged data waits for a leader. */
 export const healingProbeIntervalMs = 1000;
-/** Interval between log messages of such a member. */
+/** Interval between log messages while a member with damaged data waits. */
 export const healingReminderMs = 10_000;
 /** Time without a response of other members before one member restarts the cluster alone. */
 export const revivalPatienceMs = 10_000;
@@ -134,7 +133,6 @@ export const promoteLagEntriesMax: number = 1000;
 export const steadyChecksMin: number = 5;
 /** Maximum of that number for a member that often stops keeping up. */
 export const steadyChecksMax: number = 600;
-/** Interval at which the leader checks the members. */
 export const memberCheckIntervalMs: number = 1000;
 /** Automatic changes never leave fewer voters. */
 export const automaticVotersMin = 3;

@@ -5,7 +5,6 @@
 import type { Home } from "../state/model.js";
 import type { CallOptions, ControlPlane } from "./control-plane.js";
 
-/** Voters count in elections and commits; learners do not. */
 export type Suffrage = "voter" | "learner";
 
 /** Lowest ID of a kept place. IDs of members are random and lower. */
@@ -25,7 +24,6 @@ export function isKeptPlace(memberId: number): boolean {
 /** Reason for a replacement: the member starts with an empty disk, under its old name and address. */
 export const emptyDiskReason = "empty-disk";
 
-/** One member, as its leader sees it. */
 export interface MemberView {
   readonly memberId: number;
   readonly nodeId: string;
@@ -41,7 +39,7 @@ export interface MemberView {
   readonly replaces: number;
   /**
    * True for a learner that takes the vote of a lost member. With `promotes`, it was a voter, and
-   * gets its vote back after it has caught up. Absent = false.
+   * gets its vote back after it has caught up.
    */
   readonly spare?: boolean;
   /** Configured zone. Absent if there is none. */
@@ -92,7 +90,6 @@ export type MemberOperation =
       readonly kind: "add";
       readonly peerAddress: string;
       readonly suffrage: Suffrage;
-      /** True for a learner that takes the vote of a lost member. */
       readonly spare?: boolean;
     }
   | { readonly kind: "promote"; readonly memberId: number }
@@ -115,11 +112,7 @@ export interface MemberOutcome {
 }
 
 export interface MemberAdmin {
-  /**
-   * Returns the members as the leader sees them.
-   *
-   * @throws MasterError `no_leader`, `deadline`, `stopping`.
-   */
+  /** @throws MasterError `no_leader`, `deadline`, `stopping`. */
   members(options: CallOptions): Promise<MembersView>;
   /**
    * Returns the members as this member knows them, even without a leader. Undefined if this member
@@ -147,7 +140,6 @@ export interface UpgradeObstacle {
 
 /** Active and possible feature versions. state/versions.ts lists their contents. */
 export interface UpgradeView {
-  /** Active version. */
   readonly featureVersion: number;
   /** Newest version that any member supports. */
   readonly newest: number;
@@ -207,7 +199,6 @@ export interface MoveView {
   readonly text: string;
 }
 
-/** Moves the cluster between Raft and the Kubernetes API. */
 export interface MoveAdmin {
   readonly isMoving: boolean;
   /**
@@ -227,7 +218,6 @@ export interface MoveAdmin {
 
 export interface BackupPiece {
   readonly bytes: Uint8Array;
-  /** Number of records of the state in `bytes`. */
   readonly itemsCount: number;
 }
 
@@ -262,7 +252,6 @@ export interface ClusterMember {
   readonly log?: LogAdmin;
   /** Empty until it is known. */
   readonly clusterUuid: string;
-  /** Feature version of a new cluster. */
   readonly foundingFeatureVersion: number;
   /**
    * Reason why this member cannot serve its cluster, for people, or undefined while it serves or
@@ -307,14 +296,12 @@ export interface CareFigures {
    * reads.
    */
   readonly fallsBehind: boolean;
-  /** Number of log messages that were dropped because the disk is nearly full. */
   readonly droppedAppendsCount: number;
   readonly differingMembersCount: number;
   /** Empty unless this member is the leader. */
   readonly lags: readonly MemberLag[];
 }
 
-/** Counters of the attempts of a master to write to the log in the Kubernetes API. */
 export interface WriteFigures {
   readonly writtenCount: number;
   /** Another master had already written the position. */

@@ -6,11 +6,9 @@ import { backupSyncEveryBytes } from "../limits.js";
 import { exitCode, type ExitCode, FatalError, MasterError } from "../../base/errors.js";
 import { readBackupHead } from "./backup-reader.js";
 
-/** The writing process, which is part of the name of an incomplete file. */
 export interface WritingProcess {
   readonly hostName: string;
   readonly processId: number;
-  /** True if a process with this ID runs on this machine. */
   readonly isRunning: (processId: number) => boolean;
 }
 
@@ -37,11 +35,7 @@ export class BackupFile {
     this.#file = disk.open(path, "create");
   }
 
-  /**
-   * Creates the file.
-   *
-   * @throws FatalError with a remedy if the folder is not writable.
-   */
+  /** @throws FatalError with a remedy if the folder is not writable. */
   static begin(disk: Disk, folder: string, self: WritingProcess): BackupFile {
     const path = join(folder, `${prefix}${self.hostName}.${String(self.processId)}${suffix}`);
     try {
@@ -80,7 +74,6 @@ export class BackupFile {
     }
   }
 
-  /** Renames the file to its final path. */
   async publish(path: string): Promise<void> {
     try {
       await this.#disk.background.rename(this.path, path);
@@ -185,7 +178,7 @@ function isGone(thrown: unknown): boolean {
   return systemCode(thrown) === "ENOENT";
 }
 
-/** Error code of the operating system. Other errors are bugs and thrown again. */
+/** Rethrows errors that do not come from the operating system, because they are bugs. */
 function codeOf(thrown: unknown): string {
   const code = systemCode(thrown);
   if (code === "") throw thrown;

@@ -95,7 +95,6 @@ export function addFacts(meta: string, facts: BackupFacts): string {
   return `${meta.slice(0, -1)},"backup":${JSON.stringify(facts)}}`;
 }
 
-/** Undefined for a snapshot that is not a backup. */
 function readFacts(meta: string): BackupFacts | undefined {
   let value: unknown;
   try {

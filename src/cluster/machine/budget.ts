@@ -66,7 +66,7 @@ export class Budget {
     });
   }
 
-  /** Waits `delayMs`. Returns false if the time ended first. */
+  /** Returns false if the budget ended first. */
   async pause(delayMs: number): Promise<boolean> {
     const waited = await this.wait<true>((resolve) => {
       const timer = this.#clock.after(delayMs, () => {

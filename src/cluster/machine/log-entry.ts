@@ -29,7 +29,6 @@ export interface Envelope {
   readonly payload: Uint8Array;
 }
 
-/** Format version that this release writes. */
 const envelopeVersion = 1;
 const kinds: readonly EnvelopeKind[] = ["command", "epoch"];
 const uuidBytes = 22;
@@ -67,7 +66,7 @@ export function payloadText({ payload }: Pick<Envelope, "payload">): string {
   return Buffer.from(payload.buffer, payload.byteOffset, payload.byteLength).toString("utf8");
 }
 
-/** Decodes the data of an entry. If this release cannot, returns the reason for people. */
+/** Returns an error message if this release cannot decode the entry. */
 export function decodeEnvelope(data: Uint8Array): Envelope | string {
   const bytes = Buffer.from(data.buffer, data.byteOffset, data.byteLength);
   if (bytes.length < fixedBytes) return `an entry of ${String(bytes.length)} bytes is no envelope`;
@@ -119,7 +118,6 @@ export class CommandBytes {
     return bytes;
   }
 
-  /** Returns undefined if this release does not support the command. */
   decode(bytes: Uint8Array): Command | undefined {
     const command = this.#known.get(bytes) ?? decodeCommand(payloadText({ payload: bytes }));
     if (command !== undefined) this.#known.set(bytes, command);

@@ -82,7 +82,7 @@ export function comparablePosition(machine: Machine): ComparablePosition {
 /** Encoded directories. Members rarely change, and their names are the longest part of the text. */
 const directoryParts = new WeakMap<Directory, string>();
 
-/** Encodes the metadata. The position of `membership` is the one that release 0.1.0 reads. */
+/** The position of `membership` is the one that release 0.1.0 reads. */
 export function encodeMeta(meta: MachineMeta): string {
   const { directory, ...rest } = meta;
   let part = directoryParts.get(directory);
@@ -175,7 +175,6 @@ export function encodeItemLine(item: Item): string {
   return `${JSON.stringify(item)}\n`;
 }
 
-/** Returns undefined if the line is invalid. */
 export function decodeItemLine(line: string): Item | undefined {
   let value: unknown;
   try {
@@ -188,7 +187,7 @@ export function decodeItemLine(line: string): Item | undefined {
   return typeof key === "string" && typeof text === "string" ? [key, text] : undefined;
 }
 
-/** Builds the state from its parts. Returns the problem, for people, if they do not match. */
+/** Returns an error message if the parts do not match. */
 export function buildMachineState(
   at: { readonly logIndex: number; readonly term: number },
   meta: MachineMeta,

@@ -61,7 +61,6 @@ export interface AppliedEntry {
   readonly result: CommandResult | undefined;
   /** Undefined if the version did not change. */
   readonly delta: StateDelta | undefined;
-  /** True for the first entry of a leader. */
   readonly isEpochStart: boolean;
   readonly isMembership: boolean;
 }
@@ -74,7 +73,6 @@ const nothing: AppliedEntry = {
   isMembership: false,
 };
 
-/** Result of a command before it takes effect. */
 interface Outcome {
   readonly applied: Applied;
   readonly timeMs: number;
@@ -144,8 +142,6 @@ export class Machine {
   }
 
   /**
-   * Applies the next entry.
-   *
    * @throws FatalError 79 if this release does not support the entry. The state is unchanged then.
    */
   applyEntry(entry: Entry): AppliedEntry {
@@ -191,7 +187,6 @@ export class Machine {
     return this.#adopt(entry, this.#outcomeOf(command, envelope));
   }
 
-  /** Computes the result of a command on the current state, without a side effect. */
   #outcomeOf(command: Command, { timeMs: leaderMs, uuid, tag }: Envelope): Outcome {
     const { cluster, leader } = this.#state;
     const timeMs = Math.max(this.#state.timeMs, leaderMs);
@@ -215,7 +210,7 @@ export class Machine {
     return { ...nothing, tag, result: applied.result, delta };
   }
 
-  /** Object spread on the whole state would compute its hash. */
+  /** Avoids object spread on the whole state, which would compute its hash. */
   #advance({ logIndex, term }: Entry, updates: Partial<Omit<MachineState, "hash">>): void {
     const { cluster, leader, timeMs, directory } = this.#state;
     const readHash = this.#hash.reader();
@@ -234,12 +229,10 @@ export class Machine {
   }
 }
 
-/** Payload of the first entry of a leader. */
 export function encodeLeader(leader: EpochLeader): Uint8Array {
   return Buffer.from(JSON.stringify(leader), "utf8");
 }
 
-/** Returns undefined if the payload is invalid. */
 function decodeLeader(envelope: Envelope): EpochLeader | undefined {
   let value: unknown;
   try {
@@ -250,7 +243,6 @@ function decodeLeader(envelope: Envelope): EpochLeader | undefined {
   return readEpochLeader(value);
 }
 
-/** Checks a leader from a log, a snapshot or the state store. */
 export function readEpochLeader(value: unknown): EpochLeader | undefined {
   if (typeof value !== "object" || value === null) return undefined;
   const raw = value as Record<string, unknown>;
@@ -306,7 +298,7 @@ class RollingHash {
     this.#segment = beginAt(hash);
   }
 
-  /** Sets the receiver of changed items. Call it once, before the first change. */
+  /** Call it once, before the first change. */
   onItems(sink: ItemSink): void {
     this.#sink = sink;
   }
@@ -324,7 +316,6 @@ class RollingHash {
     if (this.#changesCount >= unfoldedChangesMax) this.#fold();
   }
 
-  /** Returns a function that computes the hash of the current version, now or later. */
   reader(): () => StateHash {
     const segment = this.#segment;
     const count = segment.deltas.length;
@@ -364,7 +355,6 @@ export class ClusterTime {
   readonly #clock: Pick<Clock, "wallMs" | "monotonicMs">;
   readonly #machine: { readonly state: Pick<Machine["state"], "timeMs"> };
   #stampedMs = 0;
-  /** Monotonic time at which this member first saw the last stamp. */
   #seenAtMs = 0;
 
   constructor(
@@ -376,7 +366,6 @@ export class ClusterTime {
     this.update();
   }
 
-  /** Reads the last stamp after entries were applied. */
   update(): void {
     const { timeMs } = this.#machine.state;
     if (timeMs === this.#stampedMs) return;
@@ -431,7 +420,6 @@ export function movedForGood({ cluster, leader }: Lived, home: Home): Home | und
   return homeOf(leader) === actual ? actual : undefined;
 }
 
-/** The error for linearizable reads after the cluster has moved away. */
 export function movedError(home: Home): MasterError {
   const { code, message, details } = livesElsewhere(home);
   return new MasterError(code, message, details);

@@ -20,15 +20,14 @@ import {
 import type { CurrentMember, PeerAddress } from "../../net/peers/types.js";
 import { keptPlaceIdMin } from "../member.js";
 
-/** A member, without its role in elections. */
 export interface MemberRecord extends PeerAddress {
   /** True for a learner that becomes a voter automatically once it has caught up. */
   readonly promotes: boolean;
   /** Member that it replaces at that time, or {@link noMember}. */
   readonly replaces: MemberId;
   /**
-   * True for a learner that can automatically take the vote of a lost member. Absent = false. A
-   * spare with `promotes` was a voter, and gets its vote back.
+   * True for a learner that can automatically take the vote of a lost member. A spare with
+   * `promotes` was a voter, and gets its vote back.
    */
   readonly spare?: boolean;
   /** Configured zone. Absent if there is none. */
@@ -43,7 +42,7 @@ export interface Directory {
   readonly removed: readonly MemberId[];
 }
 
-/** Absent values stay. */
+/** Absent fields keep their values. */
 export interface RecordChange {
   readonly memberId: MemberId;
   readonly promotes?: boolean;
@@ -60,7 +59,6 @@ export interface MembershipNote {
   readonly set?: readonly RecordChange[];
   /** Description for people. Absent in logs of release 0.1.0. */
   readonly what?: string;
-  /** Requester: the address of a caller, or a part of the master. */
   readonly origin: string;
 }
 
@@ -189,7 +187,7 @@ export function noteOfEntry(data: Uint8Array): MembershipNote | undefined {
   return typeof note === "string" ? undefined : note;
 }
 
-/** Applies a membership entry. If this release cannot, returns the reason for people. */
+/** Returns an error message if this release cannot apply the entry. */
 export function applyMembershipEntry(directory: Directory, data: Uint8Array): Directory | string {
   const change = decodeMembershipChange(data);
   if (change === undefined) return "the membership change is of an unknown format";
@@ -225,7 +223,7 @@ function changedRecord(
   return { ...known, ...set, ...details };
 }
 
-/** Clears the plans of a learner once it is a voter. */
+/** Clears `promotes`, `replaces` and `spare` of a learner that has become a voter. */
 function settled(record: MemberRecord): MemberRecord {
   const { memberId, promotes, replaces, spare = false } = record;
   if (!promotes && replaces === noMember && !spare) return record;
@@ -268,7 +266,6 @@ function parsed(context: Uint8Array): Readonly<Record<string, unknown>> | string
   return value as Record<string, unknown>;
 }
 
-/** Checks a record from a log, a snapshot or the state store. */
 export function readRecord(value: unknown): MemberRecord | undefined {
   if (typeof value !== "object" || value === null || !areFieldsValid(value)) return undefined;
   const { memberId, nodeId, address, promotes, replaces, spare, zone } = value;
@@ -298,7 +295,6 @@ const fieldChecks: Readonly<Record<string, (value: unknown) => boolean>> = {
   zone: (value) => typeof value === "string",
 };
 
-/** True if all present fields of a record have the right types. */
 function areFieldsValid(value: object): value is Partial<RecordChange & { nodeId: unknown }> {
   const fields = value as Record<string, unknown>;
   return Object.entries(fieldChecks).every(
@@ -310,7 +306,7 @@ export function isId(value: unknown): value is MemberId {
   return typeof value === "number" && Number.isSafeInteger(value) && value > noMember;
 }
 
-/** Returns the problem of a stored directory, for people, or undefined if it is valid. */
+/** Returns an error message if a stored directory is invalid. */
 export function directoryProblem(directory: Directory): string | undefined {
   const { membership, members, removed } = directory;
   const ids = allMembers(membership);

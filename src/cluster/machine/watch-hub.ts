@@ -22,7 +22,6 @@ const fieldBytesEstimate = 256;
 export class WatchHub {
   readonly #watchers = new Set<Watcher>();
   #state: ClusterState;
-  /** Deltas in order. The last one leads to the current state. */
   #history: PastDelta[] = [];
   #historyStart = 0;
   #historyBytes = 0;
@@ -63,7 +62,6 @@ export class WatchHub {
     }
   }
 
-  /** See `ControlPlane.watch`. */
   subscribe(fromVersion: number | undefined, sink: ResumingSink): Subscription {
     const watcher: Watcher = { sink, version: fromVersion ?? this.#state.version };
     this.#watchers.add(watcher);

@@ -13,7 +13,6 @@ import type { PeerAddress, PeerHandlers, Transport } from "../../net/peers/types
 import type { ClusterState } from "../../state/model.js";
 import type { MachineState } from "../machine/machine.js";
 
-/** Amount of log after which a snapshot is due. */
 export interface SnapshotPolicy {
   readonly entriesCount: number;
   readonly logBytes: number;
@@ -46,9 +45,7 @@ export interface MemberOptions {
   readonly snapshot: SnapshotPolicy;
   /** Free disk space below which the disk counts as nearly full. */
   readonly diskLowBytes: number;
-  /** Zone of this member's machine, if configured. */
   readonly zone?: string | undefined;
-  /** Software version. */
   readonly release?: string;
   /** Newest feature version that this member reports. Absent = the one of this release. */
   readonly featureVersion?: number;
@@ -67,34 +64,34 @@ export interface OpenDeps {
   readonly newClusterUuid: () => string;
   /** Ends the process with the exit code of the error. */
   readonly onFatal: (error: unknown) => void;
-  /** Optional. Stops routing requests to this member; {@link onFatal} follows. */
+  /** Stops routing requests to this member; {@link onFatal} follows. */
   readonly onQuarantine?: () => void;
   /**
-   * Optional. Other masters invite this member to form a cluster with them: close it and open it
-   * again with these peers. If absent, it stays in its cluster of one.
+   * Other masters invite this member to form a cluster with them: close it and open it again with
+   * these peers. If absent, it stays in its cluster of one.
    */
   readonly onCalled?: (founders: readonly string[]) => void;
-  /** Optional. Receives the duration of one stage of a write. */
+  /** Receives the duration of one stage of a write. */
   readonly onWriteStage?: (stage: "log" | "commit" | "apply", seconds: number) => void;
   /**
-   * Optional. Follows a cluster on the Kubernetes API and takes it over when it moves. If absent,
-   * the member looks for a Raft cluster.
+   * Follows a cluster on the Kubernetes API and takes it over when it moves. If absent, the member
+   * looks for a Raft cluster.
    */
   readonly takeOver?: (
     self: PeerAddress,
     waiting: Waiting & { readonly copy: FollowedCluster },
   ) => Promise<TakenOver>;
   /**
-   * Optional. Compares the state from which a cluster restarts with the copies on the data nodes.
-   * Returns the corrected state and the epoch, which is higher if the data nodes have obeyed a
-   * leader that this state does not know. If absent, the state is used unchanged.
+   * Compares the state from which a cluster restarts with the copies on the data nodes. Returns the
+   * corrected state and the epoch, which is higher if the data nodes have obeyed a leader that this
+   * state does not know. If absent, the state is used unchanged.
    */
   readonly compareWithDataNodes?: (
     cluster: ClusterState,
     leader: { readonly clusterUuid: string; readonly epoch: number },
     waiting: Waiting,
   ) => Promise<{ readonly cluster: ClusterState; readonly epoch: number }>;
-  /** Optional. Resolves a host name. If absent, the transport resolves names. */
+  /** Resolves a host name. If absent, the transport resolves names. */
   readonly resolveHost?: (name: string) => Promise<readonly string[]>;
   /** Absent = the log on the local disk. */
   readonly openWal?: (options: WalOptions) => Promise<OpenedWal>;
@@ -109,7 +106,6 @@ export interface OpenDeps {
 }
 
 export interface Waiting {
-  /** Called when the reason for waiting changes. */
   readonly onWait: (why: string) => void;
   readonly signal: AbortSignal;
 }
@@ -120,7 +116,6 @@ export interface FollowedCluster {
   readonly isReady: boolean;
   /** Starts the copy from this state, and discards any earlier one. Resolves when it is written. */
   begin(state: MachineState): Promise<void>;
-  /** Adds the next entry and its epoch. */
   follow(data: Uint8Array, epoch: number): void;
 }
 

@@ -107,7 +107,6 @@ export class RaftMember implements ClusterMember {
   /** Settles when the log and the state are open, or failed to open. */
   #restoring: Promise<unknown> = Promise.resolve();
   #savingAddresses: Promise<void> = Promise.resolve();
-  /** This member has applied its own removal. */
   #hasAppliedRemoval = false;
   /** The other members have confirmed the removal, or this release is too old. */
   #isRejected = false;
@@ -270,7 +269,6 @@ export class RaftMember implements ClusterMember {
     });
   }
 
-  /** Returns undefined if this member has left its cluster of one to join others. */
   async #restore(formation: FormationRecord): Promise<RunningMember | undefined> {
     const running = await this.#open(formation, false);
     await this.#listening;
@@ -311,7 +309,6 @@ export class RaftMember implements ClusterMember {
     return this.#formation?.featureVersion ?? 1;
   }
 
-  /** True if this member's data is damaged, so that it serves no requests. */
   get isSuspect(): boolean {
     return this.#opened.suspicion !== undefined || this.#quarantine.suspicion !== undefined;
   }
@@ -348,7 +345,6 @@ export class RaftMember implements ClusterMember {
     this.admin.stop();
   }
 
-  /** Writes the applied state and closes everything. */
   async close(): Promise<void> {
     this.#stopped.abort();
     this.endCalls();

@@ -210,7 +210,6 @@ function wireUp(
     readonly wal: Wal;
     readonly machine: Machine;
     readonly node: RaftNode;
-    /** Log entries that were applied before this start. */
     readonly applied: readonly Entry[];
   },
 ): Omit<RunningMember, "memberFinder" | "addressUpdater" | "holdsNothing"> {
@@ -385,10 +384,6 @@ function memberEvents(
   };
 }
 
-/**
- * If this member is the leader, transfers leadership and waits for the new leader, at most
- * `waitMs`.
- */
 export async function handOver(
   { replica, leaderAdmin }: Pick<RunningMember, "replica" | "leaderAdmin">,
   { controlPlane, clock }: { readonly controlPlane: ControlPlane; readonly clock: Clock },

@@ -32,7 +32,6 @@ export interface TakeoverDeps
     Waiting,
     Pick<OpenDeps, "disk" | "clock" | "logger" | "soon">,
     Required<Pick<OpenDeps, "takeOver">> {
-  /** Opens the files and parts of the member without starting them. */
   readonly open: (formation: FormationRecord) => Promise<RunningMember>;
 }
 

@@ -26,7 +26,6 @@ export interface PersistenceDeps {
   readonly policy: SnapshotPolicy;
   readonly clock: Clock;
   readonly log: Logger;
-  /** The applied state, and the source of changed items. */
   readonly machine: Pick<Machine, "state" | "onItems">;
   /**
    * A durable snapshot covers the log up to `compactTo`, so that the core can drop these entries.
@@ -42,10 +41,9 @@ interface SnapshotSize {
 }
 
 /**
- * Stores the applied state beside the log: in the state store, with a short delay, and in
- * snapshots, which allow the log to be shortened. A snapshot is due after enough log entries. It is
- * written in the background: the state is immutable, so new entries can be applied meanwhile. The
- * log can be shortened even if the state store is older than the snapshot, because a restart then
+ * A snapshot is due after enough log entries. It is written in the background: the state is
+ * immutable, so new entries can be applied meanwhile. The state store follows with a short delay.
+ * The log can be shortened even if the store is older than the snapshot, because a restart then
  * uses the snapshot.
  */
 export class Persistence {
@@ -54,7 +52,6 @@ export class Persistence {
   #entriesSince = 0;
   #bytesSince = 0;
   #lastSnapshot: SnapshotSize;
-  /** True if the last snapshot is damaged and must be replaced. */
   #isLastDamaged = false;
   /**
    * Time before which no snapshot is started, after one that did not fit on the disk. Infinity once
@@ -92,7 +89,6 @@ export class Persistence {
     this.#writer.onApplied();
   }
 
-  /** Starts a snapshot if one is due. */
   onBatchApplied(): void {
     const { policy } = this.#deps;
     const due =
@@ -225,7 +221,6 @@ function markOf(state: MachineState, meta: MachineMeta): AppliedMark {
   return { logIndex, term, hash, meta: encodeMeta(meta) };
 }
 
-/** Metadata that is stored with the items in one batch. */
 interface AppliedMark {
   readonly logIndex: number;
   readonly term: number;
@@ -285,7 +280,7 @@ export class StoreWriter {
     this.#onError = deps.onError;
   }
 
-  /** Adds changed items. They must arrive before the applied position is read. */
+  /** They must arrive before the applied position is read. */
   onItems(items: ItemDelta): void {
     for (const [key, value] of items.puts) {
       this.#puts.set(key, value);
@@ -297,7 +292,6 @@ export class StoreWriter {
     }
   }
 
-  /** Schedules a write after entries were applied. */
   onApplied(): void {
     this.#dirty = true;
     if (this.#paused || this.#closed || this.#timer !== undefined) return;

@@ -152,7 +152,6 @@ export interface StoresDeps {
   readonly disk: Disk;
   readonly logger: Logger;
   readonly openKeyValue: OpenKeyValue;
-  /** Runs the callback in the next iteration of the event loop. */
   readonly soon: (callback: () => void) => void;
 }
 
@@ -184,11 +183,7 @@ export interface RestoredMachine {
   readonly raft: RestoredState;
 }
 
-/**
- * Selects the state to start from.
- *
- * @throws FatalError 79 if there is a gap between the newest state and the first log entry.
- */
+/** @throws FatalError 79 if there is a gap between the newest state and the first log entry. */
 export function restoreMachine(from: {
   readonly saved: SavedStates;
   readonly recovered: RecoveredLog;

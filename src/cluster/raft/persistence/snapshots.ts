@@ -28,7 +28,6 @@ import { isOutOfRoom } from "../../../storage/disk.js";
 
 export interface SavedSnapshot extends SnapshotId {
   readonly meta: MachineMeta;
-  /** Size of the body. */
   readonly bytes: number;
 }
 
@@ -66,11 +65,7 @@ export async function writeSnapshot(
   return bytes;
 }
 
-/**
- * Reads a snapshot of this member.
- *
- * @throws MasterError `corrupt` if it is damaged or invalid.
- */
+/** @throws MasterError `corrupt` if it is damaged or invalid. */
 export async function readSnapshot(
   snapshots: SnapshotStore,
   id: SnapshotId,
@@ -190,7 +185,6 @@ async function* piecesOf(
   }
 }
 
-/** Error of a member without a valid state store or snapshot. */
 export function nothingToRestore(floorLogIndex: number, why: string): FatalError {
   const text =
     `the log begins behind position ${String(floorLogIndex)}, and no snapshot reaches that far: ` +
@@ -202,7 +196,6 @@ interface ReceiverDeps extends SnapshotReader {
   readonly snapshots: SnapshotStore;
   readonly transport: Pick<Transport, "fetchSnapshot">;
   readonly logger: Logger;
-  /** Passes the verified state to the Raft core, which decides whether it is used. */
   readonly install: (message: SnapshotMessage, state: MachineState) => void;
   /** The disk has failed; the process must end. */
   readonly onFatal: (error: FatalError) => void;
