@@ -27,7 +27,6 @@ import {
 } from "./types.js";
 
 export interface Leadership {
-  /** All members by ID, including this one. */
   readonly progress: Map<MemberId, Progress>;
   /** All other members, sorted, so that broadcasts need no sorting. */
   peers: readonly Progress[];
@@ -47,7 +46,6 @@ export interface Leadership {
   ageTicks: number;
 }
 
-/** Effects for the next Ready. */
 export interface Outbox {
   sendNow: Message[];
   sendAfterPersist: Message[];
@@ -90,7 +88,6 @@ export interface Core {
   leadership: Leadership | undefined;
 }
 
-/** Returns a follower without a leader. */
 export function createCore(config: RaftConfig, restored: RestoredState): Core {
   assertConfig(config);
   assertMembership(restored.membership);
@@ -122,7 +119,7 @@ export function createCore(config: RaftConfig, restored: RestoredState): Core {
   };
 }
 
-/** Returns a random timeout in [1x, 2x) of the configured one, in ticks. */
+/** In ticks, in [1x, 2x) of the configured timeout. */
 function drawElectionTimeout(config: RaftConfig): number {
   const { electionTimeoutTicks } = config;
   const drawn = electionTimeoutTicks + config.random.below(electionTimeoutTicks);
@@ -135,7 +132,6 @@ export function leadershipOf(core: Core): Leadership {
   return assertDefined(core.leadership, "a leader has leadership state");
 }
 
-/** True if this member may start a campaign. */
 export function isPromotable(core: Core): boolean {
   return isVoter(core.membership, core.memberId) && !core.log.installing;
 }
@@ -160,7 +156,7 @@ export function sendAfterPersist(core: Core, message: Message): void {
   core.outbox.sendAfterPersist.push(message);
 }
 
-/** Records an event for the log. If there are too many, they are dropped. */
+/** Events are only for the log, and are dropped if there are too many. */
 export function emit(core: Core, event: string, fields: RaftEvent["fields"]): void {
   assert(core.outbox.events.length <= eventCountMax, "events are bounded");
   if (core.outbox.events.length < eventCountMax) core.outbox.events.push({ event, fields });

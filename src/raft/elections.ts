@@ -93,7 +93,7 @@ export function learnCommit(core: Core, message: VoteResponseMessage): void {
   }
 }
 
-/** Counts a response to the current campaign. Responses to earlier campaigns are ignored. */
+/** Responses to earlier campaigns are ignored. */
 export function onVoteResponse(core: Core, message: VoteResponseMessage): void {
   assert(core.role !== "leader", "a leader has finished counting");
   const expected = core.role === "candidate" ? "voteResponse" : "preVoteResponse";
@@ -118,8 +118,8 @@ export function isInLease(core: Core): boolean {
 }
 
 /**
- * Grants or rejects a vote. The response waits until the vote is durable. Learners vote too,
- * because the candidate may know of their promotion before they do.
+ * The response waits until the vote is durable. Learners vote too, because the candidate may know
+ * of their promotion before they do.
  */
 export function onVoteRequest(core: Core, message: VoteMessage): void {
   assert(message.term >= core.term, "an old request was refused before");

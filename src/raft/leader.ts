@@ -53,7 +53,7 @@ type Payload = Pick<Entry, "kind" | "data">;
 
 const emptyPayload: Payload = { kind: "normal", data: new Uint8Array(0) };
 
-/** Starts to lead with an empty entry. Its commit also commits all earlier entries. */
+/** The commit of the leader's first, empty entry also commits all earlier entries. */
 export function becomeLeader(core: Core): void {
   assert(core.role === "candidate", "only a candidate is elected");
   assert(core.vote === core.memberId, "a candidate voted for itself");
@@ -111,8 +111,7 @@ function peersOf(progress: ReadonlyMap<MemberId, Progress>, self: MemberId): rea
 }
 
 /**
- * Applies a new configuration to the state of the leader. The commit position and the reads are
- * recalculated, because the quorum has changed.
+ * The commit position and the reads are recalculated, because the quorum has changed.
  *
  * New members get a probe immediately. Otherwise the entry that leaves a joint configuration could
  * be sent to a log that ends before the change.
@@ -148,7 +147,6 @@ function followMember(core: Core, leadership: Leadership, member: MemberId): voi
   leadership.progress.set(member, progress);
 }
 
-/** Sends heartbeats, and checks for a quorum once per election timeout. */
 export function tickLeader(core: Core): void {
   const leadership = leadershipOf(core);
   const { config } = core;
@@ -357,8 +355,8 @@ function isConfirmedByAsking(core: Core, asker: MemberId): boolean {
 }
 
 /**
- * Starts a transfer of leadership to `member`. Proposals are rejected until the transfer ends, so
- * that the member can catch up. The transfer is aborted after one election timeout.
+ * Proposals are rejected until the transfer ends, so that the member can catch up. The transfer is
+ * aborted after one election timeout.
  */
 export function startTransfer(core: Core, member: MemberId): Refusal | undefined {
   const leadership = leadershipOf(core);
@@ -375,7 +373,6 @@ export function startTransfer(core: Core, member: MemberId): Refusal | undefined
   return undefined;
 }
 
-/** Accepts proposals again. */
 function abortTransfer(core: Core): void {
   const leadership = leadershipOf(core);
   assert(leadership.transferTarget !== noMember, "a transfer is under way");

@@ -9,16 +9,13 @@ import type { MemberId, RaftConfig } from "./types.js";
 const kibibyteBytes = 1024;
 const mebibyteBytes = 1024 * kibibyteBytes;
 
-/**
- * Maximum number of events for one Ready. Further events are dropped, because they are only for the
- * log.
- */
+/** Further events of one Ready are dropped, because they are only for the log. */
 export const eventCountMax = 1024;
 
-/** Maximum number of waiting reads on the leader. Further ones are rejected. */
+/** Further reads on the leader are rejected. */
 export const readWaitingCountMax = 65_536;
 
-/** Maximum number of batches that are not durable yet. The driver must stop long before. */
+/** Limits batches that are not durable yet. The driver must stop long before. */
 export const batchOutstandingCountMax = 1_048_576;
 
 /** Payload bytes that stay in memory after a compaction, for followers that are slightly behind. */

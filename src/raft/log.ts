@@ -12,7 +12,6 @@ export interface LogHint {
   readonly term: number;
 }
 
-/** Log changes for the disk, in one Ready. */
 export interface PersistRequest {
   readonly snapshot: SnapshotMeta | undefined;
   readonly entries: readonly Entry[];
@@ -56,7 +55,6 @@ export class RaftLog {
     this.#durability = new Durability(this.lastLogIndex);
   }
 
-  /** The first position in memory. */
   get firstLogIndex(): number {
     return this.#baseLogIndex + 1;
   }
@@ -90,7 +88,6 @@ export class RaftLog {
     return this.#bytes;
   }
 
-  /** True while a snapshot that has replaced the log is not durable yet. */
   get installing(): boolean {
     return this.#installing !== undefined;
   }
@@ -149,9 +146,8 @@ export class RaftLog {
   }
 
   /**
-   * Appends entries from a leader. Returns the last position that is now equal in both logs, or
-   * undefined if the logs differ at `prevLogIndex`. Existing entries stay, so that a delayed
-   * message never shortens the log.
+   * Returns the last position that is now equal in both logs, or undefined if the logs differ at
+   * `prevLogIndex`. Existing entries stay, so that a delayed message never shortens the log.
    */
   maybeAppend(
     prevLogIndex: number,
@@ -340,7 +336,6 @@ function assertContiguous(entries: readonly Entry[], baseLogIndex: number, baseT
 interface Batch {
   readonly mark: number;
   readonly snapshot: SnapshotMeta | undefined;
-  /** This member's votes for itself, which count once the batch is durable. */
   readonly toSelf: readonly VoteResponseMessage[];
   /** Last position of the batch that the log still has unchanged. 0 = none. */
   validTo: number;
@@ -365,7 +360,6 @@ class Durability {
     this.#next = stable + 1;
   }
 
-  /** Everything up to this position is durable. */
   get stable(): number {
     return this.#stable;
   }
@@ -379,7 +373,6 @@ class Durability {
     return this.#batches.length - this.#head;
   }
 
-  /** Records that the log has replaced its entries from `logIndex` on. */
   rewrittenFrom(logIndex: number): void {
     assert(logIndex > 0, "the position before the log is never rewritten");
     this.#next = Math.min(this.#next, logIndex);
@@ -402,7 +395,6 @@ class Durability {
     assert(this.#stable < this.#next, "only entries that were handed out are durable");
   }
 
-  /** Records a batch with all positions up to `lastLogIndex`. */
   handedOut(batch: Batch, lastLogIndex: number): void {
     assert(batch.mark === this.#markHandedOut + 1, "marks increase by one");
     assert(

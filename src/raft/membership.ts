@@ -25,7 +25,6 @@ export type MembershipOutcome =
   | { readonly ok: true; readonly membership: Membership }
   | { readonly ok: false; readonly problem: MembershipProblem };
 
-/** The configuration of a member without a cluster. */
 export const emptyMembership: Membership = {
   voters: [],
   votersOutgoing: [],
@@ -34,7 +33,6 @@ export const emptyMembership: Membership = {
   autoLeave: false,
 };
 
-/** A mutable copy. */
 interface Draft {
   readonly voters: Set<MemberId>;
   readonly votersOutgoing: Set<MemberId>;
@@ -254,7 +252,6 @@ export const leaveJointChange: MembershipChange = {
   context: new Uint8Array(0),
 };
 
-/** True if the change is within the limits of its encoding. */
 export function isEncodable(change: MembershipChange): boolean {
   return (
     change.steps.length <= membershipStepCountMax &&
@@ -264,9 +261,10 @@ export function isEncodable(change: MembershipChange): boolean {
 }
 
 /**
- * Encodes a change for a membership entry. Each change has exactly one encoding. In big endian:
- * version (1 byte), transition (1), number of steps (2), steps (kind 1, member 8), length of the
- * context (4), context.
+ * Each change has exactly one encoding.
+ *
+ * In big endian: version (1 byte), transition (1), number of steps (2), steps (kind 1, member 8),
+ * length of the context (4), context.
  */
 export function encodeMembershipChange(change: MembershipChange): Uint8Array {
   assert(isEncodable(change), "a membership change is within its bounds");
@@ -312,7 +310,6 @@ export function decodeMembershipChange(bytes: Uint8Array): MembershipChange | un
   return change;
 }
 
-/** Decodes the change of a committed entry, which must be valid. */
 export function committedMembershipChange(bytes: Uint8Array): MembershipChange {
   const change = decodeMembershipChange(bytes);
   return assertDefined(change, "a committed membership entry can be decoded");

@@ -252,8 +252,8 @@ function takeReady(core: Core): Ready {
 }
 
 /**
- * Records that everything up to the batch `mark` is durable. Acknowledgements and votes of this
- * member count from now on, and a snapshot in the batch counts as applied.
+ * Acknowledgements and votes of this member count from now on, and a snapshot in the batch counts
+ * as applied.
  */
 function onPersisted(core: Core, mark: number): void {
   const { log } = core;
@@ -330,7 +330,6 @@ function clearOutbox(core: Core): void {
   outbox.events = [];
 }
 
-/** Records that everything up to `logIndex` is applied. Membership changes take effect now. */
 function onApplied(core: Core, logIndex: number): void {
   const { log } = core;
   for (;;) {

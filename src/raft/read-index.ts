@@ -13,7 +13,6 @@ import { readWaitingCountMax } from "./limits.js";
 import { noMember } from "./types.js";
 import type { MemberId, Membership } from "./types.js";
 
-/** A read that waits on the leader, and the member that requested it. */
 export interface ReadRequest {
   readonly from: MemberId;
   readonly requestId: number;
@@ -29,7 +28,6 @@ interface WaitingRead extends ReadAnswer {
   readonly round: number;
 }
 
-/** The reads of one leadership. */
 export class ReadQueue {
   readonly #self: MemberId;
   readonly #acknowledged = new Map<MemberId, number>();
@@ -61,14 +59,12 @@ export class ReadQueue {
     this.#held.push(request);
   }
 
-  /** Adds a read with the current commit position. */
   add(request: ReadRequest, logIndex: number): void {
     assert(this.#waiting.length < readWaitingCountMax, "a full queue refuses before");
     assert(logIndex > 0, "a leader that serves reads has committed an entry");
     this.#waiting.push({ ...request, logIndex, round: this.#round + 1 });
   }
 
-  /** Queues the held reads with the commit position `logIndex`. */
   releaseHeld(logIndex: number): void {
     const held = this.#held;
     this.#held = [];

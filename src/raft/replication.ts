@@ -14,7 +14,6 @@ import type { AppendResponseMessage, Entry, HeartbeatResponseMessage, MemberId }
 
 const noEntries: readonly Entry[] = [];
 
-/** Use `send` to send an append without entries. */
 export type EmptyAppend = "send" | "skip";
 
 /**
@@ -93,9 +92,9 @@ export function flushAppends(core: Core): void {
 }
 
 /**
- * Sends a heartbeat to all members. Its commit position is at most the position that the member has
- * acknowledged, because a member must not commit entries that may differ. In a cluster of one,
- * waiting reads are confirmed immediately.
+ * Its commit position is at most the position that the member has acknowledged, because a member
+ * must not commit entries that may differ. In a cluster of one, waiting reads are confirmed
+ * immediately.
  */
 export function broadcastHeartbeat(core: Core): void {
   sendHeartbeats(core, leadershipOf(core).peers);
@@ -151,7 +150,6 @@ export function answerConfirmedReads(core: Core): void {
   for (const answer of answers) answerRead(core, answer);
 }
 
-/** Tells the requesting member the position that it must apply before the read. */
 export function answerRead(core: Core, { from, requestId, logIndex }: ReadAnswer): void {
   assert(logIndex <= core.log.commit, "a read is of committed state");
   if (from === core.memberId) {
@@ -189,7 +187,6 @@ export function maybeCommit(core: Core): boolean {
   return true;
 }
 
-/** Subtracts committed payloads from the limit for proposals. */
 function releaseUncommitted(core: Core, before: number, after: number): void {
   const leadership = leadershipOf(core);
   assert(after > before, "something is newly committed");
@@ -204,7 +201,6 @@ function releaseUncommitted(core: Core, before: number, after: number): void {
   );
 }
 
-/** Counts the durable entries of this member. */
 export function acknowledgeOwnLog(core: Core): void {
   const leadership = leadershipOf(core);
   const own = leadership.progress.get(core.memberId);
@@ -311,7 +307,7 @@ export function sendTimeoutNow(core: Core, member: MemberId): void {
   send(core, { kind: "timeoutNow", from: core.memberId, to: member, term: core.term });
 }
 
-/** Acknowledges an append or snapshot, once it is durable. */
+/** The acknowledgement waits until the append or snapshot is durable. */
 export function acknowledgeTo(core: Core, leader: MemberId, logIndex: number): void {
   assert(core.role !== "leader", "a leader sends no acknowledgements");
   assert(logIndex <= core.log.lastLogIndex, "only entries in the log are acknowledged");

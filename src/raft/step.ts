@@ -61,16 +61,14 @@ function onNewTerm(core: Core, message: Message): boolean {
   return true;
 }
 
-/** Returns the leader of the message's term, if the message is from a leader. */
 function leaderOf(message: Message): MemberId {
   const { kind, from } = message;
   return kind === "append" || kind === "heartbeat" || kind === "snapshot" ? from : noMember;
 }
 
 /**
- * Responds to a message from an earlier term. This can be the only way for an old leader or
- * pre-candidate to get the current term, because pre-votes and leases keep requests for votes from
- * spreading it.
+ * A response can be the only way for an old leader or pre-candidate to get the current term,
+ * because pre-votes and leases keep requests for votes from spreading it.
  */
 function onOldTerm(core: Core, message: Message): void {
   const { kind, from } = message;
@@ -91,7 +89,7 @@ function onOldTerm(core: Core, message: Message): void {
   }
 }
 
-/** Returns the reason to ignore a message, or undefined. The network can cause invalid messages. */
+/** The network can cause invalid messages. */
 function ignoreReason(core: Core, message: Message): string | undefined {
   if (message.to !== core.memberId) return "not-for-this-member";
   if (message.from === core.memberId && message.kind !== "transferLeader") return "from-itself";

@@ -59,7 +59,7 @@ export interface MembershipChange {
   readonly context: Uint8Array;
 }
 
-/** Description of a snapshot. The core never has its data. */
+/** The core never has the data of a snapshot. */
 export interface SnapshotMeta {
   readonly logIndex: number;
   readonly term: number;
@@ -182,14 +182,13 @@ export interface ReadState {
 /** A learner is a follower that is not in `voters`. */
 export type Role = "follower" | "preCandidate" | "candidate" | "leader";
 
-/** State for observers. A Ready contains it only if it has changed. */
+/** A Ready contains this state only if it has changed. */
 export interface SoftState {
   readonly role: Role;
   readonly leader: MemberId;
   readonly term: number;
 }
 
-/** An event for logs and metrics. */
 export interface RaftEvent {
   /** Stable name, such as `became-leader` or `append-rejected`. */
   readonly event: string;
@@ -274,7 +273,6 @@ export type ProposeResult =
   | { readonly ok: true; readonly firstLogIndex: number; readonly term: number }
   | { readonly ok: false; readonly reason: Refusal };
 
-/** The leader's view of a member. */
 export interface ProgressView {
   readonly member: MemberId;
   readonly match: number;
@@ -299,7 +297,6 @@ export interface RaftStanding {
   readonly lastLogIndex: number;
 }
 
-/** Read-only state of the core, for the driver and for tests. */
 export interface RaftView extends RaftStanding {
   readonly vote: MemberId;
   readonly leader: MemberId;
@@ -318,7 +315,6 @@ export interface RaftView extends RaftStanding {
 
 /** All methods are synchronous. */
 export interface RaftNodeApi {
-  /** Call this once per tick. */
   tick(): void;
   /** Outdated and impossible messages are ignored. */
   step(message: Message): void;
@@ -332,7 +328,7 @@ export interface RaftNodeApi {
    * timeout.
    */
   readIndex(requestId: number): ProposeResult | { readonly ok: true };
-  /** Starts a transfer. `softState` shows when it is complete. */
+  /** `softState` shows when the transfer is complete. */
   transferLeadership(to: MemberId): { readonly ok: boolean; readonly reason?: Refusal };
   hasReady(): boolean;
   ready(): Ready;
