@@ -11,7 +11,6 @@ import {
   type TextCodec,
 } from "./codec.js";
 
-/** The previous secret of a token, which stays valid for a while. */
 interface FormerSecret {
   readonly hash: string;
   readonly expiresAtMs: number;

@@ -27,7 +27,6 @@ export interface NodeFilter {
   readonly attribute: string;
   /** At least one. `*` matches any characters. */
   readonly values: readonly string[];
-  /** Name of the setting. */
   readonly key: string;
 }
 
@@ -56,13 +55,11 @@ export interface IndexAllocationSettings {
   readonly filters: NodeFilters;
   /** Allowed tiers, the preferred one first. Empty = any. */
   readonly tiers: readonly string[];
-  /** Name of the setting with the tiers. */
   readonly tiersSetting: string;
   /** True while a full disk blocks writes. */
   readonly readOnlyAllowDelete: boolean;
 }
 
-/** The setting for `IndexSettings.delayedTimeoutMs`. */
 export const delayedTimeoutKey: string = ofIndex.delayedTimeout.key;
 export const delayedTimeoutDefaultMs: number = ofIndex.delayedTimeout.fallback;
 export const delayedTimeoutForm: SettingForm<number> = ofIndex.delayedTimeout.form;
@@ -144,7 +141,6 @@ export function replaceLostMastersAfterMs(settings: Settings): number {
   return form.parse(settings[key] ?? "") ?? fallback;
 }
 
-/** Returns all cluster settings that have a default. */
 export function clusterDefaults(settings: Settings): SettingDefault[] {
   const { nodeIncomingRecoveries: incoming, nodeOutgoingRecoveries: outgoing } = cluster;
   const nodeRecoveries = String(read(settings, cluster.nodeRecoveries));
@@ -197,7 +193,6 @@ export function indexSettingProblem(
     : filterProblem(filterPrefixes.index, key, featureVersion);
 }
 
-/** True for a filter that needs the feature `addressFilters`. */
 export function isAddressFilter(key: string): boolean {
   const filters = Object.values(filterPrefixes).map((prefix) => filterKey(prefix, key));
   return filters.some((filter) => addressAttributes.includes(filter?.attribute ?? ""));

@@ -19,7 +19,6 @@ import { indexFields, indexSettings } from "./settings-table.js";
 import { outlineOf, type Template, templateKey } from "./template.js";
 import type { IndexCreate } from "./commands/indices.js";
 
-/** The combined content of several templates. */
 export interface ResolvedTemplate {
   /** By flat name. */
   readonly settings: ReadonlyMap<string, string>;
@@ -33,7 +32,6 @@ export interface RequestedIndex extends Pick<IndexCreate, "mappings" | "aliases"
   readonly settings: RequestedSettings;
 }
 
-/** The part of a template that applies to indices. */
 export interface TemplatePart {
   readonly settings?: unknown;
   readonly mappings?: unknown;
@@ -87,9 +85,7 @@ export function partsOf(body: JsonObject, state: ClusterState): readonly Templat
   return [...components, template ?? {}];
 }
 
-/**
- * Combines the parts. Later ones override earlier ones. @throws MasterError for an invalid part.
- */
+/** Later ones override earlier ones. @throws MasterError for an invalid part. */
 export function resolved(parts: readonly TemplatePart[]): ResolvedTemplate {
   return parts.reduce<ResolvedTemplate>((below, part) => {
     const settings = new Map(below.settings);
@@ -123,7 +119,6 @@ function legacyTemplates(name: string, { templates }: ClusterState): readonly Te
   return sortedBy(all, (one) => one.name).sort((a, b) => orderOf(a) - orderOf(b));
 }
 
-/** Parses the body as the client sent it. */
 export function bodyOf({ body }: Template): JsonObject {
   return parseCanonical(body, limits.jsonDepthMax) ?? {};
 }

@@ -7,7 +7,6 @@
  */
 import { compareStrings } from "../base/sorted.js";
 
-/** Converts between a value and its JSON tree. */
 export interface Codec<T> {
   encode(value: T): unknown;
   /**
@@ -17,7 +16,6 @@ export interface Codec<T> {
   decode(json: unknown): T | undefined;
 }
 
-/** Converts between a value and its canonical text. */
 export interface TextCodec<T> extends Codec<T> {
   text(value: T): string;
   /** Returns undefined if `text` is no JSON, or does not have exactly this form. */
@@ -120,7 +118,6 @@ export function optional<T>(codec: Codec<T>): Optional<T> {
   return { ...codec, isOptional: true };
 }
 
-/** An object with exactly these fields. */
 export function object<T extends object>(fields: Fields<T>): Codec<T> {
   const known = Object.entries(fields) as readonly (readonly [string, Codec<unknown>])[];
   const declared = known.map(([key, codec]) => ({ key, codec, isOptional: "isOptional" in codec }));
@@ -184,7 +181,6 @@ export function withText<T>(codec: Codec<T>): TextCodec<T> {
   };
 }
 
-/** Returns undefined if `text` is no JSON. No JSON text has this value. */
 function parseJson(text: string): unknown {
   try {
     return JSON.parse(text) as unknown;

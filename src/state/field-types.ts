@@ -106,7 +106,6 @@ export function isFieldType(type: string): boolean {
 }
 
 interface Place {
-  /** Name of the field. */
   readonly name: string;
   readonly type: string;
 }
@@ -158,7 +157,7 @@ function requireStrict({ name, type }: Place, field: JsonObject): void {
   if (unknown !== undefined) throw unsupported(`Mapping definition for [${name}]`, [unknown]);
 }
 
-/** Analyzers that follow from others are returned, too. */
+/** Adds the analyzers that OpenSearch derives from the given ones. */
 function withAnalyzers(field: JsonObject): JsonObject {
   const { analyzer, search_analyzer: search, search_quote_analyzer: quote } = field;
   if (search === undefined && quote === undefined) return field;
@@ -224,7 +223,7 @@ function valueOf(kind: string, text: string): unknown {
   return kind === "int" || kind === "float" ? Number(text) : text;
 }
 
-/** Returns undefined for a value that has the same meaning as none. */
+/** Returns undefined for a value that is equivalent to an omitted parameter. */
 function checkedValue(kind: string, value: unknown, place: ValuePlace): unknown {
   const { key, name, type } = place;
   if (value === null) {
@@ -319,7 +318,6 @@ function oneOf(allowed: readonly string[], value: unknown, key: string): string 
   throw mappingError(`Unknown value [${text}] for field [${key}] - accepted values are [${list}]`);
 }
 
-/** Returns a value of a mapping for a message or a comparison. */
 export function textOf(value: unknown): string {
   return typeof value === "string" ? value : JSON.stringify(value);
 }

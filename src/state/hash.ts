@@ -25,7 +25,6 @@ export function hashItems(items: Iterable<readonly [string, string]>, h: TextHas
   return sum.hash;
 }
 
-/** Computes the hash of items that arrive one by one. */
 export class ItemSum {
   readonly #h: TextHash;
   #sum = 0n;

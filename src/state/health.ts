@@ -291,7 +291,6 @@ function publicTotals(totals: Totals): ShardTotals {
   return { status, ...counts, totalShards };
 }
 
-/** Returns the reason why a copy is unassigned, or an empty text if it is unknown. */
 export function whyUnassigned({ noPlace, detail }: UnassignedCopy): string {
   return noPlace === true ? "the rules allow no data node; see shard explain" : detail;
 }

@@ -18,7 +18,6 @@ export interface HeldShard {
 export type HeldBy = (nodeId: string) => readonly HeldShard[];
 
 export class Holdings {
-  /** Index names by number. The numbers of deleted indices are reused. */
   readonly #names: string[] = [];
   readonly #numbers = new Map<string, number>();
   readonly #free: number[] = [];
@@ -27,7 +26,7 @@ export class Holdings {
   /** Returns the prepared holdings of this state, or computes them. */
   static of(state: ClusterState): Holdings {
     const known = prepared.get(state);
-    // They will follow the next states, so another caller needs its own.
+    // The holdings change with later states, so callers cannot share them.
     prepared.delete(state);
     if (known !== undefined) return known;
     const holdings = new Holdings();

@@ -33,7 +33,6 @@ export function requireTaker(state: ClusterState, index: NewIndex): void {
   throw new MasterError("wrong_state", text, { index: index.name });
 }
 
-/** Returns warnings about the allocation of a new index. */
 export function outlookOf(state: ClusterState, index: NewIndex): string[] {
   const { nodes, withoutRecovery } = suitableNodes(state, index);
   const keepers = keepersOf(state, index);
@@ -140,19 +139,15 @@ function keepsFiles(indexName: string): string {
   );
 }
 
-/** Part of each of these warnings, by which clients recognize them. */
+/** Clients recognize warnings about unallocatable copies by this text. */
 export const neverAllocated = "can never be allocated";
 
-/** The limit on copies of one shard, and the reason for it. */
 interface Bound {
   readonly count: number;
   readonly why: string;
 }
 
-/**
- * Returns warnings about replicas. Empty if every copy can be allocated, or if there are no data
- * nodes yet.
- */
+/** Empty if every copy can be allocated, or if there are no data nodes yet. */
 export function replicaOutlook(
   state: ClusterState,
   { name, settings }: { readonly name: string; readonly settings: IndexSettings },
@@ -218,7 +213,6 @@ function copyingNodesCount({ nodes }: ClusterState): number {
   return count;
 }
 
-/** Returns the setting that stops the allocation of replicas. */
 function disabledBy({ settings }: ClusterState, ofIndex: IndexSettings): string | undefined {
   const own = indexAllocationSettings(ofIndex).allocationEnable;
   const enable = own ?? allocationSettings(settings).allocationEnable;
@@ -275,7 +269,6 @@ function intentText({ nodeId }: NodeRecord, { intents }: ClusterState): string |
   return undefined;
 }
 
-/** Returns the strictest limit on copies of one shard. */
 function boundOf(
   nodes: readonly NodeRecord[],
   asked: { readonly state: ClusterState; readonly copies: number; readonly why: string },

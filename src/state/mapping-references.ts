@@ -22,7 +22,6 @@ const builtIn: Readonly<Record<"analyzer" | "normalizer" | "similarity", Readonl
 };
 
 interface NamedField {
-  /** Full name. */
   readonly name: string;
   readonly field: JsonObject;
 }

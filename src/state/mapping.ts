@@ -8,7 +8,6 @@ import { parseJson } from "../base/exact-number.js";
 import { limits } from "./limits.js";
 import type { FieldMapping, Mappings } from "./model.js";
 
-/** A mapping in OpenSearch's format: `properties`, and parameters for whole documents. */
 export type MappingTree = JsonObject;
 
 /** Returns the fields for gRPC clients. Other parameters are omitted. */
@@ -72,7 +71,6 @@ function toTree(fields: Readonly<Record<string, FieldMapping>>): MappingTree {
   return entries.length === 0 ? {} : { properties: Object.fromEntries(entries) };
 }
 
-/** Values of parameters that are omitted. */
 type Defaults = Readonly<Record<string, unknown>>;
 
 /** Parameters of a field that cannot change, because existing documents were indexed with them. */

@@ -4,14 +4,12 @@ import { hasCapability, type NodeRecord } from "./model.js";
 import { hostPortText } from "../base/host-port.js";
 
 export interface FilterObjection {
-  /** Name of the setting. */
   readonly key: string;
   readonly text: string;
 }
 
 const addressAttributes: readonly string[] = ["_ip", "_host_ip", "_publish_ip"];
 
-/** Returns undefined if the node passes all filters. */
 export function filterObjection(
   { include, require, exclude }: NodeFilters,
   node: NodeRecord,

@@ -16,7 +16,7 @@ const aliasParameters: readonly string[] = [
   ...["filter", "routing", "index_routing", "search_routing", "is_write_index", "is_hidden"],
 ];
 
-/** Parses one alias. @throws MasterError `invalid_argument` with the invalid field. */
+/** @throws MasterError `invalid_argument` with the invalid field. */
 export function parseAlias(name: string, given: unknown): GivenAlias {
   const said = given ?? {};
   if (!isJsonObject(said)) throw wrong(name, "must be described by an object");
@@ -41,9 +41,7 @@ export function parseAlias(name: string, given: unknown): GivenAlias {
   };
 }
 
-/**
- * Parses the aliases of a new index. @throws MasterError `invalid_argument` with the invalid field.
- */
+/** @throws MasterError `invalid_argument` with the invalid field. */
 export function parseAliases(given: JsonObject): {
   readonly aliases: Readonly<Record<string, string>>;
   readonly aliasOptions?: Readonly<Record<string, AliasOptions>>;

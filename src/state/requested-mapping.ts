@@ -59,7 +59,6 @@ function withoutDots(holder: JsonObject): JsonObject {
   return fields.size === 0 ? holder : { ...holder, properties: Object.fromEntries(fields) };
 }
 
-/** Returns the fields of an object, or an empty object. */
 function checkedGroup({ properties = {} }: Group, isRoot = false): JsonObject {
   if (Array.isArray(properties) && properties.length === 0) return {};
   if (!isJsonObject(properties)) {
@@ -269,7 +268,6 @@ function joinedByName(lower: readonly unknown[], upper: readonly unknown[]): rea
   return [...new Map([...lower, ...upper].map((one) => [nameOf(one), one])).values()];
 }
 
-/** Returns the only key of an object such as `{"strings": {...}}`. */
 function nameOf(named: unknown): string | undefined {
   return isJsonObject(named) ? Object.keys(named)[0] : undefined;
 }

@@ -32,14 +32,12 @@ import { upgradeNeeded } from "./versions.js";
 
 export type SettingScope = "cluster" | "index";
 
-/** Changes by name. Null resets a setting to its default. */
 type Changes = Readonly<Record<string, string | null>>;
 type Stored = Readonly<Record<string, string>>;
 
 interface CheckedSetting {
-  /** Full name. */
   readonly key: string;
-  /** The value to store. Null resets the setting to its default. */
+  /** Null resets the setting to its default. */
   readonly value: string | null;
   /** Undefined for a name that is not in the table. */
   readonly row: OwnedSetting | undefined;
@@ -63,7 +61,6 @@ export function settingRows(scope: SettingScope): readonly OwnedSetting[] {
   return [...rows[scope].values()].sort((a, b) => (a.key < b.key ? -1 : 1));
 }
 
-/** Returns a message if the setting is invalid. */
 export function checkSetting(
   scope: SettingScope,
   name: string,
@@ -92,7 +89,6 @@ export function isKnownSetting(scope: SettingScope, name: string, value: string 
   return scope === "cluster" ? isClusterName(name) : isIndexName(name);
 }
 
-/** Adds the optional prefix `index.` to the name of an index setting. */
 export function fullName(scope: SettingScope, name: string): string {
   if (scope === "cluster" || name.startsWith("index.")) return name;
   const key = `index.${name}`;
@@ -168,7 +164,6 @@ interface Target {
   readonly featureVersion: number;
 }
 
-/** @throws MasterError for the first invalid setting. */
 function checkAll(changes: Changes, target: Target): readonly NamedSetting[] {
   const checked = new Map<string, NamedSetting>();
   for (const [name, value] of Object.entries(changes)) {
@@ -291,13 +286,12 @@ export function checkIndexSettings(
   return { patch, numberOfShards, warnings };
 }
 
-/** True if the request contains a number of replicas, or resets it to the default. */
 export function hasReplicas({ fields, named }: RequestedSettings): boolean {
   const names = Object.keys(named).map((name) => fullName("index", name));
   return fields.numberOfReplicas !== undefined || names.includes(indexFields.numberOfReplicas.key);
 }
 
-/** Returns the settings of a new index. @throws MasterError for the first invalid setting. */
+/** @throws MasterError for the first invalid setting. */
 export function newIndexSettings(
   requested: RequestedSettings,
   state: ClusterState,
@@ -318,7 +312,7 @@ export function newIndexSettings(
 }
 
 /**
- * Returns a change of index settings. `stored` is undefined if this member does not know the index.
+ * `stored` is undefined if this member does not know the index.
  *
  * @throws MasterError for the first invalid setting.
  */
@@ -420,7 +414,7 @@ function isField(row: OwnedSetting | undefined): boolean {
   return Object.values(fieldRows).some((field) => field === row);
 }
 
-/** Adds a setting to the fields. The other parts of compression and tiering stay unchanged. */
+/** The other parts of compression and tiering stay unchanged. */
 function withField(
   before: RequestedFields,
   { row, value }: CheckedSetting,

@@ -7,11 +7,9 @@ import { MasterError } from "../base/errors.js";
 import { isJsonNumber } from "../base/exact-number.js";
 
 export interface SettingForm<T> {
-  /** Allowed values, as in "use ...". */
   readonly allowed: string;
   /** Upper case is allowed, and stored as lower case. */
   readonly isCaseless?: true;
-  /** Returns undefined for a value that is not allowed. */
   parse(text: string): T | undefined;
 }
 

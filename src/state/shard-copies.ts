@@ -137,13 +137,11 @@ export type Cause = Pick<MoveRecord, "reason" | "plan" | "origin">;
 /** An event of one copy, for the history of the shard. */
 export type Step = Pick<MoveRecord, "event" | "slot" | "allocationId" | "fromNode" | "toNode">;
 
-/** The steps of one change, in order. */
 export interface History {
   readonly steps: readonly Step[];
   readonly cause: Cause;
 }
 
-/** Returns a step that leads to the node of `copy`. */
 export function stepTo(event: MoveEvent, copy: ShardCopy, fromNode: string): Step {
   const { slot, allocationId, nodeId } = copy;
   return { event, slot, allocationId, fromNode, toNode: nodeId };
@@ -173,7 +171,6 @@ export function lossSteps(
   ];
 }
 
-/** Returns the promotion of another copy, if the primary has changed. */
 export function promotionSteps(before: ShardRecord, after: ShardRecord): readonly Step[] {
   const was = assertDefined(primaryOf(before), "a shard has a primary");
   const is = assertDefined(primaryOf(after), "a shard has a primary");
@@ -418,7 +415,6 @@ export interface Loss {
   readonly detail: string;
 }
 
-/** Cancels an initializing copy or a move. */
 export function cancelCopy(shard: ShardRecord, copy: InitializingCopy, nowMs: number): ShardRecord {
   assert(!shard.inSync.includes(copy.allocationId), "an in-sync copy is never cancelled");
   return loseCopy(shard, copy, { reason: "allocation_cancelled", nowMs, detail: "" });

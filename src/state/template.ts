@@ -24,7 +24,6 @@ export const templateCodec: TextCodec<Template> = withText(
   object<Template>({ kind: templateKindCodec, name: string, body: string }),
 );
 
-/** Links from a template to indices and components. */
 export interface TemplateOutline {
   readonly indexPatterns: readonly string[];
   /**

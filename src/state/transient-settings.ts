@@ -13,7 +13,7 @@ export interface SettingLayers {
 }
 
 const markPrefix = "transient.";
-/** Precedes a persistent value, so that it differs from none. */
+/** Precedes a persistent value, to distinguish an empty value from a missing one. */
 const valuePrefix = "=";
 
 const layersOfSettings = new WeakMap<Settings, SettingLayers>();
@@ -96,5 +96,4 @@ export function overridingTransient(settings: Settings, changes: Changes): Chang
     : { ...changes, ...Object.fromEntries(marks.map((mark) => [mark, null])) };
 }
 
-/** True for an entry that only this file uses. */
 export { isMark as isTransientMark };

@@ -8,7 +8,6 @@ import { limits } from "./limits.js";
 import type { ShardRef } from "./model.js";
 import { rejection, type Rejection } from "./outcome.js";
 
-/** Characters that OpenSearch rejects in index names. */
 const forbiddenInIndexNames = ["\\", "/", "*", "?", '"', "<", ">", "|", " ", ",", "#", ":"];
 
 /** `where` names the value. `problem` continues the sentence. */
@@ -200,7 +199,6 @@ function hasControl(text: string): boolean {
   return /\p{Control}/u.test(text);
 }
 
-/** Makes a name safe for a message. */
 function printable(text: string): string {
   return text.slice(0, limits.indexNameBytesMax).replace(/[\p{Control}\p{Surrogate}]/gu, "?");
 }

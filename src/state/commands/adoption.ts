@@ -69,7 +69,6 @@ export interface IndexAdopt extends NewIndex {
   readonly shards: readonly AdoptedShard[];
 }
 
-/** A copy on a data node that belongs to no index. */
 export interface StrayShard {
   readonly nodeId: string;
   readonly shard: number;

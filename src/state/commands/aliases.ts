@@ -27,7 +27,6 @@ import type { CommandTable } from "./definition.js";
 
 /** A step of a change. Names are complete: callers have resolved patterns. */
 export type AliasAction =
-  /** Adds an alias to an index, or replaces it. */
   | {
       readonly action: "add";
       readonly indexName: string;
@@ -95,7 +94,6 @@ export function optionsOf(
   return Object.hasOwn(aliasOptions, alias) ? (aliasOptions[alias] ?? {}) : {};
 }
 
-/** Checks the aliases of a new index, without the state. */
 export function newAliasesProblem(
   { name, aliases, aliasOptions = {} }: Pick<IndexRecord, "name" | "aliases" | "aliasOptions">,
   featureVersion: number,
@@ -321,7 +319,6 @@ function aliasesOf(index: Pick<IndexRecord, "aliases" | "aliasOptions">): Aliase
   return new Map(aliases);
 }
 
-/** Equal aliases have equal texts. */
 function textOf(aliases: AliasesOfIndex): string {
   const entries = [...aliases].map(([alias, { filter, options }]) => {
     const { indexRouting, searchRouting, isWriteIndex, isHidden } = options;

@@ -65,7 +65,6 @@ import { mappingsProblem } from "./mappings.js";
 import { rolledOver, rolloverCodec, rolloverProblem, type Rollover } from "./rollover.js";
 import { placeNewCopies, type NewCopyPlace } from "./shard-assign.js";
 
-/** The parts of an index that a command creates. */
 export interface NewIndex {
   readonly name: string;
   readonly settings: IndexSettings;
@@ -191,7 +190,6 @@ export function exactMappingsProblem(state: Versioned, mappings: Mappings): Reje
   );
 }
 
-/** Checks a new index, without the state. */
 export function newIndexProblem(index: NewIndex, featureVersion: number): Rejection | undefined {
   const shards = { min: 1, max: limits.shardsPerIndexCountMax };
   return firstOf(
@@ -289,7 +287,7 @@ function hasHealthyDataNode({ before }: Draft): boolean {
   return false;
 }
 
-/** Saves a separate log entry, with which the leader would mark the shard. */
+/** Marks the primary as `noPlace` now, which saves the leader a separate log entry. */
 function withoutPlace(shard: ShardRecord): ShardRecord {
   const primary = primaryOf(shard);
   return primary?.state === "UNASSIGNED" ? withCopy(shard, { ...primary, noPlace: true }) : shard;
@@ -311,7 +309,6 @@ export function newIndexConflict(
   );
 }
 
-/** Returns an index whose copies are all unassigned. */
 export function newIndexRecord(draft: Draft, index: NewIndex): IndexRecord {
   const { nowMs, uuid } = draft.context;
   const settings = withDelay(index.settings, index.settings.custom);

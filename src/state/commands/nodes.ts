@@ -42,7 +42,7 @@ import {
 } from "../validation.js";
 import type { CommandTable } from "./definition.js";
 
-/** Nodes can repeat it. */
+/** Idempotent: a node can register again. */
 export interface NodeRegister {
   readonly kind: "node.register";
   readonly nodeId: string;
@@ -78,7 +78,6 @@ export interface NodeVerdict {
   readonly incarnation: number;
 }
 
-/** Replaces the list of dangling shards of a node. */
 export interface NodeDangling {
   readonly kind: "node.dangling";
   readonly epoch: number;

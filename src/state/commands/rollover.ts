@@ -41,7 +41,6 @@ interface WithAliases extends Pick<IndexRecord, "aliases"> {
   readonly aliasOptions?: Readonly<Record<string, AliasOptions>>;
 }
 
-/** Aliases after a rollover. */
 interface RolledOver {
   readonly next: WithAliases;
   readonly previous: Pick<IndexRecord, "name" | "aliases" | "aliasOptions">;

@@ -82,7 +82,6 @@ import {
 import { isEnabled, upgradeNeeded } from "../versions.js";
 import type { CommandTable } from "./definition.js";
 
-/** A node for a copy of a new index. */
 export interface NewCopyPlace {
   readonly shard: number;
   readonly slot: number;
@@ -209,7 +208,6 @@ function assignmentProblem(item: Assignment): Rejection | undefined {
   );
 }
 
-/** The shard after a decision, with the steps of the change, or the reason for a rejection. */
 type Decided =
   { readonly shard: ShardRecord; readonly steps: readonly Step[] } | { readonly why: Rejection };
 
@@ -277,7 +275,6 @@ function decideAssign(subject: Subject, copy: ShardCopy, item: AssignmentOf<"ass
   };
 }
 
-/** A step of the copy in a slot to another node, where it has another allocation ID. */
 function stepOnto(
   event: MoveEvent,
   old: ShardCopy,

@@ -291,7 +291,8 @@ function start(draft: Draft, item: ShardStartedItem): ItemResult {
   const problem = startProblem(shard, { copy, primaryTerm: item.primaryTerm, isLate });
   if (problem !== undefined) return rejected(shardRejection(index, shard, problem));
   const source = copyInSlot(shard, copy.relocatesSlot);
-  // Only the end of a move is a step: other copies had theirs when they were assigned.
+  // Only the end of a move is recorded in the history. Other copies were recorded when they were
+  // assigned.
   const steps = source === undefined ? [] : [stepTo("moved", copy, source.nodeId)];
   const origin = `node ${copy.nodeId}`;
   const cause = { reason: "the new copy is complete", plan: "", origin };

@@ -17,7 +17,6 @@ import { invalid, wordProblem } from "../validation.js";
 import { exactNumberProblem, introducedBy } from "../versions.js";
 import type { CommandTable } from "./definition.js";
 
-/** Creates or replaces a template. */
 export interface TemplateSet {
   readonly kind: "template.set";
   readonly template: TemplateKind;

@@ -15,7 +15,6 @@ export interface TokenSet {
   readonly kind: "token.set";
   readonly name: string;
   readonly role: AccessRole;
-  /** SHA-256 of the secret. */
   readonly hash: string;
   /** 0 = never. */
   readonly expiresAtMs: number;
@@ -124,7 +123,9 @@ function secretProblem(draft: Draft, hash: string): Rejection | undefined {
   return undefined;
 }
 
-/** With two roles, the list of tokens would show only one of them. */
+/**
+ * A token cannot change its role: the list of tokens would show only one role for its two secrets.
+ */
 function roleProblem({ name, role }: AccessToken, newRole: string): Rejection {
   const text =
     `token [${name}] has role [${role}]: its former secret cannot stay valid beside one with ` +

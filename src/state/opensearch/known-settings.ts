@@ -73,7 +73,6 @@ function settingOf(line: string, scope: Scope, changes: SettingChanges): KnownSe
   return { key: scope === "index" ? `index.${name}` : name, kind, fallback, changes };
 }
 
-/** Returns undefined if OpenSearch has no such setting. */
 export function knownSetting(scope: Scope, key: string): KnownSetting | undefined {
   const { byKey, families } = knownSettingsOf(scope);
   return key.includes("*") ? undefined : (byKey.get(key) ?? families.find((one) => isOf(one, key)));

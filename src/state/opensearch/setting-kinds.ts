@@ -78,7 +78,6 @@ const checks: Readonly<Record<string, Check>> = {
   },
 };
 
-/** Returns a message if OpenSearch does not accept the value of a setting. */
 export function valueProblem(key: string, kind: string, text: string): ValueProblem | undefined {
   const [name = "", range = ""] = kind.split(":");
   return checks[name]?.({ key, text, range });
