@@ -5,9 +5,7 @@
  */
 import { assert } from "../base/assert.js";
 
-/**
- * Number of objects in the log. This is part of the format, so every release uses the same number.
- */
+/** This is part of the format, so every release uses the same number. */
 export const ringPlacesCount = 8192;
 /** Maximum text in one object. etcd rejects requests over 1.5 MiB. */
 export const objectTextLengthMax = 1_000_000;
@@ -34,12 +32,11 @@ export const burstBytesMax: number = 64_000_000;
 /** Part of the burst that snapshots leave to the log. */
 export const logReservedBytes: number = 8_000_000;
 
-/** Maximum number of waiting proposals. Further ones are rejected. */
+/** Further proposals are rejected. */
 export const waitingProposalsMax = 20_000;
-/** Maximum number of waiting reads. Further ones are rejected. */
+/** Further reads are rejected. */
 export const waitingReadsMax = 50_000;
 export const requestTimeoutMs = 2000;
-/** Delay after a failed request. */
 export const retryMs = 100;
 /** Delay after several failed requests in a row. */
 export const patientRetryMs = 1000;
@@ -47,9 +44,7 @@ export const patientRetryMs = 1000;
 export const idleReadMs = 5000;
 /** Time after which failing requests are reported. */
 export const troubleMs = 3000;
-/**
- * Maximum time for writing the first snapshot of a rewritten log. Until then, other masters wait.
- */
+/** Other masters wait this long for the first snapshot of a rewritten log. */
 export const snapshotPatienceMs = 120_000;
 /** Maximum number of positions that a slow member reads at the same time. */
 export const positionsFetchedMax = 16;
@@ -122,7 +117,7 @@ export const cancelledMoveMs = 5000;
 
 /** Time limit for reading the log on the Kubernetes API. */
 export const surveyMs = 60_000;
-/** Delay after a failed write to that log. It doubles with each consecutive failure. */
+/** Delay after a failed write to that log, doubled with each consecutive failure. */
 export const logRetryMs = 50;
 export const logRetryMaxMs = 1000;
 /** Interval at which the leader checks whether a move must be continued. */
@@ -141,17 +136,17 @@ export const tailEntriesMax = 200;
 
 /** Interval at which token and certificate files are read again, because they rotate. */
 export const credentialsRereadMs = 60_000;
-/** Connections for single requests. Each watch has a separate connection. */
+/** For single requests. Each watch has a separate connection. */
 export const connectionsMax = 8;
 /** Connections that only urgent requests use, so that these never wait for a free one. */
 export const urgentConnectionsMax = 2;
 /** Wait after a 429 response without a valid `Retry-After`. */
 export const retryAfterDefaultMs = 1000;
-/** Maximum accepted `Retry-After`. Kubernetes sends at most 32 s, a faulty proxy may send days. */
+/** Kubernetes sends at most 32 s, but a faulty proxy may send days. */
 export const retryAfterMaxMs = 60_000;
-/** Maximum size of a response. The largest one is a page of the log. */
+/** The largest response is a page of the log. */
 export const answerBytesMax: number = 128 * 1024 * 1024;
-/** Maximum size of a watch event. An object in etcd has at most 1.5 MiB. */
+/** An object in etcd has at most 1.5 MiB. */
 export const eventCharsMax: number = 8 * 1024 * 1024;
 /** Time after which the server ends a watch. The caller then opens the next one. */
 export const watchSeconds = 290;

@@ -163,7 +163,6 @@ function sendBody(sent: ClientRequest, method: KubeMethod, body: unknown): void 
   sent.end(bytes);
 }
 
-/** Collects the whole response as text, or reports why there is none. */
 function collect(
   message: IncomingMessage,
   onFailure: (why: string) => void,
@@ -237,7 +236,7 @@ class WatchStream {
     sent.end();
   }
 
-  /** Ends the watch. Only the first call reports its reason. */
+  /** Only the first call reports its reason. */
   end(why: number | string, retryAfterMs = 0): void {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
@@ -297,8 +296,8 @@ class WatchStream {
 }
 
 /**
- * Parses an object, list or status. Returns undefined if the text is none of these. Only the outer
- * structure is checked; the schemas in the API server guarantee `spec` and `status`.
+ * Undefined if the text is not an object, list or status. Only the outer structure is checked; the
+ * schemas in the API server guarantee `spec` and `status`.
  */
 export function parseBody(text: string): KubeBody | undefined {
   const value = valueOf(text);

@@ -26,7 +26,6 @@ export interface PodEnvironment {
   readonly folder: string;
 }
 
-/** Folder in which Kubernetes stores the files of a pod's service account. */
 export const serviceAccountFolder = "/var/run/secrets/kubernetes.io/serviceaccount";
 
 export function podAccess({ host, port, folder }: PodEnvironment): KubeAccess {
@@ -68,9 +67,7 @@ export class CredentialFiles {
     return credentials;
   }
 
-  /**
-   * Called after the server has rejected the credentials. The next request reads the files again.
-   */
+  /** Call it after the server has rejected the credentials, so that the files are read again. */
   forget(): void {
     this.#read = undefined;
   }

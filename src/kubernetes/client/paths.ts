@@ -4,7 +4,6 @@ import { createHash } from "node:crypto";
 export const customGroup = "quidditch.io/v1";
 export const leaseGroup = "coordination.k8s.io/v1";
 
-/** Collections of `customGroup`. */
 export type CustomResource =
   | "quidditchlogs"
   | "quidditchsnapshots"
@@ -13,7 +12,7 @@ export type CustomResource =
   | "quidditchnodes"
   | "quidditchclusters";
 
-/** Path of a collection in a namespace. The path of an object is this, a slash and its name. */
+/** The path of an object is this path, a slash and its name. */
 export function customPath(namespace: string, resource: CustomResource): string {
   return `/apis/${customGroup}/namespaces/${namespace}/${resource}`;
 }

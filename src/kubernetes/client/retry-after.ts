@@ -18,7 +18,7 @@ export function parseRetryAfter(header: string | undefined, nowMs: number): numb
   return delayMs > 0 ? Math.min(delayMs, retryAfterMaxMs) : 0;
 }
 
-/** Returns the time until a failed request may be sent again. 0 if the server set none. */
+/** 0 if the server has set no `Retry-After`. */
 export function retryAfterMsOf(thrown: unknown): number {
   const { retryAfterMs } = MasterError.from(thrown).details;
   return typeof retryAfterMs === "number" ? retryAfterMs : 0;
@@ -32,7 +32,6 @@ export function retryAfterMsOf(thrown: unknown): number {
 export class RetryAfterApi implements KubeApi {
   readonly #kube: KubeApi;
   readonly #calls: Rejections<KubeResponse>;
-  /** HTTP statuses of rejected watches. */
   readonly #watches: Rejections<number>;
 
   constructor(kube: KubeApi, clock: Clock) {
@@ -76,7 +75,6 @@ export class RetryAfterApi implements KubeApi {
   }
 }
 
-/** A rejected request and the remaining time until it may be sent again. */
 interface Rejection<Answer> {
   readonly answer: Answer;
   readonly retryAfterMs: number;
@@ -127,7 +125,7 @@ function allowedRetryAfterMs(status: number, givenMs: number): number {
   return status >= 500 ? givenMs : 0;
 }
 
-/** Identifies a request. The path of a creation does not contain the name of the object. */
+/** The path of a creation does not contain the name of the object, so the key adds it. */
 function requestKey(method: KubeMethod, path: string, body: unknown): string {
   const request = `${method} ${pathname(path)}`;
   if (method !== "POST") return request;
@@ -154,14 +152,13 @@ export class Backoff {
     this.#maxMs = maxMs;
   }
 
-  /** Counts a failure and returns the delay before the next attempt. */
+  /** Counts a failure. */
   nextMs(retryAfterMs = 0): number {
     const delayMs = Math.min(this.#maxMs, this.#minMs * 2 ** this.#failuresCount);
     this.#failuresCount += 1;
     return Math.max(delayMs, retryAfterMs);
   }
 
-  /** Must be called after a successful attempt. */
   reset(): void {
     this.#failuresCount = 0;
   }

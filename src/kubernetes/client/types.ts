@@ -5,7 +5,6 @@ export type KubeMethod = "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
 
 /** The used fields of an object, list or status. */
 export interface KubeBody {
-  /** Message and HTTP code of an error status. */
   readonly message?: string;
   readonly code?: number;
   readonly details?: { readonly retryAfterSeconds?: number };
@@ -61,7 +60,6 @@ export interface KubeWatchSink {
   onEnd(why: number | string, retryAfterMs?: number): void;
 }
 
-/** A connection to one API server. */
 export interface KubeApi {
   /** @throws MasterError `no_leader` without a response. The result of the call is unknown then. */
   call(method: KubeMethod, path: string, options: KubeCallOptions): Promise<KubeResponse>;

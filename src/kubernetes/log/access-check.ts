@@ -7,7 +7,6 @@ import { customGroup, customPath, leaseGroup } from "../client/paths.js";
 import type { KubeApi } from "../client/types.js";
 import { failure } from "./log-ring.js";
 
-/** A permission on one kind of object. */
 export interface Right {
   readonly group: string;
   readonly resource: string;
@@ -42,10 +41,8 @@ const timeoutMs = 5000;
 const reviewsPath = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews";
 
 /**
- * Returns if all permissions are granted.
- *
  * @throws FatalError 78 with the missing permissions and a command that grants them; MasterError
- *   `no_leader` if the API does not respond.
+ * `no_leader` if the API does not respond.
  */
 export async function checkAccess(kube: KubeApi, place: ObjectPlace): Promise<void> {
   const { namespace } = place;

@@ -62,7 +62,6 @@ export interface ControlPlaneDeps {
   readonly random: Random;
   readonly logger: Logger;
   readonly soon: (callback: () => void) => void;
-  /** Returns 22 characters of base64url. */
   readonly newUuid: () => string;
   readonly onFatal: (error: unknown) => void;
 }
@@ -178,7 +177,7 @@ export class KubernetesControlPlane implements ControlPlane {
     );
   }
 
-  /** Applies the log and takes part. Also resolves if the log is damaged. */
+  /** Also resolves if the log is damaged. */
   async start(): Promise<void> {
     // Must be read before the log, which must then contain at least the recorded position.
     await this.lease.read();
@@ -356,7 +355,6 @@ export class KubernetesControlPlane implements ControlPlane {
   }
 }
 
-/** Name of a process in the Lease. */
 export function identityOf({ nodeId, memberId }: Omit<WriterIdentity, "grpcAddress">): string {
   return `${nodeId}_${String(memberId)}`;
 }
@@ -395,7 +393,6 @@ class CompletedCommands {
     this.#leader = leader;
   }
 
-  /** See {@link ControlPlane.completeCommands}. */
   completeWith(complete: (command: Command) => Command): Subscription {
     this.#complete = complete;
     return {
@@ -406,8 +403,8 @@ class CompletedCommands {
   }
 
   /**
-   * Returns the payload for the log. If this member leads, the command is complete. The payload of
-   * a proposal stays the same within an epoch.
+   * If this member leads, the command is complete. The payload of a proposal stays the same within
+   * an epoch.
    */
   payloadOf(draft: LogProposal): Uint8Array {
     if (this.#complete === undefined || draft.kind !== "command") return draft.payload;

@@ -172,7 +172,6 @@ export class KubernetesMember implements ClusterMember {
     this.#deps.logger.info(fields, "joined the cluster");
   }
 
-  /** Repeats a step while the API does not respond. */
   async #tryUntilDone(step: () => Promise<void>): Promise<void> {
     while (!this.#isStopped) {
       try {
@@ -244,7 +243,7 @@ function refuseOtherCluster(options: KubernetesMemberOptions, actual: string): v
   throw new FatalError(exitCode.dataRefused, text);
 }
 
-/** Options of a {@link KubernetesMember}. Addresses are host:port. */
+/** Addresses are host:port. */
 export interface KubernetesMemberOptions {
   readonly namespace: string;
   /** Prefix for the names of the cluster's objects, from {@link clusterObjectName}. */
@@ -258,7 +257,7 @@ export interface KubernetesMemberOptions {
   readonly clusterUuid: string | undefined;
   /** Newest feature version that this member reports. Absent = the one of this release. */
   readonly featureVersion?: number;
-  /** Number of objects in the log. Absent = the standard number. Only tests use fewer. */
+  /** Only tests use a smaller log than the standard one. */
   readonly ringSize?: number;
 }
 
@@ -268,7 +267,6 @@ export interface KubernetesMemberDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** Runs the callback in the next iteration of the event loop. */
   readonly soon: (callback: () => void) => void;
   /** Returns a random positive safe integer. */
   readonly newId: () => number;

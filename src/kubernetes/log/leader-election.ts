@@ -23,7 +23,6 @@ export interface LeaderElectionDeps {
    * Returns true while this member follows the log. Otherwise it cannot lead or know the leader.
    */
   readonly isFollowing: () => boolean;
-  /** Writes the first entry of a new epoch. */
   readonly claim: () => Promise<unknown>;
 }
 
@@ -47,7 +46,6 @@ export class LeaderElection {
     this.#lastLeader = this.view();
   }
 
-  /** See {@link ControlPlane.leader}. */
   view(): LeaderView {
     const { machine, lease, isFollowing, clock, leaseDurationMs } = this.#deps;
     const { epoch, nodeId, grpcAddress, electedAtMs } = machine.state.leader;
@@ -68,7 +66,6 @@ export class LeaderElection {
     return leader.isSelf && leader.epoch === epoch;
   }
 
-  /** True if the newest epoch entry in the log is `epoch` and belongs to this process. */
   isOwn(epoch: number): boolean {
     const { leader } = this.#deps.machine.state;
     return leader.epoch === epoch && leader.memberId === this.#deps.memberId;
@@ -137,9 +134,7 @@ interface LeaseOptions {
 interface LeaseDeps {
   readonly kube: KubeApi;
   readonly clock: Clock;
-  /** Last applied position of the log. */
   readonly position: () => number;
-  /** Returns true if this member can lead. */
   readonly mayHold: () => boolean;
   /** Called after each check. */
   readonly onLook: () => void;
@@ -192,7 +187,6 @@ export class Lease {
     return (this.#spec.holderIdentity ?? "") !== "" && !this.#isExpired;
   }
 
-  /** Highest log position that a holder has recorded. */
   get knownPosition(): number {
     return this.#knownPosition;
   }
@@ -202,11 +196,7 @@ export class Lease {
     return this.#trouble;
   }
 
-  /**
-   * Reads the Lease.
-   *
-   * @throws MasterError `no_leader`.
-   */
+  /** @throws MasterError `no_leader`. */
   async read(): Promise<void> {
     const path = `${this.#path}/${this.#options.name}`;
     const options = { timeoutMs: this.#timeoutMs, isUrgent: true } as const;
@@ -216,7 +206,6 @@ export class Lease {
     else throw failure(answer);
   }
 
-  /** Takes the Lease when it is free, and renews it. */
   start(): void {
     this.#check()
       .then(
@@ -243,8 +232,8 @@ export class Lease {
   }
 
   /**
-   * Gives the Lease to another master. An empty name releases it for the first candidate. The
-   * previous holder notices at its next renewal.
+   * An empty name releases the Lease for the first candidate. The previous holder notices at its
+   * next renewal.
    *
    * @throws MasterError `no_leader`.
    */
@@ -340,7 +329,6 @@ export class Lease {
   }
 }
 
-/** Time stamp with microseconds, as Leases require. */
 function microTime(wallMs: number): string {
   return new Date(wallMs).toISOString().replace("Z", "000Z");
 }

@@ -75,7 +75,6 @@ export class LogFollower {
   #isStopped = false;
   #timer: TimerHandle | undefined;
   #heardMs = 0;
-  /** Time of the last periodic check. */
   #checkedMs = 0;
   #isWatching = false;
   readonly #watchBackoff = new Backoff({ minMs: retryMs, maxMs: patientRetryMs });
@@ -90,7 +89,6 @@ export class LogFollower {
     this.#sink = sink;
   }
 
-  /** Last applied position. */
   get position(): number {
     return this.#position;
   }
@@ -100,7 +98,7 @@ export class LogFollower {
     return this.#base;
   }
 
-  /** Reason why the log is no longer followed. Undefined while it is. */
+  /** Undefined while the log is followed. */
   get damage(): Damage | undefined {
     return this.#damage;
   }
@@ -344,8 +342,8 @@ export class LogFollower {
   }
 
   /**
-   * Reads the next `count` positions. Returns true if one of them was free. Then everything is
-   * applied that was in the log before.
+   * Returns true if one of the next `count` positions was free. Then everything is applied that was
+   * in the log before.
    */
   async #readOn(count: number): Promise<boolean> {
     const { ring } = this.#deps;
@@ -474,8 +472,8 @@ export class LogFollower {
 }
 
 /**
- * Damage of the log, and its remedy. A master cannot distinguish a deliberate deletion from a
- * mistake, so it never continues automatically.
+ * A master cannot distinguish a deliberate deletion from a mistake, so it never continues
+ * automatically after damage.
  */
 export interface Damage {
   readonly event: string;

@@ -54,7 +54,6 @@ async function beginLog(
   return restored;
 }
 
-/** An entry without effect. */
 const nothing = new Uint8Array();
 
 export interface LogRewriterDeps {

@@ -20,7 +20,6 @@ import {
 } from "../limits.js";
 import type { Clock } from "../../base/clock.js";
 
-/** Content of one object. */
 export interface Slot {
   readonly position: number;
   /**
@@ -30,7 +29,7 @@ export interface Slot {
   readonly resourceVersion: string;
 }
 
-/** Response of the server to a write. Only `written` took effect. */
+/** Only `written` took effect. */
 export type WriteResult =
   | { readonly kind: "written"; readonly resourceVersion: string }
   /** The object has another version now, or already exists. */
@@ -73,12 +72,11 @@ export class LogRing {
     this.#timeoutMs = options.requestTimeoutMs;
   }
 
-  /** Number of the object for `position`. */
   placeOf(position: number): number {
     return position % this.size;
   }
 
-  /** Reads the object for `position`. It may hold an older or newer one, or not exist. */
+  /** The object may hold an older or newer position, or not exist. */
   async get(position: number): Promise<Slot | undefined> {
     const answer = await this.#read(`${this.#path}/${this.#nameOf(position)}`, "object");
     if (answer.status === 404) return undefined;
@@ -160,7 +158,6 @@ export class LogRing {
   }
 }
 
-/** Error for a request that the server has not executed. */
 export function failure({ status, body, retryAfterMs }: KubeResponse): MasterError {
   const text = `the Kubernetes API responded with ${String(status)}: ${body.message ?? ""}`;
   return new MasterError("no_leader", text, { status, retryAfterMs });
@@ -184,7 +181,7 @@ export function encodeBatch(envelopes: readonly Uint8Array[]): string {
   return gzipSync(Buffer.concat(parts), { level: 1 }).toString("base64");
 }
 
-/** Decodes a text of {@link encodeBatch}. Returns undefined if it is invalid. */
+/** Undefined if the text is invalid. */
 export function decodeBatch(text: string): readonly Uint8Array[] | undefined {
   let bytes: Buffer;
   try {

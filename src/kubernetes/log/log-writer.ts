@@ -59,7 +59,6 @@ export interface LogProposal {
   readonly epoch: number | undefined;
 }
 
-/** A proposal that may not be applied yet. */
 interface Waiting extends LogProposal {
   readonly sequence: number;
   readonly origin: string;
@@ -70,7 +69,6 @@ interface Waiting extends LogProposal {
 }
 
 export interface WriterIdentity {
-  /** Identifies the entries of this process. */
   readonly memberId: number;
   readonly nodeId: string;
   readonly grpcAddress: string;
@@ -90,14 +88,12 @@ export interface WriterDeps {
   /** Returns true if this process is the newest leader in the log, in `epoch`. */
   readonly isOwnEpoch: (epoch: number) => boolean;
   readonly mayClaim: () => boolean;
-  /** See {@link SnapshotKeeper.awaitSpace}. */
   readonly awaitSpace: (position: number) => Promise<void> | undefined;
   /** Payload of a command, with the details that the leader adds. */
   readonly payloadOf: (draft: LogProposal) => Uint8Array;
   readonly onFatal: (error: unknown) => void;
 }
 
-/** Result of an entry without a command. */
 const nothingChanged = { ok: true, indexUuid: "", items: [] } as const;
 
 export class LogWriter {
@@ -129,13 +125,11 @@ export class LogWriter {
     return { ...this.#figures };
   }
 
-  /** Starts to write the waiting proposals. */
   open(): void {
     this.#isOpen = true;
     this.wake();
   }
 
-  /** See {@link ControlPlane.propose}. */
   async propose(
     draft: LogProposal,
     options: CallOptions & { readonly origin: string },
@@ -167,14 +161,13 @@ export class LogWriter {
     }
   }
 
-  /** Tries to write, because a condition may have changed. */
   wake(): void {
     if (this.#isWriting || !this.#isOpen || this.#waiting.size === 0) return;
     this.#isWriting = true;
     this.#writeAll().catch(this.#deps.onFatal);
   }
 
-  /** Returns the result to the caller of an applied entry. */
+  /** Resolves the proposal of an applied entry. */
   onEntry({ tag, result }: AppliedEntry): void {
     const { self, machine } = this.#deps;
     const waiting = tag?.member === self.memberId ? this.#waiting.get(tag.sequence) : undefined;
@@ -183,7 +176,6 @@ export class LogWriter {
     waiting.settle({ version: machine.state.cluster.version, result: result ?? nothingChanged });
   }
 
-  /** All entries up to `position` were applied. */
   onPosition(position: number): void {
     this.#decided = position;
   }
@@ -226,7 +218,6 @@ export class LogWriter {
     if (epoch === undefined && others.mustLeaveToLeader) throw leftToLeader();
   }
 
-  /** Writes batches until no proposal can be written. */
   async #writeAll(): Promise<void> {
     // Proposals of the same iteration of the event loop share a batch.
     await Promise.resolve();
@@ -249,7 +240,6 @@ export class LogWriter {
     }
   }
 
-  /** Condition to wait for before the next write, or undefined. */
   #obstacle(): Promise<unknown> | undefined {
     const { follower, limits, awaitSpace } = this.#deps;
     if (follower.damage !== undefined) return undefined;
@@ -406,7 +396,7 @@ export class LogWriter {
     one.settle(outcome);
   }
 
-  /** Ends all selected proposals. Returns their number. */
+  /** Returns the number of ended proposals. */
   #settle(isSelected: (one: Waiting) => boolean, outcomeOf: (one: Waiting) => MasterError): number {
     const selected = [...this.#waiting.values()].filter(isSelected);
     for (const one of selected) {
@@ -484,7 +474,6 @@ export class OtherWriters {
     return isFull && this.#clock.monotonicMs() - first < busyMs && this.#isLeaderElsewhere();
   }
 
-  /** Leaves proposals to the leader for 1 s. */
   leaveToLeader(): void {
     this.#deferUntilMs = this.#clock.monotonicMs() + deferMs;
   }

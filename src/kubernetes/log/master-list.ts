@@ -33,7 +33,6 @@ export interface MasterListDeps {
   readonly logger: Logger;
   /** The API server's clock, because a wrong clock of one master must not affect the list. */
   readonly nowMs: () => number;
-  /** Last applied position of the log. */
   readonly position: () => number;
   /** Returns true if this member is the leader, which deletes old entries. */
   readonly leads: () => boolean;
@@ -72,7 +71,6 @@ export class MasterList {
     this.#timeoutMs = options.requestTimeoutMs;
   }
 
-  /** Active masters at the last refresh, sorted by member ID. */
   get known(): readonly ListedMaster[] {
     return this.#known;
   }
@@ -84,11 +82,7 @@ export class MasterList {
     this.#repeat();
   }
 
-  /**
-   * Reads the list.
-   *
-   * @throws MasterError `no_leader`.
-   */
+  /** @throws MasterError `no_leader`. */
   async refresh(): Promise<readonly ListedMaster[]> {
     const options = { timeoutMs: this.#timeoutMs };
     const answer = await this.#deps.kube.call("GET", `${this.#path}?limit=500`, options);
@@ -105,7 +99,6 @@ export class MasterList {
     return this.#known;
   }
 
-  /** Removes this master from the list. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#timer?.cancel();
@@ -128,7 +121,7 @@ export class MasterList {
     });
   }
 
-  /** Overwrites the object of this master. No other process writes it. */
+  /** No other process writes the object of this master. */
   async #renew(): Promise<void> {
     const { kube, nowMs, position } = this.#deps;
     const timeoutMs = this.#timeoutMs;

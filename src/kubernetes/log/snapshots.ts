@@ -97,7 +97,6 @@ export class Snapshots {
     this.#timeoutMs = 5 * options.requestTimeoutMs;
   }
 
-  /** Position of the newest snapshot, or undefined. */
   async newest(): Promise<SnapshotPlace | undefined> {
     const named = (await this.#named())?.named;
     return named && { position: named.position, base: headOf(named).base ?? 0 };
@@ -153,7 +152,7 @@ export class Snapshots {
     return { position: newest.position, bytes };
   }
 
-  /** Retries rejected chunks. Otherwise a large snapshot would never be completed. */
+  /** Without retries of rejected chunks, a large snapshot would never be completed. */
   async #sendChunk(name: string, spec: Partial<Named>): Promise<KubeResponse> {
     for (let triesCount = 1; ; triesCount += 1) {
       const answer = await this.#send("POST", { name }, spec);
@@ -225,7 +224,7 @@ export class Snapshots {
     return state;
   }
 
-  /** The items of all chunks. Ends early if one is missing. */
+  /** Ends early if a chunk is missing. */
   async *#pages(
     named: Named,
     progress: { isWhole: boolean },
@@ -315,11 +314,7 @@ function* linesOf(state: ClusterState): Generator<string, void> {
   if (text !== "") yield text;
 }
 
-/**
- * Decodes a text of {@link textsOf}, part by part.
- *
- * @throws MasterError `corrupt`.
- */
+/** @throws MasterError `corrupt`. */
 export function* pagesOf(text: string): Generator<readonly Item[], void> {
   for (const part of text.split(".")) {
     yield unpacked(part)

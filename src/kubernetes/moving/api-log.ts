@@ -41,7 +41,7 @@ import type { Compared } from "./move-steps.js";
 export interface ApiLogPlace {
   readonly namespace: string;
   readonly cluster: string;
-  /** Absent = the standard number. Only tests use fewer. */
+  /** Only tests use a smaller log than the standard one. */
   readonly ringSize?: number;
 }
 
@@ -206,19 +206,18 @@ export class LogCopy {
     this.#position = first;
   }
 
-  /** Last written position. */
   get position(): number {
     return this.#position;
   }
 
-  /** Number of written positions. The ring limits it. */
+  /** The size of the ring limits this number of positions. */
   get length(): number {
     return this.#position - this.first + 1;
   }
 
   /**
-   * Writes entries. Returns false if another process has the position. Repeats failed writes while
-   * `isWanted` returns true.
+   * Returns false if another process has the position. Repeats failed writes while `isWanted`
+   * returns true.
    */
   async write(entries: readonly Uint8Array[], isWanted: () => boolean): Promise<boolean> {
     for (const batch of batchesOf(entries)) {

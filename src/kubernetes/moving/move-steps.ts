@@ -33,7 +33,6 @@ import type { MachineState } from "../../cluster/machine/machine.js";
  */
 export type LogStatus = "free" | "behind" | "complete" | "ahead" | "outranked" | "foreign";
 
-/** Next step of the leader. */
 export type Step = "move" | "finish" | "wait" | "leave" | "pause" | "refuse";
 
 export const steps: Readonly<Record<Home, Readonly<Record<LogStatus, Step>>>> = {
@@ -55,13 +54,11 @@ export const steps: Readonly<Record<Home, Readonly<Record<LogStatus, Step>>>> = 
   },
 };
 
-/** The part of a log that is compared. */
 export interface Compared extends Pick<MachineState, "cluster" | "leader"> {
   /** Epoch of the Raft leader that has written to the next position, or 0. */
   readonly claimedEpoch: number;
 }
 
-/** Compares the log with the state of the members, whose leader has `epoch`. */
 export function logStatusOf(
   mine: Pick<MachineState, "cluster">,
   epoch: number,

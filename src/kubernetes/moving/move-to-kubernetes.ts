@@ -37,7 +37,6 @@ export interface Recording {
   stop(): void;
 }
 
-/** A Raft member of the cluster that moves. */
 export interface RaftSide {
   /** Epoch in which it leads and has applied the first entry, or undefined if it does not lead. */
   epoch(): number | undefined;
@@ -48,11 +47,7 @@ export interface RaftSide {
 
 export interface MoveToKubernetesDeps {
   readonly side: RaftSide;
-  /**
-   * Opens the log on the Kubernetes API.
-   *
-   * @throws MasterError if the location of the log is not configured.
-   */
+  /** @throws MasterError if the location of the log is not configured. */
   readonly openLog: () => ApiLog;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -65,7 +60,6 @@ export class MoveToKubernetes implements MoveAdmin {
   readonly #deps: MoveToKubernetesDeps;
   #log: ApiLog | undefined;
   #isRequested = false;
-  /** True if the cluster continues on the Kubernetes API. */
   #isFinished = false;
   #isStopped = false;
   #text = "";
@@ -80,7 +74,6 @@ export class MoveToKubernetes implements MoveAdmin {
     this.#deps = deps;
   }
 
-  /** Regularly checks whether a move must be continued. */
   start(): void {
     this.#timer = this.#deps.clock.after(moveCheckMs, () => {
       this.#wake();
@@ -196,7 +189,6 @@ export class MoveToKubernetes implements MoveAdmin {
     this.#refusal = thrown;
   }
 
-  /** True while this member still leads in `epoch`, and was not stopped. */
   #mayContinue(epoch: number): boolean {
     return !this.#isStopped && this.#deps.side.epoch() === epoch;
   }

@@ -23,7 +23,7 @@ import type { Audit } from "../../security/audit/audit-log.js";
 import type { Logger } from "../../base/log.js";
 import type { KubeApi } from "../client/types.js";
 
-/** Starts to follow the leadership. Returns a function that stops everything. */
+/** Follows the leadership until `close` is called. */
 export function startCustomResources(given: CustomResourcesDeps): { readonly close: () => void } {
   // Shared by all sessions: a new leadership does not allow an earlier retry.
   const deps = { ...given, kube: new RetryAfterApi(given.kube, given.clock) };
@@ -41,7 +41,6 @@ export function startCustomResources(given: CustomResourcesDeps): { readonly clo
   });
 }
 
-/** Subject of reconciliation: the cluster, or an index or node by name. */
 type Subject = "cluster" | `${"index" | "node"}/${string}`;
 
 /**
@@ -265,7 +264,6 @@ class ResourceController {
     this.#timers.set(subject, timer);
   }
 
-  /** Starts to process the queue, unless it is running. */
   #process(): void {
     if (this.#isWorking || this.#abort.signal.aborted) return;
     this.#isWorking = true;
@@ -282,7 +280,7 @@ class ResourceController {
     });
   }
 
-  /** Processes subjects for a limited time. Returns true if the queue is empty. */
+  /** Works for a limited time, and returns true if the queue is empty. */
   async #processSome(): Promise<boolean> {
     const { clock } = this.#deps;
     const untilMs = clock.monotonicMs() + limits.sliceMs;
@@ -373,7 +371,6 @@ function isWaiting(object: IndexObject): boolean {
   return object.metadata.deletionTimestamp !== undefined || reason === "Pending";
 }
 
-/** One change. Outdated if its key was changed again or taken since. */
 interface Entry<Key> {
   readonly key: Key;
   readonly serial: number;
@@ -383,9 +380,8 @@ interface Entry<Key> {
 const voidCountMax = 1_000;
 
 /**
- * Queue of subjects to reconcile. Each is queued once, however often it changes. Changes by users
- * come first, in order. All others are handled newest first, so that a user who watches a change
- * sees it while others wait.
+ * Each subject is queued once, however often it changes. Changes by users come first, in order. All
+ * others are handled newest first, so that a user who watches a change sees it while others wait.
  */
 class WorkQueue<Key extends string> {
   readonly #orders = new Set<Key>();
@@ -408,7 +404,6 @@ class WorkQueue<Key extends string> {
     }
   }
 
-  /** Undefined if the queue is empty. */
   take(): Key | undefined {
     const [order] = this.#orders;
     if (order !== undefined) {
@@ -441,7 +436,7 @@ interface CustomResourcesDeps {
   readonly nodeId: string;
   /** Number of copies on a node, or undefined if this member does not know it. */
   readonly copiesOn: (nodeId: string) => number | undefined;
-  /** Runs the callback after the current work. `setImmediate` in the daemon. */
+  /** `setImmediate` in the daemon. */
   readonly defer: (callback: () => void) => void;
   readonly onBug: (thrown: unknown) => void;
 }

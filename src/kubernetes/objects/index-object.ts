@@ -87,10 +87,9 @@ export function isView(object: IndexObject): boolean {
   return object.metadata.labels?.[viewLabel] === "true" && !hasForeignSpec(object);
 }
 
-/** Objects by index. There should be one per index, but users can create several. */
+/** There should be one object per index, but users can create several. */
 export class IndexClaims {
   readonly #clusterName: string;
-  /** Objects by index name and object name. */
   readonly #claims = new Map<string, Map<string, IndexObject>>();
 
   constructor(clusterName: string) {
@@ -101,7 +100,7 @@ export class IndexClaims {
     return this.#claims.keys();
   }
 
-  /** Updates a created, changed or deleted object. Returns the names of the affected indices. */
+  /** Returns the names of the affected indices. */
   note(before: KubeObject | undefined, after: KubeObject | undefined): readonly string[] {
     const names = new Set<string>();
     if (before !== undefined) {

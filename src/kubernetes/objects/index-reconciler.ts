@@ -38,7 +38,6 @@ export interface IndexReconcilerDeps {
   readonly claims: IndexClaims;
   /** Returns true if the cluster has few enough indices for a view of each. */
   readonly areViewsShown: () => boolean;
-  /** Queues an index for its next step. */
   readonly queue: (indexName: string) => void;
 }
 
@@ -62,12 +61,10 @@ export class IndexReconciler {
     this.#deps = deps;
   }
 
-  /** Indices with a rejected object. Any change of the cluster can remove the reason. */
   get rejected(): ReadonlySet<string> {
     return this.#rejected;
   }
 
-  /** Takes the next step for an index, if there is one. */
   async reconcile(indexName: string): Promise<void> {
     const { controlPlane, claims, mirror, writer } = this.#deps;
     const objects = claims.of(indexName);
@@ -90,12 +87,12 @@ export class IndexReconciler {
     else await this.#reconcileSpec(pair);
   }
 
-  /** Records that an object was deleted. The next view of the index reports it as an event. */
+  /** The next view of the index reports the deletion as an event. */
   noteDeletion(indexName: string): void {
     this.#orphans.add(indexName);
   }
 
-  /** Rejects a second object for an index. Deleting it must not delete the index. */
+  /** Deleting a second object for an index must not delete the index. */
   async #rejectSecondObject(pair: Pair, owner: IndexObject): Promise<void> {
     const { object, indexName } = pair;
     if (object.metadata.deletionTimestamp !== undefined) {
@@ -237,7 +234,7 @@ export class IndexReconciler {
     return result.ok ? undefined : result.message;
   }
 
-  /** Writes the result for a spec to the status. Problems are also recorded as events. */
+  /** Problems are also recorded as events. */
   async #reportSpec(pair: Pair, outcome: SpecResult): Promise<void> {
     const { writer } = this.#deps;
     const { object, indexName } = pair;
@@ -260,7 +257,6 @@ export class IndexReconciler {
     await this.#deps.writer.recordEvent(object, { type: "Normal", reason: "TakenOver", message });
   }
 
-  /** Writes the status if it has changed. */
   async #updateStatus(pair: Pair, outcome: SpecResult | undefined): Promise<void> {
     const { object, state } = pair;
     const status = indexStatusOf(object, { ...pair, outcome, wallMs: this.#deps.clock.wallMs() });

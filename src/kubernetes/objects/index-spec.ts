@@ -33,7 +33,6 @@ import { limits } from "../../state/limits.js";
 import type { Condition, Fields } from "./kube-object.js";
 import type { SpecResult } from "./index-status.js";
 
-/** A command that makes an index match its object. */
 export interface IndexChange {
   readonly command: IndexSettingsUpdate;
   /** Settings without an effect, one sentence each. */
@@ -44,15 +43,10 @@ export interface IndexChange {
 
 export interface IndexCreation {
   readonly command: IndexCreate;
-  /** Settings without an effect, one sentence each. */
   readonly warnings: readonly string[];
 }
 
-/**
- * Returns the command for a new index.
- *
- * @throws MasterError if the index cannot be created.
- */
+/** @throws MasterError if the index cannot be created. */
 export function creationOf(object: IndexObject, state: ClusterState): IndexCreation {
   const { spec } = object;
   const name = indexNameOf(object);
@@ -136,11 +130,7 @@ function wrongSetting(setting: string, text: string): MasterError {
   return new MasterError("invalid_argument", text, { setting });
 }
 
-/**
- * Returns the mappings of a new index.
- *
- * @throws MasterError if OpenSearch would reject them.
- */
+/** @throws MasterError if OpenSearch would reject the mappings. */
 function newMappingsOf(given: unknown): Mappings {
   const fields = toMappings(given);
   if (!isJsonObject(given)) return fields;
@@ -162,7 +152,6 @@ function requireSameMappings(index: IndexRecord, given: unknown): void {
   throw new MasterError("invalid_argument", text, { index: index.name });
 }
 
-/** Lists every setting that the patch changes, with both values. */
 function differencesOf(settings: IndexSettings, patch: IndexSettingsPatch): string[] {
   const { custom = {}, ...direct } = patch;
   const rows: (readonly [string, unknown, unknown])[] = [
@@ -185,7 +174,6 @@ function shown(value: unknown): string {
   return value === "" ? "(default)" : String(value);
 }
 
-/** Supported properties of a field, with their types. */
 const fieldTypes: Readonly<Record<string, string>> = {
   type: "string",
   index: "boolean",
@@ -203,7 +191,6 @@ function toMappings(mappings: unknown): FieldMapping["properties"] {
   return toProperties(mappings ?? {}, { where: "spec.mappings", depth: 0 }, ["properties"]);
 }
 
-/** Path of a field in the mappings. */
 interface Place {
   readonly where: string;
   /** Number of levels above it. */
@@ -279,7 +266,7 @@ export function isBeingCreated({ status }: IndexObject): boolean {
   return status?.uuid === undefined && syncedOf(status?.conditions)?.reason === "Pending";
 }
 
-/** Evaluates the spec of an object. `index` is the current index with its name. */
+/** `index` is the current index with the name in the object. */
 export function evaluateSpec(
   object: IndexObject,
   index: IndexRecord | undefined,

@@ -8,7 +8,6 @@ import { objectName } from "../client/paths.js";
 import { MasterError } from "../../base/errors.js";
 import { limits } from "./limits.js";
 
-/** An entry of `metadata.managedFields`: the fields that one program has written. */
 interface FieldManager {
   readonly manager?: string;
   readonly fieldsV1?: Readonly<Record<string, unknown>>;
@@ -16,7 +15,6 @@ interface FieldManager {
 
 export interface KubeObject<Spec = unknown, Status = unknown> {
   readonly name: string;
-  /** Its resourceVersion. */
   readonly version: string;
   readonly metadata: KubeMetadata & { readonly managedFields?: readonly FieldManager[] };
   readonly spec: Spec;
@@ -51,7 +49,6 @@ export function hasForeignSpec({ metadata }: KubeObject): boolean {
   );
 }
 
-/** A condition in a status, as defined by the API conventions of Kubernetes. */
 export interface Condition {
   readonly type: string;
   readonly status: "True" | "False" | "Unknown";
@@ -67,7 +64,7 @@ export interface Condition {
 
 export type Finding = Omit<Condition, "lastTransitionTime">;
 
-/** Returns the new conditions. One whose status is unchanged keeps its time. */
+/** A condition whose status is unchanged keeps its time. */
 export function conditionsOf(
   before: readonly Condition[] | undefined,
   findings: readonly Finding[],
@@ -120,7 +117,6 @@ export function viewNameOf(shown: string, isTaken: (name: string) => boolean): s
   return objectName(`${shown}#`, lengthMax);
 }
 
-/** Error for a response without success, with a remedy. */
 export function responseError({ status, body, retryAfterMs }: KubeResponse): MasterError {
   const text = `the Kubernetes API responded with ${status}: ${body.message ?? ""}`;
   return new MasterError("wrong_state", `${text}${remedyOf(status)}`, { status, retryAfterMs });
@@ -133,7 +129,7 @@ function remedyOf(status: number): string {
   return "";
 }
 
-/** Delay after a number of consecutive failures. 0 without a failure. */
+/** 0 without a failure. */
 export function retryDelayMs(failures: number): number {
   if (failures === 0) return 0;
   return Math.min(limits.retryBaseMs * 2 ** Math.min(failures - 1, 10), limits.retryMaxMs);

@@ -17,7 +17,7 @@ export const limits = {
   restMs: 1_000,
   callTimeoutMs: 10_000,
   proposeBudgetMs: 8_000,
-  /** Delay after a failed attempt. It doubles up to the maximum. */
+  /** Delay after a failed attempt, doubled up to the maximum. */
   retryBaseMs: 1_000,
   retryMaxMs: 60_000,
   /** Delay between a change of the cluster and the next check of rejected objects. */

@@ -24,7 +24,6 @@ export interface MirrorDeps {
   readonly onReady: () => void;
 }
 
-/** Used instead of a version. */
 export const deleted = "deleted";
 
 export class ObjectMirror {
@@ -41,13 +40,11 @@ export class ObjectMirror {
   #failures = 0;
   #stopWatch: (() => void) | undefined;
 
-  /** `path` is the one of the collection. */
   constructor(path: string, deps: MirrorDeps) {
     this.#path = path;
     this.#deps = deps;
   }
 
-  /** True after the first list. */
   get isReady(): boolean {
     return this.#isReady;
   }

@@ -26,10 +26,8 @@ export interface WriterDeps {
   readonly nodeId: string;
 }
 
-/** An event for `kubectl describe`. */
 export interface ObjectEvent {
   readonly type: "Normal" | "Warning";
-  /** One word. */
   readonly reason: string;
   readonly message: string;
 }
@@ -45,8 +43,7 @@ export class PacedWriter {
   }
 
   /**
-   * Sends a write when the rate allows it. Returns undefined if this process no longer leads by
-   * then.
+   * Waits for the rate limit, and returns undefined if this process no longer leads by then.
    *
    * @throws MasterError `no_leader` if there is no response.
    */
@@ -110,10 +107,7 @@ interface KindWriterDeps {
   readonly onStatusWritten: () => void;
 }
 
-/**
- * Writes objects of one kind. Until the watch reports a written object,
- * {@link ObjectMirror.isCurrent} is false for it.
- */
+/** Until the watch reports a written object, {@link ObjectMirror.isCurrent} is false for it. */
 export class KindWriter {
   readonly #kind: string;
   readonly #path: string;

@@ -33,10 +33,7 @@ export class ViewReconciler {
     this.#writer = writer;
   }
 
-  /**
-   * Takes the next step for an object, if there is one. If `content` is undefined, deletes the
-   * object.
-   */
+  /** If `content` is undefined, deletes the object. */
   async reconcile(name: string, content: ViewContent | undefined): Promise<void> {
     if (!this.#mirror.isCurrent(name)) return;
     const object = this.#mirror.get(name);
@@ -62,7 +59,6 @@ export class ViewReconciler {
   }
 }
 
-/** Status of the QuidditchCluster object, without the version. */
 export function clusterStatusOf(
   object: KubeObject,
   found: {
@@ -107,7 +103,6 @@ export function clusterStatusOf(
   };
 }
 
-/** `spec` of a QuidditchNode: the data that the node has registered. */
 export function nodeSpecOf({
   nodeId,
   nodeType,
@@ -120,9 +115,7 @@ export function nodeSpecOf({
   return { nodeId, nodeType, tier, version, address: `${host}:${grpcPort}` };
 }
 
-/**
- * `status` of a QuidditchNode. `copies` is undefined if the leader does not know the number yet.
- */
+/** `copies` is undefined if the leader does not know the number yet. */
 export function nodeStatusOf(
   object: KubeObject,
   node: NodeRecord,
