@@ -97,7 +97,6 @@ function TopBar({ live }: { readonly live: Live<Overview> }): JSX.Element {
   );
 }
 
-/** Shows whether the data is up to date. */
 function Connection({ live }: { readonly live: Live<Overview> }): JSX.Element {
   const { value, failure, atMs } = live;
   const [, setTick] = useState(0);
@@ -121,9 +120,7 @@ function nameOf({ clusterName, clusterUuid }: Overview): string {
   return clusterName || clusterUuid || "Quidditch";
 }
 
-/**
- * Form for the access token of users without a certificate. The token is only stored for this tab.
- */
+/** Form for the access token of users without a certificate. */
 function SignIn(props: { readonly refusal: Refusal; readonly onToken: () => void }): JSX.Element {
   const [token, setToken] = useState("");
   const id = useId();

@@ -88,7 +88,6 @@ const healths: Readonly<Record<string, Health>> = { g: "green", y: "yellow", r: 
 /** A worse status has a taller bar, so the meaning does not depend on the colour. */
 const heights: Readonly<Record<string, number>> = { g: 4, y: 8, r: 14 };
 
-/** One bar for each shard. */
 function Strip(props: { readonly letters: string; readonly shardsCount: number }): JSX.Element {
   const { letters, shardsCount } = props;
   const runs = [...letters.matchAll(/(.)\1*/g)];

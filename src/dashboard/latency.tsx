@@ -75,7 +75,6 @@ function useWork(totals: NodeTotals, nowMs: number | undefined): readonly Work[]
 
 type Values = readonly (number | null)[];
 
-/** Two lines in one chart. */
 interface Pair {
   readonly title: string;
   readonly timesMs: readonly number[];
@@ -123,10 +122,7 @@ interface Line {
 
 const heightPx = 150;
 
-/**
- * A line chart over time. Lines differ in colour and dashes. `summary` describes the chart in
- * words.
- */
+/** Lines differ in colour and dashes. `summary` describes the chart in words. */
 function Chart(props: {
   readonly title: string;
   readonly unit: string;

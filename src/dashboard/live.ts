@@ -11,7 +11,6 @@ import type { Overview } from "../api/http/dashboard/answers.js";
 const retryMs = 1_000;
 const listIntervalMs = 3_000;
 
-/** Data with its last failure. */
 export interface Live<T> {
   readonly value: T | undefined;
   /** Undefined if the last request succeeded. */
@@ -51,7 +50,6 @@ export function useOverview(attempt: number): Live<Overview> {
   return live;
 }
 
-/** Requests a list repeatedly. */
 export function useList<T>(path: string, intervalMs: number = listIntervalMs): Live<T> {
   const [live, setLive] = useState<Live<T>>(nothing);
   useEffect(() => {
@@ -114,11 +112,8 @@ function untilSeen(signal: AbortSignal): Promise<void> {
   });
 }
 
-/* Asks the master that served this page. A token, where one is needed, stays in this tab. */ /** Asks the master that served this page. A token, where one is needed, stays in this tab. */
-
 const tokenKey = "quidditch-token";
 
-/** An error response of the master. */
 export class Refusal extends Error {
   readonly status: number;
 

@@ -8,7 +8,6 @@ import { durationText } from "../base/text.js";
 
 const marks: Readonly<Record<Health, string>> = { green: "✓", yellow: "▲", red: "✕", unknown: "?" };
 
-/** A status as a word, a symbol and a colour. */
 export function Status(props: { readonly health: Health; readonly text?: string }): JSX.Element {
   const { health, text = health } = props;
   return (
@@ -45,7 +44,6 @@ export function Command({ line }: { readonly line: string }): JSX.Element {
   );
 }
 
-/** A section with its title, and the command that shows the same data. */
 export function Section(props: {
   readonly id: string;
   readonly title: string;
@@ -71,7 +69,7 @@ export function Section(props: {
   );
 }
 
-/** A table. In a narrow window, it scrolls separately. */
+/** In a narrow window, it scrolls separately. */
 export function Table(props: {
   readonly caption: string;
   readonly heads: readonly string[];
@@ -97,7 +95,6 @@ export function Table(props: {
   );
 }
 
-/** Input field that filters a list. */
 export function Find(props: {
   readonly label: string;
   readonly value: string;
@@ -122,12 +119,11 @@ export function Find(props: {
   );
 }
 
-/** True if the list has more than one page. */
 export function isLong(page: Page<unknown> | undefined): boolean {
   return page !== undefined && (page.count > page.size || page.from > 0);
 }
 
-/** Position in a long list, and buttons for other pages. Empty for a short list. */
+/** Empty for a short list. */
 export function Pager(props: {
   readonly of: string;
   readonly page: Page<unknown>;
@@ -165,7 +161,6 @@ export function Pager(props: {
   );
 }
 
-/** A share as a bar and a number. */
 export function Meter(props: {
   readonly share: number;
   readonly label: string;
@@ -194,8 +189,6 @@ export function When(props: { readonly atMs: number; readonly nowMs: number }): 
   );
 }
 
-/* Numbers and times as people read them. */ /** Numbers and times as people read them. */
-
 /** `12,345`. */
 export function number(value: number): string {
   return value.toLocaleString("en-US", { maximumFractionDigits: value < 10 ? 1 : 0 });
@@ -220,7 +213,7 @@ export function percent(share: number): string {
   return `${String(Math.floor(100 * Math.min(1, Math.max(0, share))))} %`;
 }
 
-/** Formats a time of day. The date is added if it is not today. */
+/** The date is added if it is not today. */
 function clockTime(atMs: number, nowMs: number): string {
   const at = new Date(atMs);
   const time = at.toLocaleTimeString("en-GB");
