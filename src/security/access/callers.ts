@@ -9,14 +9,13 @@ import { type AccessRole, accessRoles } from "../../base/access-role.js";
 /** A caller over TLS without a certificate or token. */
 export const nobody: Caller = { name: "nobody", via: "nobody", roles: [] };
 
-/** A caller on the local socket. */
 export const localAdministrator: Caller = {
   name: "local administrator",
   via: "socket",
   roles: ["admin"],
 };
 
-/** A caller in plain text. The operator chooses its roles. */
+/** The operator chooses the roles of callers in plain text. */
 export function plainCaller(roles: readonly AccessRole[]): Caller {
   return { name: "anonymous", via: "plain", roles };
 }
@@ -92,7 +91,6 @@ export function isAllowed({ roles }: Caller, permission: Permission): boolean {
   return permission === "open" || roles.some((role) => permissionsOf[role].has(permission));
 }
 
-/** Returns the role with the fewest permissions that includes this one. */
 export function leastRoleFor(permission: Exclude<Permission, "open">): AccessRole {
   return accessRoles.findLast((role) => permissionsOf[role].has(permission)) ?? "admin";
 }
@@ -104,10 +102,8 @@ interface Marked {
 }
 
 /**
- * Stores the caller with its connection. Call it before any data is read.
- *
- * It is a property of the socket, because the HTTP/2 server of Node wraps the socket in another
- * object.
+ * Call it before any data is read. The caller is a property of the socket, because the HTTP/2
+ * server of Node wraps the socket in another object.
  */
 export function setConnectionCaller(connection: Duplex, caller: Caller): void {
   (connection as Marked)[callerKey] = caller;

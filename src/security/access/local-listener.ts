@@ -16,7 +16,6 @@ import { localAdministrator, setConnectionCaller } from "../access/callers.js";
 export const socketPathBytesMax = 107;
 const localConnectionsMax = 64;
 
-/** The message contains the reason. */
 export class NoSocketError extends Error {
   override readonly name = "NoSocketError";
 }

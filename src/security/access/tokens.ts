@@ -11,7 +11,6 @@ import type { AccessToken } from "../../state/access-token.js";
 import type { ClusterState } from "../../state/model.js";
 import type { Caller } from "./callers.js";
 
-/** Result of a check. The audit log needs the name of an expired token. */
 export type TokenVerdict =
   | { readonly kind: "caller"; readonly caller: Caller }
   | { readonly kind: "expired"; readonly name: string }
@@ -29,9 +28,7 @@ interface KnownSecret {
 
 const secretForm = /^qm_[A-Za-z0-9_-]{43}$/;
 const secretBytes = 32;
-/**
- * Length of the part of a hash that finds a secret. The whole hashes are compared in constant time.
- */
+/** The prefix of a hash finds a secret. The whole hashes are compared in constant time. */
 const prefixLength = 8;
 
 /**
@@ -40,7 +37,6 @@ const prefixLength = 8;
  */
 const doubtMs = 24 * 3_600_000;
 
-/** Creates a secret with 256 random bits. */
 export function newSecret(): string {
   return `qm_${randomBytes(secretBytes).toString("base64url")}`;
 }
@@ -49,7 +45,7 @@ export function hashOfSecret(secret: string): string {
   return hash("sha256", secret, "hex");
 }
 
-/** Finds the token of a secret. If the wall clock jumps by hours, no token expires early. */
+/** If the wall clock jumps by hours, no token expires early. */
 export class TokenReader {
   readonly #clock: Pick<Clock, "wallMs" | "monotonicMs">;
   #tokens = PersistentMap.empty<AccessToken>();

@@ -18,21 +18,18 @@ import type { Logger } from "../../base/log.js";
 import { pause } from "../../host/pause.js";
 import { TokenBucket } from "../../base/token-buckets.js";
 
-/** Maximum size of all lines that wait in memory. New lines are lost while it is reached. */
+/** New lines are lost while this much waits in memory. */
 export const waitingBytesMax: number = 1024 * 1024;
 const writtenAtOnceBytesMax: number = 64 * 1024;
 export const retryMs = 1_000;
-/** Minimum free space. With less, changes are rejected if `audit.required` is set. */
+/** With less free space, changes are rejected if `audit.required` is set. */
 const roomBytesMin: number = 1024 * 1024;
 const nameLengthMax = 256;
 /** The line contains the number of further names. */
 const namesCountMax = 10;
-/** Maximum number of lines for denied requests at the same time. */
+/** Burst of lines for denied requests. */
 export const deniedBurstCount = 1_000;
-/**
- * Number of lines for denied requests that are added each second. Without this limit, a client
- * could fill the log with denied requests.
- */
+/** Without this limit, a client could fill the log with denied requests. */
 export const deniedPerSecondCount = 10;
 /** Maximum time for writing the last lines when the daemon stops. */
 export const lastLinesMs = 200;
@@ -43,7 +40,6 @@ assert(waitingBytesMax <= roomBytesMin, "there is room for what waits");
 export interface AuditEntry {
   readonly caller: {
     readonly name: string;
-    /** Method by which the caller was identified. */
     readonly via: string;
     readonly roles: readonly string[];
   };
@@ -59,7 +55,6 @@ export interface AuditEntry {
   readonly code?: string | undefined;
   /** Reason for an unidentified caller. One of a fixed set of texts. */
   readonly reason?: string | undefined;
-  /** Version of the cluster state with this change. */
   readonly version?: number | undefined;
 }
 
@@ -95,7 +90,6 @@ export class AuditLog implements Audit {
   #lostCount = 0;
   /** Number of denied requests without a line since the last denied request with a line. */
   #leftOutCount = 0;
-  /** Reason why the last lines were not written. */
   #failure: string | undefined;
   #isWriting = false;
   #isMoved = false;
@@ -141,7 +135,7 @@ export class AuditLog implements Audit {
     return this.#options.isRequired ? this.#checkRoom() : undefined;
   }
 
-  /** Message for the operator. Undefined if there is no problem. */
+  /** Message for the operator, if there is a problem. */
   get trouble(): string | undefined {
     if (this.#failure === undefined) return undefined;
     const { path, isRequired } = this.#options;
@@ -157,7 +151,6 @@ export class AuditLog implements Audit {
     this.#begin();
   }
 
-  /** Writes the waiting lines, within {@link lastLinesMs}. */
   async close(): Promise<void> {
     const { clock, log } = this.#deps;
     await Promise.race([this.#written, pause(clock, lastLinesMs)]);
@@ -206,7 +199,7 @@ export class AuditLog implements Audit {
     if (this.#failure === undefined) this.#begin();
   }
 
-  /** Writes all waiting lines in the background, including those that arrive in the meantime. */
+  /** Writes in the background, including the lines that arrive in the meantime. */
   #begin(): void {
     if (this.#isWriting) return;
     this.#isWriting = true;
@@ -278,7 +271,6 @@ export class AuditLog implements Audit {
   }
 }
 
-/** Names by field, in the structure of the request. */
 interface Names {
   readonly [field: string]: NameValue;
 }
@@ -352,7 +344,7 @@ class AuditFile {
     this.#options = options;
   }
 
-  /** Appends complete lines. After an error, the file contains none of them. */
+  /** After an error, the file contains none of the lines. */
   async append(lines: Buffer): Promise<void> {
     const { fileBytesMax } = this.#options;
     if (this.#opened !== undefined && !(await this.#isInPlace(this.#opened))) await this.close();
@@ -373,7 +365,7 @@ class AuditFile {
     await opened?.handle.close();
   }
 
-  /** Free space on the disk of the file. Undefined if the path is not a file. */
+  /** Undefined if the path is not a file. */
   async freeBytes(): Promise<number | undefined> {
     if (this.#opened !== undefined && this.#opened.inode === undefined) return undefined;
     const facts = await statfs(dirname(this.#options.path));
@@ -402,7 +394,6 @@ class AuditFile {
     }
   }
 
-  /** Renames each file to the next number, and replaces the last one. */
   async #makeRoom(): Promise<void> {
     const { path, filesCountMax } = this.#options;
     for (let n = filesCountMax - 1; n >= 1; n -= 1) {

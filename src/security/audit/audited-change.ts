@@ -2,16 +2,16 @@
 import { type ErrorCode, MasterError } from "../../base/errors.js";
 import type { Audit, AuditEntry } from "./audit-log.js";
 
-/** Facts for the audit line that only the handler of a change learns. It fills them in. */
+/** The handler of a change fills in these facts for the audit line. */
 export interface ChangeFacts {
   /** Version of the cluster state that contains the change. */
   version?: number;
-  /** True if another master has executed the change. It then has the line. */
+  /** True if another master has executed and audited the change. */
   isElsewhere?: boolean;
 }
 
 export interface RequestedChange extends Omit<AuditEntry, "outcome" | "code" | "version"> {
-  /** Requests that get a line. `denied` is for those that are too frequent to log them all. */
+  /** `denied` is for requests that are too frequent to log them all. */
   readonly lines: "all" | "denied";
   /** True if the change is rejected when the operator requires a line and none can be written. */
   readonly isRefusable: boolean;
@@ -22,7 +22,6 @@ const denials: readonly ErrorCode[] = ["permission_denied", "unauthenticated"];
 /** The change was not made, and the master that forwarded the request sends it to another one. */
 const transientCodes: readonly ErrorCode[] = ["not_leader", "no_leader", "stopping"];
 
-/** Returns what `change` returns, and rethrows its errors. */
 export async function audited<T>(
   { lines, isRefusable, facts, ...request }: RequestedChange,
   change: () => Promise<T>,

@@ -51,7 +51,6 @@ export interface CertificateRequest {
 
 interface Record {
   readonly cluster: string;
-  /** Newer certificates follow older ones. */
   readonly certificates: readonly IssuedCertificate[];
 }
 
@@ -116,11 +115,9 @@ export class CertificateAuthority {
   }
 
   /**
-   * Creates a key and a certificate. Previous certificates of the name stay valid until they
-   * expire.
+   * Previous certificates of the name stay valid until they expire.
    *
    * @returns the folder of the certificate.
-   * @throws FatalError if the name has another role.
    */
   issue({ role, name, hosts, days }: CertificateRequest): string {
     const last = this.certificates.findLast((one) => one.name === name);
@@ -192,8 +189,7 @@ export class CertificateAuthority {
   }
 
   /**
-   * Replaces a file by rename, so that other processes never read half of it. Only the owner can
-   * read keys.
+   * Uses a rename, so that other processes never read half of a file. Only the owner can read keys.
    */
   #write(name: string, text: string): void {
     const path = join(this.#directory, name);
@@ -230,7 +226,7 @@ interface CertificateContent {
   readonly names: { readonly uri: string; readonly hosts: readonly string[] } | undefined;
 }
 
-/** Signs a certificate. For a root certificate, its own subject and key. */
+/** For a root certificate, its own subject and key. */
 interface Issuer {
   readonly subject: string;
   readonly publicKey: KeyObject;
@@ -287,7 +283,7 @@ function makeCertificate(content: CertificateContent, issuer: Issuer): string {
   return ["-----BEGIN CERTIFICATE-----", ...lines, "-----END CERTIFICATE-----", ""].join("\n");
 }
 
-/** Creates a random serial number: positive, without leading zeros. */
+/** Positive and without leading zeros. */
 function newSerial(): string {
   const bytes = randomBytes(16);
   bytes[0] = ((bytes[0] ?? 0) & 0x7f) | 0x40;

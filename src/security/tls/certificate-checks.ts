@@ -100,7 +100,6 @@ function rejectionBy(code: string): Problem {
   };
 }
 
-/** Describes the first certificate in a path that lacks extended key usages. */
 function lackOfUsage(
   [leaf, ...cas]: readonly X509Certificate[],
   usages: readonly Usage[],
@@ -120,7 +119,6 @@ export function hasUsage(certificate: X509Certificate, usage: Usage): boolean {
   return usages === undefined || usages.includes(usageIds[usage]);
 }
 
-/** Says why the path from a certificate does not end at a CA in the CA file. */
 export function trustProblem(
   paths: TlsPaths,
   { cas, chain }: Material,
@@ -170,7 +168,6 @@ function nameOf({ subject }: { readonly subject: string }): string {
 }
 
 interface CertificatePath {
-  /** The certificate, then its issuer, and so on. */
   readonly certificates: readonly [X509Certificate, ...X509Certificate[]];
   /** True if the last certificate is a trusted CA. */
   readonly isTrusted: boolean;
@@ -245,7 +242,6 @@ export interface ValidityProblem extends FileProblem {
     | "certificate_not_yet_valid"
     | "certificate_expires_soon"
     | "certificate_distrusted";
-  /** Wall clock time at which the problem began, if known. */
   readonly startedMs?: number;
 }
 

@@ -30,7 +30,6 @@ const dayMs = 86_400_000;
 
 export interface CertificateMisuse {
   readonly listener: string;
-  /** Address of the other end, as `address:port`. */
   readonly from: string;
   readonly subject: string;
   /** One of a fixed set of texts. */
@@ -93,7 +92,7 @@ export class CertificateFiles {
     return this.#material;
   }
 
-  /** Newer files that were rejected. Undefined if the newest ones are in use. */
+  /** Undefined if the newest files are in use. */
   get rejection(): Rejection | undefined {
     return this.#rejection;
   }
@@ -107,7 +106,6 @@ export class CertificateFiles {
     return this.endMs - this.#deps.clock.wallMs();
   }
 
-  /** Wall clock time at which the certificate expires. */
   get endMs(): number {
     return this.#material.chain?.[0].validToDate.getTime() ?? Infinity;
   }

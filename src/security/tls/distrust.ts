@@ -86,7 +86,6 @@ function distrustOf(code: string): Distrust | undefined {
   return known.get(code);
 }
 
-/** Explains why a server rejects the certificate of a client. */
 export function distrustOfClient(
   code: string,
   certificate: X509Certificate,
@@ -119,7 +118,6 @@ interface Distrusted extends Distrust {
  */
 export class DistrustedPeers {
   readonly #deps: { readonly clock: Pick<Clock, "monotonicMs">; readonly log: Logger };
-  /** Keys are addresses. */
   readonly #peers = new Map<string, Distrusted>();
 
   constructor(deps: { readonly clock: Pick<Clock, "monotonicMs">; readonly log: Logger }) {
@@ -132,7 +130,7 @@ export class DistrustedPeers {
     this.#deps.log.info({ event: "tls-peer-trusted", address }, "another master is trusted again");
   }
 
-  /** Call it after a failed handshake. Ignores errors that are not about certificates. */
+  /** Ignores errors that are not about certificates. */
   onFailed(address: string, thrown: unknown): void {
     const distrust = distrustIn(thrown);
     if (distrust === undefined) return;
@@ -181,7 +179,6 @@ function distrustIn(thrown: unknown): Distrust | undefined {
   return { reason: refusal.reason, remedy };
 }
 
-/** A refused connection, for callers that count all of them. */
 export interface RefusedPeer extends TlsRefusal {
   readonly listener: string;
   readonly host: string;
@@ -193,10 +190,7 @@ interface Deps {
   readonly onRefused?: ((refused: RefusedPeer) => void) | undefined;
 }
 
-/**
- * Logs refused connections. Clients try again and again, so each reason is logged at most once a
- * minute.
- */
+/** Clients retry often, so each reason is logged at most once a minute. */
 export class RefusalLog {
   readonly #deps: Deps;
   readonly #listener: string;

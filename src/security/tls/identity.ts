@@ -51,11 +51,9 @@ export interface TlsRefusal {
   /** Short text. It is the same for all connections that are refused for this reason. */
   readonly reason: string;
   readonly subject?: string | undefined;
-  /** Remedy as a clause. */
   readonly remedy?: string | undefined;
 }
 
-/** The holder that a connection requires. */
 export interface Expected {
   /** Undefined accepts every cluster. */
   readonly cluster: string | undefined;
@@ -91,7 +89,7 @@ function mistakeIn(identity: Identity | undefined, expected: Expected): string |
     : "its certificate is for another name";
 }
 
-/** Normalizes a serial number: upper case, no leading zeros. */
+/** Upper case, without leading zeros. */
 export function comparableSerial(serial: string): string {
   return serial.toUpperCase().replace(/^0+(?=.)/, "");
 }

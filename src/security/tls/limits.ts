@@ -1,15 +1,14 @@
 /** Limits for connections with TLS and for certificate files. */
 import type { BucketSize } from "../../base/token-buckets.js";
 
-/** Maximum duration of a handshake. */
 export const openingMsMax = 10_000;
 /** Maximum delay of a timer in Node. */
 export const timerMsMax: number = 2 ** 31 - 1;
-/** Maximum number of handshakes in progress. If there are more, the oldest connection is closed. */
+/** If there are more handshakes in progress, the oldest connection is closed. */
 export const halfOpenCountMax = 256;
-/** Maximum number of handshakes in progress from one host, so that a host cannot block others. */
+/** Prevents that one host blocks the handshakes of others. */
 export const halfOpenPerHostCountMax = 64;
-/** Maximum rate of handshakes from one host. A handshake takes about 1 ms of processor time. */
+/** A handshake takes about 1 ms of processor time. */
 export const handshakesPerHost: BucketSize = { burst: 5_000, perSecond: 500 };
 /** Maximum number of open connections with the same certificate. */
 export const connectionsPerHolderMax = 2_048;

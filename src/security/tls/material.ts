@@ -22,7 +22,6 @@ export interface TlsPaths {
   readonly namedBy?: Readonly<Partial<Record<TlsFile, string>>> | undefined;
 }
 
-/** Empty if there is no file. */
 export type TlsTexts = Readonly<Record<TlsFile, string>>;
 
 /** Files that fit together. */
@@ -116,7 +115,6 @@ const unsupportedReasons: readonly (readonly [RegExp, string])[] = [
   [/NO_SUITABLE_SIGNATURE_ALGORITHM/, "TLS 1.3 does not support the type of its key"],
 ];
 
-/** Says why OpenSSL cannot use a certificate for any connection. */
 export function unsupported(path: string, thrown: unknown): RejectedFile {
   const code = thrown instanceof Error && "code" in thrown ? String(thrown.code) : String(thrown);
   const [, known] = unsupportedReasons.find(([pattern]) => pattern.test(code)) ?? [];
@@ -231,7 +229,6 @@ function lackOf(
 
 export interface FileProblem {
   readonly path: string;
-  /** Setting or flag that names the file. */
   readonly namedBy?: string | undefined;
   /** Clause without a full stop. */
   readonly reason: string;

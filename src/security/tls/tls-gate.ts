@@ -58,7 +58,6 @@ export class TlsGate implements Gate {
   readonly #serve: (connection: Duplex) => void;
   readonly #onMisuse: FilesDeps["onMisuse"];
   readonly #clock: Pick<Clock, "monotonicMs">;
-  /** Keys are hosts. */
   readonly #handshakes = new TokenBuckets(handshakesPerHost);
   readonly #halfOpen: HalfOpen;
   readonly #refusals: RefusalLog;
@@ -220,7 +219,6 @@ class HalfOpen {
     });
   }
 
-  /** Call it when the handshake is complete or the connection has ended. */
   settle(socket: Socket): void {
     this.#openings.get(socket)?.timer.cancel();
     this.#openings.delete(socket);
@@ -248,7 +246,7 @@ class HalfOpen {
 }
 
 interface Shown {
-  /** Serial number of the certificate. All connections with the same certificate share a limit. */
+  /** All connections with the same certificate share a limit. */
   readonly serial: string;
   readonly endsMs: number;
   timer: TimerHandle;
@@ -283,7 +281,7 @@ class CertificateHolders {
     }
   }
 
-  /** Most certificates are valid for longer than a timer can run. So the timer starts again. */
+  /** The timer restarts, because most certificates are valid for longer than a timer can run. */
   #waitFor(connection: TLSSocket, endsMs: number): TimerHandle {
     const leftMs = endsMs - this.#clock.wallMs();
     return this.#clock.after(Math.min(Math.max(leftMs, 0), timerMsMax), () => {
