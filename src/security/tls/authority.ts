@@ -118,6 +118,7 @@ export class CertificateAuthority {
    * Previous certificates of the name stay valid until they expire.
    *
    * @returns the folder of the certificate.
+   * @throws FatalError if the name has another role.
    */
   issue({ role, name, hosts, days }: CertificateRequest): string {
     const last = this.certificates.findLast((one) => one.name === name);
