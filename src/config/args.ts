@@ -56,7 +56,6 @@ const switches: ReadonlySet<string> = new Set(
   settingFlags.filter(({ value }) => value === "").map(({ name }) => name),
 );
 
-/** Flags of the master that `health` has, too. */
 const alsoOfHealth: readonly string[] = ["config", "bind-addr", "grpc-port", "http-port"];
 const healthFlags: readonly FlagHelp[] = [
   {
@@ -103,7 +102,7 @@ variables, and variables override the file. Times and sizes have a unit, such as
 `;
 
 /**
- * Reads a command line without the name of the program.
+ * `argv` does not include the name of the program.
  *
  * @throws FatalError 64 if a command, a flag or a value is unknown, repeated or missing.
  */

@@ -1,9 +1,6 @@
 /** Reads text files in any encoding that editors and shells use. */
 
-/**
- * Decodes text in UTF-8 or UTF-16. Without a byte order mark, the positions of zero bytes show the
- * encoding.
- */
+/** Without a byte order mark, the positions of zero bytes distinguish UTF-8 from UTF-16. */
 export function decoded(bytes: Uint8Array): string {
   return new TextDecoder(encodingOf(bytes)).decode(bytes);
 }

@@ -143,7 +143,6 @@ class FileReader {
     }
   }
 
-  /** Returns advice for an unknown key. */
   #meant(key: string): string {
     if (ownedNamespaces.some((namespace) => `${key}.`.startsWith(namespace))) {
       return "; this is a cluster setting: set it with `quidditch-admin`";
@@ -152,7 +151,6 @@ class FileReader {
     return nearest === undefined ? "" : `; did you mean ${nearest}?`;
   }
 
-  /** Replaces an alias by its target. */
   #resolved(node: unknown): unknown {
     return isAlias(node) ? node.resolve(this.#document) : node;
   }

@@ -50,10 +50,8 @@ const healthTimeoutMsDefault = 3000;
 const diskLowBytesDefault: number = 256 * 1024 ** 2;
 
 /**
- * Returns a validated, immutable configuration.
- *
  * @throws FatalError 64 if the command line is wrong, and 78 if values are wrong: one line for each
- *   problem, with its place.
+ * problem, with its place.
  */
 export function loadConfig(sources: ConfigSources): Invocation {
   const commandLine = parseArgs(sources.argv);
@@ -233,7 +231,6 @@ function checkTogether(config: MasterConfig, picker: Picker, warnings: ConfigWar
   }
 }
 
-/** Returns a message about peers that have the port of an API instead of the Raft port. */
 function apiPortsAmongPeers(config: MasterConfig): string | undefined {
   const labels = new Map([
     [config.grpcPort, "grpc_port"],
@@ -386,7 +383,6 @@ function withoutServiceLinks(env: Environment): Environment {
 const formsByItself = "the members in peers form the cluster automatically";
 const notTunable = "the master chooses this value";
 
-/** Keys in files of other programs that have no effect here. */
 export const keysWithoutEffect: readonly (readonly [string, string])[] = [
   ["bootstrap", formsByItself],
   ["cluster.initial_master_nodes", formsByItself],
@@ -411,7 +407,6 @@ const keyTable: KeyTable = {
   withoutEffect: new Map(keysWithoutEffect),
 };
 
-/** Variables with the prefix QUIDDITCH_ that have an effect. */
 const knownVariables: ReadonlySet<string> = new Set([
   ...all.flatMap((setting) => setting.env),
   "QUIDDITCH_NODE",

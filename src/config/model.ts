@@ -3,10 +3,10 @@ import type { AccessRole } from "../base/access-role.js";
 
 export type LogLevel = "debug" | "info" | "warn" | "error";
 
-/** Storage of the cluster state. With `auto`, the master chooses it by its environment. */
+/** With `auto`, the master chooses the mode by its environment. */
 export type ControlPlaneMode = "raft" | "kubernetes" | "auto";
 
-/** Access to the Kubernetes API. In a pod, the defaults come from its service account. */
+/** In a pod, the defaults come from its service account. */
 export interface KubernetesSettings {
   readonly server: string | undefined;
   readonly caFile: string | undefined;
@@ -16,7 +16,7 @@ export interface KubernetesSettings {
 
 export type TlsMode = "off" | "optional" | "required";
 
-/** TLS of one port. Unless the mode is off, the first three files are set. */
+/** Unless the mode is off, the first three files are set. */
 export interface ListenerTls {
   readonly mode: TlsMode;
   readonly caFile: string | undefined;
@@ -92,7 +92,7 @@ export interface MasterConfig {
   readonly join: boolean;
   /** With `join`: the member adds itself as a spare. */
   readonly joinsAsSpare: boolean;
-  /** Zone of the machine. Spares prefer the votes of their own zone. */
+  /** Spares prefer the votes of their own zone. */
   readonly zone: string | undefined;
   /** With an empty data directory, takes over the cluster from the Kubernetes API. */
   readonly fromKubernetes: boolean;

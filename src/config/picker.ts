@@ -44,9 +44,9 @@ export class Picker {
   }
 
   /**
-   * Returns the value with the highest priority. The value in the file is always checked:
-   * otherwise, an error would appear later. If a variable overrides a different value in the file,
-   * there is a warning, because service units and images set variables that the user does not see.
+   * The value in the file is always checked: otherwise, an error would appear later. If a variable
+   * overrides a different value in the file, there is a warning, because service units and images
+   * set variables that the user does not see.
    */
   pick<T>(setting: DefaultedSetting<T>): T;
   pick<T, F>(setting: Setting<T>, fallback: F): T | F;
@@ -191,7 +191,6 @@ function pickListener(
   return { ...picked, keys };
 }
 
-/** Adds a problem if an audit log is required, but has no file. */
 export function pickAudit(picker: Picker): AuditSettings {
   const { file, fileBytes, filesCount, required } = auditSettings;
   const picked = {
@@ -233,14 +232,12 @@ export function pickPlainTextRoles(
   return rolesDefault.off;
 }
 
-/** Warns if every caller can do everything. */
 export function openDoorWarnings(config: MasterConfig, picker: Picker): ConfigWarning[] {
   const text = openDoor(config);
   if (text === undefined) return [];
   return [{ event: "config-doubtful", origin: picker.originOf(settings.bindAddr), text }];
 }
 
-/** Returns a warning if other machines can call the API without authentication. */
 export function openDoor({ bindAddr, bindAddrExplicit, tls }: MasterConfig): string | undefined {
   if (!bindAddrExplicit || tls.grpc.mode !== "off") return undefined;
   if (isLoopback(hostPortText({ host: bindAddr, port: 0 }))) return undefined;

@@ -13,7 +13,6 @@ import { loadConfig } from "./load.js";
 import type { Invocation } from "./model.js";
 import { decodeText } from "./values.js";
 
-/** @throws FatalError, as {@link loadConfig}. */
 export function loadProcessConfig(argv: readonly string[] = process.argv.slice(2)): Invocation {
   return loadConfig({
     argv,

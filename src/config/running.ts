@@ -28,7 +28,6 @@ export class RunningConfig {
   #warnings: readonly ConfigWarning[];
   readonly #values: Map<string, string>;
 
-  /** @param load Reads the configuration again. */
   constructor(started: ServeInvocation, load: () => Invocation) {
     this.#load = load;
     this.#config = started.config;

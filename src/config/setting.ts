@@ -14,7 +14,6 @@ export interface Setting<T> {
   readonly parse: Parser<T>;
   /** Omitted if the text of a value is the same. */
   readonly show?: (value: T) => string;
-  /** Description for the help, in one phrase. */
   readonly help: string;
   /** More sentences for the documentation. */
   readonly more?: string;
@@ -32,7 +31,6 @@ export interface DefaultedSetting<T> extends Setting<T> {
 
 export type AnySetting = Omit<Setting<unknown>, "show">;
 
-/** A section of the documentation. */
 export interface Topic {
   readonly title: string;
   readonly settings: readonly AnySetting[];
@@ -44,7 +42,6 @@ export function labelOf(setting: AnySetting): string {
   return setting.keys[0] ?? setting.flag ?? "value";
 }
 
-/** Returns undefined if there is no fixed default. */
 export function defaultText(setting: AnySetting): string | undefined {
   if (!("fallback" in setting)) return undefined;
   return textOf(setting, setting.fallback);

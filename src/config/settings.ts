@@ -40,7 +40,6 @@ import {
 } from "./values.js";
 import type { AnySetting, DefaultedSetting, Setting, Topic } from "./setting.js";
 
-/** Settings that are not in one of the tables below. */
 interface SettingsTable {
   readonly nodeId: Setting<string>;
   readonly clusterName: DefaultedSetting<string>;
@@ -228,7 +227,7 @@ export const settings: SettingsTable = {
   },
 };
 
-/** Initial members. The default port of an entry is the Raft port of this member. */
+/** The default port of an entry is the Raft port of this member. */
 export function peersSetting(raftPort: number): DefaultedSetting<readonly HostPort[]> {
   return {
     keys: ["peers"],
@@ -445,7 +444,6 @@ export const auditSettings: {
   },
 };
 
-/** All settings, by section of the documentation. */
 export const topics: readonly Topic[] = [
   {
     title: "Member",

@@ -45,9 +45,8 @@ function settingsBelow(group: string): TlsSettings {
   };
 }
 
-/** Settings of all ports. */
 export const common: TlsSettings = settingsBelow("tls");
-/** Settings of a single port. The defaults are the settings of all ports. */
+/** For a single port, with the settings of all ports as defaults. */
 export const own: Readonly<Record<keyof MasterConfig["tls"], TlsSettings>> = {
   raft: settingsBelow("tls.raft"),
   grpc: settingsBelow("tls.grpc"),

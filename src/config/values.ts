@@ -7,7 +7,7 @@ import type { ControlPlaneMode, HostPort, LogLevel } from "./model.js";
 import { decoded } from "./encoding.js";
 import { type AccessRole, accessRoles } from "../base/access-role.js";
 
-/** The value as written. `origin` is its place for messages. */
+/** `origin` is the place of the value, for messages. */
 export type RawValue =
   | { readonly kind: "scalar"; readonly value: string; readonly origin: string }
   | { readonly kind: "list"; readonly items: readonly RawValue[]; readonly origin: string }
@@ -29,13 +29,12 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 /** The environment contains the home directory. */
 export interface Parser<T> {
   (raw: RawValue, env?: Environment): Parsed<T>;
-  /** Short description of the valid values. */
   readonly allowed: string;
 }
 
 /**
- * Creates a parser for single values. Spaces around a value are ignored, because variables from
- * files with Windows line ends contain a carriage return.
+ * Spaces around a value are ignored, because variables from files with Windows line ends contain a
+ * carriage return.
  *
  * @param convert Returns undefined for an invalid value.
  *
@@ -69,7 +68,6 @@ export function wholeNumber(min: number, max: number): Parser<number> {
 /** Port 0 is invalid, because other machines must know the port. */
 export const portNumber: Parser<number> = wholeNumber(limits.portMin, limits.portMax);
 
-/** Units as people and other programs write them. */
 const durationUnitsMs: Readonly<Record<string, number>> = {
   ...sameUnits(1, "ms", "msec", "msecs", "millis", "millisecond", "milliseconds"),
   ...sameUnits(1000, "s", "sec", "secs", "second", "seconds"),
@@ -141,7 +139,6 @@ export function sizeBytes(min: number, max: number): Parser<number> {
   return scalar(allowed, convert, form);
 }
 
-/** Uses the largest unit that gives a whole number. */
 export function sizeText(bytes: number): string {
   const [unit, unitBytes] = largestUnit(bytes, { KiB: 1024, MiB: 1024 ** 2, GiB: 1024 ** 3 });
   return `${String(bytes / unitBytes)}${unit}`;
@@ -192,7 +189,6 @@ export const grpcServerKind: Parser<string> = scalar("one of native, grpc-js", (
 );
 const grpcServerKinds: readonly string[] = ["native", "grpc-js"];
 
-/** A name that is valid in file names and metric labels. */
 export const name: Parser<string> = nameUpTo(limits.nameLengthMax);
 
 const uuid = nameUpTo(limits.clusterUuidLengthMax);
@@ -258,7 +254,6 @@ export const kubernetesNamespace: Parser<string> = scalar(
   (text) => (/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(text) ? text : undefined),
 );
 
-/** Like {@link host}, without wildcard addresses. */
 export const reachableHost: Parser<string> = scalar(
   "a host name or an IP address that others can reach (not a wildcard)",
   (text) => {
