@@ -3,17 +3,17 @@ import { randomBytes, randomInt, randomUUID } from "node:crypto";
 
 import { createRandom, type Random } from "../base/random.js";
 
-/** Returns a random positive safe integer with 48 random bits, for example a member ID. */
+/** A positive safe integer with 48 random bits. */
 export function randomId(): number {
   return randomInt(1, 2 ** 48 - 1);
 }
 
 const uuidBytes = 16;
-/** Number of bytes per system call. One call for each UUID would be slower than the rest. */
+/** One system call for each UUID would be slower than the rest. */
 const poolBytes = 256 * uuidBytes;
 let pool: Buffer = Buffer.alloc(0);
 
-/** Returns a UUID of an index or an allocation: 22 characters of base64url with 128 random bits. */
+/** 22 characters of base64url with 128 random bits. */
 export function randomShortUuid(): string {
   if (pool.length === 0) pool = randomBytes(poolBytes);
   const bytes = pool.subarray(0, uuidBytes);
@@ -25,7 +25,6 @@ export function randomClusterUuid(): string {
   return randomUUID();
 }
 
-/** Returns a pseudo-random generator with a random seed. */
 export function systemRandom(): Random {
   return createRandom(randomId());
 }

@@ -15,7 +15,7 @@ export function die(log: ProcessLogger, thrown: unknown): never {
   endAtOnce(code);
 }
 
-/** Ends the process after a normal stop. Waits a short time for the last log lines. */
+/** Waits a short time for the last log lines. */
 export function endCleanly(log: ProcessLogger): never {
   if (log.flush()) process.exit(exitCode.clean);
   endAtOnce(exitCode.clean);
@@ -37,8 +37,8 @@ interface Failure {
 }
 
 /**
- * Chooses the exit code and the message for any error. Disk errors differ from bugs: every file
- * operation can find a full or broken disk, or a file without permission.
+ * Disk errors differ from bugs: every file operation can find a full or broken disk, or a file
+ * without permission.
  */
 export function failureOf(thrown: unknown): Failure {
   if (thrown instanceof FatalError) {

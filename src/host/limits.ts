@@ -1,6 +1,6 @@
 /** Limits of the log, and of the search for the address of this host. */
 
-/** Maximum number of waiting characters. Further lines are dropped and counted. */
+/** In characters. Further lines are dropped and counted. */
 export const logQueueLengthMax: number = 1024 * 1024;
 /** Maximum time to write the last lines before the process ends. */
 export const logFlushMs = 200;

@@ -6,7 +6,6 @@ import { logRetryMs } from "./limits.js";
 export interface LineTarget {
   /** Returns the number of written bytes. Throws an error with the `code` of the system. */
   readonly write: (bytes: Uint8Array) => number;
-  /** Waits before another attempt. */
   readonly pause: () => void;
 }
 

@@ -8,7 +8,6 @@ import { LogThread } from "./log-thread.js";
 import type { Clock, TimerHandle } from "../base/clock.js";
 
 export interface ProcessLogger extends Logger {
-  /** Logs the reason why the process ends. */
   fatal(fields: LogFields, text: string): void;
   /** Changes the minimum level, also for all child loggers. */
   setLevel(level: LogLevel): void;
@@ -143,7 +142,6 @@ export class LogLevels {
   readonly #deps: LogLevelsDeps;
   #end: TimerHandle | undefined;
 
-  /** @param configured Returns the level in the current configuration. */
   constructor(configured: () => LogLevel, deps: LogLevelsDeps) {
     this.#configured = configured;
     this.#deps = deps;

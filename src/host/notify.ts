@@ -20,7 +20,6 @@ export interface NotifierOptions {
   readonly socketPath: string | undefined;
   /** Time without a heartbeat after which systemd restarts the service. 0: never. */
   readonly watchdogMs: number;
-  /** Called with the reason if a message cannot be sent. */
   readonly onError: (reason: string) => void;
   /** For tests. */
   readonly program?: string;
@@ -34,7 +33,6 @@ const earlyRepeatsMs = [500, 2000, 5000];
 /** Interval of further repetitions, if systemd expects no heartbeats. */
 const repeatMs = 15_000;
 
-/** Without a socket, the methods do nothing. */
 export function createNotifier(options: NotifierOptions): Notifier {
   const { socketPath, watchdogMs, onError, program = "systemd-notify" } = options;
   const timers: NodeJS.Timeout[] = [];

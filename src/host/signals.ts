@@ -35,7 +35,6 @@ export function listenForStop(
   };
 }
 
-/** Calls `onReload` for each SIGHUP. */
 export function listenForReload(
   onReload: () => void,
   source: Pick<ListenerSource, "on"> = process,
@@ -59,7 +58,6 @@ export function listenForWarnings(
   source.on("warning", onWarning);
 }
 
-/** Calls `onBug` for exceptions and rejections without a handler. */
 export function listenForBugs(
   onBug: (thrown: unknown) => void,
   source: ListenerSource = process,

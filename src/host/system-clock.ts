@@ -1,7 +1,6 @@
 /** The clock of the operating system. */
 import type { Clock, TimerHandle } from "../base/clock.js";
 
-/** Tests use other clocks. */
 export const systemClock: Clock = {
   wallMs: () => Date.now(),
   monotonicMs: () => performance.now(),
