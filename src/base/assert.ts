@@ -8,18 +8,15 @@ export class AssertionError extends Error {
   override readonly name = "AssertionError";
 }
 
-/** @throws AssertionError if `condition` is false. */
 export function assert(condition: boolean, message: string): asserts condition {
   if (!condition) throw new AssertionError(message);
 }
 
-/** @throws AssertionError if `value` is undefined. */
 export function assertDefined<T>(value: T | undefined, message: string): T {
   if (value === undefined) throw new AssertionError(message);
   return value;
 }
 
-/** For the default branch of a complete switch. */
 export function assertNever(value: never, message: string): never {
   throw new AssertionError(`${message}: ${JSON.stringify(value)}`);
 }

@@ -35,7 +35,6 @@ export class BoundedQueue<T> {
     return item;
   }
 
-  /** Removes and returns all items, oldest first. */
   drain(): T[] {
     const items = this.#items.slice(this.#head) as T[];
     this.#items = [];

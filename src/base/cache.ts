@@ -21,7 +21,7 @@ interface Entry<T> {
   expiresAtMs: number;
 }
 
-/** Reuses loaded values for a time. Callers that need the same value at the same time share a load. */
+/** Callers that need the same value at the same time share a load. */
 export class Cache<T> {
   readonly #clock: Clock;
   readonly #options: Required<CacheOptions>;
@@ -34,8 +34,8 @@ export class Cache<T> {
   }
 
   /**
-   * Returns the value of `key`, and loads it if it has expired. `load` receives the expired value.
-   * If `load` fails, all callers that wait for it get its error, and the next call tries again.
+   * `load` receives the expired value, if any. If it fails, all callers that wait for it get its
+   * error, and the next call tries again.
    */
   get(
     key: string,

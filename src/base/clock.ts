@@ -11,6 +11,5 @@ export interface Clock {
   wallMs(): number;
   /** Milliseconds since an arbitrary start. Never decreases. */
   monotonicMs(): number;
-  /** Calls `callback` once, after at least `delayMs`. */
   after(delayMs: number, callback: () => void): TimerHandle;
 }

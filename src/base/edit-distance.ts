@@ -28,7 +28,7 @@ export interface NearestWord {
   readonly distance: number;
 }
 
-/** Returns the first of the most similar candidates. There must be at least one. */
+/** The first of the most similar candidates, of which there must be at least one. */
 export function nearestWord(word: string, candidates: Iterable<string>): NearestWord {
   let nearest: NearestWord | undefined;
   for (const candidate of candidates) {

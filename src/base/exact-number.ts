@@ -24,7 +24,6 @@ export class ExactNumber {
   }
 }
 
-/** True for a number in a value from {@link parseJson}. */
 export function isJsonNumber(value: unknown): value is number | ExactNumber {
   return typeof value === "number" || value instanceof ExactNumber;
 }

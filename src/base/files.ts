@@ -12,9 +12,9 @@ const deniedCodes: ReadonlySet<string> = new Set(["EACCES", "EPERM"]);
 const ownerRemedy = "make this user the owner of the file (chown)";
 
 /**
- * Returns the reason and the solution for a file that cannot be read. Undefined for rare errors.
+ * Returns the reason and the remedy, or undefined for rare errors.
  *
- * @param deniedRemedy Solution for files that belong to another user.
+ * @param deniedRemedy Remedy for files that belong to another user.
  */
 export function readFailure(
   thrown: unknown,
@@ -26,7 +26,6 @@ export function readFailure(
   return reasons.get(code);
 }
 
-/** Returns the problem with the permissions of a file with a secret. */
 export function exposureOf(
   path: string,
   { mode, secret }: { readonly mode: number; readonly secret: "key" | "token" },

@@ -22,7 +22,6 @@ export function isEarlyEnd({ text }: JsonFault): boolean {
   return /^(?:the text ends|the text is empty|a string has no end)/.test(text);
 }
 
-/** The next token that the grammar allows. */
 type Expected = "value" | "value or ]" | "key" | "key or }" | "colon" | "comma" | "end";
 
 /** An object or array that is still open. */
@@ -55,9 +54,7 @@ class Scan {
   readonly #levelsMax: number;
   readonly #levels: Level[] = [];
   #expected: Expected = "value";
-  /** Position of the current token. */
   #at = 0;
-  /** Position of the last comma. */
   #comma = -1;
 
   constructor(text: string, levelsMax: number) {
@@ -218,7 +215,6 @@ class Scan {
   }
 }
 
-/** The end of the match at `start`. */
 function endOf(pattern: RegExp, text: string, start: number): number | undefined {
   pattern.lastIndex = start;
   return pattern.test(text) ? pattern.lastIndex : undefined;

@@ -22,6 +22,5 @@ export interface Logger {
   warn(fields: LogFields, text: string): void;
   info(fields: LogFields, text: string): void;
   debug(fields: LogFields, text: string): void;
-  /** Returns a logger that adds `bindings` to each line. */
   child(bindings: NoLineKeys & Readonly<Record<string, unknown>>): Logger;
 }

@@ -110,7 +110,6 @@ export class PersistentMap<V> {
       .sort(compareStrings);
   }
 
-  /** Sorted by key. */
   sortedValues(): V[] {
     return this.#leaves()
       .sort((a, b) => compareStrings(a.key, b.key))
@@ -173,7 +172,6 @@ function insert<V>(node: TrieNode<V>, leaf: Leaf<V>, shift: number): TrieNode<V>
   }
 }
 
-/** Returns the smallest subtree with both leaves. */
 function join<V>(a: Leaf<V> | Collision<V>, b: Leaf<V>, shift: number): TrieNode<V> {
   if (a.hash === b.hash) {
     assert(a.kind === "leaf", "a collision of this hash takes the leaf itself");
@@ -191,8 +189,7 @@ function join<V>(a: Leaf<V> | Collision<V>, b: Leaf<V>, shift: number): TrieNode
 }
 
 /**
- * Removes an existing key. Simplifies the remaining tree, so that its form depends only on the
- * keys.
+ * The key must exist. The remaining tree is simplified, so that its form depends only on the keys.
  */
 function remove<V>(
   node: TrieNode<V>,

@@ -8,7 +8,6 @@ import { assert } from "./assert.js";
 class Alarm implements TimerHandle, BagMember {
   readonly atMs: number;
   readonly callback: () => void;
-  /** Increases with each alarm. */
   readonly number: number;
   bagPosition = -1;
   readonly #all: Bag<Alarm>;

@@ -1,6 +1,5 @@
 /** Rate limits for many names. */
 
-/** Maximum number of tokens, and number of new tokens per second. */
 export interface BucketSize {
   readonly burst: number;
   readonly perSecond: number;
@@ -40,7 +39,6 @@ export class TokenBuckets {
     this.#size = size;
   }
 
-  /** Returns false if `name` has no token. */
   take(name: string, nowMs: number): boolean {
     const bucket = this.#buckets.get(name) ?? new TokenBucket(this.#size, nowMs);
     this.#buckets.delete(name);

@@ -30,7 +30,6 @@ export class WhileLeading<Session extends Closable> {
     this.#follow(leadership.leader());
   }
 
-  /** Undefined while another member leads. */
   get session(): Session | undefined {
     return this.#running?.session;
   }
