@@ -156,7 +156,6 @@ export class ApiServer {
     this.#directory = directory;
   }
 
-  /** Configuration of the masters. */
   get configFile(): string {
     return join(this.#directory, "master.yml");
   }
@@ -249,7 +248,6 @@ export async function openDemoTls(
   return { flags, guest, security: await openDialer(guest, clock) };
 }
 
-/** In the format of our programs. */
 export function flagsOf({ ca, cert, key }: HolderFiles): string[] {
   return ["--ca", ca, "--cert", cert, "--key", key];
 }

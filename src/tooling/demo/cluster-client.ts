@@ -9,7 +9,6 @@ import { credentialsOf, type OutgoingSecurity } from "../../net/protocol/securit
 import type { ClusterView, CopyView, ShardView } from "./cluster-view.js";
 import { callDeadlineMs, demoShards } from "./plan.js";
 
-/** The state according to the masters. */
 export type ClusterFacts = Omit<ClusterView, "masters" | "nodes">;
 
 /** Shown until a master responds. */
@@ -40,7 +39,6 @@ export class ClusterClient {
     );
   }
 
-  /** Returns the state from the first master that responds. */
   async read(): Promise<ClusterFacts | undefined> {
     for (const client of this.#clients) {
       const state = await readFrom(client);

@@ -10,7 +10,6 @@ export interface CopyView {
   /** Empty if the copy was never assigned. */
   readonly nodeId: string;
   readonly state: "UNKNOWN" | "INITIALIZING" | "STARTED" | "RELOCATING" | "UNASSIGNED";
-  /** Reason why it is unassigned. */
   readonly reason: string;
 }
 
@@ -48,7 +47,6 @@ export interface ClusterView {
   readonly shards: readonly ShardView[];
 }
 
-/** True if all copies are started. */
 export function isAllGreen(view: ClusterView, replicas: number): boolean {
   const copies = view.shards.flatMap((shard) => shard.copies);
   return (
@@ -59,7 +57,6 @@ export function isAllGreen(view: ClusterView, replicas: number): boolean {
   );
 }
 
-/** Describes the first problem. */
 export function whatIsMissing(view: ClusterView, replicas: number): string {
   if (view.status === "") return "no master answers";
   if (view.leaderId === "") return "there is no leader";

@@ -245,7 +245,6 @@ class Demo {
   }
 }
 
-/** True if there is a leader and all nodes are registered. */
 function isReady(view: ClusterView): boolean {
   return view.leaderId !== "" && view.nodes.every((node) => isHealthy(view, node.id));
 }

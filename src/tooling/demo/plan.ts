@@ -29,7 +29,7 @@ export interface DemoPlan {
   readonly nodes: readonly NodePlan[];
 }
 
-/** Finds free ports on this machine. Tests use another implementation. */
+/** Tests use another implementation. */
 export interface Ports {
   isFree(port: number): Promise<boolean>;
   /** Never returns the same port twice. */
@@ -110,7 +110,6 @@ async function fits(plan: DemoPlan, wanted: DemoArguments, ports: Ports): Promis
   return free.every((one) => one);
 }
 
-/** Returns undefined for an invalid plan. */
 export function parsePlan(value: unknown): DemoPlan | undefined {
   if (!isRecord(value) || !Array.isArray(value["masters"]) || !Array.isArray(value["nodes"])) {
     return undefined;

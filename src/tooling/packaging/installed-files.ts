@@ -25,11 +25,7 @@ const documents = "usr/share/doc/quidditch-master";
 
 export const configurationPath = "etc/quidditch/master.yml";
 
-/**
- * Files of all package formats.
- *
- * @param node Program of Node.js for the architecture.
- */
+/** @param node Program of Node.js for the architecture. */
 export function installedFiles(
   root: string,
   manifest: Manifest,
@@ -120,7 +116,6 @@ function manualFiles(version: string): readonly StagedFile[] {
   }));
 }
 
-/** Documentation pages, and files that they link to. */
 function documentFiles(root: string): readonly string[] {
   return [
     ...["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "SECURITY.md", "config/master.yml"],

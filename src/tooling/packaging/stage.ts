@@ -38,7 +38,6 @@ export function stage(folder: string, files: readonly StagedFile[]): void {
   }
 }
 
-/** Sets the time of all files and directories, and the permissions of the directories. */
 export function setTimes(folder: string, seconds: number): void {
   for (const entry of readdirSync(folder, { withFileTypes: true })) {
     const path = join(folder, entry.name);
@@ -49,7 +48,6 @@ export function setTimes(folder: string, seconds: number): void {
   lutimesSync(folder, seconds, seconds);
 }
 
-/** Fields of package.json for the packages. */
 export interface Manifest {
   readonly version: string;
   /** An SPDX expression. */
