@@ -39,7 +39,6 @@ export interface ServedCall {
 interface Member extends ServedCall {
   readonly head: RequestHead;
   readonly cancelled: boolean;
-  /** Encodes the response for this call and all equal ones. */
   outcomeOf(result: HandlerResult): Outcome;
   end(outcome: Outcome): void;
 }

@@ -29,7 +29,6 @@ export interface Method {
   readonly encode: (message: unknown) => Buffer;
   /** True if the client sends one message. Then `begin` is called after it. */
   readonly hasOneRequest: boolean;
-  /** True if equal calls can share a response. */
   readonly isShared: boolean;
   readonly begin: (call: Call, served: ServedCall) => void;
 }
@@ -39,7 +38,6 @@ export interface CallServer {
   readonly requestBytesMax: number;
   readonly answerBytesMax: number;
   readonly gathering: EqualCallFinder;
-  /** The handler has thrown an error synchronously. */
   readonly onThrown: (method: string, thrown: unknown) => void;
 }
 

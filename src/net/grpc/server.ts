@@ -31,7 +31,6 @@ export interface NativeServerOptions {
   /** Maximum size of a request message, also after decompression. */
   readonly requestBytesMax: number;
   readonly answerBytesMax: number;
-  /** A client has violated the protocol or a limit, and was disconnected. */
   readonly onMisbehaviour: (peer: string, text: string) => void;
   /** Identifies the caller before its request is read. Throws a status to reject the call. */
   readonly admit: (call: ArrivingCall) => unknown;

@@ -20,7 +20,6 @@ const head: readonly Header[] = [
   [":status", "200"],
   ["content-type", "application/grpc+proto"],
 ];
-/** Headers of a response without metadata. */
 export const answerHead: Buffer = encodeHeaders(head);
 export const okTail: Buffer = encodeHeaders([["grpc-status", "0"]]);
 

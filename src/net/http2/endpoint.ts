@@ -41,7 +41,6 @@ export interface EndpointOwner<Stream extends SendingStream> {
   isIdle(streamId: number): boolean;
   /** Resets a stream on which the other side has violated the protocol. */
   reset(stream: Stream, code: ErrorCode): void;
-  /** The other side does not read its data. */
   onUnread(error: ConnectionError): void;
 }
 
@@ -341,7 +340,6 @@ export class OpenStreams<Stream extends { readonly id: number }> {
     return stream?.id === id ? stream : undefined;
   }
 
-  /** The ID must be higher than all previous ones. */
   add(stream: Stream): void {
     assert((this.#streams.at(-1)?.id ?? 0) < stream.id, "ids of streams grow");
     this.#streams.push(stream);
@@ -354,7 +352,6 @@ export class OpenStreams<Stream extends { readonly id: number }> {
     else this.#streams.splice(position, 1);
   }
 
-  /** Returns a copy. */
   all(): Stream[] {
     return this.#streams.slice();
   }

@@ -312,7 +312,6 @@ export interface PeerSettings {
   readonly streamsCountMax: number | undefined;
 }
 
-/** Returns the first frames for the other side: settings, and the window of the connection. */
 export function greeting(own: readonly (readonly [number, number])[]): Buffer {
   return Buffer.concat([
     settingsFrame([...own, [settingId.headerListBytesMax, headerListBytesMax]]),

@@ -181,7 +181,6 @@ export class HeaderDecoder {
     if (count > 0) this.#table.splice(0, count);
   }
 
-  /** Reads a number that starts in the bits of `mask` and continues in the next bytes. */
   #integer(mask: number): number {
     let value = this.#byte() & mask;
     if (value < mask) return value;
@@ -288,7 +287,6 @@ const endOfText = 256;
 /** The last byte is padded with the beginning of the longest code, which consists of ones. */
 const paddingBitsMax = 7;
 
-/** Node of the code tree. Its leaves are symbols. */
 interface Place {
   readonly id: number;
   readonly next: [Place | number | undefined, Place | number | undefined];

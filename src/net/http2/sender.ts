@@ -27,7 +27,6 @@ interface Waiting {
   readonly isData: boolean;
   readonly isLast: boolean;
   readonly bytes: Buffer;
-  /** Position in `bytes` up to which the data was sent. */
   at: number;
   readonly onSent: (() => void) | undefined;
 }
@@ -185,7 +184,6 @@ export class Sender {
     return unread;
   }
 
-  /** Sends waiting data, one frame of each stream in turn. */
   pump(): void {
     // This loop also visits streams that are moved to the end.
     for (const stream of this.#waiting) {
@@ -349,7 +347,6 @@ export class Output {
     this.#bytes += bytes.length;
   }
 
-  /** Writes all data, then closes this side of the connection. */
   end(): void {
     this.flush();
     if (!this.#socket.writableEnded) this.#socket.end();

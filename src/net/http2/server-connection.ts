@@ -435,9 +435,7 @@ export class Http2Stream implements SendingStream {
   waiting: SendingStream["waiting"];
   unreadMs = 0;
   receiveWindow: number;
-  /** Number of received bytes that are not processed. */
   heldBytes = 0;
-  /** Number of bytes that are missing according to `content-length`. */
   missingBytes: number | undefined;
   incompleteMs = 0;
   /** Set by the listener if the request has no time limit. */

@@ -69,7 +69,6 @@ export interface LinkDeps {
   readonly events: LinkEvents;
   readonly clock: Clock;
   readonly log: Logger;
-  /** If undefined, the connection uses plain text. */
   readonly security: OutgoingSecurity | undefined;
 }
 
@@ -154,7 +153,6 @@ export class PeerLink {
     this.#giveUp(state.stream, state.timer);
   }
 
-  /** Call it when the members have applied the address of the peer. */
   onRecorded(address: string): void {
     if (address === this.#addresses.recorded) return;
     this.#addresses.record(address);
@@ -366,7 +364,6 @@ export class PeerLink {
     if (code !== undefined) this.#events.onRefused(code);
   }
 
-  /** Ends an attempt without any response. */
   #giveUp(stream: ClientWritableStream<PeerFrame>, timer: TimerHandle): void {
     if (this.#state.kind !== "opening" || this.#state.stream !== stream) return;
     timer.cancel();

@@ -56,13 +56,10 @@ export interface PeerServerContext {
   selfId(): number;
   handlers: PeerHandlers;
   readonly takesPlain: boolean;
-  /** Called for a hello from a member that was not removed. Returns a code to reject it. */
   onHello(hello: PeerHello): RefusalCode | undefined;
-  /** Called when the last stream of a member has ended. */
   onEnded(member: MemberId, how: "broke" | "ended"): void;
   log: Logger;
   clock: Clock;
-  /** If undefined, all connections use plain text. */
   readonly security: IncomingSecurity | undefined;
 }
 

@@ -67,7 +67,6 @@ export interface GrpcTransportDeps {
   readonly handlers: PeerHandlers;
   readonly clock: Clock;
   readonly log: Logger;
-  /** If undefined, all connections use plain text. */
   readonly security?: ConnectionSecurity | undefined;
 }
 
@@ -244,7 +243,6 @@ export class GrpcTransport implements Transport {
     return undefined;
   }
 
-  /** Connects to a member that this one has not applied yet. */
   #openGuest(peer: PeerAddress): void {
     const isRemoved = this.#cluster?.removed.includes(peer.memberId) !== false;
     if (isRemoved || this.#links.has(peer.memberId) || this.#guests.size >= guestsCountMax) return;

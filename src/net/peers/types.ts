@@ -288,7 +288,6 @@ export type SnapshotId = Pick<SnapshotMeta, "logIndex" | "term">;
 export interface TransportStats {
   readonly droppedMessages: number;
   readonly connectedPeers: number;
-  /** Number of connected peers with a plain connection. */
   readonly plainPeers?: number;
 }
 

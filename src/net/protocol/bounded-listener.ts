@@ -14,7 +14,6 @@ import type { Gate, IncomingSecurity } from "./security.js";
 interface ListenerDeps {
   readonly clock: Pick<Clock, "monotonicMs">;
   readonly log: Logger;
-  /** If omitted, all connections are accepted, in plain text. */
   readonly security?: IncomingSecurity | undefined;
 }
 
@@ -85,7 +84,6 @@ interface ConnectionBounds {
 
 const refusalLogMs = 60_000;
 
-/** Limits the connections from one host, so that a client cannot block others. */
 export class HostLimit {
   readonly #bounds: ConnectionBounds;
   readonly #deps: { readonly clock: Pick<Clock, "monotonicMs">; readonly log: Logger };

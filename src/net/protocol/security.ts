@@ -4,7 +4,6 @@ import type { Duplex } from "node:stream";
 
 import { credentials, type ChannelCredentials } from "@grpc/grpc-js";
 
-/** Decides which accepted connections are served, and decrypts them. */
 export interface Gate {
   take(socket: Socket): void;
   /** Closes connections whose handshake is not complete. */

@@ -24,11 +24,6 @@ export type ForwardRecord = Extract<PlainRecord, { kind: "forward" | "forwardRes
 export interface ConnectionEvents {
   /** @throws MasterError `invalid_argument` */
   onAlive(): void;
-  /**
-   * Receives messages in order.
-   *
-   * @throws MasterError `invalid_argument`
-   */
   onMessages(messages: readonly Message[]): void;
   /** @throws MasterError `invalid_argument` */
   onForwardRecord(record: ForwardRecord): void;

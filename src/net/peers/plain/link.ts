@@ -47,7 +47,6 @@ interface WaitingForward {
 export interface PlainLinkDeps {
   readonly clock: Clock;
   readonly log: Logger;
-  /** If undefined, the connection uses plain text. */
   readonly security?: OutgoingSecurity | undefined;
 }
 

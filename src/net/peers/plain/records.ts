@@ -20,7 +20,6 @@ export type PlainRecord =
   /** The response has the same ID. */
   | { readonly kind: "forward"; readonly id: number; readonly request: ForwardRequest }
   | { readonly kind: "forwardResult"; readonly id: number; readonly result: ForwardResult }
-  /** The receiver has accepted the connection. Repeated as a sign of life. */
   | { readonly kind: "alive" };
 
 export interface Ends {
@@ -379,7 +378,6 @@ function readMessage(reader: Reader, kind: FixedKind, { from, to }: Ends): Plain
       return { kind, from, to, term, lastLogIndex: b, lastLogTerm: c, transfer: flag };
     case "voteResponse":
     case "preVoteResponse":
-      // A rejection can contain the commit position of the voter.
       if (!flag || b === 0) return { kind, from, to, term, reject: flag };
       return { kind, from, to, term, reject: true, commit: b, commitTerm: c };
     case "heartbeat":

@@ -19,7 +19,6 @@ type Injector = ReturnType<Server["createConnectionInjector"]>;
 export class SharedPortServer extends Server {
   readonly #clock: Clock;
   readonly #onPlain: (socket: Duplex, token: string) => void;
-  /** Connections whose type is not known yet. */
   readonly #undecided = new Set<Duplex>();
 
   constructor(
@@ -109,7 +108,6 @@ export class PlainAcceptor {
     return token;
   }
 
-  /** Call it when the stream has ended. */
   revoke(token: string): void {
     const invited = this.#invited.get(token);
     this.#invited.delete(token);
