@@ -23,7 +23,6 @@ export function putUint64(view: DataView, offset: number, value: number): void {
   view.setUint32(offset + 4, Math.floor(value / wordRange), true);
 }
 
-/** Returns NaN if the value is not a safe integer. */
 export function getUint64(view: DataView, offset: number): number {
   assert(offset + 8 <= view.byteLength, "the field is inside its bytes");
   const high = view.getUint32(offset + 4, true);
@@ -50,7 +49,6 @@ export function hex64(value: number): string {
   return text;
 }
 
-/** Returns undefined unless the text is from {@link hex64}. */
 export function parseHex64(text: string): number | undefined {
   if (!/^[0-9a-f]{16}$/.test(text)) return undefined;
   const value = Number.parseInt(text, 16);

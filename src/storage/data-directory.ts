@@ -48,7 +48,6 @@ export interface Identity {
   readonly arrives?: boolean | undefined;
 }
 
-/** The previous identity of a member whose data was damaged. */
 export interface FormerSelf {
   readonly memberId: number;
   /** A `SuspicionReason`. */

@@ -73,7 +73,6 @@ export interface FileStat {
   readonly isDirectory: boolean;
 }
 
-/** Calls that can take too long for the main thread. */
 export interface BackgroundDisk {
   open(path: string, mode: OpenMode): Promise<FileId>;
   close(file: FileId): Promise<void>;

@@ -46,7 +46,6 @@ export interface Finding {
 
 export interface WalVerdict {
   readonly decision: RecoveryDecision;
-  /** Row of the recovery table. */
   readonly row: string;
   readonly findings: readonly Finding[];
   readonly segmentCount: number;
@@ -91,7 +90,6 @@ export function inspectWal(
   return { ...verdict, directory, segments, tornCopies };
 }
 
-/** Returns the decision of recovery, without the contents. */
 export function verifyWal(
   disk: Disk,
   directory: string,
@@ -217,7 +215,6 @@ export interface InspectedSegment {
   readonly problems: readonly LogProblem[];
 }
 
-/** The name of the file must be that of a segment. */
 function inspectSegment(disk: Disk, file: string): InspectedSegment {
   const named = assertDefined(parseSegmentName(basename(file)), "only segments are read");
   const reader = new SegmentReader(disk, file);
@@ -398,7 +395,6 @@ function endOf({
   return { lastLogIndex, lastTerm };
 }
 
-/** Returns the records of a batch, up to the first invalid one. */
 function recordsOf(
   batch: DecodedBatch,
 ): { readonly record: WalRecord; readonly entries: EntryRange | undefined }[] {
@@ -431,7 +427,6 @@ function rangeOf(bytes: Uint8Array, record: WalRecord): EntryRange | undefined {
   };
 }
 
-/** Contents of a snapshot file, up to the first damage. */
 export interface SnapshotInspection {
   readonly file: string;
   readonly bytes: number;

@@ -10,7 +10,6 @@ export const sectorBytes = 512;
 /** Tests use this size for frequent rotation. */
 export const walSegmentBytesMin: number = 8 * sectorBytes;
 
-/** Maximum size of the records in a batch. */
 export const walBatchBytesMax: number = 16 * 1024 * 1024;
 
 export const walRecordBytesMax: number = 4 * 1024 * 1024;

@@ -17,7 +17,6 @@ export interface AppliedState {
 }
 
 export const itemPrefix = "i:";
-/** Key of the record with the applied position. */
 export const appliedKey = "applied";
 const crcDigits = 8;
 

@@ -50,7 +50,6 @@ export interface RebirthPlan {
 }
 
 interface Rebirth {
-  /** Name of the directory below `set-aside/`. */
   readonly name: string;
   readonly identity: Identity;
 }

@@ -390,7 +390,6 @@ export class StateStore {
     return next;
   }
 
-  /** Removes older and incomplete generations, or all if none is current. */
   async #removeOtherGenerations(): Promise<void> {
     const { disk, directory } = this.#options;
     for (const name of disk.list(directory)) {

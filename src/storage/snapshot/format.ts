@@ -70,7 +70,6 @@ function encodeSnapshotHeader(header: SnapshotHeader): Uint8Array {
   return bytes;
 }
 
-/** Number of bytes that contain the length of the header. */
 export const headerPrefixBytes: number = fixedHeaderBytes;
 
 export function snapshotHeaderBytes(prefix: Uint8Array): number | FormatProblem {
@@ -221,7 +220,6 @@ export class SnapshotEncoder {
     return undefined;
   }
 
-  /** Returns the last bytes of the file. */
   end(): readonly Uint8Array[] {
     assert(this.#isBegun, "a snapshot begins with its header");
     assert(this.#bodyBytes >= this.#chunkCount, "no chunk is empty");

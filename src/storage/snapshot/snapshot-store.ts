@@ -216,7 +216,6 @@ export class SnapshotStore {
     }
   }
 
-  /** Records that this member can start from the snapshot. */
   confirmUsable(id: string): void {
     assert(id.length === idLength, "an id has a fixed length");
     this.#usableIds.add(id);

@@ -30,7 +30,6 @@ export async function openWal(options: WalOptions): Promise<OpenedWal> {
   return { wal: backgroundWal(writer, { disk, monotonicMs: () => performance.now() }), recovered };
 }
 
-/** Returns the log of `writer`, on any disk. */
 export function backgroundWal(
   writer: WalWriter,
   { disk, monotonicMs }: { readonly disk: BackgroundDisk; readonly monotonicMs: () => number },

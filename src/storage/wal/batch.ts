@@ -23,7 +23,6 @@ const at = {
 const batchHeaderBytes = 32;
 const chainBytes = 4;
 
-/** Bytes in addition to the records. */
 export const batchOverheadBytes: number = batchHeaderBytes + chainBytes;
 
 export interface BatchParts {
@@ -65,7 +64,6 @@ export interface DecodedBatch {
   readonly chain: number;
   readonly lastLogIndex: number;
   readonly recordCount: number;
-  /** All records, one after another. */
   readonly records: Uint8Array;
 }
 

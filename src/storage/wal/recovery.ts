@@ -275,7 +275,6 @@ interface CopyRange {
   readonly target: FileId;
   readonly from: number;
   readonly to: number;
-  /** Difference between positions in the source and in the target. */
   readonly shift: number;
 }
 

@@ -336,7 +336,6 @@ interface TailProblem {
 }
 
 interface TailScan {
-  /** The first problem of each kind. */
   readonly problems: readonly TailProblem[];
   /** End of the last sector that is not zero. */
   readonly writtenEnd: number;

@@ -310,7 +310,6 @@ export class SegmentReader {
     return at;
   }
 
-  /** Returns a copy of `count` sectors. */
   sectors(offset: number, count: number): Uint8Array {
     assert(count > 0, "a read is not empty");
     assert(offset + count * sectorBytes <= this.sectorsEnd, "the sectors are in the file");

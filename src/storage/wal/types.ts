@@ -51,7 +51,6 @@ export interface SegmentHeader {
   readonly batchNo: number;
   /** Chain value of the previous batch. */
   readonly prevChain: number;
-  /** State of the log before the first batch. */
   readonly state: WalState;
 }
 
@@ -71,7 +70,6 @@ export type WalFinding =
       /** Start of the incomplete batch. */
       readonly offset: number;
       readonly bytes: number;
-      /** Path of the copy. */
       readonly copy: string;
     };
 

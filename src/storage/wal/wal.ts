@@ -66,7 +66,6 @@ export interface InlineOptions extends OpenLogOptions {
   readonly mergedBytesMax?: number;
 }
 
-/** Opens a log that works on the calling thread, whenever `options.schedule` runs it. */
 export function openInlineWal(options: InlineOptions): OpenedWal {
   const { position, recovered } = openLog(options);
   assert(options.identity.memberId > 0, "a log belongs to a member");
