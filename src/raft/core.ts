@@ -42,7 +42,6 @@ export interface Leadership {
   uncommittedBytes: number;
   /** True if members may lack entries or the commit position. The next Ready sends them. */
   appendsWanted: boolean;
-  /** Ticks since the start of this leadership. */
   ageTicks: number;
 }
 

@@ -249,10 +249,6 @@ export function proposeNormal(core: Core, payloads: readonly Uint8Array[]): Prop
   );
 }
 
-/**
- * Appends a membership change, if no other one is pending and it is valid for the current
- * configuration.
- */
 export function proposeChange(core: Core, change: MembershipChange): ProposeResult {
   const reason = isEncodable(change) ? refuseChange(core, change) : "invalidChange";
   if (reason !== undefined) return { ok: false, reason };

@@ -98,7 +98,6 @@ export class RaftLog {
     return this.#entries[logIndex - this.#baseLogIndex - 1]?.term;
   }
 
-  /** The entry must be in memory. */
   entryAt(logIndex: number): Entry {
     assert(logIndex > this.#baseLogIndex, "the entry was not compacted away");
     assert(logIndex <= this.lastLogIndex, "the entry exists");

@@ -104,7 +104,6 @@ export function isJoint(membership: Membership): boolean {
   return joint;
 }
 
-/** True if the member votes in either half of the configuration. */
 export function isVoter(membership: Membership, member: MemberId): boolean {
   return membership.voters.includes(member) || membership.votersOutgoing.includes(member);
 }

@@ -67,7 +67,6 @@ function ackedAt(voters: readonly MemberId[], at: number, ackedOf: AckedOf): num
   return acked;
 }
 
-/** Inserts `value` into the sorted part `sorted[0, length)`. */
 function insertSorted(sorted: number[], length: number, value: number): void {
   let at = length;
   for (; at > 0; at -= 1) {

@@ -18,7 +18,6 @@ export interface ReadRequest {
   readonly requestId: number;
 }
 
-/** The member can read once `logIndex` is applied. */
 export interface ReadAnswer extends ReadRequest {
   readonly logIndex: number;
 }

@@ -159,7 +159,6 @@ export type Message =
   | TimeoutNowMessage
   | TransferLeaderMessage;
 
-/** Reports from the driver to its own core. */
 export type LocalInput =
   /** Start a campaign now (MsgHup). */
   | { readonly kind: "hup" }
@@ -238,7 +237,6 @@ export interface RestoredState {
   readonly membership: Membership;
 }
 
-/** limits.ts contains the limits and defaults. */
 export interface RaftConfig {
   readonly memberId: MemberId;
   /**
@@ -302,7 +300,6 @@ export interface RaftView extends RaftStanding {
   readonly leader: MemberId;
   readonly applied: number;
   readonly firstLogIndex: number;
-  /** Highest durable position on this member. */
   readonly stableLogIndex: number;
   readonly snapshotLogIndex: number;
   readonly membership: Membership;
