@@ -9,7 +9,6 @@ import { assert } from "../base/assert.js";
 export const ringPlacesCount = 8192;
 /** Maximum text in one object. etcd rejects requests over 1.5 MiB. */
 export const objectTextLengthMax = 1_000_000;
-/** Maximum size of an encoded command. */
 export const commandBytesMax: number = 1024 * 1024;
 /**
  * Size after which no entry is added to a batch, so that the batch fits into an object even if it

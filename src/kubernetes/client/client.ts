@@ -309,7 +309,6 @@ interface WatchEvent {
   readonly object: KubeBody;
 }
 
-/** Returns undefined if the line is invalid. */
 function parseEvent(line: string): WatchEvent | undefined {
   const value = valueOf(line);
   if (!isJsonObject(value)) return undefined;

@@ -42,7 +42,6 @@ export interface Credentials {
   readonly token: string | undefined;
 }
 
-/** The contents of the files, read again every minute. */
 export class CredentialFiles {
   readonly #access: KubeAccess;
   readonly #clock: Clock;

@@ -3,7 +3,6 @@
 /** PATCH sends a JSON merge patch. */
 export type KubeMethod = "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
 
-/** The used fields of an object, list or status. */
 export interface KubeBody {
   readonly message?: string;
   readonly code?: number;

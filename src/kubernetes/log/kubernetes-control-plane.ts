@@ -71,7 +71,6 @@ export class KubernetesControlPlane implements ControlPlane {
   readonly follower: LogFollower;
   readonly writer: LogWriter;
   readonly lease: Lease;
-  /** Connection for all other requests of this member. */
   readonly kube: KubeApi;
   readonly store: LogStore;
   readonly #options: ControlPlaneOptions;
@@ -86,7 +85,6 @@ export class KubernetesControlPlane implements ControlPlane {
   /** Reads that wait until the state is confirmed as the newest. */
   readonly #reads = new Set<Budget>();
   #isStopped = false;
-  /** True once the log was read for the first time. */
   #hasBegun = false;
   #onBegun: () => void = () => undefined;
   readonly #begun: Promise<void> = new Promise((resolve) => {

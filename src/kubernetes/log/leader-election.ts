@@ -91,7 +91,6 @@ export class LeaderElection {
     this.announce();
   }
 
-  /** Starts an epoch if this process has the Lease and does not lead. */
   onLease(): void {
     this.announce();
     const { lease, machine, isFollowing, claim } = this.#deps;

@@ -80,7 +80,6 @@ export class LogFollower {
   readonly #watchBackoff = new Backoff({ minMs: retryMs, maxMs: patientRetryMs });
   readonly #readBackoff = new Backoff({ minMs: retryMs, maxMs: patientRetryMs });
   #stopWatch: () => void = () => undefined;
-  /** The running read of the log, and the next one. */
   #syncing: Promise<void> | undefined;
   #nextSync: Promise<void> | undefined;
 
@@ -202,7 +201,6 @@ export class LogFollower {
     this.#sink.onRestored(restored);
   }
 
-  /** Opens a watch at version `from`, or at the current one. */
   #follow(delayMs = 0, from?: string): void {
     this.#deps.clock.after(delayMs, () => {
       if (this.#isStopped) return;

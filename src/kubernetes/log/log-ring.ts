@@ -83,7 +83,6 @@ export class LogRing {
     return slotOf(answer.body);
   }
 
-  /** Reads only the resourceVersion of that object. */
   async versionOf(position: number): Promise<string | undefined> {
     const path = `${this.#path}/${this.#nameOf(position)}`;
     const answer = await this.#read(path, "object", true);
@@ -202,7 +201,6 @@ export function decodeBatch(text: string): readonly Uint8Array[] | undefined {
 
 interface RingCleanerDeps {
   readonly ring: LogRing;
-  /** Returns the version of the object with an applied position, or undefined if unknown. */
   readonly versionOf: (position: number) => string | undefined;
   readonly clock: Clock;
   readonly leads: () => boolean;

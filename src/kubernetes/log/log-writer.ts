@@ -85,7 +85,6 @@ export interface WriterDeps {
   readonly nowMs: () => number;
   readonly limits: WriteLimits;
   readonly others: OtherWriters;
-  /** Returns true if this process is the newest leader in the log, in `epoch`. */
   readonly isOwnEpoch: (epoch: number) => boolean;
   readonly mayClaim: () => boolean;
   readonly awaitSpace: (position: number) => Promise<void> | undefined;
@@ -189,7 +188,6 @@ export class LogWriter {
     this.wake();
   }
 
-  /** The log is damaged, so nothing can be written. */
   onDamage(damage: Damage): void {
     this.#settle(
       () => true,
@@ -258,7 +256,6 @@ export class LogWriter {
     return position === failed ? untilMs - this.#deps.clock.monotonicMs() : 0;
   }
 
-  /** Selects waiting proposals, oldest first. Rejects those that may no longer be written. */
   #nextBatch(): readonly Waiting[] {
     const { machine, isOwnEpoch, mayClaim, payloadOf } = this.#deps;
     const batch: Waiting[] = [];
@@ -451,7 +448,6 @@ export class OtherWriters {
   readonly #times: number[] = [];
   #deferUntilMs = Number.NEGATIVE_INFINITY;
 
-  /** `isLeaderElsewhere` returns true if another master is the leader and its address is known. */
   constructor(clock: Pick<Clock, "monotonicMs">, isLeaderElsewhere: () => boolean) {
     this.#clock = clock;
     this.#isLeaderElsewhere = isLeaderElsewhere;

@@ -34,7 +34,6 @@ export interface MasterListDeps {
   /** The API server's clock, because a wrong clock of one master must not affect the list. */
   readonly nowMs: () => number;
   readonly position: () => number;
-  /** Returns true if this member is the leader, which deletes old entries. */
   readonly leads: () => boolean;
 }
 
@@ -142,7 +141,6 @@ export class MasterList {
     if (answer.status !== 200 && answer.status !== 201) throw failure(answer);
   }
 
-  /** Deletes the objects of masters that ended without removing them. */
   async #forget(
     all: readonly { readonly name: string; readonly master: ListedMaster }[],
   ): Promise<void> {

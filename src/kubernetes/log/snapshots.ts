@@ -383,7 +383,6 @@ export class SnapshotKeeper {
     this.#deps = deps;
   }
 
-  /** True if the ring is full, so that the log waits for a snapshot. */
   get isUrgent(): boolean {
     return !this.#hasRoom(this.#deps.place().position + 1);
   }
@@ -475,7 +474,6 @@ export class SnapshotKeeper {
     logger.info({ event: "snapshot-written", position, bytes, tookMs }, "wrote a snapshot");
   }
 
-  /** Reads the newest snapshot, which another member may have written. */
   async #noteNewest(): Promise<void> {
     const newest = await this.#deps.snapshots.newest();
     if (newest === undefined || newest.position <= this.#floor) return;

@@ -58,9 +58,7 @@ export interface ApiLogDeps {
 
 export interface FoundLog extends Compared {
   readonly logIndex: number;
-  /** Last position that can be applied. */
   readonly position: number;
-  /** Content of the object for the next position. */
   readonly next: Slot | undefined;
 }
 
@@ -99,7 +97,6 @@ export class ApiLog {
     );
   }
 
-  /** Returns a read-only follower of the log. */
   follower(machine: Machine, sink: Partial<FollowerSink> = {}): LogFollower {
     const { ring, snapshots } = this;
     const { clock, onFatal } = this.#deps;

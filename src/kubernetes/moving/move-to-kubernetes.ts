@@ -30,7 +30,6 @@ import { logStatusOf, type Step, steps } from "./move-steps.js";
 import { decodeEnvelope } from "../../cluster/machine/log-entry.js";
 import type { RaftMember } from "../../cluster/raft/raft-member.js";
 
-/** The entries that a member applies from a certain time on. */
 export interface Recording {
   /** Entries since the last call, or undefined if another member has become the leader since. */
   take(): readonly Uint8Array[] | undefined;
@@ -318,7 +317,6 @@ function at(state: MachineState, home: Home): MachineState {
   return { ...state, cluster, hash };
 }
 
-/** Turns synchronous errors into a rejected promise. */
 function settled<T>(answer: () => T): Promise<T> {
   return Promise.resolve().then(answer);
 }

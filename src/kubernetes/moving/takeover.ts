@@ -28,7 +28,6 @@ export interface TakeoverMember extends PeerAddress {
   readonly grpcAddress: string;
 }
 
-/** The prepared copy of the cluster. */
 type Copy = Parameters<NonNullable<OpenDeps["takeOver"]>>[1]["copy"];
 
 export interface TakeoverDeps {
@@ -36,7 +35,6 @@ export interface TakeoverDeps {
   readonly log: ApiLog;
   readonly clock: Clock;
   readonly newUuid: () => string;
-  /** Called when the reason for waiting changes. */
   readonly onWait: (why: string) => void;
   readonly signal: AbortSignal;
   readonly onFatal: (error: unknown) => void;
@@ -107,7 +105,6 @@ export async function takeOver(self: TakeoverMember, deps: TakeoverDeps): Promis
   }
 }
 
-/** True if the cluster must continue in Raft. */
 function isMoving({ cluster }: MachineState): boolean {
   return cluster.clusterUuid !== "" && homeOf(cluster) === "raft";
 }

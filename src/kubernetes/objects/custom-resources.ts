@@ -57,9 +57,6 @@ class ResourceController {
   readonly #indices: IndexReconciler;
   readonly #nodes: ViewReconciler;
   readonly #cluster: ViewReconciler;
-  /**
-   * Timers for subjects that are reconciled again later, and the number of consecutive failures.
-   */
   readonly #timers = new Map<Subject, TimerHandle>();
   readonly #failures = new Map<Subject, number>();
   /**
@@ -364,7 +361,6 @@ class ResourceController {
   }
 }
 
-/** True if a user waits for the result of a change to this object. */
 function isWaiting(object: IndexObject): boolean {
   if (isView(object)) return false;
   const { reason = "Pending" } = lastResultOf(object) ?? {};

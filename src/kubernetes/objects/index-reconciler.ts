@@ -36,7 +36,6 @@ export interface IndexReconcilerDeps {
   readonly mirror: ObjectMirror;
   readonly writer: KindWriter;
   readonly claims: IndexClaims;
-  /** Returns true if the cluster has few enough indices for a view of each. */
   readonly areViewsShown: () => boolean;
   readonly queue: (indexName: string) => void;
 }
@@ -183,7 +182,6 @@ export class IndexReconciler {
     };
   }
 
-  /** Proposes a command for an object and records the result as an event. */
   async #propose(
     pair: Pair,
     command: Command,
@@ -296,7 +294,6 @@ export class IndexReconciler {
     await this.#propose(pair, command, { reason: "Deleted", message: "the index was deleted" });
   }
 
-  /** Removes the finalizer, so that the API server deletes the object. */
   async #release(object: IndexObject): Promise<void> {
     const finalizers = object.metadata.finalizers?.filter((one) => one !== indexFinalizer) ?? [];
     await this.#deps.writer.patch(object, { metadata: { finalizers } });

@@ -261,7 +261,6 @@ export function lastResultOf({ metadata, status }: IndexObject): SpecResult | un
   return { reason: reason as SpecResult["reason"], message };
 }
 
-/** True if the status says that the index is being created for this object. */
 export function isBeingCreated({ status }: IndexObject): boolean {
   return status?.uuid === undefined && syncedOf(status?.conditions)?.reason === "Pending";
 }

@@ -43,7 +43,6 @@ export function indexStatusOf(object: IndexObject, sources: StatusSources): Inde
   };
 }
 
-/** UUID of the index that belongs to the object, and its applied settings. */
 function acceptedOf(
   { spec, status }: IndexObject,
   index: IndexRecord | undefined,

@@ -78,7 +78,6 @@ export function conditionsOf(
   });
 }
 
-/** Time stamp in the format of Kubernetes, in whole seconds. */
 export function timeText(wallMs: number): string {
   return new Date(wallMs).toISOString().replace(/\.\d+Z$/, "Z");
 }

@@ -1,7 +1,6 @@
 /** Limits for the custom resources. Their etcd is shared with all of Kubernetes. */
 
 export const limits = {
-  /** Writes per second, including events. */
   writesPerSecCount: 10,
   /** With more indices, objects are created only by users, not by the leader. */
   shownIndicesCountMax: 5_000,

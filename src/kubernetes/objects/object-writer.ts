@@ -127,7 +127,6 @@ export class KindWriter {
     this.#note(name, "", await this.#write("POST", "", body));
   }
 
-  /** Changes metadata or `spec`. */
   async patch(object: KubeObject, patch: Fields): Promise<void> {
     await this.#patch(object, "", patch);
   }
