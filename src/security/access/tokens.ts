@@ -49,7 +49,6 @@ export function hashOfSecret(secret: string): string {
 export class TokenReader {
   readonly #clock: Pick<Clock, "wallMs" | "monotonicMs">;
   #tokens = PersistentMap.empty<AccessToken>();
-  /** Keys are the beginnings of the hashes. Rebuilt when a token changes. */
   #byPrefix: ReadonlyMap<string, readonly KnownSecret[]> = new Map();
 
   constructor(clock: Pick<Clock, "wallMs" | "monotonicMs">) {

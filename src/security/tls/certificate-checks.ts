@@ -162,7 +162,6 @@ export function trustProblem(
   };
 }
 
-/** Node separates the parts of a distinguished name with line feeds. */
 function nameOf({ subject }: { readonly subject: string }): string {
   return subject.replaceAll("\n", ", ");
 }

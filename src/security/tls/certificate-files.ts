@@ -43,7 +43,6 @@ export interface FilesDeps {
   readonly onRefused?: ((refused: RefusedPeer) => void) | undefined;
 }
 
-/** Checks files that fit together. Throws or rejects with a FatalError if they are unsuitable. */
 type Check = (paths: TlsPaths, material: Material) => void | Promise<void>;
 
 export interface Rejection {
@@ -157,7 +156,6 @@ export class CertificateFiles {
     this.#deps.log.info(fields, "new connections use the new certificates");
   }
 
-  /** Problems for which peers reject the certificate. */
   #blockingProblems(material: Material): ValidityProblem[] {
     const problems = validityProblems(this.paths, material, this.#deps.clock.wallMs());
     return problems.filter(({ kind }) => kind !== "certificate_expires_soon");
@@ -299,7 +297,6 @@ export function pathsOf({
   return { ca: caFile, cert: certFile, key: keyFile, revoked: revokedFile, namedBy: keys };
 }
 
-/** Returns a check that rejects with a RejectedFile if the listener cannot use the files. */
 export function checkerOf(
   listener: Listener,
   { clusterName, nodeId }: Pick<MasterConfig, "clusterName" | "nodeId">,

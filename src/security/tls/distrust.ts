@@ -124,7 +124,6 @@ export class DistrustedPeers {
     this.#deps = deps;
   }
 
-  /** Call it after a successful handshake, or if plain text is allowed. */
   onOpened(address: string): void {
     if (!this.#peers.delete(address)) return;
     this.#deps.log.info({ event: "tls-peer-trusted", address }, "another master is trusted again");

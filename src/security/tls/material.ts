@@ -24,7 +24,6 @@ export interface TlsPaths {
 
 export type TlsTexts = Readonly<Record<TlsFile, string>>;
 
-/** Files that fit together. */
 export interface Material extends TlsTexts {
   readonly cas: readonly X509Certificate[];
   /** The certificate, then intermediate certificates. Undefined for a client that shows none. */
@@ -133,7 +132,6 @@ export async function withNewRevocations(paths: TlsPaths, material: Material): P
   return { ...material, revoked, revokedSerials: serialsIn(paths.revoked ?? "", revoked) };
 }
 
-/** Reads one serial number per line. `#` begins a comment. */
 function serialsIn(path: string, text: string): Set<string> {
   if (text.includes("BEGIN X509 CRL")) {
     const list = `openssl crl -in ${path} -noout -text | sed -n 's/ *Serial Number: //p' > NEW_FILE`;
