@@ -8,7 +8,6 @@ import { defaultText } from "./setting.js";
 import { topics } from "./settings.js";
 import { wrapped } from "../base/text.js";
 
-/** Values of the flags, by name without the dashes. */
 export type FlagValues = ReadonlyMap<string, string>;
 
 export interface CommandLine {

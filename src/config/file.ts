@@ -15,7 +15,6 @@ import {
   withoutOddQuotes,
 } from "./values.js";
 
-/** Keys of the file, in lower case, with dots between group and name. */
 export interface KeyTable {
   readonly known: ReadonlySet<string>;
   /** Keys in files of other programs that have no effect here, with the reason. */
@@ -183,7 +182,6 @@ class FileReader {
     return wrong.length > 0 ? undefined : { kind: "scalar", value, origin };
   }
 
-  /** Adds missing variables and syntax errors to `wrong`. */
   #expand(text: string, wrong: string[]): string {
     const expanded = text.replace(
       /\$\{([A-Za-z_]\w*)(:?-)?([^}]*)\}/g,
@@ -225,7 +223,6 @@ function keyOf({ key }: Pair): string {
   return isScalar(key) ? withoutOddQuotes(String(key.value)) : "?";
 }
 
-/** True if other values can refer to this one. Its key can then have any name. */
 function hasAnchor(node: unknown): boolean {
   return (isMap(node) || isSeq(node) || isScalar(node)) && node.anchor !== undefined;
 }

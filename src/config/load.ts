@@ -30,7 +30,6 @@ import {
 } from "./values.js";
 
 export interface ConfigSources {
-  /** Without the name of the program. */
   readonly argv: readonly string[];
   readonly env: Environment;
   /**

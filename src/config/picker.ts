@@ -30,7 +30,6 @@ import { hostPortText, isLoopback } from "../base/host-port.js";
 export class Picker {
   readonly problems: Problem[];
   readonly warnings: ConfigWarning[] = [];
-  /** Valid settings, in the order of reading. */
   readonly effective: EffectiveSetting[] = [];
   readonly #flags: FlagValues;
   readonly #env: Environment;

@@ -62,7 +62,6 @@ function mayEnter(folder: string): boolean {
 
 const name = "admin.sock";
 
-/** Directory that systemd creates for the service. */
 const serviceDirectory = "/run/quidditch";
 
 export function localSocketOf(dataDir: string, runtimeDirectory: string | undefined): string {

@@ -10,7 +10,6 @@ import { topics } from "./settings.js";
 export type ServeInvocation = Extract<Invocation, { kind: "serve" }>;
 
 export interface Reloaded {
-  /** Settings that changed at once, with their new values. */
   readonly changed: readonly string[];
   readonly needRestart: readonly string[];
   /** Only new warnings. */

@@ -54,7 +54,6 @@ export function textOf<T>(setting: Omit<Setting<T>, "show">, value: T | undefine
   return show?.(value) ?? wordText(String(value));
 }
 
-/** Adds quotes if YAML would read another type. */
 function wordText(text: string): string {
   return /^[\w./-]+$/.test(text) ? text : JSON.stringify(text);
 }

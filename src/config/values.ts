@@ -97,7 +97,6 @@ export function durationMs(min: number, max: number): Parser<number> {
   return scalar(allowed, convert, " with a unit (ms, s, m, h, d), such as 100ms or 3s");
 }
 
-/** Uses the largest unit that gives a whole number. */
 export function durationText(ms: number): string {
   if (ms === 0) return "0s";
   const [unit, unitMs] = largestUnit(ms, {
