@@ -30,7 +30,6 @@ const thisHost: HostAddresses = {
   patience: () => setTimeout(nameLookupMs, undefined, { ref: false }),
 };
 
-/** @throws the error of the system if the name cannot be resolved. */
 export async function addressesOf(name: string): Promise<readonly string[]> {
   const found = await lookup(name, { all: true });
   return found.map((entry) => entry.address);

@@ -9,7 +9,6 @@ import type { Clock, TimerHandle } from "../base/clock.js";
 
 export interface ProcessLogger extends Logger {
   fatal(fields: LogFields, text: string): void;
-  /** Changes the minimum level, also for all child loggers. */
   setLevel(level: LogLevel): void;
   /** Waits until the lines are written. See {@link LogThread.flush}. */
   flush(): boolean;

@@ -1,6 +1,5 @@
 /** Listeners for signals, unhandled errors and warnings of the process. */
 
-/** The process, or an emitter in tests. */
 type ListenerSource = Pick<NodeJS.EventEmitter, "on" | "off">;
 
 export type StopSignal = "SIGTERM" | "SIGINT" | "SIGQUIT";
