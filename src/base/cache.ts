@@ -2,7 +2,6 @@
 import type { Clock } from "./clock.js";
 
 export interface CacheOptions {
-  /** Time for which a loaded value is reused. */
   readonly ttlMs: number;
   /**
    * Maximum share of time for loading the same value again and again: a value that was slow to load

@@ -35,7 +35,6 @@ export function exposureOf(
   return `other users can read this ${secret} (mode ${bits}); run: chmod 600 ${path}`;
 }
 
-/** Result of `statfs`. */
 interface BlockSizes {
   /** Preferred size of reads and writes. Up to 1 MiB on virtiofs and NFS. */
   readonly bsize: number;

@@ -24,7 +24,6 @@ export function isEarlyEnd({ text }: JsonFault): boolean {
 
 type Expected = "value" | "value or ]" | "key" | "key or }" | "colon" | "comma" | "end";
 
-/** An object or array that is still open. */
 interface Level {
   readonly start: number;
   /** Positions of the keys so far; undefined for an array. */

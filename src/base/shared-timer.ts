@@ -87,7 +87,6 @@ export class SharedTimer implements Clock {
 
 /** A member belongs to at most one bag. */
 export interface BagMember {
-  /** Position in the bag, or -1. */
   bagPosition: number;
 }
 
@@ -122,7 +121,6 @@ export class Bag<Member extends BagMember> {
     return true;
   }
 
-  /** Returns a copy. */
   all(): Member[] {
     return this.#members.slice();
   }
