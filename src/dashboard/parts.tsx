@@ -69,7 +69,7 @@ export function Section(props: {
   );
 }
 
-/** In a narrow window, it scrolls separately. */
+/** Scrolls separately in a narrow window. */
 export function Table(props: {
   readonly caption: string;
   readonly heads: readonly string[];

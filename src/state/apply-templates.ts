@@ -85,7 +85,7 @@ export function partsOf(body: JsonObject, state: ClusterState): readonly Templat
   return [...components, template ?? {}];
 }
 
-/** Later ones override earlier ones. @throws MasterError for an invalid part. */
+/** Later parts override earlier ones. @throws MasterError for an invalid part. */
 export function resolved(parts: readonly TemplatePart[]): ResolvedTemplate {
   return parts.reduce<ResolvedTemplate>((below, part) => {
     const settings = new Map(below.settings);

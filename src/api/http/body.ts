@@ -20,7 +20,7 @@ import { formatOfMediaType, type DataFormat } from "./response-format.js";
 import { smileToJson } from "./smile.js";
 
 /**
- * The result is undefined if a request has no body. Until all masters keep the digits of numbers,
+ * The body is undefined if a request has none. Until all masters keep the digits of numbers,
  * 1.0 is read as 1, as in older releases.
  */
 export function acceptBodies(

@@ -50,7 +50,7 @@ interface Level {
   isEmpty: boolean;
 }
 
-/** With `pretty`, it has line breaks, also at the end. */
+/** With `pretty`, the text has line breaks, also at the end. */
 export function* jsonPieces(value: unknown, pretty: boolean): Generator<Piece, undefined> {
   const lineStart = pretty ? "\n" : "";
   if (value instanceof LazyJson) yield* unfoldingPieces(value, lineStart);

@@ -124,7 +124,7 @@ function secretProblem(draft: Draft, hash: string): Rejection | undefined {
 }
 
 /**
- * A token cannot change its role: the list of tokens would show only one role for its two secrets.
+ * Both valid secrets of a token must have the same role, because the list of tokens shows only one.
  */
 function roleProblem({ name, role }: AccessToken, newRole: string): Rejection {
   const text =

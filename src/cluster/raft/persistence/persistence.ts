@@ -280,7 +280,7 @@ export class StoreWriter {
     this.#onError = deps.onError;
   }
 
-  /** They must arrive before the applied position is read. */
+  /** Changed items must arrive before the applied position is read. */
   onItems(items: ItemDelta): void {
     for (const [key, value] of items.puts) {
       this.#puts.set(key, value);

@@ -65,7 +65,7 @@ export async function writeSnapshot(
   return bytes;
 }
 
-/** @throws MasterError `corrupt` if it is damaged or invalid. */
+/** @throws MasterError `corrupt` if the snapshot is damaged or invalid. */
 export async function readSnapshot(
   snapshots: SnapshotStore,
   id: SnapshotId,
