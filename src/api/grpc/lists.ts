@@ -99,6 +99,8 @@ function toDataNode(
     status: toNodeStatus(node.status),
     status_reason: node.statusReason,
     joined_at_ms: node.joinedAtMs,
+    // A process without a UUID registers only once.
+    process_id: node.processUuid || `${String(node.joinedAtMs)}-${String(node.incarnation)}`,
     version: node.attributes.version,
     tier: node.attributes.storageTier,
     labels: node.attributes.labels,

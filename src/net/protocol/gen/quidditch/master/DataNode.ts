@@ -30,6 +30,8 @@ export interface DataNode {
   'silent_ms'?: (number | string | Long);
   'suspect_after_ms'?: (number | string | Long);
   'lost_after_ms'?: (number | string | Long);
+  'process_id'?: (string);
+  '_process_id'?: "process_id";
   '_last_seen_ms'?: "last_seen_ms";
   '_disk_total_bytes'?: "disk_total_bytes";
   '_disk_used_bytes'?: "disk_used_bytes";
@@ -67,6 +69,8 @@ export interface DataNode__Output {
   'silent_ms'?: (number);
   'suspect_after_ms'?: (number);
   'lost_after_ms'?: (number);
+  'process_id'?: (string);
+  '_process_id'?: "process_id";
   '_last_seen_ms'?: "last_seen_ms";
   '_disk_total_bytes'?: "disk_total_bytes";
   '_disk_used_bytes'?: "disk_used_bytes";

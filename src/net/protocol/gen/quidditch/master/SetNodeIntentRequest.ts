@@ -10,6 +10,8 @@ export interface SetNodeIntentRequest {
   'owner'?: (string);
   'reason'?: (string);
   'expires_in_ms'?: (number | string | Long);
+  'replaces_reason'?: (string);
+  '_replaces_reason'?: "replaces_reason";
 }
 
 export interface SetNodeIntentRequest__Output {
@@ -19,4 +21,6 @@ export interface SetNodeIntentRequest__Output {
   'owner': (string);
   'reason': (string);
   'expires_in_ms': (number);
+  'replaces_reason'?: (string);
+  '_replaces_reason'?: "replaces_reason";
 }
