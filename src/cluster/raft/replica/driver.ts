@@ -359,9 +359,7 @@ export class Driver {
       this.#commitNotices.forgetAwaited();
       events.onSoftState(ready.softState);
     }
-    this.#expediteChange(ready.entries);
-    // An earlier leader may have appended the change.
-    this.#expediteChange(ready.committed);
+    this.#expediteChanges(ready);
     this.#send(this.#commitNotices.filter(ready.sendNow));
     if (ready.hardState !== undefined) this.#hardState = ready.hardState;
     if (ready.snapshot !== undefined) this.#install(ready.snapshot);
@@ -380,11 +378,20 @@ export class Driver {
    * Members that have not applied the change may need the vote of a removed member, which may
    * already have shut down.
    */
-  #expediteChange(entries: readonly Entry[]): void {
-    const change = entries.findLast(({ kind }) => kind === "membership");
-    if (change === undefined) return;
+  #expediteChanges({ entries, committed }: Ready): void {
+    const isChange = ({ kind }: Entry): boolean => kind === "membership";
+    this.#expedite(entries.findLast(isChange));
+    // An earlier leader may have appended a change, also behind the entries that fit in this batch.
+    const last = committed.at(-1);
+    const hasMore =
+      last !== undefined && last.term < this.#softState.term && this.#deps.node.hasReady();
+    this.#expedite(hasMore ? last : committed.findLast(isChange));
+  }
+
+  #expedite(entry: Entry | undefined): void {
+    if (entry === undefined) return;
     const { progress } = this.#deps.node.inspect();
-    for (const { member } of progress) this.notifyOnCommit(member, change.logIndex);
+    for (const { member } of progress) this.notifyOnCommit(member, entry.logIndex);
   }
 
   /** Replaces the state. The core counts the snapshot as applied when its batch is durable. */

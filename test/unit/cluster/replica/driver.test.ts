@@ -18,7 +18,7 @@ import { defaultRaftConfig } from "../../../../src/raft/limits.js";
 import { encodeMembershipChange } from "../../../../src/raft/membership.js";
 import { RaftNode } from "../../../../src/raft/node.js";
 import type { Entry, Message } from "../../../../src/raft/types.js";
-import { encodeCommand } from "../../../../src/state/commands.js";
+import { type Command, encodeCommand } from "../../../../src/state/commands.js";
 import { silentLogger } from "../../../support/cluster/silent-logger.js";
 import { nodeRegister } from "../../../support/state/commands.js";
 import { ManualClock } from "../../../support/api/manual-clock.js";
@@ -121,8 +121,10 @@ function loopOf(node: RaftNode): Loop {
 describe("many entries that are committed at once", () => {
   it.each([false, true])("are applied over several turns, all of them", (changesMembers) => {
     const { membership } = foundingDirectory(founders);
-    const entries = Array.from({ length: 450 }, (_, n) => registration(n + 1));
-    if (changesMembers) entries.push(newLearner(451));
+    const entries = Array.from({ length: 450 }, (_, n) =>
+      entryOf(n + 1, nodeRegister(`n${String(n + 1)}`)),
+    );
+    if (changesMembers) entries.push(newLearner(451, 2));
     const node = new RaftNode(defaultRaftConfig(1, createRandom(1)), {
       hardState: { term: 1, vote: 1, commit: entries.length },
       snapshot: { logIndex: 0, term: 0, membership },
@@ -144,35 +146,29 @@ describe("many entries that are committed at once", () => {
     expect(told).toEqual(changesMembers ? [451] : []);
     expect(Math.max(...appliedPerTurn)).toBeLessThanOrEqual(100);
   });
-
-  function newLearner(logIndex: number): Entry {
-    const add = {
-      memberId: 2,
-      nodeId: "m2",
-      address: "10.0.0.2:9300",
-      promotes: false,
-      replaces: 0,
-    };
-    const steps = [{ kind: "addLearner", member: 2 }] as const;
-    const context = encodeNote({ add, origin: "test" });
-    const data = encodeMembershipChange({ transition: "auto", steps, context });
-    return { logIndex, term: 1, kind: "membership", data };
-  }
-
-  function registration(logIndex: number): Entry {
-    const command = encodeCommand(nodeRegister(`n${String(logIndex)}`));
-    const data = encodeEnvelope({
-      kind: "command",
-      epoch: 1,
-      timeMs: 1,
-      uuid: "u".repeat(22),
-      origin: "test",
-      tag: { member: 1, boot: 1, sequence: logIndex },
-      payload: Buffer.from(command, "utf8"),
-    });
-    return { logIndex, term: 1, kind: "normal", data };
-  }
 });
+
+function newLearner(logIndex: number, memberId: number): Entry {
+  const [nodeId, address] = [`m${String(memberId)}`, `10.0.0.${String(memberId)}:9300`];
+  const add = { memberId, nodeId, address, promotes: false, replaces: 0 };
+  const steps = [{ kind: "addLearner", member: memberId }] as const;
+  const context = encodeNote({ add, origin: "test" });
+  const data = encodeMembershipChange({ transition: "auto", steps, context });
+  return { logIndex, term: 1, kind: "membership", data };
+}
+
+function entryOf(logIndex: number, command: Command): Entry {
+  const data = encodeEnvelope({
+    kind: "command",
+    epoch: 1,
+    timeMs: 1,
+    uuid: "u".repeat(22),
+    origin: "test",
+    tag: { member: 1, boot: 1, sequence: logIndex },
+    payload: Buffer.from(encodeCommand(command), "utf8"),
+  });
+  return { logIndex, term: 1, kind: "normal", data };
+}
 
 const others = [2, 3].map((memberId) => ({
   memberId,
@@ -353,6 +349,27 @@ describe("the commit of a membership change", () => {
     expect(sent).toMatchObject([
       { kind: "append", to: 2, entries: [], commit: 2 },
       { kind: "append", to: 3, entries: [], commit: 2 },
+    ]);
+    expect(fatal).toEqual([]);
+  });
+
+  it.each([0, 3])("of an earlier leader is sent at once, behind %i large entries", (count) => {
+    const { driver, hear, sent, fatal } = follower();
+    const { committedBytesMax } = defaultRaftConfig(1, createRandom(1));
+    const changes = { "cluster.large": "x".repeat(committedBytesMax) };
+    const large = Array.from({ length: count }, (_, at) =>
+      entryOf(at + 1, { kind: "cluster.settings", changes }),
+    );
+    const entries = [...large, newLearner(count + 1, 4)];
+    hear({ kind: "append", prevLogIndex: 0, prevLogTerm: 0, commit: 0, entries });
+    hear({ kind: "timeoutNow" });
+    hear({ kind: "voteResponse", term: 2, reject: false });
+    const logIndex = count + 2;
+    const answer = { kind: "appendResponse", to: 1, term: 2, logIndex, reject: false } as const;
+    driver.onMessages([2, 3].map((from) => ({ ...answer, hintLogIndex: 0, hintTerm: 0, from })));
+    expect(sent.filter(({ to }) => to !== 4)).toMatchObject([
+      { kind: "append", to: 2, entries: [], commit: logIndex },
+      { kind: "append", to: 3, entries: [], commit: logIndex },
     ]);
     expect(fatal).toEqual([]);
   });
