@@ -7,19 +7,31 @@ import {
   applyMembershipEntry,
   type Directory,
   foundingDirectory,
-  type MemberRecord,
 } from "../../../src/cluster/machine/member-directory.js";
 import { MemberWatch } from "../../../src/cluster/raft/membership/member-watch.js";
-import { type Plan, planPromotion } from "../../../src/cluster/raft/membership/membership-rules.js";
+import {
+  type Plan,
+  planPromotion,
+  planRejoin,
+  type PlanView,
+} from "../../../src/cluster/raft/membership/membership-rules.js";
 import {
   type Decision,
   nextChange,
   type Sight,
 } from "../../../src/cluster/raft/membership/replacement.js";
+import { emptyDiskProblem } from "../../../src/cluster/raft/membership/spare-rules.js";
+import {
+  decideFormation,
+  type FormationStep,
+} from "../../../src/cluster/raft/recovery/formation.js";
+import type { ProbedAddress } from "../../../src/cluster/raft/recovery/probe-peers.js";
 import { steadyChecksMin } from "../../../src/cluster/limits.js";
+import type { FormationRecord, PeerAddress, ProbeAnswer } from "../../../src/net/peers/types.js";
 import { encodeMembershipChange } from "../../../src/raft/membership.js";
 import { majorityCount } from "../../../src/raft/quorum.js";
 import type { MembershipChange } from "../../../src/raft/types.js";
+import { membersText } from "./members-text.js";
 
 export interface ModelOptions {
   readonly voters: readonly number[];
@@ -27,6 +39,9 @@ export interface ModelOptions {
   readonly lostAfterChecks?: number;
   readonly zones?: Readonly<Record<number, string>>;
 }
+
+/** A machine with an empty disk runs under its number plus this. */
+const newIdOffset = 10;
 
 export class ReplacementModel {
   directory: Directory;
@@ -38,6 +53,8 @@ export class ReplacementModel {
   readonly stuck: Set<number> = new Set<number>();
   /** Members that write everything, but always two entries late. */
   readonly slow: Set<number> = new Set<number>();
+  /** Results of all searches for a cluster on machines with empty disks. */
+  readonly formationSteps: FormationStep[] = [];
   decision: Decision = { kind: "none" };
   featureVersion = 9;
   isBusy = false;
@@ -48,6 +65,9 @@ export class ReplacementModel {
   readonly #match = new Map<number, number>();
   #leader: number | undefined;
   #watch = new MemberWatch();
+  readonly #formation: FormationRecord;
+  /** Processes with empty disks that are not members yet. */
+  readonly #waiting = new Set<PeerAddress>();
 
   constructor({ voters, spares = [], lostAfterChecks = 3, zones = {} }: ModelOptions) {
     this.#lostAfterChecks = lostAfterChecks;
@@ -57,7 +77,8 @@ export class ReplacementModel {
       const spare = spares.includes(memberId) ? { spare: true } : {};
       return { ...assertDefined(record, "one record"), ...spare, ...(zone && { zone }) };
     });
-    const { membership } = foundingDirectory(voters.map(peer));
+    this.#formation = { clusterUuid: "c", members: voters.map(peer) };
+    const { membership } = foundingDirectory(this.#formation.members);
     this.directory = {
       membership: { ...membership, learners: spares },
       members: records.sort((a, b) => a.memberId - b.memberId),
@@ -69,17 +90,22 @@ export class ReplacementModel {
     return this.#leader;
   }
 
-  /** Voters and others, for example `124 | 3x d5`. x = does not respond, d = has lost its vote. */
+  /** In the notation of {@link membersText}. */
   get text(): string {
     const { members, membership } = this.directory;
-    const name = ({ memberId, spare, promotes }: MemberRecord): string =>
-      [spare && promotes ? "d" : "", String(memberId), this.#away.has(memberId) ? "x" : ""].join(
-        "",
-      );
-    const isVoter = ({ memberId }: MemberRecord): boolean => membership.voters.includes(memberId);
-    const others = members.filter((one) => !isVoter(one)).map(name);
-    const voters = members.filter(isVoter).map(name).join("");
-    return others.length === 0 ? voters : `${voters} | ${others.join(" ")}`;
+    return membersText(
+      members.map((record) => ({
+        ...record,
+        machine: record.memberId % newIdOffset,
+        isNew: record.memberId > newIdOffset,
+        isVoter: membership.voters.includes(record.memberId),
+        isAway: this.isAway(record.memberId),
+      })),
+    );
+  }
+
+  isAway(memberId: number): boolean {
+    return this.#away.has(memberId);
   }
 
   set lostAfterChecks(checks: number) {
@@ -92,6 +118,14 @@ export class ReplacementModel {
 
   start(...members: readonly number[]): void {
     for (const member of members) this.#away.delete(member);
+  }
+
+  /** Founders restart with empty disks and their old configuration. */
+  reinstall(...machines: readonly number[]): void {
+    this.stop(...machines);
+    for (const machine of machines) {
+      this.#waiting.add({ ...peer(machine), memberId: machine + newIdOffset });
+    }
   }
 
   /** An operator's change. */
@@ -116,7 +150,69 @@ export class ReplacementModel {
     this.#second += 1;
     this.#elect();
     if (this.#leader === undefined) return;
-    const sight = this.#observe(this.#leader);
+    this.#changeAutomatically(this.#observe(this.#leader));
+    for (const process of this.#waiting) this.#seekCluster(process, this.#leader);
+  }
+
+  /** The process probes its peers and the members, and requests the place that these offer. */
+  #seekCluster(process: PeerAddress, leader: number): void {
+    const { memberId: newMemberId, nodeId, address } = process;
+    const probe = (one: PeerAddress): ProbedAddress => ({
+      address: one.address,
+      answer: this.#probe(one.address),
+    });
+    const { members: founders } = this.#formation;
+    const peers = founders.map((one) => one.address);
+    const self = { ...process, nonce: newMemberId, peers, joining: false, clusterUuid: undefined };
+    const step = decideFormation(founders.map(probe), self, this.directory.members.map(probe));
+    this.formationSteps.push(step);
+    if (step.kind !== "wait" || step.keptPlace === undefined) return;
+    const { memberId, reason } = step.keptPlace;
+    const request = {
+      kind: "rejoin",
+      memberId,
+      newMemberId,
+      nodeId,
+      peerAddress: address,
+      reason,
+    } as const;
+    const view = this.#viewOf(leader);
+    const { awayChecks = 0 } = this.#watch.members.get(memberId) ?? {};
+    const absence = { awayChecks, lostAfterChecks: this.#lostAfterChecks };
+    if (emptyDiskProblem(view, request, absence) !== undefined) return;
+    const newcomer = assertDefined(this.#probe(address), "the process responds");
+    this.run(planRejoin(view, newcomer, request, !this.isAway(memberId)));
+    this.#waiting.delete(process);
+  }
+
+  #probe(address: string): ProbeAnswer | undefined {
+    const { members, membership, removed } = this.directory;
+    const waiting = [...this.#waiting].find((one) => one.address === address);
+    const running =
+      waiting ?? members.find((one) => one.address === address && !this.isAway(one.memberId));
+    if (running === undefined) return undefined;
+    const { memberId, nodeId } = running;
+    const empty = {
+      ...{ nonce: memberId, memberId, nodeId, formation: undefined, joining: false },
+      ...{ replaces: undefined, members: [], removed: [], leaderEpoch: 0, givesWay: false },
+      ...{ wantedClusterUuid: undefined, featureVersion: this.featureVersion },
+      peers: this.#formation.members.map((one) => one.address),
+    };
+    if (waiting !== undefined) return empty;
+    const current = members.map((one) => {
+      const suffrage = membership.voters.includes(one.memberId) ? "voter" : "learner";
+      return { ...one, suffrage } as const;
+    });
+    const cluster = { formation: this.#formation, members: current, removed };
+    return { ...empty, ...cluster, takesEmptyDisks: true };
+  }
+
+  #viewOf(selfId: number): PlanView {
+    const { directory, featureVersion } = this;
+    return { directory, selfId, clusterUuid: this.#formation.clusterUuid, featureVersion };
+  }
+
+  #changeAutomatically(sight: Sight): void {
     const joined = this.directory.members.find(({ memberId }) => {
       const { isJoining = false, steadyChecks = 0 } = sight.members.get(memberId) ?? {};
       return isJoining && steadyChecks >= steadyChecksMin;
@@ -169,12 +265,7 @@ export class ReplacementModel {
         ] as const,
     );
     return {
-      view: {
-        directory: this.directory,
-        selfId,
-        clusterUuid: "c",
-        featureVersion: this.featureVersion,
-      },
+      view: this.#viewOf(selfId),
       lostAfterChecks: this.#lostAfterChecks,
       isBusy: this.isBusy,
       checksSinceChange: this.#watch.checksSinceChange,
@@ -183,10 +274,6 @@ export class ReplacementModel {
   }
 }
 
-function peer(memberId: number): {
-  readonly memberId: number;
-  readonly nodeId: string;
-  readonly address: string;
-} {
+function peer(memberId: number): PeerAddress {
   return { memberId, nodeId: `m${String(memberId)}`, address: `h${String(memberId)}:1` };
 }

@@ -4,8 +4,8 @@
  *
  * Rules 1 to 3 can prevent every change. Of rules 4 to 8, the first that applies decides:
  *
- * 1. No change during another one, or before all members support spares. A joining member prevents
- *    changes only for the time after which an absent member is lost, because it may never keep up.
+ * 1. No change during another one, or before all members support spares. A joining member that does
+ *    not keep up prevents changes only for the time after which an absent member is lost.
  * 2. No change during a rolling upgrade, because the masters then stop one after the other.
  * 3. The members that keep up are a majority of the voters before and after the change.
  * 4. Swap: a steady spare takes the vote of a lost member.
@@ -147,7 +147,7 @@ function obstacleTo(sight: Sight, members: readonly Member[]): string | undefine
   }
   const joiningChecksMax = Math.max(steadyChecksMin, lostAfterChecks || steadyChecksMax);
   const joining = members.find(
-    ({ isJoining, joiningChecks }) => isJoining && joiningChecks < joiningChecksMax,
+    (one) => one.isJoining && (one.keepsUp || one.joiningChecks < joiningChecksMax),
   );
   if (joining !== undefined) return `${labelOf(directory, joining.memberId)} is joining`;
   const releases = new Set(members.filter((one) => !one.isAway).map((one) => one.release));

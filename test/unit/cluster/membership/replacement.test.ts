@@ -7,8 +7,9 @@ import {
   restoredDirectory,
   revivedDirectory,
 } from "../../../../src/cluster/machine/member-directory.js";
+import { consequencesOf } from "../../../support/api/master-consequences.js";
 import { ReplacementModel } from "../../../support/cluster/replacement-model.js";
-import { planReplace } from "../../../../src/cluster/raft/membership/membership-rules.js";
+import { canStop, planReplace } from "../../../../src/cluster/raft/membership/membership-rules.js";
 
 /** Number of checks after which a member is lost. */
 const lost = 3;
@@ -58,7 +59,27 @@ function prepared(voters: readonly number[], spares: readonly number[] = []): Re
   return model;
 }
 
+/** Consequences that `status` reports. */
+function warnings(model: ReplacementModel): string[] {
+  const { members, membership } = model.directory;
+  return consequencesOf(
+    members.map((one) => ({
+      ...one,
+      isVoter: membership.voters.includes(one.memberId),
+      isAnswering: !model.isAway(one.memberId),
+    })),
+  );
+}
+
 describe("scenarios", () => {
+  const threeLosses = [
+    [stop(1), "234 | 1x 5"],
+    [start(), "234 | 1x 5"],
+    [stop(2), "345 | 1x 2x"],
+    [start(), "345 | 1x 2x"],
+    [stop(3), "3x45 | 1x 2x"],
+  ] as const;
+
   it("1: a spare takes the vote of a lost member, which returns as a spare", () => {
     expectSteps(prepared([1, 2, 3], [4]), [
       [stop(3), "124 | 3x"],
@@ -67,23 +88,27 @@ describe("scenarios", () => {
   });
 
   it("2: three of five masters are lost one after the other", () => {
-    expectSteps(prepared([1, 2, 3], [4, 5]), [
-      [stop(1), "234 | 1x 5"],
-      [
-        (model) => {
-          model.pass(settling);
-        },
-        "234 | 1x 5",
-      ],
-      [stop(2), "345 | 1x 2x"],
-      [
-        (model) => {
-          model.pass(settling);
-        },
-        "345 | 1x 2x",
-      ],
-      [stop(3), "3x45 | 1x 2x"],
-    ]);
+    const model = prepared([1, 2, 3], [4, 5]);
+    expectSteps(model, threeLosses.slice(0, -1));
+    expect(warnings(model)).toEqual([]);
+    expectSteps(model, threeLosses.slice(-1));
+    expect(warnings(model)).toEqual([expect.stringContaining("stops if one more master is lost")]);
+  });
+
+  it("3: the lost founders return with empty disks, and found no second cluster", () => {
+    const model = prepared([1, 2, 3], [4, 5]);
+    expectSteps(model, threeLosses);
+    model.reinstall(1, 2, 3);
+    model.pass(1);
+    expect(model.text).toBe("3x45 | 1' 2' 3'");
+    model.pass(settling);
+    expect(model.text).toBe("3'45 | 1' 2'");
+    expect(model.directory.removed).toEqual([1, 2, 3]);
+    const others = model.directory.members.filter(({ spare }) => spare);
+    expect(others.map(({ nodeId }) => nodeId)).toEqual(["m1", "m2"]);
+    expect(model.formationSteps).toMatchObject(
+      [1, 2, 3].map((memberId) => ({ kind: "wait", keptPlace: { memberId, clusterUuid: "c" } })),
+    );
   });
 
   it("4: nothing changes without a majority", () => {
@@ -136,6 +161,22 @@ describe("scenarios", () => {
       [stop(1, 2), "345 | d1x d2x"],
       [start(1, 2), "12345"],
     ]);
+  });
+
+  it("9: an empty disk takes the place of a lost member, whose old disk is then rejected", () => {
+    const model = prepared([1, 2, 3]);
+    const oldDisk = { directory: model.directory, selfId: 3 };
+    model.reinstall(3);
+    model.pass(lost - 1);
+    expect(model.text).toBe("123x");
+    model.pass(1);
+    expect(model.text).toBe("123x | 3'");
+    model.pass(10);
+    expect(model.text).toBe("123'");
+    // Members reject the connections of removed IDs. The old member exits once it is not needed.
+    expect(model.directory.removed).toEqual([3]);
+    expect(canStop(oldDisk, new Set())).toBe(false);
+    expect(canStop(oldDisk, new Set([1]))).toBe(true);
   });
 
   it("10: a member that an operator replaces is not replaced a second time", () => {
@@ -215,6 +256,18 @@ describe("a change waits", () => {
     expect(model.decision).toEqual({ kind: "none", reason: "m5 is joining" });
     model.pass(1);
     expect(model.text).toBe("124 | 3x 5");
+  });
+
+  it("for a joining member that keeps up, even if it started late", () => {
+    const model = prepared([1, 2, 3], [4]);
+    model.stuck.add(5);
+    add(model, 5, { promotes: true });
+    model.stop(3);
+    model.pass(2);
+    model.stuck.clear();
+    model.pass(6);
+    expect(model.text).toBe("123x5 | 4");
+    expect(model.changes).toEqual([]);
   });
 
   it("is announced with the time that is left", () => {

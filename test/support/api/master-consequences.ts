@@ -1,0 +1,27 @@
+/** The findings of `status` for masters without an API. */
+import { masterFindings } from "../../../src/api/findings/master-findings.js";
+import { initialState } from "../../../src/state/model.js";
+
+interface Master {
+  readonly nodeId: string;
+  readonly isVoter: boolean;
+  readonly isAnswering: boolean;
+  readonly spare?: boolean | undefined;
+  readonly promotes: boolean;
+}
+
+/** Returns the consequences of all findings about these masters, which have a leader. */
+export function consequencesOf(masters: readonly Master[]): string[] {
+  const findings = masterFindings({
+    ...{ state: initialState(), nowMs: 0, missing: [], advice: new Map(), dataNodes: new Map() },
+    ...{ leaderId: "leader", leaderLostMs: undefined, home: "raft", movedTo: undefined },
+    ...{ waitsBecause: undefined, canFinishUpgrade: false },
+    dangling: { indexNames: [], indicesCount: 0, unusedCount: 0, unusedExample: undefined },
+    masters: masters.map(({ nodeId, isVoter, isAnswering, spare = false, promotes }) => ({
+      ...{ nodeId, isVoter, isAnswering, isSpare: spare && !promotes },
+      ...{ silence: "", hasSilentApi: false, isKeptPlace: false },
+      ...{ lagEntriesCount: 0, disk: "ok", own: [] },
+    })),
+  });
+  return findings.flatMap(({ consequences }) => consequences);
+}
