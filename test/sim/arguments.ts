@@ -38,6 +38,7 @@ export const usage: string = [
   "  --jobs J        processes (default 1)",
   "  --mutant NAME   run with a known bug in the product",
   "  --mutants       run each known bug of the mode until it is found, and print by which check",
+  "                  (with --mutant: only this one)",
   "  --no-shrink     do not make a failing seed small",
 ].join("\n");
 

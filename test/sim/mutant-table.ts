@@ -21,13 +21,15 @@ interface Row {
 
 /** Runs those of one mode; returns the exit code. */
 export async function runMutants(options: SimArguments): Promise<number> {
-  const waiting = allMutants.filter(({ mode = "raft" }) => mode === options.mode);
+  const waiting = allMutants
+    .filter(({ mode = "raft", alsoMode }) => [mode, alsoMode].includes(options.mode))
+    .filter(({ name }) => name === (options.mutant ?? name));
   const rows: Row[] = [];
   const work = async (): Promise<void> => {
     for (;;) {
       const mutant = waiting.shift();
       if (mutant === undefined) return;
-      const row = await find(mutant, options.from);
+      const row = await find(mutant, options);
       rows.push(row);
       write(lineOf(row));
     }
@@ -36,16 +38,16 @@ export async function runMutants(options: SimArguments): Promise<number> {
   await Promise.all(Array.from({ length: options.jobsCount }, work));
   const missed = rows.filter(({ checker }) => checker === undefined);
   write(`${String(rows.length - missed.length)} passed, ${String(missed.length)} failed`);
-  return missed.length === 0 ? 0 : 1;
+  return missed.length === 0 && rows.length > 0 ? 0 : 1;
 }
 
-/** A seed that fails without the bug too proves nothing. */
-async function find(mutant: Mutant, from: number): Promise<Row> {
+/** A seed does not count if it also fails without the bug, or by another check than the named one. */
+async function find(mutant: Mutant, { from, mode }: SimArguments): Promise<Row> {
   let next = from;
   const end = from + mutant.seedsMax;
   let cpuMs = 0;
   const core = coreMutants.includes(mutant) ? ["--core"] : [];
-  const alone = [...core, "--mode", mutant.mode ?? "raft"];
+  const alone = [...core, "--mode", mode];
   while (next < end) {
     const reports = await runSeeds([
       ...["--mutant", mutant.name, "--until-found", ...alone],
@@ -53,15 +55,16 @@ async function find(mutant: Mutant, from: number): Promise<Row> {
     ]);
     for (const report of reports) cpuMs += report.cpuMs;
     const last = reports.at(-1);
-    const checker = last?.violation?.checker;
-    if (last === undefined || checker === undefined) break;
+    if (last?.violation === undefined) break;
+    const { checker, text } = last.violation;
+    next = last.seed + 1;
+    if (!`${checker}: ${text}`.startsWith(mutant.foundBy ?? "")) continue;
     const seedsCount = last.seed - from + 1;
     const sound = await runSeeds(["--from", String(last.seed), "--seeds", "1", ...alone]);
     if (sound[0]?.violation === undefined) {
       return { mutant, seedsCount, checker, seed: last.seed, cpuMs };
     }
     write(`seed ${String(last.seed)} fails without a bug: ${sound[0].violation.text}`);
-    next = last.seed + 1;
   }
   return { mutant, seedsCount: mutant.seedsMax, checker: undefined, seed: 0, cpuMs };
 }

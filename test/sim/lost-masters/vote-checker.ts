@@ -13,13 +13,19 @@ import type { Reference } from "../reference.js";
 import type { Coverage, Findings } from "../violation.js";
 import type { World } from "../world.js";
 
+/** Time for which a member was absent in this term, and since the last change of the voters. */
+interface Absence {
+  readonly inTermMs: number;
+  readonly sinceChangeMs: number;
+}
+
 /** Messages of one member to a process. Times are running times of that process. */
 interface Contact {
   lastMs: number;
   /** True if the member's process has ended since its last message. */
   isGone: boolean;
   /** Absences that have ended. */
-  awayMs: number;
+  away: Absence;
 }
 
 /** What one process has received, and what it has led. */
@@ -29,8 +35,9 @@ interface Watched {
   term: number;
   isLeader: boolean;
   appliedLogIndex: number;
-  /** Absences count from here: the beginning of the term, or the last change of the voters. */
-  sinceMs: number;
+  termStartMs: number;
+  /** Time of the last change of the voters, or the start of the term. */
+  changedMs: number;
   /** Last position of the log over time. */
   lasts: { readonly atMs: number; readonly logIndex: number }[];
 }
@@ -60,6 +67,7 @@ interface VoteCheckerDeps {
 /** Clocks are up to 5 % fast or slow. */
 const clockFactor = 0.94;
 const checkMs = 1000;
+const never: Absence = { inTermMs: 0, sinceChangeMs: 0 };
 
 /** See the file comment. */
 export class VoteChecker {
@@ -98,17 +106,17 @@ export class VoteChecker {
   onHeard(place: number, from: MemberId): void {
     const watched = this.#at(place);
     if (watched === undefined) return;
-    const awayMs = this.#awayMs(watched, from);
+    const away = this.#absenceOf(watched, from);
     const lastMs = watched.lane.runningMs;
-    watched.contacts.set(from, { lastMs, isGone: false, awayMs });
+    watched.contacts.set(from, { lastMs, isGone: false, away });
   }
 
   onGone(place: number, member: MemberId): void {
     const watched = this.#at(place);
     const contact = watched?.contacts.get(member);
     if (watched === undefined || contact === undefined) return;
-    const awayMs = this.#awayMs(watched, member);
-    watched.contacts.set(member, { lastMs: watched.lane.runningMs, isGone: true, awayMs });
+    const away = this.#absenceOf(watched, member);
+    watched.contacts.set(member, { lastMs: watched.lane.runningMs, isGone: true, away });
   }
 
   /** Notices new leaders, and how far their logs are. */
@@ -119,7 +127,7 @@ export class VoteChecker {
     const isLeader = role === "leader";
     if (isLeader && (!watched.isLeader || watched.term !== term)) {
       watched.lasts = [];
-      startCounting(watched);
+      startTerm(watched);
     }
     Object.assign(watched, { isLeader, term, appliedLogIndex });
     if (!isLeader || watched.lasts.at(-1)?.logIndex === lastLogIndex) return;
@@ -146,7 +154,7 @@ export class VoteChecker {
     if (removed.some((id) => this.#deps.raft.isErased(id)))
       coverage.count("erased master replaced");
     this.#check(place, watched, change, entry);
-    if (change.after.length !== before.length || gained.length > 0) startCounting(watched);
+    if (change.after.length !== before.length || gained.length > 0) noteChange(watched);
   }
 
   #check(place: number, watched: Watched, change: Change, entry: Entry): void {
@@ -183,12 +191,15 @@ export class VoteChecker {
 
   /** Only a member that was absent long enough loses its vote. */
   #checkAbsence(place: number, watched: Watched, id: MemberId): void {
-    const awayMs = this.#awayMs(watched, id);
+    const { findings } = this.#deps;
+    const { inTermMs, sinceChangeMs } = this.#absenceOf(watched, id);
     // The count rises at each check, so the first and the last second may be incomplete.
-    const isLost = this.#isAway(watched, id) && awayMs >= (this.#lostAfterChecks - 2) * checkMs;
-    this.#deps.findings.expect(isLost, "absent members only", () => {
-      return `m${String(place)} takes the vote of ${String(id)} after ${awayMs.toFixed()} ms`;
-    });
+    const neededMs = (this.#lostAfterChecks - 2) * checkMs;
+    const text = (awayMs: number) => (): string =>
+      `m${String(place)} takes the vote of ${String(id)} after ${awayMs.toFixed()} ms`;
+    const isLost = this.#isAway(watched, id) && inTermMs >= neededMs;
+    findings.expect(isLost, "absent members only", text(inTermMs));
+    findings.expect(sinceChangeMs >= neededMs, "absence since the change", text(sinceChangeMs));
   }
 
   /** A new voter has the log that the leader had one check earlier. */
@@ -252,11 +263,14 @@ export class VoteChecker {
     return lane.runningMs - contact.lastMs >= this.#deps.electionTimeoutMs * clockFactor;
   }
 
-  /** Time for which a member was absent since {@link Watched.sinceMs}. */
-  #awayMs({ contacts, lane, sinceMs }: Watched, id: MemberId): number {
-    const { lastMs, isGone, awayMs } = contacts.get(id) ?? { lastMs: 0, isGone: true, awayMs: 0 };
-    const patienceMs = isGone ? 0 : this.#deps.electionTimeoutMs * clockFactor;
-    return awayMs + Math.max(0, lane.runningMs - Math.max(sinceMs, lastMs + patienceMs));
+  #absenceOf({ contacts, lane, termStartMs, changedMs }: Watched, id: MemberId): Absence {
+    const { lastMs, isGone, away } = contacts.get(id) ?? { lastMs: 0, isGone: true, away: never };
+    const leftMs = lastMs + (isGone ? 0 : this.#deps.electionTimeoutMs * clockFactor);
+    const since = (atMs: number): number => Math.max(0, lane.runningMs - Math.max(atMs, leftMs));
+    return {
+      inTermMs: away.inTermMs + since(termStartMs),
+      sinceChangeMs: away.sinceChangeMs + since(changedMs),
+    };
   }
 
   get #lostAfterChecks(): number {
@@ -273,14 +287,22 @@ export class VoteChecker {
     const lane = this.#deps.masters()[place]?.lane;
     const known = this.#watched.get(place);
     if (lane === undefined || known?.lane === lane) return lane && known;
-    const counts = { term: 0, isLeader: false, appliedLogIndex: 0, sinceMs: 0 };
+    const counts = { term: 0, isLeader: false, appliedLogIndex: 0, termStartMs: 0, changedMs: 0 };
     const watched = { lane, contacts: new Map(), lasts: [], ...counts };
     this.#watched.set(place, watched);
     return watched;
   }
 }
 
-function startCounting(watched: Watched): void {
-  watched.sinceMs = watched.lane.runningMs;
-  for (const contact of watched.contacts.values()) contact.awayMs = 0;
+function startTerm(watched: Watched): void {
+  watched.termStartMs = watched.lane.runningMs;
+  watched.changedMs = watched.termStartMs;
+  for (const contact of watched.contacts.values()) contact.away = never;
+}
+
+function noteChange(watched: Watched): void {
+  watched.changedMs = watched.lane.runningMs;
+  for (const contact of watched.contacts.values()) {
+    contact.away = { ...contact.away, sinceChangeMs: 0 };
+  }
 }

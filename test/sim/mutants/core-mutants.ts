@@ -110,6 +110,8 @@ export const coreMutants: readonly Mutant[] = [
   {
     name: "outgoing-half-does-not-vote",
     pitfall: 0,
+    alsoMode: "lost-masters",
+    foundBy: "core alone: one leader in",
     file: "raft/quorum.ts",
     find: "const outgoing = majorityVote(votersOutgoing, voteOf);",
     replace: "const outgoing = incoming;",

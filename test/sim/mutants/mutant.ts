@@ -21,6 +21,10 @@ export interface Mutant extends Substitution {
   readonly pitfall: number;
   /** Which runs find it; absent = those of masters over Raft. */
   readonly mode?: ModeName;
+  /** A second mode that must find it. */
+  readonly alsoMode?: ModeName;
+  /** Beginning of the violation that must find it, as `checker: text`. Absent = any violation. */
+  readonly foundBy?: string;
   /** Below src/. */
   readonly file: string;
   /** The second half of a bug that two checks prevent. */

@@ -41,6 +41,8 @@ export const shellMutants: readonly Mutant[] = [
   {
     name: "wal-commit-in-the-last-record-only",
     pitfall: 0,
+    alsoMode: "lost-masters",
+    foundBy: "membership commits on disk",
     file: "storage/wal/record.ts",
     find: "commit: commitWith(entries, batch.hardState),",
     replace: "commit: group === lastGroup ? batch.hardState?.commit : undefined,",
