@@ -235,6 +235,14 @@ export class SimMaster {
     this.#emptyDisk();
   }
 
+  /** The process ends. The next one starts on this disk, which the given member has used before. */
+  mount(disk: MemoryDisk, memberId: MemberId): void {
+    this.crash("kill");
+    this.#isFree = false;
+    this.#disk = disk;
+    this.#deps.checker.recall(this.place, memberId);
+  }
+
   #emptyDisk(): void {
     this.#disk = new MemoryDisk();
     this.#markBoot();

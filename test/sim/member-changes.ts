@@ -54,8 +54,7 @@ export class MemberChanges {
   }
 
   /** A new process takes the place of a member. */
-  replace(fault: Fault): void {
-    const memberId = this.#someMember(fault);
+  replace(fault: Fault, memberId: number = this.#someMember(fault)): void {
     const newcomer = this.#newcomer();
     if (newcomer === undefined) return;
     this.#afterStart(newcomer, () => {

@@ -90,6 +90,14 @@ export class RaftChecker {
     this.#watched.delete(place);
   }
 
+  /** A disk that counted as erased was only missing, and replaces the one at this place. */
+  recall(place: number, memberId: MemberId): void {
+    const watched = assertDefined(this.#erased.get(memberId), "the disk was missing");
+    this.forget(place);
+    this.#erased.delete(memberId);
+    this.#watched.set(place, watched);
+  }
+
   isErased(memberId: MemberId): boolean {
     return this.#erased.has(memberId);
   }

@@ -17,6 +17,7 @@ import type { Lane } from "./lane.js";
 import { LostIndices } from "./lost-indices.js";
 import { drawLostMastersConfig, drawLostMastersPlan } from "./lost-masters/config.js";
 import { Losses } from "./lost-masters/losses.js";
+import { type Script, Stage } from "./lost-masters/stage.js";
 import { VoteChecker } from "./lost-masters/vote-checker.js";
 import { SimMaster } from "./master.js";
 import type { Outcome } from "./mode.js";
@@ -57,10 +58,16 @@ export async function simulateLosses(seed: number, dropped: ReadonlySet<number>)
   return simulateWith(seed, config, without(drawLostMastersPlan(seed, config), dropped));
 }
 
-function simulateWith(seed: number, config: SwarmConfig, plan: Plan): Promise<Outcome> {
+/** With a script, the storm lasts until that ends. */
+export function simulateWith(
+  seed: number,
+  config: SwarmConfig,
+  plan: Plan,
+  script?: Script,
+): Promise<Outcome> {
   const simulation = new Simulation(seed, config, plan);
   return isolated(
-    () => simulation.run(),
+    () => simulation.run(script),
     (label) => {
       simulation.findings.add("isolation", label);
     },
@@ -232,7 +239,7 @@ class Simulation {
     return votes;
   }
 
-  async run(): Promise<Outcome> {
+  async run(script: Script | undefined): Promise<Outcome> {
     const world = this.#world;
     for (const master of this.#masters) {
       world.after(between(this.#random, 0, 300), () => {
@@ -249,13 +256,15 @@ class Simulation {
         this.#faults.inflict(fault);
       });
     }
-    for (const request of this.#plan.requests) {
+    const requests = this.#plan.requests.map((request) =>
       world.after(request.atMs, () => {
         this.#clients.send(request);
-      });
-    }
+      }),
+    );
     this.#lookAtNodesOften();
-    await world.run(this.#config.stormMs, () => this.#look());
+    if (script === undefined) await world.run(this.#config.stormMs, () => this.#look());
+    else await this.#stage().play(script);
+    for (const request of requests) request.cancel();
     if (!this.findings.isFailed()) await this.#calm();
     if (!this.findings.isFailed()) this.#clientChecker.finish();
     if (!this.findings.isFailed()) this.#documents.finish();
@@ -266,6 +275,17 @@ class Simulation {
       eventsCount: world.eventsCount,
       counts: this.#coverage.counts,
     };
+  }
+
+  #stage(): Stage {
+    return new Stage({
+      ...{ config: this.#config, world: this.#world, findings: this.findings },
+      ...{ masters: this.#masters, network: this.#network, reference: this.#reference },
+      ...{ raft: this.#raft, members: this.#members, coverage: this.#coverage },
+      ...{ seed: this.#seed, clients: this.#clients, requests: this.#calmRequests },
+      leader: () => this.#leader(this.#masters),
+      look: () => this.#look(),
+    });
   }
 
   /** Looks at what the last event touched. */

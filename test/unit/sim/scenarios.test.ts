@@ -1,0 +1,39 @@
+/** The scripted runs with lost masters pass all checks of the simulator. */
+import { describe, expect, it } from "vitest";
+
+import { assertDefined } from "../../../src/base/assert.js";
+import { type Scenario, scenarios, simulateScenario } from "../../sim/lost-masters/scenarios.js";
+import type { Script } from "../../sim/lost-masters/stage.js";
+import { casesCount } from "../../support/cases.js";
+
+const seedsCount = casesCount({ all: 4, fast: 1 });
+
+describe("scenario", () => {
+  it.each(scenarios.map((scenario, at) => [scenario.name, scenario, at] as const))(
+    "%s",
+    async (_, scenario, firstSeed) => {
+      for (let seed = firstSeed; seed < firstSeed + seedsCount; seed += 1) {
+        const { violation, counts } = await simulateScenario(seed, scenario);
+        expect({ seed, violation }).toEqual({ seed, violation: undefined });
+        expect(counts.get("write acknowledged")).toBeGreaterThan(5);
+      }
+    },
+    60_000,
+  );
+});
+
+describe("a script fails", () => {
+  const first: Scenario = assertDefined(scenarios[0], "there are scenarios");
+  it.each<readonly [string, Script]>([
+    ["after another change", (stage) => stage.becomes(10_000, "134 | 2x")],
+    ["after a late change", (stage) => stage.becomes(1000, "124 | 3x")],
+    ["after an unexpected change", (stage) => stage.stays(10_000, "124 | 3x")],
+  ])("%s", async (_, step) => {
+    const script: Script = (stage) => {
+      stage.stop(3);
+      return step(stage);
+    };
+    const { violation } = await simulateScenario(0, { ...first, script });
+    expect(violation?.checker).toBe("script");
+  });
+});
