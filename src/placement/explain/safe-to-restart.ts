@@ -5,7 +5,7 @@
  */
 import { counted } from "../../base/counted.js";
 import { sortedStrings } from "../../base/sorted.js";
-import { type IndexRecord, isActive, type ShardRecord } from "../../state/model.js";
+import { type IndexRecord, isActive, type ShardCopy, type ShardRecord } from "../../state/model.js";
 import type { ClusterView } from "../view/cluster-view.js";
 import type { LeaderStats } from "../view/leader-stats.js";
 import { limits } from "../limits.js";
@@ -106,36 +106,41 @@ class Survey {
   }
 
   add(index: IndexRecord, shard: ShardRecord): void {
-    let isDown = true;
-    let isKeptOutside = false;
+    const usable = shard.copies.filter(
+      (copy) => isActive(copy) && shard.inSync.includes(copy.allocationId),
+    );
+    const at = { indexName: index.name, shard: shard.number };
+    if (usable.length === 0) note(this.#down, { ...at, why: "already_down" });
+    for (const { nodeId } of usable) {
+      const position = this.#positions.get(nodeId);
+      if (position !== undefined) this.#held[position] = (this.#held[position] ?? 0) + 1;
+    }
+    const atRisk = placementsOf(shard, usable).flatMap((nodeIds) => this.#check(nodeIds, at));
+    if (atRisk.length > 0) this.#noteRisks(index, at, new Set(atRisk));
+  }
+
+  /** Returns the candidates that must not restart if the usable copies are on these nodes. */
+  #check(nodeIds: readonly string[], at: Omit<ShardAtRisk, "why">): readonly number[] {
     const holders: number[] = [];
     const keepers: number[] = [];
-    for (const copy of shard.copies) {
-      if (!isActive(copy) || !shard.inSync.includes(copy.allocationId)) continue;
-      isDown = false;
-      const position = this.#positions.get(copy.nodeId);
-      const isReliable = this.#reliable.has(copy.nodeId);
+    for (const nodeId of nodeIds) {
+      const position = this.#positions.get(nodeId);
+      const isReliable = this.#reliable.has(nodeId);
       if (position === undefined) {
-        isKeptOutside ||= isReliable;
+        if (isReliable) return [];
         continue;
       }
       holders.push(position);
-      this.#held[position] = (this.#held[position] ?? 0) + 1;
       if (isReliable) keepers.push(position);
     }
-    const at = { indexName: index.name, shard: shard.number };
-    if (isDown) note(this.#down, { ...at, why: "already_down" });
-    if (isKeptOutside || holders.length === 0) return;
-    if (keepers.length > 1) {
-      keepers.sort((a, b) => a - b);
-      const name = keepers.join();
-      if (!this.#groups.has(name)) this.#groups.set(name, { holders: keepers, ...at });
-      return;
-    }
-    this.#noteRisks(index, at, keepers.length === 1 ? keepers : holders);
+    if (keepers.length <= 1) return keepers.length === 1 ? keepers : holders;
+    keepers.sort((a, b) => a - b);
+    const name = keepers.join();
+    if (!this.#groups.has(name)) this.#groups.set(name, { holders: keepers, ...at });
+    return [];
   }
 
-  #noteRisks(index: IndexRecord, at: Omit<ShardAtRisk, "why">, positions: readonly number[]): void {
+  #noteRisks(index: IndexRecord, at: Omit<ShardAtRisk, "why">, positions: Iterable<number>): void {
     const why = index.settings.numberOfReplicas === 0 ? "no_replicas" : "last_in_sync_copy";
     for (const position of positions) {
       const risks = this.#risks[position];
@@ -205,6 +210,26 @@ class Survey {
     if (held === 0) return "the node has no active copy";
     return "every shard on this node has an active in-sync copy on another node";
   }
+}
+
+/** Limits the combinations. Further moving copies of a shard do not count as usable. */
+const movingCopiesCountMax = 4;
+
+/**
+ * Returns each combination of nodes that the copies can be on. A move can end at any time, also
+ * between this check and the restart.
+ */
+function placementsOf(shard: ShardRecord, copies: readonly ShardCopy[]): string[][] {
+  let placements = [copies.filter((copy) => copy.state !== "RELOCATING").map((one) => one.nodeId)];
+  const moving = copies.filter((copy) => copy.state === "RELOCATING");
+  for (const { slot, nodeId } of moving.slice(0, movingCopiesCountMax)) {
+    const target = shard.copies.find(
+      (copy) => copy.state === "INITIALIZING" && copy.relocatesSlot === slot,
+    );
+    const ends = target === undefined ? [nodeId] : [nodeId, target.nodeId];
+    placements = placements.flatMap((others) => ends.map((end) => [...others, end]));
+  }
+  return placements;
 }
 
 function note(risks: Risks, shard: ShardAtRisk): void {

@@ -47,6 +47,18 @@ describe("a node that is left out", () => {
   });
 });
 
+describe("a copy that is moving", () => {
+  it("counts on both nodes, because the move can end before the restart", () => {
+    const cluster = TestCluster.withNodes(3);
+    put(cluster, "logs", ["n1", "n2"]);
+    const move = { action: "relocate", slot: 1, nodeId: "n3", allocationId: "moved" } as const;
+    cluster.ok(cluster.decide("logs", move));
+    expect(ask(cluster, ["n1", "n3"]).together).toHaveLength(1);
+    expect(ask(cluster, ["n1", "n2"]).together).toHaveLength(1);
+    expect(ask(cluster, ["n2", "n3"]).together).toEqual(["n2", "n3"]);
+  });
+});
+
 /** Whether every shard that is served now is still served without these nodes. */
 function survives(state: ClusterState, down: ReadonlySet<string>): boolean {
   for (const index of state.indices.values()) {
