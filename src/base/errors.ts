@@ -146,7 +146,10 @@ export const exitCode = {
 export const unhealthyExit = 10;
 /** Exit code of quidditch-admin if the cluster rejected a command. */
 export const refusedExit: typeof exitCode.bug = exitCode.bug;
-export type ExitCode = (typeof exitCode)[keyof typeof exitCode] | typeof unhealthyExit;
+/** Exit code of `quidditch-admin node rollout` without a command if there is no next set. */
+export const rolloutFinishedExit = 3;
+export type ExitCode =
+  (typeof exitCode)[keyof typeof exitCode] | typeof unhealthyExit | typeof rolloutFinishedExit;
 
 /** An error that ends the process with its exit code and one line of text. */
 export class FatalError extends Error {

@@ -66,6 +66,7 @@ export function parseAdminArguments(
   }
   if (flags.has("help")) return { kind: "help", text: helpText(subject) };
   checkShape(subject, operands, flags);
+  checkDashes(subject, operands, args);
   const line = new CommandLine(subject, operands, flags);
   const form = formOf(line);
   const prepared = subject.prepare(line);
@@ -170,6 +171,12 @@ function checkShape(command: Command, operands: readonly string[], flags: Flags)
     throw usageError(`unexpected argument: ${surplus}${hint}`, command);
   }
   if (operands.includes("")) throw usageError("an argument is empty", command);
+}
+
+/** An empty variable of a shell after `--` must not select the mode without a command. */
+function checkDashes(command: Command, operands: readonly string[], args: readonly string[]): void {
+  const isEmpty = command.operands[0]?.startsWith("[--") === true && operands.length === 0;
+  if (isEmpty && args.includes("--")) throw usageError("COMMAND is missing", command);
 }
 
 /** The surplus word can be the value of a setting, or a setting without its flag. */

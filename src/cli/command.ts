@@ -65,6 +65,9 @@ const flags = {
   nodes: { value: "N", text: "maximum number of nodes to list for each copy (5)" },
   since: { value: "VERSION", text: "show only events after this cluster version" },
   yes: { text: "continue without confirmation" },
+  "allow-downtime": { text: "also restart nodes with the only copy of a shard, one at a time" },
+  "accept-health": { text: "continue although nodes or copies were lost since the start" },
+  "take-over": { text: "the previous run or script has ended: continue its set at once" },
   future: { text: "accept a node that has not joined yet" },
   follow: { text: "wait for new changes until Ctrl-C" },
   limit: { value: "N", text: "maximum number of events (50)" },
@@ -210,7 +213,9 @@ const connectionFlags: readonly FlagName[] = [
 
 /** Defines a command that calls masters. It has the flags of the connection, and `--json`. */
 export function online<Options = undefined>(
-  definition: Definition<Options, CommandContext, void> & { readonly hasJson?: false },
+  definition: (
+    Definition<Options, CommandContext, void> | Definition<Options, CommandContext, ExitCode>
+  ) & { readonly hasJson?: false },
 ): Command {
   const { read, run, hasJson = true, ...description } = definition;
   const json = hasJson ? (["json"] as const) : [];
@@ -220,8 +225,8 @@ export function online<Options = undefined>(
     prepare: (line) => {
       const options = read?.(line) as Options;
       const runOnline = async (context: CommandContext): Promise<ExitCode> => {
-        await run(options, context);
-        return exitCode.clean;
+        const exit = await run(options, context);
+        return typeof exit === "number" ? exit : exitCode.clean;
       };
       return { options, isOnline: true, run: runOnline };
     },

@@ -86,6 +86,31 @@ export const removedIdsShownCount = 8;
 export const certificateDaysDefault = 365;
 export const certificateDaysMax = 3_650;
 
+export const rolloutLimits = {
+  checkIntervalMs: 1_000,
+  /** Time in which the leader notices a stopped node, or starts the next recovery. */
+  settleMs: 5_000,
+  /** Interval at which a run renews one of its announcements. */
+  renewIntervalMs: 10_000,
+  /** Time without a renewal after which a run counts as ended. */
+  takeOverMs: 30_000,
+  /** Time in which a node must stop after its command has succeeded. */
+  stopWaitMs: 120_000,
+  /** Time without a completed recovery after which a smaller set starts. */
+  largerSetWaitMs: 120_000,
+  /** Longer than the default delay before the copies of a lost node are rebuilt. */
+  secondCopyWaitMs: 90_000,
+  /** Time for which the health can be worse than at the start. */
+  worseWaitMs: 60_000,
+  leaderWaitMs: 120_000,
+  /** The masters check at most this number of nodes in one request. */
+  setNodesCountMax: 1_000,
+  nodesShownCount: 8,
+} as const;
+/** `${node}` is not one, because it is a variable of a shell. */
+export const rolloutPlaceholders: RegExp = /(?<!\$)\{(node|host)\}/g;
+
+assert(rolloutLimits.takeOverMs > 2 * rolloutLimits.renewIntervalMs, "one renewal can be late");
 assert(followIntervalMs < progressIntervalMs, "progress lines are rarer than checks");
 assert(followCallMsMax < followTimeoutDefaultMs, "one check does not use all the time");
 assert(drainTimeoutDefaultMs <= timeoutMsMax, "--timeout accepts the default of a drain");

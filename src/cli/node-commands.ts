@@ -1,8 +1,15 @@
 /** The commands `node`. */
-import { durationMs } from "../config/values.js";
+import { durationMs, wholeNumber } from "../config/values.js";
 import { online, type Command, type CommandLine } from "./command.js";
-import { intentMsMax, intentMsMin, restartMsDefault } from "./limits.js";
+import {
+  intentMsMax,
+  intentMsMin,
+  restartMsDefault,
+  rolloutLimits,
+  rolloutPlaceholders,
+} from "./limits.js";
 import type { IntentOptions } from "./nodes.js";
+import type { RolloutOptions } from "./rollout.js";
 
 const namedNode = "NODE is the ID of a data node from 'node list'.";
 const anyNode = "NODE is the ID of a data node, registered or not.";
@@ -10,6 +17,14 @@ const drainTexts = {
   wait: "wait until the node is empty; Ctrl-C does not stop the moves",
   timeout: "maximum time for the command (10s; 24h with --wait)",
 } as const;
+const rolloutFlags = [
+  "expires",
+  "limit",
+  "dry-run",
+  "allow-downtime",
+  "accept-health",
+  "take-over",
+] as const;
 
 export const nodeCommands: readonly Command[] = [
   online({
@@ -128,7 +143,51 @@ export const nodeCommands: readonly Command[] = [
     run: async (options, context) =>
       (await import("./nodes.js")).showSafeToRestart(options, context),
   }),
+  online({
+    group: "node",
+    name: "rollout",
+    operands: ["[-- COMMAND...]"],
+    flags: [...rolloutFlags, "cancel", "yes"],
+    flagTexts: {
+      timeout: "maximum time for the command (none)",
+      expires: "maximum time for the restart of one set (15m)",
+      limit: "maximum number of nodes in one set (all that are safe)",
+      "dry-run": "show the next set, but change nothing",
+      cancel: "forget the progress, so that the next rollout restarts all nodes",
+    },
+    summary: "Restart all data nodes, in sets that are safe to stop",
+    details: [
+      "Runs COMMAND for all nodes of a set at once, without a shell, and replaces {node} and {host}",
+      "in it. To continue after an interruption, run it again. Without COMMAND, it announces and",
+      "prints the next set for your script, or exits with status 3 if all nodes are restarted.",
+      "",
+      "Example: quidditch-admin node rollout -- ssh {host} sudo systemctl restart quidditch-data",
+    ],
+    read: rolloutOf,
+    run: async (options, context) => (await import("./rollout.js")).rollOut(options, context),
+  }),
 ];
+
+function rolloutOf(line: CommandLine): RolloutOptions {
+  const command = line.operands;
+  if (line.has("cancel") && (command.length > 0 || rolloutFlags.some((flag) => line.has(flag)))) {
+    throw line.error("--cancel takes no COMMAND and no other flag of a rollout");
+  }
+  if (command.length > 0 && command.every((word) => word.search(rolloutPlaceholders) < 0)) {
+    throw line.error("COMMAND must contain {node} or {host}, so that it restarts the right node");
+  }
+  const { setNodesCountMax } = rolloutLimits;
+  return {
+    command,
+    expiresInMs: line.value("expires", durationMs(intentMsMin, intentMsMax)) ?? restartMsDefault,
+    nodesCountMax: line.value("limit", wholeNumber(1, setNodesCountMax)) ?? setNodesCountMax,
+    allowsDowntime: line.has("allow-downtime"),
+    isDryRun: line.has("dry-run"),
+    isCancel: line.has("cancel"),
+    takesOver: line.has("take-over"),
+    acceptsHealth: line.has("accept-health"),
+  };
+}
 
 function intentOf(line: CommandLine, intent: IntentOptions["intent"]): IntentOptions {
   const defaultMs = intent === "restart" ? restartMsDefault : 0;

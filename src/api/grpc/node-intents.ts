@@ -9,6 +9,7 @@ import {
 } from "../../placement/explain/drain-progress.js";
 import { type ErrorCode, errorTable, MasterError } from "../../base/errors.js";
 import { sortedBy } from "../../base/sorted.js";
+import type { ControlPlane } from "../../cluster/control-plane.js";
 import type { NodeIntentSet } from "../../state/commands/node-intents.js";
 import { type ClusterState, intentKey, type NodeIntent } from "../../state/model.js";
 import type { ClearNodeIntentRequest__Output } from "../../net/protocol/gen/quidditch/master/ClearNodeIntentRequest.js";
@@ -55,7 +56,9 @@ export async function setNodeIntent(
   deps: AllocationDeps,
 ): Promise<SetNodeIntentResponse> {
   const command = toCommand(request, deps.controlPlane.nowMs());
-  const { version } = await deps.writer.write(command, writeOptions(context));
+  const { version } = await (request.replaces_reason === undefined
+    ? deps.writer.write(command, writeOptions(context))
+    : writeIfUnclaimed(command, { replaces: request.replaces_reason, context }, deps));
   const { nodeId, intent: kind } = command;
   const origin = context.origin;
   const fields = { event: "node-intent-set", nodeId, kind, owner: command.owner, origin };
@@ -67,6 +70,33 @@ export async function setNodeIntent(
     cluster_version: version,
     is_registered: state.nodes.has(nodeId),
   };
+}
+
+/** The last conditional write of each member. */
+const conditionalWrites = new WeakMap<ControlPlane, Promise<unknown>>();
+
+/**
+ * The condition is not part of the command, because members of older releases must compute the same
+ * state. So the leader runs these writes one at a time, and only in its epoch.
+ */
+function writeIfUnclaimed(
+  command: NodeIntentSet,
+  { replaces, context }: { readonly replaces: string; readonly context: CallContext },
+  { controlPlane, writer }: AllocationDeps,
+): Promise<{ readonly version: number }> {
+  const { nodeId, intent: kind } = command;
+  const options = { ...writeOptions(context), epoch: controlPlane.leader().epoch };
+  const write = (): Promise<{ readonly version: number }> => {
+    const known = controlPlane.local().state.intents.get(intentKey(kind, nodeId));
+    if (known !== undefined && known.reason !== replaces && known.reason !== command.reason) {
+      const text = `node [${nodeId}] has another intent [${kind}], set by [${known.owner}]`;
+      throw new MasterError("wrong_state", `${text}; wait until it ends`, { nodeId });
+    }
+    return writer.write(command, options);
+  };
+  const written = (conditionalWrites.get(controlPlane) ?? Promise.resolve()).then(write, write);
+  conditionalWrites.set(controlPlane, written);
+  return written;
 }
 
 export async function clearNodeIntent(

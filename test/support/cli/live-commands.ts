@@ -51,6 +51,7 @@ export const liveCommands: readonly LiveCommand[] = [
   { line: "node replace n9 n8 --future", says: /n9.*not registered now/ },
   { line: "node remove n1", says: /n1.* is healthy, not offline/, exit: refused },
   { line: "node safe-to-restart", says: /safe to stop at the same time: n\d/ },
+  { line: "node rollout --cancel", says: /^there is no rollout to cancel/ },
   { line: "shard explain a 0", says: /^shard \[a\]\[0\]/ },
   { line: "shard moves a 0", says: /assigned/ },
   { line: "shard recoveries", says: /^(no recoveries|SHARD)/ },

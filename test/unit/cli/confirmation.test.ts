@@ -70,6 +70,7 @@ const finalCommands: readonly (readonly [line: string, question: RegExp])[] = [
   ],
   ["member replace m2 m9:9300 --no-wait", /^Replace m2 .*permanently with .* m9:9300/],
   ["upgrade finish", /^Older releases cannot read .*Finish the upgrade/],
+  ["node rollout --timeout 1s false {node}", /^Restart 2 data nodes/],
   ["index delete logs", /^Delete index logs and all its documents/],
   ["index adopt old --shards 1 --accept-data-loss", /^Create index old, even if documents are/],
   ["index discard old n1 --accept-data-loss", /^Delete the dangling shards of old on n1/],

@@ -1,0 +1,77 @@
+/**
+ * The record of a rollout in the cluster settings. It lists the processes that ran at the start, so
+ * progress needs no writes: a node is restarted when it runs another process.
+ */
+import { createHash } from "node:crypto";
+
+import { isJsonObject } from "../base/canonical-json.js";
+import { FatalError, refusedExit } from "../base/errors.js";
+import type { SettingChange } from "../net/protocol/gen/quidditch/master/SettingChange.js";
+import { limits } from "../state/limits.js";
+
+export const recordPrefix = "cluster.metadata.rollout.";
+
+/** The rollout stops if the health is worse than this. */
+export interface Baseline {
+  readonly downNodes: readonly string[];
+  readonly redShardsCount: number;
+  /** Inactive copies of the indices that were created until `newestIndexAtMs`. */
+  readonly missingCopiesCount: number;
+  readonly newestIndexAtMs: number;
+}
+
+export interface RolloutRecord extends Baseline {
+  readonly owner: string;
+  readonly startedAtMs: number;
+  /** Results of {@link processMark}, by node ID. */
+  readonly processes: ReadonlyMap<string, string>;
+}
+
+/** Has 48 bits, to keep the record short. */
+export function processMark(processId: string): string {
+  return createHash("sha256").update(processId).digest("base64url").slice(0, 8);
+}
+
+/** Returns the changes that replace the stored parts by a record, or that only remove them. */
+export function recordChanges(
+  record: RolloutRecord | undefined,
+  stored: ReadonlyMap<string, string>,
+): SettingChange[] {
+  const changes = new Map<string, SettingChange>([...stored.keys()].map((key) => [key, { key }]));
+  const text = record ? JSON.stringify({ ...record, processes: [...record.processes] }) : "";
+  const length = limits.settingValueLengthMax;
+  for (let part = 0; part * length < text.length; part += 1) {
+    const key = `${recordPrefix}${String(part)}`;
+    changes.set(key, { key, value: text.slice(part * length, (part + 1) * length) });
+  }
+  return [...changes.values()];
+}
+
+/** @throws FatalError if the settings were edited. */
+export function recordOf(stored: ReadonlyMap<string, string>): RolloutRecord | undefined {
+  if (stored.size === 0) return undefined;
+  const parts = [...stored.keys()].map((_, part) => stored.get(`${recordPrefix}${String(part)}`));
+  const record = parsed(parts.join(""));
+  if (record !== undefined) return record;
+  throw new FatalError(
+    refusedExit,
+    `the settings ${recordPrefix}* do not describe a rollout. To remove them:\n` +
+      "  quidditch-admin node rollout --cancel",
+  );
+}
+
+function parsed(text: string): RolloutRecord | undefined {
+  try {
+    const value: unknown = JSON.parse(text);
+    if (!isJsonObject(value)) return undefined;
+    const numbers = ["startedAtMs", "redShardsCount", "missingCopiesCount", "newestIndexAtMs"];
+    const isComplete =
+      numbers.every((name) => typeof value[name] === "number") &&
+      ["downNodes", "processes"].every((name) => Array.isArray(value[name]));
+    if (!isComplete) return undefined;
+    const processes = new Map(value["processes"] as [string, string][]);
+    return { ...(value as unknown as RolloutRecord), processes };
+  } catch {
+    return undefined;
+  }
+}

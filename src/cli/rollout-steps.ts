@@ -1,0 +1,209 @@
+/** Decides what a rollout does next, while no node of its last set is missing. */
+import { counted } from "../base/counted.js";
+import type { Clock } from "../base/clock.js";
+import { type ExitCode, refusedExit, unhealthyExit } from "../base/errors.js";
+import { sortedStrings } from "../base/sorted.js";
+import type { NodeRestart__Output } from "../net/protocol/gen/quidditch/master/NodeRestart.js";
+import { rolloutLimits } from "./limits.js";
+import {
+  nodesText,
+  type RolloutCluster,
+  type RolloutNode,
+  type Snapshot,
+} from "./rollout-cluster.js";
+import type { RolloutRecord } from "./rollout-record.js";
+
+export interface RestartStep {
+  readonly kind: "restart";
+  readonly nodes: readonly RolloutNode[];
+  /** True if the only node of the set has the only copy of a shard. */
+  readonly causesDowntime?: true;
+}
+
+export interface WaitStep {
+  readonly kind: "wait";
+  /** Stays the same while the figures in `text` change. */
+  readonly cause: string;
+  readonly text: string;
+  /** Ends the command if the cause lasts. */
+  readonly stop?: { readonly afterMs: number; readonly exit: ExitCode; readonly text: string };
+}
+
+export type Step = RestartStep | WaitStep | { readonly kind: "finished" };
+
+export interface SetRules {
+  readonly nodesCountMax: number;
+  readonly allowsDowntime: boolean;
+}
+
+/** True if the node still runs the process that it ran at the start. */
+export function isPending(node: RolloutNode, record: RolloutRecord): boolean {
+  return record.processes.get(node.nodeId) === node.process;
+}
+
+/** Returns a step if a node is down that was up at the start, and no intent explains it. */
+export function lostNodesStep(snapshot: Snapshot, record: RolloutRecord): WaitStep | undefined {
+  const { nodes, restarts, leaving } = snapshot;
+  const down = new Set(record.downNodes);
+  const lost = [...record.processes.keys()].filter(
+    (id) => nodes.get(id)?.isUp !== true && !down.has(id) && !restarts.has(id) && !leaving.has(id),
+  );
+  if (lost.length === 0) return undefined;
+  return worse("nodes", `${nodesText(lost)} ${lost.length === 1 ? "is" : "are"} down`);
+}
+
+export const acceptAdvice: string =
+  "Solve the problem and run this command again, or add --accept-health. For details:\n" +
+  "  quidditch-admin status";
+
+function worse(cause: string, problem: string): WaitStep {
+  const text = `the cluster is worse than before the rollout: ${problem}. ${acceptAdvice}`;
+  const stop = { afterMs: rolloutLimits.worseWaitMs, exit: unhealthyExit, text } as const;
+  return { kind: "wait", cause, text: `waiting because ${problem}`, stop };
+}
+
+const recoveries = { kind: "wait", cause: "recoveries" } as const;
+const changed: WaitStep = {
+  kind: "wait",
+  cause: "changed",
+  text: "checking again, because a node has left",
+};
+
+/** Chooses one set. It remembers the progress of recoveries between its checks. */
+export class RolloutSteps {
+  readonly #cluster: RolloutCluster;
+  readonly #clock: Clock;
+  readonly #rules: SetRules;
+  #recoveringAtMs: number;
+  #progressAtMs: number;
+  #activeCopiesCountMax = 0;
+
+  constructor(cluster: RolloutCluster, clock: Clock, rules: SetRules) {
+    this.#cluster = cluster;
+    this.#clock = clock;
+    this.#rules = rules;
+    this.#recoveringAtMs = clock.monotonicMs();
+    this.#progressAtMs = this.#recoveringAtMs;
+  }
+
+  /** Includes the short pauses before and between recoveries. */
+  get #isRecovering(): boolean {
+    return this.#clock.monotonicMs() - this.#recoveringAtMs < rolloutLimits.settleMs;
+  }
+
+  get #isProgressing(): boolean {
+    const stalledMs = this.#clock.monotonicMs() - this.#progressAtMs;
+    return this.#isRecovering && stalledMs < rolloutLimits.largerSetWaitMs;
+  }
+
+  /** Called while nodes are missing: their recoveries start when they return. */
+  expectRecoveries(): void {
+    this.#recoveringAtMs = this.#clock.monotonicMs();
+    this.#progressAtMs = this.#recoveringAtMs;
+  }
+
+  async next(snapshot: Snapshot, record: RolloutRecord): Promise<Step> {
+    const nodes = [...snapshot.nodes.values()];
+    this.#noteProgress(nodes);
+    const pending = nodes.filter((node) => node.isUp && isPending(node, record));
+    const free = pending.filter(({ nodeId }) => !snapshot.restarts.has(nodeId));
+    const step = await this.#choose(free, record);
+    if (step.kind === "wait" && step.stop === undefined) return step;
+    const announced = [...snapshot.restarts.keys()].filter((nodeId) => {
+      const node = snapshot.nodes.get(nodeId);
+      if (node?.isUp === true) return step.kind !== "restart" || step.causesDowntime === true;
+      return record.processes.has(nodeId) && !record.downNodes.includes(nodeId);
+    });
+    if (announced.length > 0) {
+      const text = `waiting until the announced restart of ${nodesText(announced)} has ended`;
+      return { kind: "wait", cause: "announced", text };
+    }
+    return (await this.#missingCopiesStep(step, nodes, record)) ?? step;
+  }
+
+  #noteProgress(nodes: readonly RolloutNode[]): void {
+    const nowMs = this.#clock.monotonicMs();
+    if (nodes.some((node) => node.incomingCount > 0)) this.#recoveringAtMs = nowMs;
+    const count = nodes.reduce((sum, node) => sum + node.activeCopiesCount, 0);
+    if (count > this.#activeCopiesCountMax) this.#progressAtMs = nowMs;
+    this.#activeCopiesCountMax = Math.max(count, this.#activeCopiesCountMax);
+  }
+
+  /** A safe set can start while other copies recover, but not if their recoveries have failed. */
+  async #missingCopiesStep(
+    step: Step,
+    nodes: readonly RolloutNode[],
+    record: RolloutRecord,
+  ): Promise<WaitStep | undefined> {
+    const isSafe = step.kind === "restart" && step.causesDowntime !== true;
+    if (isSafe && nodes.some((node) => node.incomingCount > 0)) return undefined;
+    if (step.kind === "wait" && step.cause === "red") return undefined;
+    const { count } = await this.#cluster.missingCopies(record.newestIndexAtMs);
+    if (count <= record.missingCopiesCount) return undefined;
+    const copies = counted(count - record.missingCopiesCount, "more copy is", "more copies are");
+    if (!this.#isRecovering) return worse("copies", `${copies} unassigned`);
+    return { ...recoveries, text: `waiting for ${counted(count, "copy", "copies")} to recover` };
+  }
+
+  /** Takes the first zone with a safe node. Waits if recoveries will soon allow a larger set. */
+  async #choose(pending: readonly RolloutNode[], record: RolloutRecord): Promise<Step> {
+    const { nodesCountMax } = this.#rules;
+    const unsafe: NodeRestart__Output[] = [];
+    for (const candidates of candidatesByZone(pending)) {
+      const advice = await this.#cluster.advice(candidates.map(({ nodeId }) => nodeId));
+      if (advice === undefined) return changed;
+      const redCount = advice.already_down_count - record.redShardsCount;
+      if (redCount > 0) {
+        return worse("red", `${counted(redCount, "more shard has", "more shards have")} no copy`);
+      }
+      const atRisk = advice.nodes.filter((node) => !node.is_safe);
+      const together = new Set(advice.together);
+      const safe = candidates.filter(({ nodeId }) => together.has(nodeId));
+      // A restart would abort the recoveries that a node sends.
+      const idle = safe.filter(({ outgoingCount }) => outgoingCount === 0);
+      if (idle.length >= nodesCountMax) {
+        return { kind: "restart", nodes: idle.slice(0, nodesCountMax) };
+      }
+      const busyCount = atRisk.length + safe.length - idle.length;
+      if (busyCount > 0 && this.#isProgressing) {
+        const nodes = counted(busyCount, "node");
+        return { ...recoveries, text: `waiting for recoveries of the shards of ${nodes}` };
+      }
+      if (safe.length > 0) return { kind: "restart", nodes: safe.slice(0, nodesCountMax) };
+      unsafe.push(...atRisk);
+    }
+    return pending.length === 0 ? { kind: "finished" } : this.#withoutSafeNode(pending, unsafe);
+  }
+
+  #withoutSafeNode(pending: readonly RolloutNode[], unsafe: readonly NodeRestart__Output[]): Step {
+    const senders = new Set(pending.filter((node) => node.canCopy).map((node) => node.nodeId));
+    const mayImprove = unsafe.some(
+      (node) =>
+        senders.has(node.node_id) && node.shards_at_risk.some(({ why }) => why !== "no_replicas"),
+    );
+    const names = nodesText(pending.map(({ nodeId }) => nodeId));
+    const text = `waiting for a second copy of the shards of ${names}`;
+    if (mayImprove && this.#isRecovering) return { ...recoveries, text };
+    if (this.#rules.allowsDowntime) {
+      return { kind: "restart", nodes: pending.slice(0, 1), causesDowntime: true };
+    }
+    const stop = {
+      afterMs: mayImprove ? rolloutLimits.secondCopyWaitMs : 0,
+      exit: refusedExit,
+      text:
+        `cannot restart ${names}: some shards have no other copy. Add replicas, or add ` +
+        "--allow-downtime to restart these nodes one at a time. For details:\n" +
+        "  quidditch-admin node safe-to-restart",
+    };
+    return { kind: "wait", cause: "unsafe", text, stop };
+  }
+}
+
+/** A large zone has several parts, because the masters limit the nodes in one request. */
+function* candidatesByZone(nodes: readonly RolloutNode[]): Generator<RolloutNode[], undefined> {
+  for (const zone of sortedStrings(new Set(nodes.map((node) => node.zone)))) {
+    const rest = nodes.filter((node) => node.zone === zone);
+    while (rest.length > 0) yield rest.splice(0, rolloutLimits.setNodesCountMax);
+  }
+  return undefined;
+}

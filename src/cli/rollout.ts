@@ -1,0 +1,517 @@
+/**
+ * The command `node rollout`. Invariant: a node is restarted only while this run holds its
+ * announcement, and after a check that started when the whole set was announced. The check does not
+ * count copies on announced nodes, so of two runs with conflicting sets, at least one fails it.
+ */
+import { spawn } from "node:child_process";
+import { randomBytes } from "node:crypto";
+
+import { counted } from "../base/counted.js";
+import { type ExitCode, exitCode, FatalError, refusedExit } from "../base/errors.js";
+import { rolloutFinishedExit, unhealthyExit } from "../base/errors.js";
+import { pause } from "../host/pause.js";
+import {
+  callBudgetMs,
+  type CommandContext,
+  confirmed,
+  ProgressLines,
+  show,
+  warn,
+} from "./context.js";
+import { ownViewMs, rolloutLimits, rolloutPlaceholders } from "./limits.js";
+import { nodesText, RolloutCluster } from "./rollout-cluster.js";
+import type { RolloutContext, RolloutNode, Snapshot } from "./rollout-cluster.js";
+import { type Baseline, recordOf, type RolloutRecord } from "./rollout-record.js";
+import { acceptAdvice, isPending, lostNodesStep, RolloutSteps } from "./rollout-steps.js";
+import type { RestartStep, SetRules, Step, WaitStep } from "./rollout-steps.js";
+import { orDash, renderTable, span, timeText } from "./table.js";
+
+export interface RolloutOptions extends SetRules {
+  /** Program and arguments, with placeholders. Empty: only announce and print the next set. */
+  readonly command: readonly string[];
+  /** Maximum time for the restart of a set. */
+  readonly expiresInMs: number;
+  readonly isDryRun: boolean;
+  readonly isCancel: boolean;
+  readonly takesOver: boolean;
+  readonly acceptsHealth: boolean;
+}
+
+export interface RolloutDeps {
+  /** Distinguishes the announcements of this run. */
+  readonly runId: string;
+  /** Resolves with the reason of a failure, or with undefined. The signal ends the program. */
+  readonly execute: (words: readonly string[], signal: AbortSignal) => Promise<string | undefined>;
+}
+
+/** Starts of the reasons of announcements. Only a run with a command renews its announcements. */
+const runPrefix = "rollout, run ";
+const scriptPrefix = "rollout, script ";
+
+export async function rollOut(options: RolloutOptions, context: CommandContext): Promise<ExitCode> {
+  const { client } = context;
+  // The master at the given endpoint may fail during the rollout.
+  const views = await client.lookAtEach(
+    "ListMembers",
+    { local: true },
+    Math.min(ownViewMs, callBudgetMs(context) / 2),
+  );
+  const members = views.flatMap((view) => view.members?.members ?? []);
+  client.learn(members.map((member) => member.grpc_address).filter((address) => address !== ""));
+  return runRollout(options, context, { runId: randomBytes(4).toString("hex"), execute });
+}
+
+/** The output goes directly to stderr, so that the program survives the end of this process. */
+function execute(words: readonly string[], signal: AbortSignal): Promise<string | undefined> {
+  const [program = "", ...args] = words;
+  return new Promise((resolve) => {
+    const child = spawn(program, args, { stdio: ["ignore", 2, 2], signal });
+    child.unref();
+    child.on("error", (error: NodeJS.ErrnoException) => {
+      resolve(
+        `could not be started: ${error.code === "ENOENT" ? `${program} not found` : error.message}`,
+      );
+    });
+    child.on("exit", (code, name) => {
+      if (code === 0) resolve(undefined);
+      else
+        resolve(
+          code === null ? `was ended by ${String(name)}` : `exited with status ${String(code)}`,
+        );
+    });
+  });
+}
+
+export async function runRollout(
+  options: RolloutOptions,
+  given: RolloutContext,
+  deps: RolloutDeps,
+): Promise<ExitCode> {
+  const first = new RolloutCluster(given);
+  const snapshot = await first.snapshot();
+  if (options.isCancel) return cancel(first, snapshot, given);
+  const stored = recordOf(snapshot.stored);
+  requirePlainNames([...snapshot.nodes.values()]);
+  const context = await agreed(options, { snapshot, stored }, given);
+  const cluster = new RolloutCluster(context);
+  // The answer can take long.
+  const current = await cluster.snapshot();
+  const before = recordOf(current.stored);
+  if (stored !== undefined && before === undefined) throw endedElsewhere();
+  let record = before ?? {
+    owner: context.userName,
+    startedAtMs: Math.round(context.clock.wallMs()),
+    processes: new Map([...current.nodes.values()].map((node) => [node.nodeId, node.process])),
+    ...(await baselineOf(cluster, current, current.nodes.keys())),
+  };
+  if (before !== undefined && options.acceptsHealth) {
+    record = { ...before, ...(await baselineOf(cluster, current, before.processes.keys())) };
+  }
+  if (!options.isDryRun) {
+    context.terminal.interruptNote = "to continue the rollout, run this command again";
+    if (record !== before) await cluster.store(record, current);
+  }
+  return new Rollout({ options, context, cluster, ...deps }, record, current).run();
+}
+
+function endedElsewhere(): FatalError {
+  return new FatalError(refusedExit, "another command has cancelled or finished the rollout");
+}
+
+async function baselineOf(
+  cluster: RolloutCluster,
+  { nodes }: Snapshot,
+  nodeIds: Iterable<string>,
+): Promise<Baseline> {
+  const { count, newestIndexAtMs } = await cluster.missingCopies(Infinity);
+  return {
+    downNodes: [...nodeIds].filter((nodeId) => nodes.get(nodeId)?.isHealthy !== true),
+    redShardsCount: (await cluster.advice([]))?.already_down_count ?? 0,
+    missingCopiesCount: count,
+    newestIndexAtMs,
+  };
+}
+
+/** Says what will happen, and asks for confirmation. */
+async function agreed(
+  { command, isDryRun }: RolloutOptions,
+  { snapshot, stored }: { readonly snapshot: Snapshot; readonly stored: RolloutRecord | undefined },
+  context: RolloutContext,
+): Promise<RolloutContext> {
+  const all = [...snapshot.nodes.values()];
+  if (stored !== undefined) {
+    const { owner, startedAtMs, processes } = stored;
+    const done = `${String(restartedIn(snapshot, stored).length)} of ${String(processes.size)}`;
+    const start = `that ${orDash(owner)} started at ${timeText(startedAtMs)}`;
+    context.terminal.err(`continuing the rollout ${start}: ${done} nodes are restarted`);
+  } else if (all.length === 0) {
+    throw new FatalError(refusedExit, "there is nothing to restart: no data node is registered");
+  } else {
+    context.terminal.err(`new rollout of ${counted(all.length, "data node")}`);
+  }
+  if (isDryRun || (stored !== undefined && command.length === 0)) return context;
+  const count = all.filter((node) => stored === undefined || isPending(node, stored)).length;
+  const action = command.length === 0 ? "Start a rollout of" : "Restart";
+  return confirmed(`${action} ${counted(count, "data node")}?`, context);
+}
+
+function restartedIn({ nodes }: Snapshot, record: RolloutRecord): string[] {
+  return [...record.processes.keys()].filter((nodeId) => {
+    const node = nodes.get(nodeId);
+    return node !== undefined && !isPending(node, record);
+  });
+}
+
+/** Nodes choose their own names, and commands such as ssh pass their arguments to a shell. */
+function requirePlainNames(nodes: readonly RolloutNode[]): void {
+  const texts = nodes.flatMap(({ nodeId, host }) => [nodeId, host]);
+  const unsafe = texts.find((text) => !/^[\w:][\w.:@-]*$/.test(text));
+  if (unsafe === undefined) return;
+  const text =
+    `a data node has the ID or host ${JSON.stringify(unsafe)}, which is not safe in a command. ` +
+    "Register it with letters, digits and _ . : @ - only, starting with a letter or a digit";
+  throw new FatalError(refusedExit, text);
+}
+
+function commandFor(command: readonly string[], node: RolloutNode): string[] {
+  const values: Record<string, string> = { node: node.nodeId, host: node.host };
+  return command.map((word) =>
+    word.replace(rolloutPlaceholders, (_, name: string) => values[name] ?? ""),
+  );
+}
+
+/** Announcements stay if a command may still be restarting their node. */
+async function cancel(
+  cluster: RolloutCluster,
+  snapshot: Snapshot,
+  context: RolloutContext,
+): Promise<ExitCode> {
+  context.terminal.interruptNote = "the rollout may have been cancelled";
+  await cluster.store(undefined, snapshot);
+  for (const [nodeId, reason] of snapshot.restarts) {
+    const isUp = snapshot.nodes.get(nodeId)?.isUp === true;
+    if (isUp && reason.startsWith(scriptPrefix)) await cluster.release(nodeId);
+  }
+  const isCancelled = snapshot.stored.size > 0;
+  const sentence = isCancelled ? "cancelled the rollout" : "there is no rollout to cancel";
+  show({ is_cancelled: isCancelled }, () => [sentence], context);
+  return exitCode.clean;
+}
+
+interface Run extends RolloutDeps {
+  readonly options: RolloutOptions;
+  readonly context: RolloutContext;
+  readonly cluster: RolloutCluster;
+}
+
+/** The restart of one node. */
+interface Job {
+  readonly nodeId: string;
+  readonly aborter: AbortController;
+  /** Undefined while the command runs. */
+  end?: { readonly atMs: number; readonly failure: string | undefined };
+}
+
+class Rollout {
+  readonly #run: Run;
+  readonly #lines: ProgressLines;
+  readonly #reason: string;
+  /** Reasons of the announcements at the start of this run. A run that is alive changes them. */
+  readonly #inherited: ReadonlySet<string>;
+  #record: RolloutRecord;
+  #snapshot: Snapshot;
+  /** Time before the first announcement of the current set. */
+  #announcedAtMs = 0;
+
+  constructor(run: Run, record: RolloutRecord, snapshot: Snapshot) {
+    this.#run = run;
+    this.#lines = new ProgressLines(run.context);
+    this.#reason = `${run.options.command.length > 0 ? runPrefix : scriptPrefix}${run.runId}`;
+    this.#inherited = new Set(snapshot.restarts.values());
+    this.#record = record;
+    this.#snapshot = snapshot;
+  }
+
+  async run(): Promise<ExitCode> {
+    const { options, cluster } = this.#run;
+    const hasCommand = options.command.length > 0;
+    for (let set = await this.#nextSet(); set.length > 0; set = await this.#nextSet()) {
+      if (!hasCommand || options.isDryRun) {
+        this.#show(set);
+        return exitCode.clean;
+      }
+      await this.#restart(set);
+    }
+    if (!options.isDryRun) await cluster.store(undefined, this.#snapshot);
+    this.#show([]);
+    return hasCommand ? exitCode.clean : rolloutFinishedExit;
+  }
+
+  /** Waits for the next set and announces it. Empty if the rollout is finished. */
+  async #nextSet(): Promise<readonly RolloutNode[]> {
+    const { options, cluster, context } = this.#run;
+    const steps = new RolloutSteps(cluster, context.clock, options);
+    let waiting = { cause: "", sinceMs: 0 };
+    for (;;) {
+      const startMs = this.#nowMs();
+      await this.#refresh();
+      const step = await this.#nextStep(steps);
+      if (step.kind === "finished") return [];
+      if (step.kind === "restart") {
+        requirePlainNames(step.nodes);
+        if (options.isDryRun || (await this.#announce(step))) return step.nodes;
+      }
+      const { cause, text, stop } = step.kind === "wait" ? step : notAnnounced;
+      if (cause !== waiting.cause) waiting = { cause, sinceMs: startMs };
+      if (stop !== undefined && startMs - waiting.sinceMs >= stop.afterMs) {
+        throw new FatalError(stop.exit, stop.text);
+      }
+      await this.#wait(cause, text);
+    }
+  }
+
+  async #refresh(): Promise<void> {
+    const { cluster, options } = this.#run;
+    this.#snapshot = await cluster.snapshot();
+    if (options.isDryRun) return;
+    const record = recordOf(this.#snapshot.stored);
+    if (record === undefined) throw endedElsewhere();
+    this.#record = record;
+  }
+
+  async #nextStep(steps: RolloutSteps): Promise<Step> {
+    const { nodes, restarts } = this.#snapshot;
+    const announced = [...restarts].filter(([nodeId, reason]) => {
+      const isAccepted = this.#record.downNodes.includes(nodeId) && !nodes.get(nodeId)?.isUp;
+      return !isAccepted && (reason.startsWith(runPrefix) || reason.startsWith(scriptPrefix));
+    });
+    const lost = lostNodesStep(this.#snapshot, this.#record);
+    if (announced.length === 0) return lost ?? steps.next(this.#snapshot, this.#record);
+    steps.expectRecoveries();
+    const step = this.#otherRunStep(announced) ?? (await this.#earlierSetStep(announced));
+    return lost ?? step;
+  }
+
+  /** Returns a step while the run that has announced these nodes may be alive. */
+  #otherRunStep(announced: readonly (readonly [string, string])[]): WaitStep | undefined {
+    const { options, cluster } = this.#run;
+    const others = announced.filter(
+      ([, reason]) => reason.startsWith(runPrefix) && !reason.startsWith(this.#reason),
+    );
+    if (others.some(([, reason]) => !this.#inherited.has(reason))) {
+      const text = "another rollout is running. To see its nodes:\n  quidditch-admin node intents";
+      throw new FatalError(refusedExit, text);
+    }
+    const { takeOverMs } = rolloutLimits;
+    const hasEnded = options.takesOver || cluster.reachableMs >= takeOverMs;
+    if (others.length === 0 || hasEnded) return undefined;
+    const text = `waiting ${span(takeOverMs)} to be sure that the previous run has ended`;
+    return { kind: "wait", cause: "other run", text };
+  }
+
+  /** Completes a set that a script or an interrupted run has announced. */
+  async #earlierSetStep(announced: readonly (readonly [string, string])[]): Promise<Step> {
+    const { options, cluster } = this.#run;
+    const down: string[] = [];
+    const idle: string[] = [];
+    const again: RolloutNode[] = [];
+    for (const [nodeId, reason] of announced) {
+      const node = this.#snapshot.nodes.get(nodeId);
+      // A script gives no sign of life, so only the operator knows that it has ended.
+      const isFree =
+        reason.startsWith(runPrefix) ||
+        reason === this.#reason ||
+        (options.takesOver && this.#inherited.has(reason));
+      if (node?.isUp !== true) down.push(nodeId);
+      else if (!isPending(node, this.#record)) {
+        if (!options.isDryRun) await cluster.release(nodeId);
+      } else if (isFree) again.push(node);
+      else idle.push(nodeId);
+    }
+    if (again.length > 0) return { kind: "restart", nodes: again.slice(0, options.nodesCountMax) };
+    if (down.length > 0) {
+      return { kind: "wait", cause: "down", text: `waiting for ${nodesText(down)} to return` };
+    }
+    if (idle.length === 0)
+      return { kind: "wait", cause: "back", text: "checking the nodes that have returned" };
+    const text =
+      `the restart of ${nodesText(idle)} was announced, but has not happened. ` +
+      "Restart these nodes, or add --take-over to get them again";
+    return {
+      kind: "wait",
+      cause: `idle ${String(idle.length)}`,
+      text: `waiting for a script to restart ${nodesText(idle)}`,
+      stop: { afterMs: rolloutLimits.stopWaitMs, exit: refusedExit, text },
+    };
+  }
+
+  /** Returns false, and leaves no announcement, if the set is taken or no longer safe. */
+  async #announce({ nodes, causesDowntime }: RestartStep): Promise<boolean> {
+    const { cluster, options } = this.#run;
+    const nodeIds = nodes.map(({ nodeId }) => nodeId);
+    this.#announcedAtMs = this.#nowMs();
+    for (const nodeId of nodeIds) {
+      const replaces = this.#snapshot.restarts.get(nodeId) ?? this.#reason;
+      const terms = { reason: this.#reason, replaces, expiresInMs: options.expiresInMs };
+      if (!(await cluster.announce(nodeId, terms))) break;
+    }
+    this.#snapshot = await cluster.snapshot();
+    const held = nodeIds.filter((nodeId) => this.#holds(nodeId));
+    const isUnchanged = nodes.every(
+      ({ nodeId, process }) => this.#snapshot.nodes.get(nodeId)?.process === process,
+    );
+    if (held.length === nodes.length && isUnchanged) {
+      const others = [...this.#snapshot.restarts.keys()].filter(
+        (nodeId) => !held.includes(nodeId) && !this.#record.downNodes.includes(nodeId),
+      );
+      const isSafe = causesDowntime
+        ? !others.some((nodeId) => this.#record.processes.has(nodeId))
+        : (await cluster.advice(nodeIds))?.together.length === nodes.length;
+      if (isSafe) return true;
+    }
+    for (const nodeId of held) await cluster.release(nodeId);
+    return false;
+  }
+
+  #holds(nodeId: string): boolean {
+    return this.#snapshot.restarts.get(nodeId)?.startsWith(this.#reason) === true;
+  }
+
+  /** Runs the command for all nodes at once, and waits until they are back. */
+  async #restart(set: readonly RolloutNode[]): Promise<void> {
+    const { options, context, cluster } = this.#run;
+    const zone = set[0]?.zone ? ` in zone ${set[0].zone}` : "";
+    const names = set.map(({ nodeId }) => nodeId).join(", ");
+    context.terminal.err(`restarting ${counted(set.length, "node")}${zone}: ${names}`);
+    const open = new Set(set.map((node) => this.#start(node)));
+    const failed: string[] = [];
+    const endMs = this.#announcedAtMs + options.expiresInMs;
+    let renewedAtMs = this.#nowMs();
+    while (open.size > 0) {
+      const nodeIds = [...open].map(({ nodeId }) => nodeId);
+      if (this.#nowMs() >= endMs) throw this.#overdue([...open]);
+      await this.#wait(`set ${names}`, `waiting for ${nodesText(nodeIds)} to restart`);
+      // Only a snapshot from after the end of a command shows its result.
+      const ended = [...open].filter((job) => job.end !== undefined);
+      this.#snapshot = await cluster.snapshot();
+      for (const job of ended) {
+        const outcome = await this.#outcomeOf(job);
+        if (outcome !== "open") open.delete(job);
+        if (outcome === "failed") failed.push(job.nodeId);
+      }
+      if (this.#nowMs() - renewedAtMs < rolloutLimits.renewIntervalMs) continue;
+      renewedAtMs = this.#nowMs();
+      await this.#renew([...open], endMs);
+    }
+    if (failed.length === 0) return;
+    const text = `the restart of ${nodesText(failed)} failed. To continue, run this command again`;
+    throw new FatalError(refusedExit, text);
+  }
+
+  #start(node: RolloutNode): Job {
+    const { options, context, execute: run } = this.#run;
+    const job: Job = { nodeId: node.nodeId, aborter: new AbortController() };
+    const { signal } = job.aborter;
+    const end = (failure: string | undefined): void => {
+      job.end = { atMs: this.#nowMs(), failure };
+      if (failure === undefined || signal.aborted) return;
+      context.terminal.err(`${node.nodeId}: the command ${failure}`);
+    };
+    run(commandFor(options.command, node), signal).then(end, (thrown: unknown) => {
+      end(`could not be started: ${String(thrown)}`);
+    });
+    return job;
+  }
+
+  async #outcomeOf({ nodeId, end }: Job): Promise<"open" | "restarted" | "failed"> {
+    const { cluster, context } = this.#run;
+    const node = this.#snapshot.nodes.get(nodeId);
+    const isUp = node?.isUp === true;
+    const sinceEndMs = this.#nowMs() - (end?.atMs ?? Infinity);
+    const hasFailed = end?.failure !== undefined;
+    if (hasFailed && sinceEndMs < rolloutLimits.settleMs) return "open";
+    if (hasFailed || (isUp && !isPending(node, this.#record))) {
+      if (isUp && this.#holds(nodeId)) await cluster.release(nodeId);
+      return hasFailed ? "failed" : "restarted";
+    }
+    if (!isUp || sinceEndMs < rolloutLimits.stopWaitMs) return "open";
+    // The announcement stays, because the command may have scheduled the restart.
+    context.terminal.err(`${nodeId}: the command succeeded, but the node was not restarted`);
+    return "failed";
+  }
+
+  /** Shows other runs that this one is alive. The expiry stays the same. */
+  async #renew(open: readonly Job[], endMs: number): Promise<void> {
+    const nodeId = open.map((job) => job.nodeId).find((one) => this.#holds(one));
+    const expiresInMs = endMs - this.#nowMs();
+    if (nodeId === undefined || expiresInMs < rolloutLimits.settleMs) return;
+    const seconds = Math.round((this.#nowMs() - this.#announcedAtMs) / 1_000);
+    const reason = `${this.#reason}, for ${String(seconds)} s`;
+    const replaces = this.#snapshot.restarts.get(nodeId) ?? reason;
+    await this.#run.cluster.announce(nodeId, { reason, replaces, expiresInMs });
+  }
+
+  #overdue(open: readonly Job[]): FatalError {
+    const limit = `within ${span(this.#run.options.expiresInMs)} (--expires)`;
+    const names = (jobs: readonly Job[]): string => nodesText(jobs.map((job) => job.nodeId));
+    const hung = open.filter((job) => job.end === undefined);
+    for (const job of hung) job.aborter.abort();
+    if (hung.length > 0) {
+      const text = `the command for ${names(hung)} did not end ${limit}, and got SIGTERM`;
+      return new FatalError(refusedExit, `${text}. To continue, run this command again`);
+    }
+    const down = open.filter((job) => this.#snapshot.nodes.get(job.nodeId)?.isUp !== true);
+    if (down.length > 0) {
+      return new FatalError(
+        unhealthyExit,
+        `${names(down)} did not return ${limit}. ${acceptAdvice}`,
+      );
+    }
+    return new FatalError(refusedExit, `the command did not restart ${names(open)} ${limit}`);
+  }
+
+  /** @throws FatalError if `--timeout` ends before the next check. */
+  async #wait(cause: string, text: string): Promise<void> {
+    const { context, options } = this.#run;
+    const { checkIntervalMs } = rolloutLimits;
+    if (options.isDryRun) throw new FatalError(exitCode.temporary, `no set is ready: ${text}`);
+    if (this.#nowMs() + 2 * checkIntervalMs > (context.endMs ?? Infinity)) {
+      const advice = "To continue, run this command again";
+      throw new FatalError(exitCode.temporary, `the time is up while ${text}. ${advice}`);
+    }
+    this.#lines.report(cause, text);
+    await pause(context.clock, checkIntervalMs);
+  }
+
+  /** An empty set means that the rollout is finished. */
+  #show(set: readonly RolloutNode[]): void {
+    const { context } = this.#run;
+    const { processes } = this.#record;
+    const restarted = new Set(restartedIn(this.#snapshot, this.#record));
+    const remaining = [...processes.keys()].filter((nodeId) => !restarted.has(nodeId));
+    const isFinished = set.length === 0;
+    const result = {
+      is_finished: isFinished,
+      nodes: set.map(({ nodeId, host, zone }) => ({ node_id: nodeId, host, zone })),
+      restarted_count: restarted.size,
+      not_restarted: remaining,
+    };
+    const columns = ["NODE", "HOST", "ZONE"].map((title) => ({ title, align: "left" as const }));
+    const rows = set.map(({ nodeId, host, zone }) => [nodeId, host, orDash(zone)]);
+    const total = `restarted ${String(restarted.size)} of ${counted(processes.size, "data node")}`;
+    show(result, () => (isFinished ? [total] : renderTable(columns, rows)), context);
+    if (isFinished && remaining.length > 0) {
+      warn([`not restarted, because they are down or have left: ${nodesText(remaining)}`], context);
+    }
+  }
+
+  #nowMs(): number {
+    return this.#run.context.clock.monotonicMs();
+  }
+}
+
+const notAnnounced: WaitStep = {
+  kind: "wait",
+  cause: "conflict",
+  text: "choosing another set, because the cluster has changed",
+};

@@ -1,0 +1,265 @@
+/** The real `node rollout` in virtual time, with the real API handlers and the real controller. */
+import { Metadata, type ServiceError, status } from "@grpc/grpc-js";
+
+import { createMetrics } from "../../../src/api/metrics.js";
+import type { Clock } from "../../../src/base/clock.js";
+import { exitCode, FatalError } from "../../../src/base/errors.js";
+import { parseAdminArguments } from "../../../src/cli/arguments.js";
+import { changeFailure } from "../../../src/cli/call-failures.js";
+import type { RolloutContext } from "../../../src/cli/rollout-cluster.js";
+import { type RolloutOptions, runRollout } from "../../../src/cli/rollout.js";
+import type { Controller } from "../../../src/data-nodes/controller.js";
+import { CallError } from "../../../src/devnode/call-error.js";
+import { pause } from "../../../src/host/pause.js";
+import type { Command } from "../../../src/state/commands.js";
+import { clusterHealth } from "../../../src/state/health.js";
+import { type ClusterState, isActive } from "../../../src/state/model.js";
+import { createDirectService, type DirectCall } from "../api/direct-service.js";
+import { silentLogger } from "../cluster/silent-logger.js";
+import type { FakeControlPlane } from "../data-nodes/fake-control-plane.js";
+import { SimulatedCluster } from "../devnode/simulated-cluster.js";
+import { indexCreate } from "../state/commands.js";
+import { RecordedTerminal } from "./recorded-terminal.js";
+
+export interface Leader {
+  readonly clock: Clock;
+  readonly plane: FakeControlPlane;
+  readonly controller: Controller;
+}
+
+/** Stands for the operator's command. Resolves with the reason of a failure. */
+export type Restart = (nodeId: string, signal: AbortSignal) => Promise<string | undefined>;
+
+/** One process of quidditch-admin. */
+export class SimulatedRollout {
+  readonly terminal: RecordedTerminal = new RecordedTerminal();
+  /** Nodes for which the command was started. */
+  readonly commands: string[] = [];
+  exit: number | undefined;
+  error = "";
+  /** Called before each call is sent. */
+  beforeCall: (method: string) => Promise<void> | void = () => undefined;
+  #isKilled = false;
+
+  /** @param line Arguments after `node rollout`. The last word of a command is the node. */
+  constructor(leader: Leader, line: string, restart: Restart = () => Promise.resolve("is wrong")) {
+    const args = ["node", "rollout", ...line.split(" ").filter((word) => word !== "")];
+    const invocation = parseAdminArguments(args);
+    if (invocation.kind !== "command") throw new Error(`${line} is not a command`);
+    const { clock } = leader;
+    const { timeoutMs } = invocation.connection ?? {};
+    const context = {
+      clock,
+      terminal: this.terminal,
+      json: invocation.json,
+      endMs: timeoutMs === undefined ? undefined : clock.monotonicMs() + timeoutMs,
+      userName: "eve",
+      client: this.#clientOf(leader),
+    };
+    const execute = (words: readonly string[], signal: AbortSignal): ReturnType<Restart> => {
+      const nodeId = words.at(-1) ?? "";
+      this.commands.push(nodeId);
+      return restart(nodeId, signal);
+    };
+    const runId = `r${String(leader.plane.proposed.length)}-${line.length.toString(16)}-`;
+    runRollout(invocation.options as RolloutOptions, context, { runId, execute }).then(
+      (exit) => (this.exit = exit),
+      (thrown: unknown) => {
+        this.exit = thrown instanceof FatalError ? thrown.exit : -1;
+        this.error =
+          thrown instanceof FatalError ? thrown.message : String((thrown as Error).stack);
+      },
+    );
+  }
+
+  /** The process makes no further call. Its commands continue. */
+  kill(): void {
+    this.#isKilled = true;
+  }
+
+  #clientOf(leader: Leader): RolloutContext["client"] {
+    const { clock, plane } = leader;
+    const service = serviceOf(leader);
+    const travel = async (): Promise<void> => {
+      await pause(clock, 2);
+      if (this.#isKilled) await new Promise(() => undefined);
+      if (!plane.leader().isSelf) throw new FatalError(exitCode.temporary, "no leader was reached");
+    };
+    const call = async (method: string, request: object): Promise<object> => {
+      await this.beforeCall(method);
+      await travel();
+      const caller = { peerAddress: "admin:1", signal: new AbortController().signal };
+      const response = await service(method, request, caller).catch((thrown: unknown) => {
+        const { code, message, metadata = new Metadata() } = thrown as Partial<ServiceError>;
+        const error = { code, details: message, metadata } as ServiceError;
+        throw changeFailure(error, { endpoint: "m1", budgetMs: 0, look: "" });
+      });
+      await travel();
+      return response;
+    };
+    return { look: call, changeNow: call, rotate: () => undefined } as RolloutContext["client"];
+  }
+}
+
+/** For work that only ends while virtual time passes. A failure fails the test run. */
+export function inBackground(work: Promise<unknown>): void {
+  work.catch((thrown: unknown) => {
+    throw thrown;
+  });
+}
+
+export function serviceOf({ clock, plane, controller }: Leader): DirectCall {
+  return createDirectService({
+    controlPlane: plane,
+    nodeReports: controller,
+    leaderQueries: controller.leader(),
+    clock,
+    log: silentLogger,
+    metrics: createMetrics(),
+    newId: () => "unused",
+    memberStatus: () => {
+      throw new Error("a rollout reads no member status");
+    },
+    advertiseHost: "10.0.0.1",
+    passOn: () => Promise.reject(new CallError(status.UNAVAILABLE, "there is no leader")),
+  });
+}
+
+export interface Layout {
+  readonly nodesCount: number;
+  /** Assigned in rotation. Empty: copies are not spread over zones. */
+  readonly zones: readonly string[];
+  readonly indicesCount: number;
+  readonly shardsCount: number;
+  readonly replicasCount: number;
+  readonly recoveryMs: number;
+}
+
+/** Reference nodes n1, n2, ... with the indices i1, i2, ..., and a record of every later change. */
+export class RolloutScene {
+  readonly cluster: SimulatedCluster;
+  /** Highest number of red shards in any version of the state. */
+  redShardsCountMax = 0;
+  /** Copies that were assigned to a node which did not have their shard at the start. */
+  readonly strayCopies: string[] = [];
+  /** Each stop of a node, in order. */
+  readonly stopped: string[] = [];
+
+  private constructor(cluster: SimulatedCluster) {
+    this.cluster = cluster;
+  }
+
+  static async create(layout: Layout, seed = 1): Promise<RolloutScene> {
+    const { zones, recoveryMs } = layout;
+    const cluster = await SimulatedCluster.withNodes(seed, 0);
+    const scene = new RolloutScene(cluster);
+    cluster.plane.cluster.isThorough = false;
+    cluster.plane.useClock(cluster.clock);
+    if (zones.length > 0) {
+      const changes = { "cluster.routing.allocation.awareness.attributes": "zone" };
+      await scene.propose({ kind: "cluster.settings", changes });
+    }
+    for (let n = 0; n < layout.nodesCount; n += 1) {
+      const labels = zones.length === 0 ? {} : { zone: zones[n % zones.length] ?? "" };
+      inBackground(
+        cluster.addNode(`n${String(n + 1)}`, { labels, equipment: { recoveryMs } }).start(),
+      );
+    }
+    await cluster.clock.pass(3_000);
+    for (let n = 1; n <= layout.indicesCount; n += 1) {
+      await scene.createIndex(`i${String(n)}`, layout.shardsCount, layout.replicasCount);
+    }
+    await scene.settle();
+    scene.#watch();
+    return scene;
+  }
+
+  get state(): ClusterState {
+    return this.cluster.plane.cluster.state;
+  }
+
+  /** Has the default delay for lost nodes, which is shorter than a restart of two minutes. */
+  async createIndex(name: string, numberOfShards: number, numberOfReplicas: number): Promise<void> {
+    const tiering = { defaultTier: "", tierRules: {} };
+    const settings = { numberOfShards, numberOfReplicas, tiering, delayedTimeoutMs: 60_000 };
+    await this.propose(indexCreate(name, settings));
+  }
+
+  async propose(command: Command): Promise<void> {
+    const options = { deadlineMs: undefined, origin: "test" };
+    const { result } = await this.cluster.plane.propose(command, options);
+    if (!result.ok) throw new Error(result.message);
+  }
+
+  /** Waits until the cluster is green, and its state has not changed for a while. */
+  async settle(): Promise<void> {
+    for (let version = -1, count = 0; count < 100; count += 1) {
+      if (version === this.state.version && clusterHealth(this.state).status === "GREEN") return;
+      ({ version } = this.state);
+      await this.cluster.clock.pass(5_000);
+    }
+    throw new Error("the cluster does not settle");
+  }
+
+  /** Even nodes unregister, as after SIGTERM. Odd ones are killed. */
+  restartIn(downMs: number): Restart {
+    return async (nodeId) => {
+      await this.stop(nodeId);
+      await pause(this.cluster.clock, downMs);
+      await this.cluster.node(nodeId).start();
+      return undefined;
+    };
+  }
+
+  async stop(nodeId: string): Promise<void> {
+    const node = this.cluster.node(nodeId);
+    this.stopped.push(nodeId);
+    if (Number(nodeId.slice(1)) % 2 === 0) await node.stop();
+    else node.crash();
+  }
+
+  /** The next leader has only the cluster state. */
+  async killLeader(electionMs: number): Promise<void> {
+    const { plane, clock } = this.cluster;
+    plane.lose();
+    await clock.pass(electionMs);
+    plane.replace(this.state);
+    plane.lead(true);
+  }
+
+  start(line: string, restart?: Restart): SimulatedRollout {
+    return new SimulatedRollout(this.cluster, line, restart);
+  }
+
+  async until(isDone: () => boolean, atMostMs = 3_600_000): Promise<void> {
+    if (!(await this.cluster.clock.passUntil(isDone, atMostMs))) throw new Error("not in time");
+  }
+
+  async run(line: string, restart?: Restart): Promise<SimulatedRollout> {
+    const rollout = this.start(line, restart);
+    await this.until(() => rollout.exit !== undefined);
+    return rollout;
+  }
+
+  #watch(): void {
+    const initial = this.state.indices;
+    this.cluster.plane.watch(undefined, {
+      onDelta: ({ after, changes }) => {
+        this.redShardsCountMax = Math.max(this.redShardsCountMax, clusterHealth(after).redShards);
+        for (const change of changes) {
+          if (change.kind !== "shard") continue;
+          const homes = initial
+            .get(change.indexName)
+            ?.shards[change.shard]?.copies.filter(isActive);
+          for (const { state, nodeId } of change.after?.copies ?? []) {
+            if (state !== "INITIALIZING" || homes === undefined) continue;
+            if (homes.some((home) => home.nodeId === nodeId)) continue;
+            this.strayCopies.push(`${change.indexName}/${String(change.shard)} on ${nodeId}`);
+          }
+        }
+      },
+      onSnapshot: () => undefined,
+      onEnd: () => undefined,
+    });
+  }
+}
