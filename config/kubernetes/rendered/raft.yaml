@@ -10,7 +10,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
 spec:
   # The others are a quorum from 3 masters on.
   maxUnavailable: 1
@@ -29,7 +29,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
 ---
 # Source: quidditch-master/templates/raft-masters.yaml
 apiVersion: v1
@@ -39,7 +39,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
 data:
   QUIDDITCH_PEERS: quidditch-master-0.quidditch-master-raft:9300,quidditch-master-1.quidditch-master-raft:9300,quidditch-master-2.quidditch-master-raft:9300
   QUIDDITCH_JOIN: "false"
@@ -52,7 +52,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
 rules:
   # What people see and change with kubectl, and what happened to it.
   - apiGroups: [quidditch.io]
@@ -76,7 +76,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -94,7 +94,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -117,7 +117,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/component: api
 spec:
   selector:
@@ -140,7 +140,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
 spec:
   replicas: 3
   serviceName: quidditch-master-raft
@@ -191,7 +191,7 @@ spec:
               quidditch.io/control-plane: raft
       containers:
         - name: master
-          image: quidditch-master:0.4.0
+          image: quidditch-master:0.5.0
           imagePullPolicy: IfNotPresent
           ports:
             - name: grpc
