@@ -56,6 +56,7 @@ const flags = {
     text: "time until it is cancelled automatically, such as 30m or 12h (never)",
   },
   overlap: { value: "TIME", text: "time until the old secret expires; 0s revokes it at once (1h)" },
+  "without-aliases": { text: "restore the index without its aliases" },
   "dry-run": { text: "show the result, but change nothing" },
   "accept-data-loss": { text: "confirm that documents are lost (required)" },
   "replace-active": {

@@ -1,8 +1,12 @@
 /** The commands `settings` and `index`. */
-import { wholeNumber } from "../config/values.js";
+import { durationMs, wholeNumber } from "../config/values.js";
 import { limits } from "../state/limits.js";
 import { online, type Command, type CommandLine } from "./command.js";
 import { settingOf, settingsOf, type SettingChange } from "./setting-arguments.js";
+import type { SettingsOptions } from "./settings.js";
+
+const expiresText = "time until the old values return, such as 30m or 2h (never)";
+const deletedIndex = "INDEX is a name or a UUID from 'index deleted'.";
 
 export const indexCommands: readonly Command[] = [
   online({
@@ -21,16 +25,21 @@ export const indexCommands: readonly Command[] = [
     group: "settings",
     name: "set",
     operands: ["KEY=VALUE..."],
+    flags: ["expires", "owner"],
+    flagTexts: { expires: expiresText },
     summary: "Change cluster settings",
     details: [
       "If one value is invalid, nothing changes, and the error message shows the valid values.",
       "Unknown settings are stored, but masters do not use them.",
     ],
     read: (line) =>
-      settingsOf(line, line.operands).map((setting) => {
-        if (setting.value !== undefined) return setting;
-        throw line.error(`${setting.key} has no value; to reset it, run 'settings unset'`);
-      }),
+      settingsOptions(
+        line,
+        settingsOf(line, line.operands).map((setting) => {
+          if (setting.value !== undefined) return setting;
+          throw line.error(`${setting.key} has no value; to reset it, run 'settings unset'`);
+        }),
+      ),
     run: async (options, context) =>
       (await import("./settings.js")).changeSettings(options, context),
   }),
@@ -38,10 +47,42 @@ export const indexCommands: readonly Command[] = [
     group: "settings",
     name: "unset",
     operands: ["KEY..."],
+    flags: ["expires", "owner"],
+    flagTexts: { expires: expiresText },
     summary: "Reset cluster settings to their defaults",
-    read: (line) => line.operands.map((key) => ({ key, value: undefined })),
+    read: (line) =>
+      settingsOptions(
+        line,
+        line.operands.map((key) => ({ key, value: undefined })),
+      ),
     run: async (options, context) =>
       (await import("./settings.js")).changeSettings(options, context),
+  }),
+  online({
+    group: "settings",
+    name: "history",
+    operands: ["[PREFIX...]"],
+    summary: "Show the last changes of cluster settings, with user, time and old value",
+    details: ["PREFIX is the start of a setting name. A dash means that the setting was not set."],
+    read: (line) => line.operands,
+    run: async (options, context) => (await import("./settings.js")).showHistory(options, context),
+  }),
+  online({
+    group: "settings",
+    name: "revert",
+    operands: ["VERSION"],
+    flags: ["owner"],
+    summary: "Undo one change of cluster settings",
+    details: [
+      "VERSION is from 'settings history'. The settings of this change get their old values. If one",
+      "of them was changed again later, the command changes nothing.",
+    ],
+    read: (line) => ({
+      version: line.parse("VERSION", line.operand(0), wholeNumber(1, Number.MAX_SAFE_INTEGER)),
+      owner: line.text("owner"),
+    }),
+    run: async (options, context) =>
+      (await import("./settings.js")).revertSettings(options, context),
   }),
   online({
     group: "index",
@@ -127,9 +168,40 @@ export const indexCommands: readonly Command[] = [
     flags: ["yes"],
     flagTexts: { yes: "delete without confirmation" },
     summary: "Delete an index and all its documents",
-    details: ["You cannot undo this. In a terminal, the command asks for confirmation."],
+    details: [
+      "In a terminal, the command asks for confirmation. 'index undelete' can restore the index for",
+      "24 hours by default, unless a data node needs the space earlier.",
+    ],
     read: (line) => line.operand(0),
     run: async (options, context) => (await import("./indices.js")).deleteIndex(options, context),
+  }),
+  online({
+    group: "index",
+    name: "deleted",
+    summary: "List the deleted indices that can be restored",
+    run: async (_options, context) => (await import("./deleted-indices.js")).listDeleted(context),
+  }),
+  online({
+    group: "index",
+    name: "undelete",
+    operands: ["INDEX"],
+    flags: ["without-aliases"],
+    summary: "Restore a deleted index with its documents, settings and aliases",
+    details: [deletedIndex, "A name means the last deleted index with this name."],
+    read: (line) => ({ index: line.operand(0), withoutAliases: line.has("without-aliases") }),
+    run: async (options, context) =>
+      (await import("./deleted-indices.js")).undeleteIndex(options, context),
+  }),
+  online({
+    group: "index",
+    name: "purge",
+    operands: ["INDEX"],
+    flags: ["yes"],
+    summary: "Permanently delete the files of a deleted index",
+    details: [deletedIndex, "You cannot undo this."],
+    read: (line) => line.operand(0),
+    run: async (options, context) =>
+      (await import("./deleted-indices.js")).purgeIndex(options, context),
   }),
   online({
     group: "index",
@@ -189,6 +261,11 @@ export const indexCommands: readonly Command[] = [
     run: async (options, context) => (await import("./indices.js")).discardShards(options, context),
   }),
 ];
+
+function settingsOptions(line: CommandLine, changes: readonly SettingChange[]): SettingsOptions {
+  const expiresInMs = line.value("expires", durationMs(1_000, limits.settingExpiryMsMax));
+  return { changes, owner: line.text("owner"), expiresInMs };
+}
 
 /** The number of shards and of replicas can have a name without `index.`. Both must be numbers. */
 function withCounts(line: CommandLine, settings: readonly SettingChange[]): SettingChange[] {

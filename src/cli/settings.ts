@@ -1,9 +1,10 @@
 /** The commands `settings`. */
 
 import type { ClusterSetting__Output } from "../net/protocol/gen/quidditch/master/ClusterSetting.js";
+import type { PastSettingChange__Output } from "../net/protocol/gen/quidditch/master/PastSettingChange.js";
 import { callBudgetMs, changeCall, type CommandContext, show, warn } from "./context.js";
 import type { SettingChange } from "./setting-arguments.js";
-import { orDash, type Column, renderTable } from "./table.js";
+import { orDash, type Column, renderTable, timeText } from "./table.js";
 
 export async function showSettings(
   prefixes: readonly string[],
@@ -16,15 +17,68 @@ export async function showSettings(
   show(response, () => (settings.length === 0 ? [none] : renderSettings(settings)), context);
 }
 
+export interface SettingsOptions {
+  readonly changes: readonly SettingChange[];
+  readonly owner: string | undefined;
+  readonly expiresInMs: number | undefined;
+}
+
 export async function changeSettings(
-  changes: readonly SettingChange[],
+  { changes, owner, expiresInMs }: SettingsOptions,
   context: CommandContext,
 ): Promise<void> {
-  const request = { changes: changes.map(toWireSetting) };
+  const { client, userName } = context;
+  const request = { changes: changes.map(toWireSetting), owner: owner ?? userName };
   const call = changeCall("settings get", context);
-  const response = await context.client.change("UpdateClusterSettings", request, call);
+  const response = await (expiresInMs === undefined
+    ? client.change("UpdateClusterSettings", request, call)
+    : client.change("SetExpiringSettings", { ...request, expires_in_ms: expiresInMs }, call));
   show(response, () => renderSettings(response.settings), context);
   warn(response.warnings, context);
+}
+
+export async function revertSettings(
+  { version, owner }: { readonly version: number; readonly owner: string | undefined },
+  context: CommandContext,
+): Promise<void> {
+  const request = { version, owner: owner ?? context.userName };
+  const call = changeCall("settings history", context);
+  const response = await context.client.change("RevertSettings", request, call);
+  show(response, () => renderSettings(response.settings), context);
+  warn(response.warnings, context);
+}
+
+export async function showHistory(
+  prefixes: readonly string[],
+  context: CommandContext,
+): Promise<void> {
+  const request = { prefixes: [...prefixes] };
+  const response = await context.client.look("ListSettingsHistory", request, callBudgetMs(context));
+  show(response, () => renderHistory(response.changes), context);
+}
+
+function renderHistory(changes: readonly PastSettingChange__Output[]): string[] {
+  if (changes.length === 0) return ["no changes of settings"];
+  const titles = ["VERSION", "TIME", "ACTION", "SETTING", "OLD", "NEW", "EXPIRES", "USER", "FROM"];
+  const rows = changes.map((change) => [
+    String(change.version),
+    timeText(change.at_ms),
+    change.cause,
+    change.key,
+    orDash(change.old_value ?? ""),
+    orDash(change.new_value ?? ""),
+    expiryText(change),
+    orDash(change.owner),
+    orDash(change.origin),
+  ]);
+  return renderTable(
+    titles.map((title) => ({ title, align: "left" })),
+    rows,
+  );
+}
+
+function expiryText({ expires_at_ms: atMs }: { readonly expires_at_ms?: number }): string {
+  return atMs === undefined ? "-" : timeText(atMs);
 }
 
 export function toWireSetting({ key, value }: SettingChange): { key: string; value?: string } {
@@ -32,17 +86,20 @@ export function toWireSetting({ key, value }: SettingChange): { key: string; val
 }
 
 function renderSettings(settings: readonly ClusterSetting__Output[]): string[] {
+  const hasExpiry = settings.some((one) => one.expires_at_ms !== undefined);
   const columns: readonly Column[] = [
     { title: "SETTING", align: "left" },
     { title: "VALUE", align: "left" },
     { title: "DEFAULT", align: "left" },
     { title: "SET", align: "left" },
+    ...(hasExpiry ? [{ title: "EXPIRES", align: "left" } as const] : []),
   ];
   const rows = settings.map((one) => [
     one.is_known ? one.key : `${one.key} (not used by masters)`,
     orDash(one.value),
     orDash(one.default_value),
     one.is_set ? "yes" : "-",
+    expiryText(one),
   ]);
   return renderTable(columns, rows);
 }

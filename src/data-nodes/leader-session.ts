@@ -24,6 +24,7 @@ import { countVersions, NodeChecks, NodeJudge } from "./node-checks.js";
 import { NodeRoster } from "./node-roster.js";
 import { OrderDriver } from "./order-driver.js";
 import { Prober } from "./prober.js";
+import { fits } from "./shard-fate.js";
 import { ShardEvents } from "./shard-events.js";
 import type { MissedChanges, ScannedState } from "./initial-scan.js";
 
@@ -204,7 +205,8 @@ export class LeaderSession {
       const figures: ShardFigures[] = [];
       for (const shard of index.shards) {
         const nodeId = primaryOf(shard)?.nodeId ?? "";
-        const held = trackers.get(nodeId)?.held?.of(shardKey(index.name, shard.number))[0];
+        const entries = trackers.get(nodeId)?.held?.of(shardKey(index.name, shard.number));
+        const held = entries?.find(({ indexUuid }) => fits(indexUuid, index.uuid));
         if (held === undefined) continue;
         const { docsCount, sizeBytes } = held;
         figures.push({ indexName: index.name, shard: shard.number, docsCount, sizeBytes });

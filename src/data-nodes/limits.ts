@@ -119,6 +119,17 @@ export const limits = {
   createTriesCountMax: 5,
   /** Time for which a node does not get a shard after a temporary rejection. */
   refusalMs: 60_000,
+  /** Deleted indices that can be restored, and their shards. */
+  keptIndicesCountMax: 5_000,
+  keptShardsCountMax: 500_000,
+  /** Indices in one purge. */
+  purgesCountMax: 200,
+  /** Time for data nodes to report the space that a purge has freed. */
+  purgePauseMs: 3_000,
+  /** Share of its maximum number of shards from which a node loses deleted indices. */
+  purgeShardsRatio: 0.8,
+  /** Unassigned shards whose sizes are compared with the free space. */
+  purgeUnassignedCountMax: 1_000,
   /**
    * Delay before a copy that broke twice is created on the same node again, and time for which
    * failures count.

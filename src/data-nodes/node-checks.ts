@@ -4,6 +4,8 @@ import { diskStage } from "../placement/rules/capacity.js";
 import type { ReportedStats } from "../placement/view/leader-stats.js";
 import type { Change } from "../state/changes.js";
 import { hasCapability, type IndexRecord } from "../state/model.js";
+import { DeletedIndices, type DeletedIndicesDeps } from "./deleted-indices.js";
+import { SettingsExpiry } from "./settings-expiry.js";
 import { DiskGuard, type DiskGuardDeps } from "./disk-guard.js";
 import { isDiskChanged, isHeatChanged, isSizeChanged } from "./leader-stats.js";
 import type { HeldShards } from "./held-shards.js";
@@ -15,12 +17,17 @@ import { discountPause, isNewVerdict, isSurelyHealthy, judge } from "./liveness.
 import type { Logger } from "../base/log.js";
 import { sortedStrings } from "../base/sorted.js";
 
-export type NodeChecksDeps = DiskGuardDeps & IntentKeeperDeps & Pick<Session, "figures">;
+export type NodeChecksDeps = DiskGuardDeps &
+  IntentKeeperDeps &
+  DeletedIndicesDeps &
+  Pick<Session, "figures">;
 
 export class NodeChecks {
   readonly #session: NodeChecksDeps;
   readonly #guard: DiskGuard;
   readonly #intents: IntentKeeper;
+  readonly #deleted: DeletedIndices;
+  readonly #expiry: SettingsExpiry;
   readonly #versions: VersionWatch;
   /** Called if figures have changed enough to affect a plan. */
   readonly #onNews: (nowMs: number) => void;
@@ -32,6 +39,8 @@ export class NodeChecks {
     this.#onNews = onNews;
     this.#guard = new DiskGuard(session);
     this.#intents = new IntentKeeper(session);
+    this.#deleted = new DeletedIndices(session);
+    this.#expiry = new SettingsExpiry(session);
     this.#versions = new VersionWatch(session.log);
     this.#runAtMs = session.clock.monotonicMs();
   }
@@ -61,6 +70,9 @@ export class NodeChecks {
       case "index":
         this.#guard.noteIndex(change.name, change.after);
         this.#forgetSizes(change.before, change.after);
+        if (change.before !== undefined) return;
+        this.#deleted.noteCreated(change.name);
+        this.#noteRestored(change.after);
         return;
       case "intent":
         this.#intents.noteIntent(change.key, change.after);
@@ -68,11 +80,15 @@ export class NodeChecks {
       case "node":
         this.#versionsDirty = true;
         return;
+      case "settings":
+        this.#expiry.noteSettings();
+        return;
+      case "tombstone":
+        this.#deleted.note(change.indexUuid, change.after);
+        return;
       case "cluster":
       case "backups":
-      case "settings":
       case "shard":
-      case "tombstone":
       case "token":
       case "template":
       case "move":
@@ -86,6 +102,8 @@ export class NodeChecks {
     this.#runAtMs = nowMs + limits.checkIntervalMs;
     this.#guard.run(nowMs);
     this.#intents.run(nowMs);
+    this.#deleted.run(nowMs);
+    this.#expiry.run(nowMs);
     if (!this.#versionsDirty) return;
     this.#versionsDirty = false;
     this.#versions.look(this.#session.trackers.values());
@@ -94,6 +112,17 @@ export class NodeChecks {
   #stageOf(tracker: NodeTracker): ReturnType<typeof diskStage> | undefined {
     const { settings } = this.#session.view.state;
     return tracker.disk === undefined ? undefined : diskStage(tracker.disk, settings);
+  }
+
+  /** The copies of a restored index were reported before it returned. */
+  #noteRestored(index: IndexRecord | undefined): void {
+    for (const { number, copies, everStarted } of index?.shards ?? []) {
+      if (index === undefined || !everStarted) continue;
+      for (const { nodeId } of copies) {
+        const held = this.#session.trackers.get(nodeId)?.held;
+        if (held !== undefined) this.noteReport(held, [shardKey(index.name, number)]);
+      }
+    }
   }
 
   /** Sizes do not apply to a new index with the same name. */

@@ -76,7 +76,8 @@ export class NodeRoster {
   #markHolders(tombstone: Tombstone | undefined, other: Tombstone | undefined): void {
     if (tombstone === undefined) return;
     for (const [nodeId, numbers] of Object.entries(tombstone.holders)) {
-      if (other !== undefined && ownValue(other.holders, nodeId) === numbers) continue;
+      const isSame = other !== undefined && other.kept === tombstone.kept;
+      if (isSame && ownValue(other.holders, nodeId) === numbers) continue;
       const tracker = this.#deps.trackers.get(nodeId);
       for (const number of numbers) tracker?.mark(shardKey(tombstone.indexName, number));
     }

@@ -16,6 +16,7 @@
  * other sends a full report, and all its shards are checked.
  */
 import { shardKey } from "../placement/view/cluster-view.js";
+import { assertDefined } from "../base/assert.js";
 import { ownValue } from "../base/own-value.js";
 import { compareDangling } from "../state/commands/nodes.js";
 import type { Change } from "../state/changes.js";
@@ -215,22 +216,22 @@ export class OrderDriver {
   /** Returns the deleted indices of which this node has no files any more. */
   #finishedTombstones(tracker: NodeTracker, context: NodeContext, isFinal: boolean): string[] {
     const finished: string[] = [];
-    for (const indexName of this.#session.view.load(tracker.nodeId).deleted.keys()) {
-      for (const tombstone of context.tombstonesOf(indexName)) {
-        const { indexUuid, holders } = tombstone;
-        const keys = (ownValue(holders, tracker.nodeId) ?? []).map((n) => shardKey(indexName, n));
-        // A running order for the deleted index could create a shard again.
-        if (keys.some((key) => tracker.inFlight.has(key))) continue;
-        if (!isTombstoneDone(context, tombstone)) continue;
-        const since = this.#contexts.deletedSince(indexUuid);
-        if (isFinal && keys.every((key) => context.held.isSince(since, key))) {
-          finished.push(indexUuid);
-          continue;
-        }
-        // The next report decides.
-        tracker.marks.keepOpen(keys);
-        if (isFinal) tracker.requestReport(this.#session.clock.monotonicMs());
+    const { view } = this.#session;
+    for (const indexUuid of view.load(tracker.nodeId).deleting) {
+      const tombstone = assertDefined(view.state.tombstones.get(indexUuid), "it has a tombstone");
+      const { indexName, holders } = tombstone;
+      const keys = (ownValue(holders, tracker.nodeId) ?? []).map((n) => shardKey(indexName, n));
+      // A running order for the deleted index could create a shard again.
+      if (keys.some((key) => tracker.inFlight.has(key))) continue;
+      if (!isTombstoneDone(context, tombstone)) continue;
+      const since = this.#contexts.deletedSince(indexUuid);
+      if (isFinal && keys.every((key) => context.held.isSince(since, key))) {
+        finished.push(indexUuid);
+        continue;
       }
+      // The next report decides.
+      tracker.marks.keepOpen(keys);
+      if (isFinal) tracker.requestReport(this.#session.clock.monotonicMs());
     }
     return finished;
   }

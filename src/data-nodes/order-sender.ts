@@ -12,7 +12,7 @@ import { shardKey } from "../placement/view/cluster-view.js";
 import { ownValue } from "../base/own-value.js";
 import type { Change } from "../state/changes.js";
 import type { HeldShards } from "./held-shards.js";
-import type { NodeContext } from "./shard-fate.js";
+import { fits, type NodeContext } from "./shard-fate.js";
 
 interface Sent {
   readonly key: string;
@@ -386,7 +386,25 @@ export class NodeContexts {
           tracker.deleted.has(shardKey(indexName, number)),
         ),
       isIdle: (allocationId) => tracker.growth.isIdle(allocationId, nowMs),
+      isFullOfDeleted: () => this.#isFullOfDeleted(tracker),
     };
+  }
+
+  #isFullOfDeleted({ nodeId, record, held }: NodeTracker): boolean {
+    const { maxShards } = record.attributes;
+    const { view } = this.#session;
+    const load = view.load(nodeId);
+    if (held === undefined || maxShards === 0) return false;
+    if (load.held.size + held.count <= maxShards) return false;
+    let count = 0;
+    for (const [indexName, uuids] of load.deleted) {
+      for (const uuid of uuids) {
+        const numbers = ownValue(view.state.tombstones.get(uuid)?.holders ?? {}, nodeId) ?? [];
+        const entries = numbers.flatMap((number) => held.of(shardKey(indexName, number)));
+        count += entries.filter((entry) => fits(entry.indexUuid, uuid)).length;
+      }
+    }
+    return count > 0 && load.held.size + count > maxShards;
   }
 
   #noteTombstone(

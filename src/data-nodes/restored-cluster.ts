@@ -258,6 +258,8 @@ function withoutNames(
   tombstone: Tombstone,
   recovers: (nodeId: string) => boolean,
 ): Tombstone | undefined {
+  // The index may have been restored after this state was saved. Its shards become dangling.
+  if (tombstone.kept !== undefined) return undefined;
   const all = Object.entries(tombstone.holders);
   const known = all.filter(([nodeId]) => recovers(nodeId));
   if (known.length === all.length) return tombstone;

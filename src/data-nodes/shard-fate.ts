@@ -11,6 +11,7 @@ import {
   isActive,
   type ClusterState,
   type DanglingShard,
+  type IndexRecord,
   type NodeRecord,
   type ShardCopy,
   type ShardRecord,
@@ -38,6 +39,8 @@ export interface NodeContext {
   readonly showsFilesOf: (tombstone: Tombstone) => boolean;
   /** Returns true if a recovery on the node makes no progress. */
   readonly isIdle: (allocationId: string) => boolean;
+  /** Returns true if the node reaches its maximum number of shards only because of deleted ones. */
+  readonly isFullOfDeleted: () => boolean;
 }
 
 export type Fate =
@@ -47,6 +50,8 @@ export type Fate =
   | { readonly kind: "delete"; readonly indexUuid: string; readonly allocationId: string }
   /** The shard stays for now, because its replacement is not complete, or uses its files. */
   | { readonly kind: "keep" }
+  /** The shard belongs to a deleted index that can be restored. */
+  | { readonly kind: "restorable"; readonly index: IndexRecord }
   | { readonly kind: "dangling" };
 
 export function fateOf(context: NodeContext, entry: ReportedShard): Fate {
@@ -78,6 +83,7 @@ export function fateOf(context: NodeContext, entry: ReportedShard): Fate {
         ownValue(tombstone.holders, node.nodeId)?.includes(entry.shard) === true,
     );
   if (deletion === undefined) return { kind: "dangling" };
+  if (deletion.kept !== undefined) return { kind: "restorable", index: deletion.kept };
   return { kind: "delete", indexUuid: deletion.indexUuid, allocationId: entry.allocationId };
 }
 

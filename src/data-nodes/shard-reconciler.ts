@@ -52,11 +52,12 @@ export function reconcileShard(context: NodeContext, key: string): Reconciled {
   const entries = context.held.of(key);
   const place = placeIn(context.state, key);
   const mine: ReportedShard[] = [];
-  let doomed: DeleteOrder | undefined;
+  let doomed: DeleteOrder | UpdateOrder | undefined;
   for (const entry of entries) {
     const fate = fateOf(context, entry);
     if (fate.kind === "copy") mine.push(entry);
     if (fate.kind === "delete") doomed = deletion(context, entry, fate);
+    if (fate.kind === "restorable") doomed ??= writeBlock(context, entry, fate.index);
   }
   if (place === undefined) return doomed === undefined ? {} : { order: doomed };
   const copy =
@@ -205,6 +206,8 @@ function createIfPossible(
       ? peerOf(context.state, shard, primary)
       : undefined;
   if (copy.source === "peer" && from === undefined) return {};
+  // The node would reject the copy. The leader is about to purge deleted indices.
+  if (context.isFullOfDeleted()) return { stale: true };
   const order: CreateOrder = {
     kind: "create",
     nodeId: copy.nodeId,
@@ -273,6 +276,19 @@ function isWaitingHere(
 ): boolean {
   if (copy.nodeId !== context.node.nodeId) return false;
   return entries.length === 0 || entries.some((one) => fits(one.allocationId, copy.allocationId));
+}
+
+/** A primary of a deleted index must reject the writes of clients with an old routing table. */
+function writeBlock(
+  context: NodeContext,
+  entry: ReportedShard,
+  index: IndexRecord,
+): UpdateOrder | undefined {
+  const shard = index.shards[entry.shard];
+  const copy = shard?.copies.find((one) => one.allocationId === entry.allocationId);
+  if (shard === undefined || copy === undefined || !isActive(copy)) return undefined;
+  if (!entry.isPrimary || entry.failure !== "") return undefined;
+  return updateIfNeeded(context, { index: { ...index, state: "closed" }, shard }, { copy, entry });
 }
 
 function deletion(

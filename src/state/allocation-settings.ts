@@ -141,6 +141,11 @@ export function replaceLostMastersAfterMs(settings: Settings): number {
   return form.parse(settings[key] ?? "") ?? fallback;
 }
 
+/** 0 = the files of an index are deleted with it. `apply` uses the result. */
+export function keepDeletedMs(settings: Settings): number {
+  return read(settings, requestSettings.keepDeleted);
+}
+
 export function clusterDefaults(settings: Settings): SettingDefault[] {
   const { nodeIncomingRecoveries: incoming, nodeOutgoingRecoveries: outgoing } = cluster;
   const nodeRecoveries = String(read(settings, cluster.nodeRecoveries));

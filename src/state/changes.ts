@@ -112,7 +112,7 @@ export function pastOf({ before, after, changes }: StateDelta, last?: PastDelta)
 
 function headOf(state: StateHead): StateHead {
   const { version, clusterUuid, clusterName, featureVersion, lastMoveSeq, home } = state;
-  const { settings, backups } = state;
+  const { settings, settingsHistory, backups } = state;
   const meta = { version, clusterUuid, clusterName, featureVersion, lastMoveSeq, home };
-  return { ...meta, settings, backups };
+  return { ...meta, settings, settingsHistory, backups };
 }

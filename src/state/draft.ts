@@ -8,6 +8,7 @@ import { counted } from "../base/counted.js";
 import type { PersistentMap } from "../base/persistent-map.js";
 import { sortedNumbers } from "../base/sorted.js";
 import type { AccessToken } from "./access-token.js";
+import { keepDeletedMs } from "./allocation-settings.js";
 import type { Change } from "./changes.js";
 import type { HeldBy } from "./holdings.js";
 import { limits } from "./limits.js";
@@ -36,8 +37,11 @@ import {
   type CommandResult,
   type Rejection,
 } from "./outcome.js";
+import type { SettingsHistory } from "./settings-history.js";
+import { indexSettings } from "./settings-table.js";
 import type { History } from "./shard-copies.js";
 import type { Template } from "./template.js";
+import { isEnabled } from "./versions.js";
 
 /** Metadata of a log entry. The leader sets it, except for `home` and `epoch`. */
 export interface ApplyContext extends Housed {
@@ -78,6 +82,7 @@ export class Draft {
   readonly #edited = new Map<string, EditedIndex>();
   #meta: Partial<Meta> = {};
   #settings: Readonly<Record<string, string>>;
+  #settingsHistory: SettingsHistory;
   #backups: ClusterState["backups"];
   #nodes: PersistentMap<NodeRecord>;
   #indices: PersistentMap<IndexRecord>;
@@ -94,6 +99,7 @@ export class Draft {
     this.heldBy = heldBy;
     this.version = before.version + 1;
     this.#settings = before.settings;
+    this.#settingsHistory = before.settingsHistory;
     this.#backups = before.backups;
     this.#nodes = before.nodes;
     this.#indices = before.indices;
@@ -123,7 +129,8 @@ export class Draft {
     this.#changes.set("cluster", { kind: "cluster" });
   }
 
-  setSettings(settings: Readonly<Record<string, string>>): void {
+  setSettings(settings: Readonly<Record<string, string>>, history: SettingsHistory): void {
+    this.#settingsHistory = history;
     this.#settings = settings;
     this.#changes.set("settings", { kind: "settings" });
   }
@@ -204,7 +211,9 @@ export class Draft {
     const holders = holdersOf(index);
     if (Object.keys(holders).length === 0) return;
     const { nowMs } = this.context;
-    this.setTombstone(uuid, { indexUuid: uuid, indexName: name, deletedAtMs: nowMs, holders });
+    const tombstone = { indexUuid: uuid, indexName: name, deletedAtMs: nowMs, holders };
+    const isKept = isEnabled(this.before, "undelete") && keepDeletedMs(this.before.settings) > 0;
+    this.setTombstone(uuid, isKept ? { ...tombstone, kept: index } : tombstone);
   }
 
   /** Changes an index, but not its shards. */
@@ -244,6 +253,7 @@ export class Draft {
       ...this.#meta,
       version: this.version,
       settings: this.#settings,
+      settingsHistory: this.#settingsHistory,
       backups: this.#backups,
       nodes: this.#nodes,
       indices: this.#indices,
@@ -390,6 +400,16 @@ export function findIndex(
     { index: name, currentVersion: index.version, currentUuid: index.uuid },
   );
   return { found: false, why };
+}
+
+/** Rejects the deletion of an index with `index.blocks.delete`. */
+export function deleteBlock(state: ClusterState, index: IndexRecord): Rejection | undefined {
+  const { key } = indexSettings.deleteBlock;
+  if (index.settings.custom[key] !== "true" || !isEnabled(state, "undelete")) return undefined;
+  const text =
+    `index [${index.name}] is protected from deletion; to remove the block: ` +
+    `\`quidditch-admin index settings ${index.name} ${key}=false\``;
+  return rejection("wrong_state", text, { index: index.name });
 }
 
 export function findShard(

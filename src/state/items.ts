@@ -32,6 +32,7 @@ import {
   type Tombstone,
   tombstoneCodec,
 } from "./model.js";
+import { noSettingsHistory, settingsHistoryCodec } from "./settings-history.js";
 import { type Template, templateCodec, templateKey } from "./template.js";
 import { featureVersionProblem } from "./versions.js";
 
@@ -55,6 +56,7 @@ export type DecodedState =
 
 const metaKey = "meta";
 const settingsKey = "settings";
+const historyKey = "settings-history";
 const backupsKey = "backups";
 
 /** Returns all items, in any order. */
@@ -65,7 +67,7 @@ export function* itemsOf(state: ClusterState): Generator<Item, undefined> {
 
 function* draftsOf(state: ClusterState): Generator<Draft, undefined> {
   yield metaDraft(state);
-  yield settingsDraft(state);
+  yield* settingsDrafts(state);
   yield* backupsDrafts(state);
   for (const node of state.nodes.values()) yield nodeDraft(node);
   for (const index of state.indices.values()) {
@@ -137,7 +139,7 @@ function draftsOfSide(
     case "cluster":
       return [];
     case "settings":
-      return [settingsDraft(state)];
+      return settingsDrafts(state);
     case "backups":
       return backupsDrafts(state);
     case "node":
@@ -193,8 +195,11 @@ function metaDraft(state: ClusterMeta): Draft {
   return [metaKey, () => metaText(state)];
 }
 
-function settingsDraft(state: StateHead): Draft {
-  return [settingsKey, () => clusterSettingsCodec.text(state.settings)];
+/** An empty history has no item, so the hash is the same as in older releases. */
+function settingsDrafts({ settings, settingsHistory }: StateHead): readonly Draft[] {
+  const values: Draft = [settingsKey, () => clusterSettingsCodec.text(settings)];
+  if (settingsHistory.records.length === 0) return [values];
+  return [values, [historyKey, () => settingsHistoryCodec.text(settingsHistory)]];
 }
 
 /** Without backups there is no item, so the hash is the same as in older releases. */
@@ -238,6 +243,7 @@ function moveDraft(move: MoveRecord): Draft {
 export class StateParts {
   #meta: ClusterMeta | undefined;
   #settings: ClusterState["settings"] | undefined;
+  #settingsHistory = noSettingsHistory;
   #backups: ClusterState["backups"] = [];
   readonly #nodes = new Map<string, NodeRecord>();
   readonly #indices = new Map<string, IndexMetadata>();
@@ -289,6 +295,7 @@ export class StateParts {
     const state: ClusterState = {
       ...meta,
       settings: this.#settings,
+      settingsHistory: this.#settingsHistory,
       backups: this.#backups,
       nodes: PersistentMap.from(this.#nodes),
       indices: PersistentMap.from(indices),
@@ -335,6 +342,11 @@ export class StateParts {
       case settingsKey:
         this.#settings = clusterSettingsCodec.parse(value);
         return this.#settings !== undefined;
+      case historyKey: {
+        const history = settingsHistoryCodec.parse(value);
+        this.#settingsHistory = history ?? noSettingsHistory;
+        return history !== undefined;
+      }
       case backupsKey: {
         const backups = backupsCodec.parse(value);
         this.#backups = backups ?? [];

@@ -31,6 +31,11 @@ export const limits = {
   settingsCountMax: 1_000,
   settingKeyLengthMax: 255,
   settingValueLengthMax: 8_192,
+  /** 30 days. */
+  settingExpiryMsMax: 2_592_000_000,
+  /** History of cluster settings. The length counts names and values. */
+  settingsRecordsCountMax: 200,
+  settingsRecordsLengthMax: 131_072,
   tierRulesCountMax: 64,
   /** 30 days. */
   delayedTimeoutMsMax: 2_592_000_000,

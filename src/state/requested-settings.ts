@@ -28,7 +28,7 @@ import {
   type OwnedSetting,
 } from "./settings-table.js";
 import { isTransientMark } from "./transient-settings.js";
-import { upgradeNeeded } from "./versions.js";
+import { upgradeNeeded, type Feature } from "./versions.js";
 
 export type SettingScope = "cluster" | "index";
 
@@ -52,6 +52,11 @@ const rows: Readonly<Record<SettingScope, ReadonlyMap<string, OwnedSetting>>> = 
   cluster: byKey([...Object.values(clusterSettings), ...Object.values(requestSettings)]),
   index: byKey([...Object.values(indexFields), ...Object.values(indexSettings)]),
 };
+
+/** These settings would have no effect before their feature is enabled. */
+const featuresOfSettings: ReadonlyMap<string, Feature> = new Map([
+  [indexSettings.deleteBlock.key, "undelete"],
+]);
 
 function byKey(settings: readonly OwnedSetting[]): ReadonlyMap<string, OwnedSetting> {
   return new Map(settings.map((setting) => [setting.key, setting]));
@@ -190,8 +195,9 @@ function checkChange(name: string, value: string | null, target: Target): NamedS
   if (row?.isFixed === true && value === null) {
     throw wrong(`[${key}] is fixed when an index is created`, name);
   }
-  if (value !== null && isAddressFilter(key)) {
-    const why = upgradeNeeded({ featureVersion }, "addressFilters", `setting [${key}]`);
+  const feature = isAddressFilter(key) ? "addressFilters" : featuresOfSettings.get(key);
+  if (value !== null && feature !== undefined) {
+    const why = upgradeNeeded({ featureVersion }, feature, `setting [${key}]`);
     if (why !== undefined) throw new MasterError(why.code, why.message, why.details);
   }
   return { name, ...checked };

@@ -182,13 +182,12 @@ export const clusterSettings: SettingsTable<ClusterSettings> = {
   ),
 };
 
-/**
- * Cluster settings that `apply` does not use. It accepts any value, like masters of older releases.
- */
+/** Cluster settings for which `apply` accepts any value, like masters of older releases. */
 export const requestSettings: SettingsTable<{
   readonly namesRequired: boolean;
   readonly defaultReplicas: number;
   readonly replaceLostMasters: number;
+  readonly keepDeleted: number;
 }> = {
   namesRequired: row(
     "action.destructive_requires_name",
@@ -201,6 +200,12 @@ export const requestSettings: SettingsTable<{
     countForm(0, limits.replicasPerShardCountMax),
     1,
     "default of `index.number_of_replicas`",
+  ),
+  keepDeleted: row(
+    "cluster.indices.keep_deleted_for",
+    delayForm(limits.delayedTimeoutMsMax),
+    86_400_000,
+    "time for which a deleted index can be restored",
   ),
   replaceLostMasters: row(
     "cluster.masters.replace_lost_after",
@@ -220,6 +225,7 @@ export const indexSettings: SettingsTable<{
   readonly writeBlock: boolean;
   readonly readOnlyBlock: boolean;
   readonly readOnlyAllowDelete: boolean;
+  readonly deleteBlock: boolean;
   readonly readBlock: boolean;
   readonly metadataBlock: boolean;
   readonly totalPrimariesPerNode: number;
@@ -263,6 +269,12 @@ export const indexSettings: SettingsTable<{
     switchForm,
     false,
     "if true, clients can only delete the index; the master sets it while a disk is too full",
+  ),
+  deleteBlock: row(
+    "index.blocks.delete",
+    switchForm,
+    false,
+    "if true, clients cannot delete the index",
   ),
   readBlock: {
     ...row("index.blocks.read", switchForm, false, "stored only: masters do not block searches"),

@@ -97,3 +97,7 @@ export function overridingTransient(settings: Settings, changes: Changes): Chang
 }
 
 export { isMark as isTransientMark };
+
+export function transientMarkOf(name: string): string {
+  return `${markPrefix}${name}`;
+}

@@ -1,8 +1,8 @@
-/** Commands of docs/rest.md, settings.md and install.md, as they are printed, against one master. */
+/** Commands of docs/rest.md, settings.md, undo.md and install.md, run against one master. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 import { runAdmin } from "../support/admin-program.js";
-import { runBlock, type BlockRun } from "../support/page-commands.js";
+import { runBlock, runPage, type BlockRun } from "../support/page-commands.js";
 import { eventually, freePorts, TestCluster } from "../support/processes.js";
 
 const patienceMs = 60_000;
@@ -55,6 +55,14 @@ describe("docs/settings.md", () => {
     expect(stdout).not.toBe("");
     const { body } = await fetchJson(`/logs/_settings?flat_settings=true`);
     expect(body).toMatchObject({ logs: { settings: { "index.number_of_replicas": "2" } } });
+  });
+});
+
+describe("docs/undo.md", () => {
+  it("restores and protects an index, and lets a setting expire", async () => {
+    await runAdmin("index", "delete", "logs", "--endpoint", cluster.grpcAddress(0));
+    const { stdout } = await runPage("docs/undo.md", admin);
+    expect(stdout).toMatch(/^restored index logs.*blocks\.delete +true.*EXPIRES.*VERSION/ms);
   });
 });
 

@@ -29,6 +29,7 @@ const callsOfRoutes: readonly (readonly [RegExp, string])[] = [
   [/^PUT \/_cluster\/settings$/, "UpdateClusterSettings"],
   [/^POST \/_cluster\/reroute$/, "Reroute RetryFailed"],
   [/^POST \/_dangling\/:index_uuid$/, "AdoptIndex"],
+  [/^POST \/:index\/_undelete$/, "UndeleteIndex"],
   [/^DELETE \/_dangling\/:index_uuid$/, "DiscardIndex"],
   [/ \/_cluster\/voting_config_exclusions(\/:node_name)?$/, "TransferLeadership"],
   [/ \/_cluster\/(decommission|routing)\//, "UpdateClusterSettings"],
@@ -42,6 +43,10 @@ const callsOfCalls: readonly (readonly [string, string])[] = [
   ["UpdateClusterSettings", "SetNodeIntent"],
   ["ApplyPlan", "Reroute UpdateClusterSettings UpdateIndexSettings SetNodeIntent"],
   ["AdoptIndex", "CreateIndex"],
+  ["UndeleteIndex", "CreateIndex"],
+  ["PurgeIndex", "DeleteIndex"],
+  ["SetExpiringSettings", "UpdateClusterSettings"],
+  ["RevertSettings", "UpdateClusterSettings"],
   ["DiscardIndex", "DeleteIndex"],
   ["ReplaceMember", "AddMember RemoveMember"],
 ];

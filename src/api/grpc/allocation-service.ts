@@ -19,7 +19,14 @@ import {
 } from "./lists.js";
 import { applyPlan, planAllocation } from "./plans.js";
 import { reroute, retryFailed } from "./reroute.js";
-import { getClusterSettings, setIndexState, updateClusterSettings } from "./cluster-settings.js";
+import {
+  getClusterSettings,
+  listSettingsHistory,
+  revertSettings,
+  setIndexState,
+  updateClusterSettings,
+} from "./cluster-settings.js";
+import { listDeletedIndices, purgeIndex, undeleteIndex } from "./deleted-indices.js";
 import { adoptIndex, discardIndex } from "./dangling-indices.js";
 import { removeNode } from "./node-registration.js";
 import {
@@ -69,6 +76,12 @@ export function allocationMethods(deps: AllocationDeps): Methods {
       ListIndices: answering(listIndices),
       GetClusterSettings: answering(getClusterSettings),
       UpdateClusterSettings: answering(updateClusterSettings),
+      SetExpiringSettings: answering(updateClusterSettings),
+      ListSettingsHistory: answering(listSettingsHistory),
+      RevertSettings: answering(revertSettings),
+      ListDeletedIndices: answering(listDeletedIndices),
+      UndeleteIndex: answering(undeleteIndex),
+      PurgeIndex: answering(purgeIndex),
       OpenIndex: answering(setIndexState("open")),
       CloseIndex: answering(setIndexState("closed")),
     },

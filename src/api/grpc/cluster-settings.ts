@@ -1,5 +1,6 @@
-/** GetClusterSettings, UpdateClusterSettings, OpenIndex and CloseIndex. */
+/** The methods for cluster settings and their history, OpenIndex and CloseIndex. */
 import { MasterError } from "../../base/errors.js";
+import { ownValue } from "../../base/own-value.js";
 import { sortedStrings } from "../../base/sorted.js";
 import { clusterDefaults, isClusterSetting } from "../../state/allocation-settings.js";
 import { limits as stateLimits } from "../../state/limits.js";
@@ -7,6 +8,9 @@ import type { ClusterState, IndexState } from "../../state/model.js";
 import type { ClusterSetting__Output as ClusterSetting } from "../../net/protocol/gen/quidditch/master/ClusterSetting.js";
 import type { GetClusterSettingsRequest__Output } from "../../net/protocol/gen/quidditch/master/GetClusterSettingsRequest.js";
 import type { GetClusterSettingsResponse } from "../../net/protocol/gen/quidditch/master/GetClusterSettingsResponse.js";
+import type { ListSettingsHistoryRequest__Output } from "../../net/protocol/gen/quidditch/master/ListSettingsHistoryRequest.js";
+import type { ListSettingsHistoryResponse } from "../../net/protocol/gen/quidditch/master/ListSettingsHistoryResponse.js";
+import type { RevertSettingsRequest__Output } from "../../net/protocol/gen/quidditch/master/RevertSettingsRequest.js";
 import type { OpenIndexRequest__Output } from "../../net/protocol/gen/quidditch/master/OpenIndexRequest.js";
 import type { OpenIndexResponse } from "../../net/protocol/gen/quidditch/master/OpenIndexResponse.js";
 import type { SettingChange__Output } from "../../net/protocol/gen/quidditch/master/SettingChange.js";
@@ -20,6 +24,8 @@ import {
   overridingTransient,
   settingsInEffect,
 } from "../../state/transient-settings.js";
+import type { Author } from "../../state/settings-history.js";
+import { isEnabled, upgradeNeeded } from "../../state/versions.js";
 import { clusterBarredWarnings, writeOptions } from "./indices.js";
 import { requireText, toPrecondition } from "./convert.js";
 
@@ -29,47 +35,104 @@ export async function getClusterSettings(
   context: CallContext,
   deps: Pick<AllocationDeps, "reader">,
 ): Promise<GetClusterSettingsResponse> {
-  const { prefixes } = request;
-  if (prefixes.length > stateLimits.settingsCountMax) {
-    const most = String(stateLimits.settingsCountMax);
-    throw new MasterError("invalid_argument", `prefixes has more than ${most} entries`);
-  }
+  const isRequested = matcherOf(request.prefixes);
   const { state } = await deps.reader.read("linearizable", writeOptions(context));
   const known = clusterDefaults(state.settings).map(({ key }) => key);
   const set = Object.keys(settingsInEffect(state.settings));
   const keys = sortedStrings(new Set([...known, ...set]));
-  const isAsked = (key: string): boolean =>
-    prefixes.length === 0 || prefixes.some((prefix) => key.startsWith(prefix));
-  return { settings: toSettings(keys.filter(isAsked), state), cluster_version: state.version };
+  return { settings: toSettings(keys.filter(isRequested), state), cluster_version: state.version };
 }
 
-/** One command makes all changes. */
+/** Also serves SetExpiringSettings, a separate method so that older masters reject it. */
 export async function updateClusterSettings(
-  request: UpdateClusterSettingsRequest__Output,
+  request: UpdateClusterSettingsRequest__Output & { readonly expires_in_ms?: number },
   context: CallContext,
   deps: AllocationDeps,
 ): Promise<UpdateClusterSettingsResponse> {
   const before = deps.controlPlane.local().state;
   const given = overridingTransient(before.settings, toChanges(request.changes));
   const { changes, warnings } = checkClusterSettings(given, before);
-  const { version } = await deps.writer.write(
-    { kind: "cluster.settings", changes },
-    writeOptions(context),
-  );
-  const keys = sortedStrings(Object.keys(changes)).filter((key) => !isTransientMark(key));
-  const fields = {
-    event: "cluster-settings-changed",
-    keys: keys.join(" "),
-    origin: context.origin,
-  };
+  const { owner, expires_in_ms: expiresInMs } = request;
+  const command = {
+    kind: "cluster.settings",
+    changes,
+    ...(isEnabled(before, "settingsHistory") && { author: authorOf(owner, context) }),
+    ...(expiresInMs !== undefined && { expiresInMs }),
+  } as const;
+  const { version } = await deps.writer.write(command, writeOptions(context));
+  return respond({ before, version, keys: Object.keys(changes), warnings }, context, deps);
+}
+
+export async function revertSettings(
+  request: RevertSettingsRequest__Output,
+  context: CallContext,
+  deps: AllocationDeps,
+): Promise<UpdateClusterSettingsResponse> {
+  const { state: before } = await deps.reader.read("linearizable", writeOptions(context));
+  const author = authorOf(request.owner, context);
+  const command = { kind: "cluster.revertSettings", version: request.version, author } as const;
+  const { version } = await deps.writer.write(command, writeOptions(context));
+  const reverted = before.settingsHistory.records.find((one) => one.version === request.version);
+  const keys = reverted?.changes.map(({ key }) => key) ?? [];
+  return respond({ before, version, keys, warnings: [] }, context, deps);
+}
+
+export async function listSettingsHistory(
+  request: ListSettingsHistoryRequest__Output,
+  context: CallContext,
+  deps: Pick<AllocationDeps, "reader">,
+): Promise<ListSettingsHistoryResponse> {
+  const isRequested = matcherOf(request.prefixes);
+  const { state } = await deps.reader.read("linearizable", writeOptions(context));
+  const why = upgradeNeeded(state, "settingsHistory", "the history of settings");
+  if (why !== undefined) throw new MasterError(why.code, why.message, why.details);
+  const changes = state.settingsHistory.records.flatMap((record) => {
+    const { version, atMs, cause, owner, origin } = record;
+    const shown = record.changes.filter(({ key }) => isRequested(key) && !isTransientMark(key));
+    return shown.map(({ key, from, to, expiresAtMs }) => ({
+      ...{ version, at_ms: atMs, cause, owner, origin, key },
+      ...(from !== null && { old_value: from }),
+      ...(to !== null && { new_value: to }),
+      ...(expiresAtMs !== undefined && { expires_at_ms: expiresAtMs }),
+    }));
+  });
+  return { changes, cluster_version: state.version };
+}
+
+export function authorOf(owner: string, { origin }: CallContext): Author {
+  const printable = origin.replace(/[^ -~]/g, "?");
+  return { owner, origin: printable.slice(0, stateLimits.originLengthMax) };
+}
+
+interface SettingsWrite {
+  readonly before: ClusterState;
+  readonly version: number;
+  readonly keys: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+function respond(
+  write: SettingsWrite,
+  { origin }: CallContext,
+  deps: AllocationDeps,
+): UpdateClusterSettingsResponse {
+  const keys = sortedStrings(write.keys).filter((key) => !isTransientMark(key));
+  const fields = { event: "cluster-settings-changed", keys: keys.join(" "), origin };
   deps.log.info(fields, "cluster settings were changed");
   const { state } = deps.controlPlane.local();
-  const barred = clusterBarredWarnings(state, before.settings);
   return {
-    cluster_version: version,
+    cluster_version: write.version,
     settings: toSettings(keys, state),
-    warnings: [...warnings, ...barred],
+    warnings: [...write.warnings, ...clusterBarredWarnings(state, write.before.settings)],
   };
+}
+
+function matcherOf(prefixes: readonly string[]): (key: string) => boolean {
+  if (prefixes.length > stateLimits.settingsCountMax) {
+    const most = String(stateLimits.settingsCountMax);
+    throw new MasterError("invalid_argument", `prefixes has more than ${most} entries`);
+  }
+  return (key) => prefixes.length === 0 || prefixes.some((prefix) => key.startsWith(prefix));
 }
 
 /** Returns the handler of OpenIndex or CloseIndex. */
@@ -97,12 +160,14 @@ function toSettings(keys: readonly string[], state: ClusterState): ClusterSettin
   return keys.map((key) => {
     const isSet = Object.hasOwn(state.settings, key);
     const fallback = defaults.get(key) ?? "";
+    const expiry = ownValue(state.settingsHistory.expiries, key);
     return {
       key,
       value: isSet ? (state.settings[key] ?? "") : fallback,
       default_value: fallback,
       is_set: isSet,
       is_known: isClusterSetting(key),
+      ...(expiry && { expires_at_ms: expiry.atMs }),
     };
   });
 }

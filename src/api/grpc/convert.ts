@@ -306,6 +306,7 @@ export const capabilityNames: readonly Capability[] = [
   "fencing",
   "tls",
   "empty_replicas",
+  "index_uuids",
 ];
 
 /** Ignores capabilities of later releases. */

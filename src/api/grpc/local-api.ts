@@ -16,7 +16,7 @@ const definitions: Definitions = { ...wire.MasterService.service, ...wire.Alloca
 /** Methods whose functions return complete messages, or encoded ones. */
 type LocalMethod =
   | ("UpdateIndexSettings" | "DeleteIndex" | "OpenIndex" | "CloseIndex" | "UpdateClusterSettings")
-  | ("AdoptIndex" | "DiscardIndex" | "Reroute" | "RetryFailed" | "ExplainShard")
+  | ("AdoptIndex" | "DiscardIndex" | "UndeleteIndex" | "Reroute" | "RetryFailed" | "ExplainShard")
   | ("ListDataNodes" | "ListShardFigures" | "ListRecoveries" | "ListNodeIntents");
 
 type RequestOf<M extends LocalMethod> = ReturnType<Definitions[M]["requestDeserialize"]>;

@@ -4,9 +4,14 @@ import { isIPv4, isIPv6 } from "node:net";
 import { type ErrorCode, MasterError } from "../../base/errors.js";
 import type { CallOptions } from "../../cluster/control-plane.js";
 import type { NodeRegister } from "../../state/commands/nodes.js";
-import { isActive, type NodeRecord, type ShardRecord } from "../../state/model.js";
+import {
+  isActive,
+  type ClusterState,
+  type NodeRecord,
+  type ShardRecord,
+} from "../../state/model.js";
 import { requireValid } from "../../state/commands.js";
-import { isEnabled, upgradeNeeded } from "../../state/versions.js";
+import { isEnabled, upgradeNeeded, type Feature } from "../../state/versions.js";
 import type { NodeHeartbeatRequest__Output } from "../../net/protocol/gen/quidditch/master/NodeHeartbeatRequest.js";
 import type { NodeHeartbeatResponse } from "../../net/protocol/gen/quidditch/master/NodeHeartbeatResponse.js";
 import type { RegisterNodeRequest__Output } from "../../net/protocol/gen/quidditch/master/RegisterNodeRequest.js";
@@ -166,13 +171,23 @@ async function decodable(
   options: CallOptions,
   { reader }: NodeDeps,
 ): Promise<NodeRegister> {
-  if (!command.capabilities.includes("empty_replicas")) return command;
+  if (!command.capabilities.some((name) => featuresOf.has(name))) return command;
   const { state } = await reader.read("linearizable", options);
   // The first leader sets the feature version together with the UUID. The call is repeated.
   if (state.clusterUuid === "") throw new MasterError("no_leader", "the cluster is being formed");
-  if (isEnabled(state, "emptyReplicas")) return command;
-  const capabilities = command.capabilities.filter((name) => name !== "empty_replicas");
+  const capabilities = command.capabilities.filter((name) => isDecodable(state, name));
   return { ...command, capabilities };
+}
+
+/** Capabilities that are omitted until their feature is enabled. */
+const featuresOf: ReadonlyMap<string, Feature> = new Map([
+  ["empty_replicas", "emptyReplicas"],
+  ["index_uuids", "undelete"],
+]);
+
+function isDecodable(state: Pick<ClusterState, "featureVersion">, capability: string): boolean {
+  const feature = featuresOf.get(capability);
+  return feature === undefined || isEnabled(state, feature);
 }
 
 /**
@@ -373,29 +388,28 @@ function isLoopback(host: string): boolean {
  * Data nodes that reported a capability before the cluster had the feature version for it. After
  * the upgrade, the response to their next heartbeat makes them register again.
  */
-
-const capability = "empty_replicas";
-
 export class LateCapabilities {
-  /** Processes that have reported the capability, by node ID. */
-  readonly #processes = new Map<string, string>();
+  /** By node ID. */
+  readonly #reported = new Map<string, { processUuid: string; names: readonly string[] }>();
 
   /** Called after each registration, with the capabilities that the node has reported. */
   registered(nodeId: string, processUuid: string, capabilities: readonly string[]): void {
-    if (capabilities.includes(capability)) this.#processes.set(nodeId, processUuid);
-    else this.#processes.delete(nodeId);
+    const names = [...featuresOf.keys()].filter((name) => capabilities.includes(name));
+    this.#reported.set(nodeId, { processUuid, names });
   }
 
   unregistered(nodeId: string): void {
-    this.#processes.delete(nodeId);
+    this.#reported.delete(nodeId);
   }
 
   /** True once for each registration if the node must register again. */
-  takeDue(node: NodeRecord, state: Parameters<typeof isEnabled>[0]): boolean {
-    if (node.capabilities.includes(capability) || !isEnabled(state, "emptyReplicas")) return false;
-    const isKnown = this.#processes.get(node.nodeId) === node.processUuid;
-    if (isKnown) this.#processes.delete(node.nodeId);
-    return isKnown;
+  takeDue(node: NodeRecord, state: Pick<ClusterState, "featureVersion">): boolean {
+    const reported = this.#reported.get(node.nodeId);
+    if (reported?.processUuid !== node.processUuid) return false;
+    const known: readonly string[] = node.capabilities;
+    const isDue = reported.names.some((name) => !known.includes(name) && isDecodable(state, name));
+    if (isDue) this.#reported.delete(node.nodeId);
+    return isDue;
   }
 }
 

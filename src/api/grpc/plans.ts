@@ -18,6 +18,8 @@ import type { PlanAllocationResponse } from "../../net/protocol/gen/quidditch/ma
 import type { RerouteAnswer } from "../../net/protocol/gen/quidditch/master/RerouteAnswer.js";
 import { lateOrdersListedMax, suppositionsMax } from "../limits.js";
 import { requireShard, toDecision } from "./allocation-convert.js";
+import { isEnabled } from "../../state/versions.js";
+import { authorOf } from "./cluster-settings.js";
 import type { AllocationDeps } from "./allocation-deps.js";
 import { originOf } from "./reroute.js";
 import type { CallContext } from "./call.js";
@@ -110,10 +112,12 @@ async function makeTrue(
   deps: AllocationDeps,
 ): Promise<number> {
   const { plan, request, context } = by;
-  if (command.kind !== "node.intent") {
-    return (await deps.writer.write(command, writeOptions(context))).version;
-  }
   const { state } = deps.controlPlane.local();
+  if (command.kind !== "node.intent") {
+    const isRecorded = command.kind === "cluster.settings" && isEnabled(state, "settingsHistory");
+    const whole = isRecorded ? { ...command, author: authorOf(request.owner, context) } : command;
+    return (await deps.writer.write(whole, writeOptions(context))).version;
+  }
   if (state.intents.has(intentKey(command.intent, command.nodeId))) return 0;
   const owner = request.owner === "" ? command.owner : request.owner;
   const intent = { ...command, owner, reason: `plan ${plan.id}` };

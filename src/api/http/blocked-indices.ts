@@ -33,6 +33,7 @@ const blocks: readonly Block[] = [
     rejects: ["write", "delete"],
   },
   readOnlyAllowDelete,
+  { key: "index.blocks.delete", description: "FORBIDDEN/index delete (api)", rejects: ["delete"] },
 ];
 
 /** @throws RestError `cluster_block_exception` for the first index with a block. */

@@ -94,6 +94,7 @@ const ownParameters: Readonly<Record<string, Parameter>> = {
   order: text("Priority of a legacy template: the highest number wins"),
   dry_run: flag("Show the result, but change nothing"),
   accept_data_loss: flag("Confirm that documents may be lost"),
+  without_aliases: flag("Restore the index without its aliases"),
   explain: flag("Include the rules that allow or forbid each command"),
   retry_failed: flag("Retry copies that failed too often"),
   metric: text("Parts of the response, or `none`"),

@@ -39,6 +39,7 @@ import { searchRoutes } from "./routes/search.js";
 import { shardStoreRoutes } from "./routes/shard-stores.js";
 import { taskRoutes } from "./routes/tasks.js";
 import { templateRoutes } from "./routes/templates.js";
+import { undeleteRoutes } from "./routes/undelete.js";
 import { votingExclusionRoutes } from "./routes/voting-exclusions.js";
 import { open, plainText, responseBody } from "./schema.js";
 
@@ -91,6 +92,7 @@ export const routes: readonly ApiRoute[] = [
   ...[...votingExclusionRoutes, ...awarenessRoutes, ...danglingRoutes, ...taskRoutes],
   ...[...nodeRoutes, ...nodeStatsRoutes, ...nodeActionRoutes],
   ...[...resolveIndexRoutes, ...indexBlockRoutes, ...rolloverRoutes, ...shardStoreRoutes],
+  ...undeleteRoutes,
   ...[...indexRoutes, ...indexSettingsRoutes, ...mappingRoutes, ...aliasRoutes],
   ...[...templateRoutes, ...indexStatsRoutes, ...recoveryRoutes, ...searchRoutes, ...emptyRoutes],
 ];

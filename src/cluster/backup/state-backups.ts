@@ -91,7 +91,7 @@ function* piecesOf(state: MachineState, meta: string): Generator<BackupPiece, un
 /** Counts the records without a loop over all shards. */
 function countItems(cluster: ClusterState): number {
   const { nodes, indices, tombstones, intents, tokens, templates, moves, backups } = cluster;
-  let count = backups.length === 0 ? 2 : 3;
+  let count = 2 + Math.sign(backups.length) + Math.sign(cluster.settingsHistory.records.length);
   for (const map of [nodes, indices, tombstones, intents, tokens, templates, moves]) {
     count += map.size;
   }

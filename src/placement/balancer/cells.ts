@@ -206,7 +206,11 @@ export class Packer {
     if (item.kind === "shard") return this.#packShard(item.indexName, item.shard);
     if ("nodeId" in item) this.#numberOf(item.nodeId);
     if (item.kind === "tombstone") {
-      for (const nodeId of Object.keys(item.tombstone?.holders ?? {})) this.#numberOf(nodeId);
+      if (item.tombstone === undefined) return item;
+      const { indexUuid, indexName, deletedAtMs, holders } = item.tombstone;
+      for (const nodeId of Object.keys(holders)) this.#numberOf(nodeId);
+      // The planner does not need the kept index.
+      return { ...item, tombstone: { indexUuid, indexName, deletedAtMs, holders } };
     }
     return item;
   }

@@ -5,6 +5,7 @@
 import { assert, assertDefined } from "../../base/assert.js";
 import { PersistentMap } from "../../base/persistent-map.js";
 import type { NodeIntent, NodeRecord, Tombstone } from "../../state/model.js";
+import { separatesIndices } from "../rules/node-state.js";
 import {
   cellBits,
   cellStates,
@@ -53,10 +54,14 @@ export class Model {
     return this.#sorted;
   }
 
-  /** Returns the nodes that may have files of a deleted index with this name. */
+  /** Returns the nodes on which files of a deleted index with this name are in the way. */
   *holdersOf(indexName: string): Generator<string, undefined> {
     for (const tombstone of this.#tombstones.values()) {
-      if (tombstone.indexName === indexName) yield* Object.keys(tombstone.holders);
+      if (tombstone.indexName !== indexName) continue;
+      for (const nodeId of Object.keys(tombstone.holders)) {
+        const node = this.records.get(nodeId);
+        if (node === undefined || !separatesIndices(node)) yield nodeId;
+      }
     }
     return undefined;
   }

@@ -227,7 +227,7 @@ export function decideStaleFiles(question: NodeQuestion): Decision {
     return staleFiles(`${nodeId} has ${shards}; delete those that are not needed`);
   }
   const { deleted, superseded } = view.load(nodeId);
-  if (deleted.has(index.name)) {
+  if (deleted.has(index.name) && !separatesIndices(node)) {
     const text = `${nodeId} has files of a deleted index named ${index.name}`;
     const remedy = `; stop ${nodeId}, delete these files, and start it again`;
     return keepsFiles ? staleFiles(`${text}${remedy}`) : { ...staleFiles(text), isBrief: true };
@@ -237,6 +237,11 @@ export function decideStaleFiles(question: NodeQuestion): Decision {
     return staleFiles(`${nodeId} has files of an earlier copy of this shard`);
   }
   return yes;
+}
+
+/** True if files of a deleted index do not keep a new one with its name from the node. */
+export function separatesIndices(node: NodeRecord): boolean {
+  return hasCapability(node, "peer_recovery") && hasCapability(node, "index_uuids");
 }
 
 function staleFiles(text: string): Decision {

@@ -69,6 +69,8 @@ export interface NodeLoad {
   readonly superseded: Set<string>;
   /** UUIDs of deleted indices whose files may be on the node, by index name. */
   readonly deleted: Map<string, Set<string>>;
+  /** UUIDs in `deleted` whose files the node must delete now. */
+  readonly deleting: Set<string>;
   readonly indices: Map<string, IndexLoad>;
   copies: number;
   primaries: number;
@@ -386,9 +388,11 @@ export class ClusterView {
     }
   }
 
-  #countTombstone({ indexUuid, indexName, holders }: Tombstone, sign: 1 | -1): void {
+  #countTombstone({ indexUuid, indexName, holders, kept }: Tombstone, sign: 1 | -1): void {
     for (const nodeId of Object.keys(holders)) {
-      const { deleted } = this.#own(nodeId);
+      const { deleted, deleting } = this.#own(nodeId);
+      if (sign > 0 && kept === undefined) deleting.add(indexUuid);
+      else deleting.delete(indexUuid);
       const uuids = deleted.get(indexName) ?? new Set<string>();
       if (sign > 0) uuids.add(indexUuid);
       else uuids.delete(indexUuid);
@@ -569,6 +573,7 @@ function emptyLoad(): NodeLoad {
     returning: new Set(),
     superseded: new Set(),
     deleted: new Map(),
+    deleting: new Set(),
     indices: new Map(),
     copies: 0,
     primaries: 0,
@@ -593,6 +598,7 @@ function clonedLoad(load: NodeLoad): NodeLoad {
     returning: new Set(load.returning),
     superseded: new Set(load.superseded),
     deleted: new Map([...load.deleted].map(([name, uuids]) => [name, new Set(uuids)])),
+    deleting: new Set(load.deleting),
     indices: new Map(load.indices),
     incoming: new Set(load.incoming),
     leaving: new Set(load.leaving),

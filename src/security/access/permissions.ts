@@ -18,10 +18,11 @@ export const grpcPermissions: ReadonlyMap<string, Permission> = new Map([
   ...below("quidditch.master.AllocationAdmin", {
     read: `ListNodeIntents WatchDrain SafeToRestart ExplainShard PlanAllocation ListMoves
       GetClusterSettings ListDataNodes ListIndices ListRecoveries
-      ListShardFigures`,
+      ListShardFigures ListSettingsHistory ListDeletedIndices`,
     index: "OpenIndex CloseIndex",
     operate: `SetNodeIntent ClearNodeIntent Reroute RetryFailed ApplyPlan UpdateClusterSettings
-      RemoveNode AdoptIndex DiscardIndex`,
+      RemoveNode AdoptIndex DiscardIndex SetExpiringSettings RevertSettings UndeleteIndex
+      PurgeIndex`,
   }),
   ...below("quidditch.master.AdminService", {
     read: "ListMembers ListFindings GetUpgrade",

@@ -305,6 +305,7 @@ function bury(draft: Draft, { name, uuid, shards }: IndexDiscard): void {
     holders.set(nodeId, sortedNumbers(new Set([...(holders.get(nodeId) ?? []), shard])));
   }
   draft.setTombstone(uuid, {
+    ...known,
     indexUuid: uuid,
     indexName: name,
     deletedAtMs: known?.deletedAtMs ?? draft.context.nowMs,

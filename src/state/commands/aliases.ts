@@ -4,7 +4,7 @@
  */
 import { counted } from "../../base/counted.js";
 import { boolean, list, object, oneOf, string, union, type Codec } from "../codec.js";
-import { sortedRecord, type Draft } from "../draft.js";
+import { deleteBlock, sortedRecord, type Draft } from "../draft.js";
 import { indexNamesOfAlias } from "../health.js";
 import { limits } from "../limits.js";
 import {
@@ -161,7 +161,9 @@ function changeAliases(draft: Draft, { actions }: IndexAliases): CommandResult {
   const plan: Plan = new Map();
   for (const action of actions) {
     if (action.action !== "removeIndex") continue;
-    if (!before.indices.has(action.indexName)) return rejected(indexNotFound(action.indexName));
+    const index = before.indices.get(action.indexName);
+    const why = index === undefined ? indexNotFound(action.indexName) : deleteBlock(before, index);
+    if (why !== undefined) return rejected(why);
     plan.set(action.indexName, undefined);
   }
   const added = new Set<string>();

@@ -1,12 +1,10 @@
 /** Commands for the cluster as a whole. */
-import { counted } from "../../base/counted.js";
-import { clusterSettingProblem, clusterSettingsConflict } from "../allocation-settings.js";
-import { natural, oneOf, optional, record, string, stringOrNull, type Codec } from "../codec.js";
-import { patchRecord, type Draft } from "../draft.js";
+import { natural, oneOf, optional, string, type Codec } from "../codec.js";
+import type { Draft } from "../draft.js";
 import { limits } from "../limits.js";
 import { homeOf, housed, type Home } from "../model.js";
 import { done, rejected, rejection, type CommandResult } from "../outcome.js";
-import { integerProblem, recordProblem, settingsProblem, wordProblem } from "../validation.js";
+import { integerProblem, wordProblem } from "../validation.js";
 import { featureVersionProblem, introducedBy } from "../versions.js";
 import type { CommandTable } from "./definition.js";
 
@@ -40,12 +38,6 @@ export interface ClusterBackedUp {
   readonly version: number;
 }
 
-/** Sets cluster settings by flat name. Null removes a setting. */
-export interface ClusterSettingsUpdate {
-  readonly kind: "cluster.settings";
-  readonly changes: Readonly<Record<string, string | null>>;
-}
-
 /** A member that does not support the feature version must stop, so it does not decode it. */
 const featureVersion: Codec<number> = {
   encode: (version) => natural.encode(version),
@@ -56,7 +48,7 @@ const featureVersion: Codec<number> = {
 };
 
 export const clusterCommands: CommandTable<
-  ClusterInit | ClusterUpgrade | ClusterMove | ClusterBackedUp | ClusterSettingsUpdate
+  ClusterInit | ClusterUpgrade | ClusterMove | ClusterBackedUp
 > = {
   "cluster.init": {
     codec: {
@@ -99,15 +91,6 @@ export const clusterCommands: CommandTable<
     apply: recordBackup,
     since: introducedBy("backups", "recording a backup"),
   },
-  "cluster.settings": {
-    codec: { changes: record(stringOrNull) },
-    validate: ({ changes }, version) =>
-      recordProblem("cluster settings", changes, {
-        count: limits.settingsCountMax,
-        valueLength: limits.settingValueLengthMax,
-      }) ?? settingsProblem(changes, (key, value) => clusterSettingProblem(key, value, version)),
-    apply: changeSettings,
-  },
 };
 
 /** A repeated command with the same UUID changes nothing. */
@@ -135,22 +118,5 @@ function recordBackup(draft: Draft, { version }: ClusterBackedUp): CommandResult
   if (before.backups.some((backup) => backup.version === version)) return done();
   const backups = [...before.backups, { version, atMs: context.nowMs }];
   draft.setBackups(backups.slice(-limits.backupsCountMax));
-  return done();
-}
-
-function changeSettings(draft: Draft, { changes }: ClusterSettingsUpdate): CommandResult {
-  const settings = patchRecord(draft.before.settings, changes);
-  if (settings === undefined) return done();
-  const count = Object.keys(settings).length;
-  const limit = limits.settingsCountMax;
-  if (count > limit) {
-    const text =
-      `the cluster would have ${counted(count, "setting")}, more than ${String(limit)}; ` +
-      "remove some by setting them to null";
-    return rejected(rejection("limit_exceeded", text, { count, limit }));
-  }
-  const conflict = clusterSettingsConflict(settings);
-  if (conflict !== undefined) return rejected(rejection("invalid_argument", conflict));
-  draft.setSettings(settings);
   return done();
 }

@@ -1,4 +1,4 @@
-/** Commands that create, change and delete indices. */
+/** Commands that create and change indices. */
 import { counted } from "../../base/counted.js";
 import {
   delayedTimeoutDefaultMs,
@@ -81,10 +81,6 @@ export interface IndexCreate extends NewIndex {
   readonly rollover?: Rollover;
 }
 
-export interface IndexDelete extends IndexTarget {
-  readonly kind: "index.delete";
-}
-
 /** Omitted settings stay unchanged. */
 export interface IndexSettingsPatch {
   readonly numberOfReplicas?: number;
@@ -133,9 +129,7 @@ const patchCodec: Codec<IndexSettingsPatch> = object<IndexSettingsPatch>({
   custom: optional(record(stringOrNull)),
 });
 
-export const indexCommands: CommandTable<
-  IndexCreate | IndexDelete | IndexSettingsUpdate | IndexStateSet
-> = {
+export const indexCommands: CommandTable<IndexCreate | IndexSettingsUpdate | IndexStateSet> = {
   "index.create": {
     codec: {
       ...newIndexFields,
@@ -151,16 +145,6 @@ export const indexCommands: CommandTable<
       (places && upgradeNeeded(state, "emptyReplicas", "an index that is placed at once")) ??
       (aliasOptions && upgradeNeeded(state, "aliases", "an alias with more than a filter")) ??
       exactMappingsProblem(state, mappings),
-  },
-  "index.delete": {
-    codec: { name: string, ...precondition },
-    validate: indexTargetProblem,
-    apply: (draft, command) => {
-      const found = findIndex(draft, command);
-      if (!found.found) return rejected(found.why);
-      draft.deleteIndex(found.index);
-      return done(found.index.uuid);
-    },
   },
   "index.settings": {
     codec: { name: string, patch: patchCodec, ...precondition },

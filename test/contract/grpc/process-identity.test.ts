@@ -34,7 +34,7 @@ describe("a process", () => {
   });
 
   it("registers again once the cluster has the feature version for its capabilities", async () => {
-    const able = { ...registration, capabilities: ["empty_replicas", "fencing"] };
+    const able = { ...registration, capabilities: ["empty_replicas", "fencing", "index_uuids"] };
     const capabilities = (): unknown => harness.controlPlane.state.nodes.get("n1")?.capabilities;
     const heartbeat = { node_id: "n1", process_uuid: "first" };
     const isAcknowledged = async (): Promise<unknown> =>
@@ -42,11 +42,16 @@ describe("a process", () => {
     await harness.ok("RegisterNode", able);
     expect(capabilities()).toEqual(["fencing"]);
     expect(await isAcknowledged()).toBe(true);
+    harness.controlPlane.accept({ kind: "cluster.upgrade", featureVersion: 9 });
+    expect(await isAcknowledged()).toBe(false);
+    await harness.ok("RegisterNode", able);
+    expect(capabilities()).toEqual(["empty_replicas", "fencing"]);
+    expect(await isAcknowledged()).toBe(true);
     const upgrade = { kind: "cluster.upgrade", featureVersion: featureVersionMax } as const;
     harness.controlPlane.accept(upgrade);
     expect(await isAcknowledged()).toBe(false);
     await harness.ok("RegisterNode", able);
-    expect(capabilities()).toEqual(["empty_replicas", "fencing"]);
+    expect(capabilities()).toEqual(able.capabilities);
     expect(await isAcknowledged()).toBe(true);
     // A node without the capability is not affected.
     await harness.ok("RegisterNode", registration);

@@ -77,6 +77,8 @@ describe("recorded commands", () => {
   it("include every command and every record", () => {
     expect([...accepted].sort()).toEqual(Object.keys(commandArbitraries).sort());
     const maps = ["index", "intent", "move", "node", "shard", "template", "token", "tombstone"];
-    expect([...itemKinds].sort()).toEqual([...maps, "backups", "meta", "settings"].sort());
+    expect([...itemKinds].sort()).toEqual(
+      [...maps, "backups", "meta", "settings", "settings-history"].sort(),
+    );
   });
 });

@@ -155,5 +155,6 @@ export function pictureOf(
     maybeOrdered: (allocationId) => more.ordered?.includes(allocationId) ?? true,
     showsFilesOf: () => more.showsFiles ?? false,
     isIdle: (allocationId) => more.idle?.includes(allocationId) === true,
+    isFullOfDeleted: () => false,
   };
 }

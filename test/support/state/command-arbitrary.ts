@@ -33,6 +33,7 @@ const is = <const T>(value: T): Arbitrary<T> => fc.constant(value);
 const precondition = { expectedVersion: count, expectedUuid: text };
 const ref = { indexName: text, indexUuid: text, shard: count };
 const intent = fc.constantFrom("drain", "exclude", "restart", "replace");
+const author = fc.record({ owner: text, origin: text });
 const process = fc.record({ nodeId: text, processUuid: text });
 const compression = fc.record({ codec: text, level: fc.maxSafeInteger() });
 const tiering = fc.record({ defaultTier: text, tierRules: record(text) });
@@ -114,10 +115,18 @@ export const commandArbitraries: {
     to: fc.constantFrom("raft", "kubernetes"),
   }),
   "cluster.backedUp": fc.record({ kind: is("cluster.backedUp"), version: count }),
-  "cluster.settings": fc.record({
-    kind: is("cluster.settings"),
-    changes: record(fc.option(text)),
+  "cluster.settings": fields(
+    { kind: is("cluster.settings"), changes: record(fc.option(text)) },
+    { author, expiresInMs: count },
+  ),
+  "cluster.revertSettings": fc.record({
+    kind: is("cluster.revertSettings"),
+    version: count,
+    author,
   }),
+  "cluster.expireSettings": fc.record({ kind: is("cluster.expireSettings"), untilMs: count }),
+  "index.undelete": fc.record({ kind: is("index.undelete"), uuid: text, withoutAliases: flag }),
+  "index.purge": fc.record({ kind: is("index.purge"), uuids: few(text) }),
   "node.register": fc.record({
     kind: is("node.register"),
     nodeId: text,

@@ -72,6 +72,7 @@ const finalCommands: readonly (readonly [line: string, question: RegExp])[] = [
   ["upgrade finish", /^Older releases cannot read .*Finish the upgrade/],
   ["node rollout --timeout 1s false {node}", /^Restart 2 data nodes/],
   ["index delete logs", /^Delete index logs and all its documents/],
+  ["index purge old", /^Permanently delete the documents of the deleted index old/],
   ["index adopt old --shards 1 --accept-data-loss", /^Create index old, even if documents are/],
   ["index discard old n1 --accept-data-loss", /^Delete the dangling shards of old on n1/],
   ["shard allocate-empty-primary logs 0 n2 --accept-data-loss", /lose all its documents/],

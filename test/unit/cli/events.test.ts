@@ -4,7 +4,7 @@ import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { runAdmin } from "../../support/cli/run-admin.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { systemClock } from "../../../src/host/system-clock.js";
-import type { ClusterSettingsUpdate } from "../../../src/state/commands/cluster.js";
+import type { ClusterSettingsUpdate } from "../../../src/state/commands/settings.js";
 import type { TemplateSet } from "../../../src/state/commands/templates.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { AllocationScene } from "../../support/api/allocation-scene.js";

@@ -57,7 +57,8 @@ describe("cluster.move", () => {
     expect(cluster.rejects(settings, "wrong_state").details).toEqual({ home: "raft" });
     cluster.home = "raft";
     cluster.ok({ kind: "cluster.settings", changes: { a: null } });
-    expect(cluster.state).toEqual({ ...founded().state, version: 5 });
+    const { settingsHistory } = cluster.state;
+    expect(cluster.state).toEqual({ ...founded().state, version: 5, settingsHistory });
   });
 
   it("is taken back by the leader that closed it", () => {

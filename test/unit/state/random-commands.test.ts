@@ -35,6 +35,7 @@ import {
   indexSettings,
   intentSet,
   nodeRegister,
+  tokenSet,
 } from "../../support/state/commands.js";
 import { TestCluster, type Decision } from "../../support/state/test-cluster.js";
 import { textHash } from "../../support/state/text-hash.js";
@@ -59,6 +60,8 @@ const stepKinds = [
   "create",
   "adopt",
   "delete",
+  "undelete",
+  "purge",
   "replicas",
   "assign",
   "assignAll",
@@ -290,7 +293,7 @@ function adoptionOf(cluster: TestCluster, step: Step): Command {
   return indexAdopt(name, [], { settings, shards: places, uuid: uuid ?? "u" });
 }
 
-function indexStep(step: Step): Command | undefined {
+function indexStep(cluster: TestCluster, step: Step): Command | undefined {
   const name = pick(indexNames, step.b) ?? "logs";
   switch (step.kind) {
     case "create": {
@@ -299,6 +302,12 @@ function indexStep(step: Step): Command | undefined {
     }
     case "delete":
       return { kind: "index.delete", name };
+    case "undelete":
+    case "purge": {
+      const uuid = pick(cluster.state.tombstones.sortedValues(), step.c)?.indexUuid ?? "none";
+      if (step.kind === "purge") return { kind: "index.purge", uuids: [uuid] };
+      return { kind: "index.undelete", uuid, withoutAliases: step.a > 5 };
+    }
     case "replicas":
       return { kind: "index.settings", name, patch: { numberOfReplicas: step.c % 4 } };
     case "close":
@@ -358,7 +367,7 @@ function* commandsOf(cluster: TestCluster, step: Step): Generator<Command | unde
     const subject = subjectOf(cluster, step);
     const shardStep = shardSteps[step.kind];
     yield shardStep === undefined
-      ? (nodeStep(cluster, step) ?? indexStep(step))
+      ? (nodeStep(cluster, step) ?? indexStep(cluster, step))
       : subject && shardStep(subject);
     return undefined;
   }
@@ -416,6 +425,7 @@ describe("random histories", () => {
         cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c" });
         cluster.ok({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
         cluster.startedIndex("logs", 1, 2);
+        cluster.ok(tokenSet("t0", "0"));
         for (const step of steps) {
           for (const command of commandsOf(cluster, step)) {
             if (command === undefined) continue;
@@ -435,7 +445,7 @@ describe("random histories", () => {
         expect(hashState(decoded.state, textHash)).toBe(hashState(cluster.state, textHash));
         expect(clusterHealth(decoded.state)).toEqual(clusterHealth(cluster.state));
       }),
-      { numRuns: 120, seed: 4714 },
+      { numRuns: 140, seed: 4714 },
     );
   }, 60_000);
 
@@ -449,7 +459,14 @@ describe("random histories", () => {
 
   it("take and refuse each command about names", () => {
     const kinds = ["index.aliases", "index.mappings", "template.set", "template.delete"] as const;
-    for (const kind of [...kinds, "token.set", "token.delete", "index.adopt", "index.discard"]) {
+    for (const kind of [
+      ...kinds,
+      "token.set",
+      "token.delete",
+      "index.adopt",
+      "index.discard",
+      "index.undelete",
+    ]) {
       expect([...outcomes]).toEqual(expect.arrayContaining([`${kind} taken`, `${kind} refused`]));
     }
   });

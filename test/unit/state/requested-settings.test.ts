@@ -16,8 +16,10 @@ import {
 import {
   allocationSettings,
   indexAllocationSettings,
+  keepDeletedMs,
   replaceLostMastersAfterMs,
 } from "../../../src/state/allocation-settings.js";
+import { deleteBlock } from "../../../src/state/draft.js";
 import type { ClusterState } from "../../../src/state/model.js";
 import { settingFamilies, type OwnedSetting } from "../../../src/state/settings-table.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
@@ -48,6 +50,7 @@ function goesBy(state: ClusterState): string {
       ...[isWriteBlocked(index), numberOfReplicas, tiering, delayedTimeoutMs],
       ...[state.settings["action.destructive_requires_name"] === "true"],
       ...[defaultReplicas(state, ""), replaceLostMastersAfterMs(state.settings)],
+      ...[keepDeletedMs(state.settings), deleteBlock(state, index)],
     ],
     plain,
   );

@@ -12,7 +12,7 @@ import { changeRoute, type ApiRoute, type ChangeRequest, type HttpDeps } from ".
 import { flag, listOf, object, responseBody, text } from "../schema.js";
 import { noSettings } from "./index-settings.js";
 
-const blocks = ["metadata", "read", "read_only", "write"] as const;
+const blocks = ["delete", "metadata", "read", "read_only", "write"] as const;
 
 export const indexBlockRoutes: readonly ApiRoute[] = [
   changeRoute({

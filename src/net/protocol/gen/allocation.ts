@@ -34,6 +34,7 @@ import type { DanglingShard as _quidditch_master_DanglingShard, DanglingShard__O
 import type { DataNode as _quidditch_master_DataNode, DataNode__Output as _quidditch_master_DataNode__Output } from './quidditch/master/DataNode.js';
 import type { DeleteIndexRequest as _quidditch_master_DeleteIndexRequest, DeleteIndexRequest__Output as _quidditch_master_DeleteIndexRequest__Output } from './quidditch/master/DeleteIndexRequest.js';
 import type { DeleteIndexResponse as _quidditch_master_DeleteIndexResponse, DeleteIndexResponse__Output as _quidditch_master_DeleteIndexResponse__Output } from './quidditch/master/DeleteIndexResponse.js';
+import type { DeletedIndex as _quidditch_master_DeletedIndex, DeletedIndex__Output as _quidditch_master_DeletedIndex__Output } from './quidditch/master/DeletedIndex.js';
 import type { DiscardIndexRequest as _quidditch_master_DiscardIndexRequest, DiscardIndexRequest__Output as _quidditch_master_DiscardIndexRequest__Output } from './quidditch/master/DiscardIndexRequest.js';
 import type { DiscardIndexResponse as _quidditch_master_DiscardIndexResponse, DiscardIndexResponse__Output as _quidditch_master_DiscardIndexResponse__Output } from './quidditch/master/DiscardIndexResponse.js';
 import type { DiscardedShard as _quidditch_master_DiscardedShard, DiscardedShard__Output as _quidditch_master_DiscardedShard__Output } from './quidditch/master/DiscardedShard.js';
@@ -58,6 +59,8 @@ import type { LastingChange as _quidditch_master_LastingChange, LastingChange__O
 import type { LeavingCopy as _quidditch_master_LeavingCopy, LeavingCopy__Output as _quidditch_master_LeavingCopy__Output } from './quidditch/master/LeavingCopy.js';
 import type { ListDataNodesRequest as _quidditch_master_ListDataNodesRequest, ListDataNodesRequest__Output as _quidditch_master_ListDataNodesRequest__Output } from './quidditch/master/ListDataNodesRequest.js';
 import type { ListDataNodesResponse as _quidditch_master_ListDataNodesResponse, ListDataNodesResponse__Output as _quidditch_master_ListDataNodesResponse__Output } from './quidditch/master/ListDataNodesResponse.js';
+import type { ListDeletedIndicesRequest as _quidditch_master_ListDeletedIndicesRequest, ListDeletedIndicesRequest__Output as _quidditch_master_ListDeletedIndicesRequest__Output } from './quidditch/master/ListDeletedIndicesRequest.js';
+import type { ListDeletedIndicesResponse as _quidditch_master_ListDeletedIndicesResponse, ListDeletedIndicesResponse__Output as _quidditch_master_ListDeletedIndicesResponse__Output } from './quidditch/master/ListDeletedIndicesResponse.js';
 import type { ListIndicesRequest as _quidditch_master_ListIndicesRequest, ListIndicesRequest__Output as _quidditch_master_ListIndicesRequest__Output } from './quidditch/master/ListIndicesRequest.js';
 import type { ListIndicesResponse as _quidditch_master_ListIndicesResponse, ListIndicesResponse__Output as _quidditch_master_ListIndicesResponse__Output } from './quidditch/master/ListIndicesResponse.js';
 import type { ListMovesRequest as _quidditch_master_ListMovesRequest, ListMovesRequest__Output as _quidditch_master_ListMovesRequest__Output } from './quidditch/master/ListMovesRequest.js';
@@ -66,6 +69,8 @@ import type { ListNodeIntentsRequest as _quidditch_master_ListNodeIntentsRequest
 import type { ListNodeIntentsResponse as _quidditch_master_ListNodeIntentsResponse, ListNodeIntentsResponse__Output as _quidditch_master_ListNodeIntentsResponse__Output } from './quidditch/master/ListNodeIntentsResponse.js';
 import type { ListRecoveriesRequest as _quidditch_master_ListRecoveriesRequest, ListRecoveriesRequest__Output as _quidditch_master_ListRecoveriesRequest__Output } from './quidditch/master/ListRecoveriesRequest.js';
 import type { ListRecoveriesResponse as _quidditch_master_ListRecoveriesResponse, ListRecoveriesResponse__Output as _quidditch_master_ListRecoveriesResponse__Output } from './quidditch/master/ListRecoveriesResponse.js';
+import type { ListSettingsHistoryRequest as _quidditch_master_ListSettingsHistoryRequest, ListSettingsHistoryRequest__Output as _quidditch_master_ListSettingsHistoryRequest__Output } from './quidditch/master/ListSettingsHistoryRequest.js';
+import type { ListSettingsHistoryResponse as _quidditch_master_ListSettingsHistoryResponse, ListSettingsHistoryResponse__Output as _quidditch_master_ListSettingsHistoryResponse__Output } from './quidditch/master/ListSettingsHistoryResponse.js';
 import type { ListShardFiguresRequest as _quidditch_master_ListShardFiguresRequest, ListShardFiguresRequest__Output as _quidditch_master_ListShardFiguresRequest__Output } from './quidditch/master/ListShardFiguresRequest.js';
 import type { ListShardFiguresResponse as _quidditch_master_ListShardFiguresResponse, ListShardFiguresResponse__Output as _quidditch_master_ListShardFiguresResponse__Output } from './quidditch/master/ListShardFiguresResponse.js';
 import type { MasterNode as _quidditch_master_MasterNode, MasterNode__Output as _quidditch_master_MasterNode__Output } from './quidditch/master/MasterNode.js';
@@ -85,12 +90,15 @@ import type { NodeStats as _quidditch_master_NodeStats, NodeStats__Output as _qu
 import type { NodeWeights as _quidditch_master_NodeWeights, NodeWeights__Output as _quidditch_master_NodeWeights__Output } from './quidditch/master/NodeWeights.js';
 import type { OpenIndexRequest as _quidditch_master_OpenIndexRequest, OpenIndexRequest__Output as _quidditch_master_OpenIndexRequest__Output } from './quidditch/master/OpenIndexRequest.js';
 import type { OpenIndexResponse as _quidditch_master_OpenIndexResponse, OpenIndexResponse__Output as _quidditch_master_OpenIndexResponse__Output } from './quidditch/master/OpenIndexResponse.js';
+import type { PastSettingChange as _quidditch_master_PastSettingChange, PastSettingChange__Output as _quidditch_master_PastSettingChange__Output } from './quidditch/master/PastSettingChange.js';
 import type { PlanAllocationRequest as _quidditch_master_PlanAllocationRequest, PlanAllocationRequest__Output as _quidditch_master_PlanAllocationRequest__Output } from './quidditch/master/PlanAllocationRequest.js';
 import type { PlanAllocationResponse as _quidditch_master_PlanAllocationResponse, PlanAllocationResponse__Output as _quidditch_master_PlanAllocationResponse__Output } from './quidditch/master/PlanAllocationResponse.js';
 import type { PlanRound as _quidditch_master_PlanRound, PlanRound__Output as _quidditch_master_PlanRound__Output } from './quidditch/master/PlanRound.js';
 import type { PlanStep as _quidditch_master_PlanStep, PlanStep__Output as _quidditch_master_PlanStep__Output } from './quidditch/master/PlanStep.js';
 import type { PlannedNode as _quidditch_master_PlannedNode, PlannedNode__Output as _quidditch_master_PlannedNode__Output } from './quidditch/master/PlannedNode.js';
 import type { PlannedUnassigned as _quidditch_master_PlannedUnassigned, PlannedUnassigned__Output as _quidditch_master_PlannedUnassigned__Output } from './quidditch/master/PlannedUnassigned.js';
+import type { PurgeIndexRequest as _quidditch_master_PurgeIndexRequest, PurgeIndexRequest__Output as _quidditch_master_PurgeIndexRequest__Output } from './quidditch/master/PurgeIndexRequest.js';
+import type { PurgeIndexResponse as _quidditch_master_PurgeIndexResponse, PurgeIndexResponse__Output as _quidditch_master_PurgeIndexResponse__Output } from './quidditch/master/PurgeIndexResponse.js';
 import type { RebalanceShardsRequest as _quidditch_master_RebalanceShardsRequest, RebalanceShardsRequest__Output as _quidditch_master_RebalanceShardsRequest__Output } from './quidditch/master/RebalanceShardsRequest.js';
 import type { RebalanceShardsResponse as _quidditch_master_RebalanceShardsResponse, RebalanceShardsResponse__Output as _quidditch_master_RebalanceShardsResponse__Output } from './quidditch/master/RebalanceShardsResponse.js';
 import type { Recovery as _quidditch_master_Recovery, Recovery__Output as _quidditch_master_Recovery__Output } from './quidditch/master/Recovery.js';
@@ -108,9 +116,11 @@ import type { RerouteRequest as _quidditch_master_RerouteRequest, RerouteRequest
 import type { RerouteResponse as _quidditch_master_RerouteResponse, RerouteResponse__Output as _quidditch_master_RerouteResponse__Output } from './quidditch/master/RerouteResponse.js';
 import type { RetryFailedRequest as _quidditch_master_RetryFailedRequest, RetryFailedRequest__Output as _quidditch_master_RetryFailedRequest__Output } from './quidditch/master/RetryFailedRequest.js';
 import type { RetryFailedResponse as _quidditch_master_RetryFailedResponse, RetryFailedResponse__Output as _quidditch_master_RetryFailedResponse__Output } from './quidditch/master/RetryFailedResponse.js';
+import type { RevertSettingsRequest as _quidditch_master_RevertSettingsRequest, RevertSettingsRequest__Output as _quidditch_master_RevertSettingsRequest__Output } from './quidditch/master/RevertSettingsRequest.js';
 import type { RoutingTable as _quidditch_master_RoutingTable, RoutingTable__Output as _quidditch_master_RoutingTable__Output } from './quidditch/master/RoutingTable.js';
 import type { SafeToRestartRequest as _quidditch_master_SafeToRestartRequest, SafeToRestartRequest__Output as _quidditch_master_SafeToRestartRequest__Output } from './quidditch/master/SafeToRestartRequest.js';
 import type { SafeToRestartResponse as _quidditch_master_SafeToRestartResponse, SafeToRestartResponse__Output as _quidditch_master_SafeToRestartResponse__Output } from './quidditch/master/SafeToRestartResponse.js';
+import type { SetExpiringSettingsRequest as _quidditch_master_SetExpiringSettingsRequest, SetExpiringSettingsRequest__Output as _quidditch_master_SetExpiringSettingsRequest__Output } from './quidditch/master/SetExpiringSettingsRequest.js';
 import type { SetNodeIntentRequest as _quidditch_master_SetNodeIntentRequest, SetNodeIntentRequest__Output as _quidditch_master_SetNodeIntentRequest__Output } from './quidditch/master/SetNodeIntentRequest.js';
 import type { SetNodeIntentResponse as _quidditch_master_SetNodeIntentResponse, SetNodeIntentResponse__Output as _quidditch_master_SetNodeIntentResponse__Output } from './quidditch/master/SetNodeIntentResponse.js';
 import type { SettingChange as _quidditch_master_SettingChange, SettingChange__Output as _quidditch_master_SettingChange__Output } from './quidditch/master/SettingChange.js';
@@ -124,6 +134,8 @@ import type { ShardRouting as _quidditch_master_ShardRouting, ShardRouting__Outp
 import type { StuckCopy as _quidditch_master_StuckCopy, StuckCopy__Output as _quidditch_master_StuckCopy__Output } from './quidditch/master/StuckCopy.js';
 import type { SwapPrimaryCommand as _quidditch_master_SwapPrimaryCommand, SwapPrimaryCommand__Output as _quidditch_master_SwapPrimaryCommand__Output } from './quidditch/master/SwapPrimaryCommand.js';
 import type { TieringSettings as _quidditch_master_TieringSettings, TieringSettings__Output as _quidditch_master_TieringSettings__Output } from './quidditch/master/TieringSettings.js';
+import type { UndeleteIndexRequest as _quidditch_master_UndeleteIndexRequest, UndeleteIndexRequest__Output as _quidditch_master_UndeleteIndexRequest__Output } from './quidditch/master/UndeleteIndexRequest.js';
+import type { UndeleteIndexResponse as _quidditch_master_UndeleteIndexResponse, UndeleteIndexResponse__Output as _quidditch_master_UndeleteIndexResponse__Output } from './quidditch/master/UndeleteIndexResponse.js';
 import type { UnregisterNodeRequest as _quidditch_master_UnregisterNodeRequest, UnregisterNodeRequest__Output as _quidditch_master_UnregisterNodeRequest__Output } from './quidditch/master/UnregisterNodeRequest.js';
 import type { UnregisterNodeResponse as _quidditch_master_UnregisterNodeResponse, UnregisterNodeResponse__Output as _quidditch_master_UnregisterNodeResponse__Output } from './quidditch/master/UnregisterNodeResponse.js';
 import type { UnservedCopy as _quidditch_master_UnservedCopy, UnservedCopy__Output as _quidditch_master_UnservedCopy__Output } from './quidditch/master/UnservedCopy.js';
@@ -183,6 +195,7 @@ export interface ProtoGrpcType {
       DataNode: MessageTypeDefinition<_quidditch_master_DataNode, _quidditch_master_DataNode__Output>
       DeleteIndexRequest: MessageTypeDefinition<_quidditch_master_DeleteIndexRequest, _quidditch_master_DeleteIndexRequest__Output>
       DeleteIndexResponse: MessageTypeDefinition<_quidditch_master_DeleteIndexResponse, _quidditch_master_DeleteIndexResponse__Output>
+      DeletedIndex: MessageTypeDefinition<_quidditch_master_DeletedIndex, _quidditch_master_DeletedIndex__Output>
       DiscardIndexRequest: MessageTypeDefinition<_quidditch_master_DiscardIndexRequest, _quidditch_master_DiscardIndexRequest__Output>
       DiscardIndexResponse: MessageTypeDefinition<_quidditch_master_DiscardIndexResponse, _quidditch_master_DiscardIndexResponse__Output>
       DiscardedShard: MessageTypeDefinition<_quidditch_master_DiscardedShard, _quidditch_master_DiscardedShard__Output>
@@ -207,6 +220,8 @@ export interface ProtoGrpcType {
       LeavingCopy: MessageTypeDefinition<_quidditch_master_LeavingCopy, _quidditch_master_LeavingCopy__Output>
       ListDataNodesRequest: MessageTypeDefinition<_quidditch_master_ListDataNodesRequest, _quidditch_master_ListDataNodesRequest__Output>
       ListDataNodesResponse: MessageTypeDefinition<_quidditch_master_ListDataNodesResponse, _quidditch_master_ListDataNodesResponse__Output>
+      ListDeletedIndicesRequest: MessageTypeDefinition<_quidditch_master_ListDeletedIndicesRequest, _quidditch_master_ListDeletedIndicesRequest__Output>
+      ListDeletedIndicesResponse: MessageTypeDefinition<_quidditch_master_ListDeletedIndicesResponse, _quidditch_master_ListDeletedIndicesResponse__Output>
       ListIndicesRequest: MessageTypeDefinition<_quidditch_master_ListIndicesRequest, _quidditch_master_ListIndicesRequest__Output>
       ListIndicesResponse: MessageTypeDefinition<_quidditch_master_ListIndicesResponse, _quidditch_master_ListIndicesResponse__Output>
       ListMovesRequest: MessageTypeDefinition<_quidditch_master_ListMovesRequest, _quidditch_master_ListMovesRequest__Output>
@@ -215,6 +230,8 @@ export interface ProtoGrpcType {
       ListNodeIntentsResponse: MessageTypeDefinition<_quidditch_master_ListNodeIntentsResponse, _quidditch_master_ListNodeIntentsResponse__Output>
       ListRecoveriesRequest: MessageTypeDefinition<_quidditch_master_ListRecoveriesRequest, _quidditch_master_ListRecoveriesRequest__Output>
       ListRecoveriesResponse: MessageTypeDefinition<_quidditch_master_ListRecoveriesResponse, _quidditch_master_ListRecoveriesResponse__Output>
+      ListSettingsHistoryRequest: MessageTypeDefinition<_quidditch_master_ListSettingsHistoryRequest, _quidditch_master_ListSettingsHistoryRequest__Output>
+      ListSettingsHistoryResponse: MessageTypeDefinition<_quidditch_master_ListSettingsHistoryResponse, _quidditch_master_ListSettingsHistoryResponse__Output>
       ListShardFiguresRequest: MessageTypeDefinition<_quidditch_master_ListShardFiguresRequest, _quidditch_master_ListShardFiguresRequest__Output>
       ListShardFiguresResponse: MessageTypeDefinition<_quidditch_master_ListShardFiguresResponse, _quidditch_master_ListShardFiguresResponse__Output>
       MasterNode: MessageTypeDefinition<_quidditch_master_MasterNode, _quidditch_master_MasterNode__Output>
@@ -237,12 +254,15 @@ export interface ProtoGrpcType {
       NodeWeights: MessageTypeDefinition<_quidditch_master_NodeWeights, _quidditch_master_NodeWeights__Output>
       OpenIndexRequest: MessageTypeDefinition<_quidditch_master_OpenIndexRequest, _quidditch_master_OpenIndexRequest__Output>
       OpenIndexResponse: MessageTypeDefinition<_quidditch_master_OpenIndexResponse, _quidditch_master_OpenIndexResponse__Output>
+      PastSettingChange: MessageTypeDefinition<_quidditch_master_PastSettingChange, _quidditch_master_PastSettingChange__Output>
       PlanAllocationRequest: MessageTypeDefinition<_quidditch_master_PlanAllocationRequest, _quidditch_master_PlanAllocationRequest__Output>
       PlanAllocationResponse: MessageTypeDefinition<_quidditch_master_PlanAllocationResponse, _quidditch_master_PlanAllocationResponse__Output>
       PlanRound: MessageTypeDefinition<_quidditch_master_PlanRound, _quidditch_master_PlanRound__Output>
       PlanStep: MessageTypeDefinition<_quidditch_master_PlanStep, _quidditch_master_PlanStep__Output>
       PlannedNode: MessageTypeDefinition<_quidditch_master_PlannedNode, _quidditch_master_PlannedNode__Output>
       PlannedUnassigned: MessageTypeDefinition<_quidditch_master_PlannedUnassigned, _quidditch_master_PlannedUnassigned__Output>
+      PurgeIndexRequest: MessageTypeDefinition<_quidditch_master_PurgeIndexRequest, _quidditch_master_PurgeIndexRequest__Output>
+      PurgeIndexResponse: MessageTypeDefinition<_quidditch_master_PurgeIndexResponse, _quidditch_master_PurgeIndexResponse__Output>
       RebalanceShardsRequest: MessageTypeDefinition<_quidditch_master_RebalanceShardsRequest, _quidditch_master_RebalanceShardsRequest__Output>
       RebalanceShardsResponse: MessageTypeDefinition<_quidditch_master_RebalanceShardsResponse, _quidditch_master_RebalanceShardsResponse__Output>
       Recovery: MessageTypeDefinition<_quidditch_master_Recovery, _quidditch_master_Recovery__Output>
@@ -260,9 +280,11 @@ export interface ProtoGrpcType {
       RerouteResponse: MessageTypeDefinition<_quidditch_master_RerouteResponse, _quidditch_master_RerouteResponse__Output>
       RetryFailedRequest: MessageTypeDefinition<_quidditch_master_RetryFailedRequest, _quidditch_master_RetryFailedRequest__Output>
       RetryFailedResponse: MessageTypeDefinition<_quidditch_master_RetryFailedResponse, _quidditch_master_RetryFailedResponse__Output>
+      RevertSettingsRequest: MessageTypeDefinition<_quidditch_master_RevertSettingsRequest, _quidditch_master_RevertSettingsRequest__Output>
       RoutingTable: MessageTypeDefinition<_quidditch_master_RoutingTable, _quidditch_master_RoutingTable__Output>
       SafeToRestartRequest: MessageTypeDefinition<_quidditch_master_SafeToRestartRequest, _quidditch_master_SafeToRestartRequest__Output>
       SafeToRestartResponse: MessageTypeDefinition<_quidditch_master_SafeToRestartResponse, _quidditch_master_SafeToRestartResponse__Output>
+      SetExpiringSettingsRequest: MessageTypeDefinition<_quidditch_master_SetExpiringSettingsRequest, _quidditch_master_SetExpiringSettingsRequest__Output>
       SetNodeIntentRequest: MessageTypeDefinition<_quidditch_master_SetNodeIntentRequest, _quidditch_master_SetNodeIntentRequest__Output>
       SetNodeIntentResponse: MessageTypeDefinition<_quidditch_master_SetNodeIntentResponse, _quidditch_master_SetNodeIntentResponse__Output>
       SettingChange: MessageTypeDefinition<_quidditch_master_SettingChange, _quidditch_master_SettingChange__Output>
@@ -276,6 +298,8 @@ export interface ProtoGrpcType {
       StuckCopy: MessageTypeDefinition<_quidditch_master_StuckCopy, _quidditch_master_StuckCopy__Output>
       SwapPrimaryCommand: MessageTypeDefinition<_quidditch_master_SwapPrimaryCommand, _quidditch_master_SwapPrimaryCommand__Output>
       TieringSettings: MessageTypeDefinition<_quidditch_master_TieringSettings, _quidditch_master_TieringSettings__Output>
+      UndeleteIndexRequest: MessageTypeDefinition<_quidditch_master_UndeleteIndexRequest, _quidditch_master_UndeleteIndexRequest__Output>
+      UndeleteIndexResponse: MessageTypeDefinition<_quidditch_master_UndeleteIndexResponse, _quidditch_master_UndeleteIndexResponse__Output>
       UnregisterNodeRequest: MessageTypeDefinition<_quidditch_master_UnregisterNodeRequest, _quidditch_master_UnregisterNodeRequest__Output>
       UnregisterNodeResponse: MessageTypeDefinition<_quidditch_master_UnregisterNodeResponse, _quidditch_master_UnregisterNodeResponse__Output>
       UnservedCopy: MessageTypeDefinition<_quidditch_master_UnservedCopy, _quidditch_master_UnservedCopy__Output>

@@ -1,5 +1,6 @@
 // Original file: proto/allocation.proto
 
+import type { Long } from '@grpc/proto-loader';
 
 export interface ClusterSetting {
   'key'?: (string);
@@ -7,6 +8,8 @@ export interface ClusterSetting {
   'default_value'?: (string);
   'is_set'?: (boolean);
   'is_known'?: (boolean);
+  'expires_at_ms'?: (number | string | Long);
+  '_expires_at_ms'?: "expires_at_ms";
 }
 
 export interface ClusterSetting__Output {
@@ -15,4 +18,6 @@ export interface ClusterSetting__Output {
   'default_value': (string);
   'is_set': (boolean);
   'is_known': (boolean);
+  'expires_at_ms'?: (number);
+  '_expires_at_ms'?: "expires_at_ms";
 }

@@ -4,8 +4,10 @@ import type { SettingChange as _quidditch_master_SettingChange, SettingChange__O
 
 export interface UpdateClusterSettingsRequest {
   'changes'?: (_quidditch_master_SettingChange)[];
+  'owner'?: (string);
 }
 
 export interface UpdateClusterSettingsRequest__Output {
   'changes': (_quidditch_master_SettingChange__Output)[];
+  'owner': (string);
 }

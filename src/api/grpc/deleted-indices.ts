@@ -1,0 +1,107 @@
+/** ListDeletedIndices, UndeleteIndex and PurgeIndex. */
+import { MasterError } from "../../base/errors.js";
+import type { DeletedIndex__Output as DeletedIndex } from "../../net/protocol/gen/quidditch/master/DeletedIndex.js";
+import type { ListDeletedIndicesRequest__Output } from "../../net/protocol/gen/quidditch/master/ListDeletedIndicesRequest.js";
+import type { ListDeletedIndicesResponse } from "../../net/protocol/gen/quidditch/master/ListDeletedIndicesResponse.js";
+import type { PurgeIndexRequest__Output } from "../../net/protocol/gen/quidditch/master/PurgeIndexRequest.js";
+import type { PurgeIndexResponse } from "../../net/protocol/gen/quidditch/master/PurgeIndexResponse.js";
+import type { UndeleteIndexRequest__Output } from "../../net/protocol/gen/quidditch/master/UndeleteIndexRequest.js";
+import type { UndeleteIndexResponse } from "../../net/protocol/gen/quidditch/master/UndeleteIndexResponse.js";
+import { keepDeletedMs } from "../../state/allocation-settings.js";
+import type { ClusterState } from "../../state/model.js";
+import { upgradeNeeded } from "../../state/versions.js";
+import type { CallContext } from "./call.js";
+import { requireText } from "./convert.js";
+import { writeOptions, type WriteDeps } from "./indices.js";
+
+export async function listDeletedIndices(
+  _request: ListDeletedIndicesRequest__Output,
+  context: CallContext,
+  deps: WriteDeps,
+): Promise<ListDeletedIndicesResponse> {
+  const { state } = await deps.reader.read("linearizable", writeOptions(context));
+  return { indices: deletedIndices(state), cluster_version: state.version };
+}
+
+export async function undeleteIndex(
+  request: UndeleteIndexRequest__Output,
+  context: CallContext,
+  deps: WriteDeps,
+): Promise<UndeleteIndexResponse> {
+  const [index, ...earlier] = await findDeleted(request.index, context, deps);
+  const { index_name: name, index_uuid: uuid } = index;
+  const { version } = await deps.writer.write(
+    { kind: "index.undelete", uuid, withoutAliases: request.without_aliases },
+    writeOptions(context),
+  );
+  const fields = { event: "index-undeleted", index: name, indexUuid: uuid, origin: context.origin };
+  deps.log.info(fields, "a deleted index was restored");
+  const warning =
+    `several deleted indices had the name [${name}], and the newest one was restored; to list ` +
+    "the others: `quidditch-admin index deleted`";
+  return { index, cluster_version: version, warnings: earlier.length > 0 ? [warning] : [] };
+}
+
+export async function purgeIndex(
+  request: PurgeIndexRequest__Output,
+  context: CallContext,
+  deps: WriteDeps,
+): Promise<PurgeIndexResponse> {
+  const [index, ...earlier] = await findDeleted(request.index, context, deps);
+  const { index_name: name, index_uuid: uuid } = index;
+  if (earlier.length > 0) {
+    const text =
+      `several deleted indices have the name [${name}]; give the UUID of one from ` +
+      "`quidditch-admin index deleted`";
+    throw new MasterError("invalid_argument", text, { index: name });
+  }
+  const command = { kind: "index.purge", uuids: [uuid] } as const;
+  const { version } = await deps.writer.write(command, writeOptions(context));
+  if (deps.controlPlane.local().state.indices.get(name)?.uuid === uuid) {
+    const text = `index [${name}] was restored in the meantime; nothing was purged`;
+    throw new MasterError("version_conflict", text, { index: name });
+  }
+  const fields = { event: "index-purged", index: name, indexUuid: uuid, origin: context.origin };
+  deps.log.info({ ...fields, why: "an operator requested it" }, "purging a deleted index");
+  return { index, cluster_version: version };
+}
+
+/** Returns the indices that can be restored, the last deleted one first. */
+export function deletedIndices({ tombstones, settings }: ClusterState): DeletedIndex[] {
+  const keepMs = keepDeletedMs(settings);
+  const found = [...tombstones.values()].flatMap(({ kept, deletedAtMs }) =>
+    kept === undefined ? [] : [{ kept, deletedAtMs }],
+  );
+  found.sort((a, b) => b.deletedAtMs - a.deletedAtMs || b.kept.version - a.kept.version);
+  return found.map(({ kept, deletedAtMs }) => ({
+    index_name: kept.name,
+    index_uuid: kept.uuid,
+    shards_count: kept.shards.length,
+    created_at_ms: kept.createdAtMs,
+    deleted_at_ms: deletedAtMs,
+    kept_until_ms: deletedAtMs + keepMs,
+  }));
+}
+
+/** @throws MasterError if no deleted index has this name or UUID. */
+async function findDeleted(
+  given: string,
+  context: CallContext,
+  deps: WriteDeps,
+): Promise<[DeletedIndex, ...DeletedIndex[]]> {
+  const index = requireText(given, "index");
+  const { state } = await deps.reader.read("linearizable", writeOptions(context));
+  const why = upgradeNeeded(state, "undelete", "keeping deleted indices");
+  if (why !== undefined) throw new MasterError(why.code, why.message, why.details);
+  const [first, ...others] = deletedIndices(state).filter(
+    (one) => one.index_name === index || one.index_uuid === index,
+  );
+  if (first !== undefined) return [first, ...others];
+  const reason = state.indices.has(index)
+    ? "the index with this name exists"
+    : "it was purged, or was never on a data node";
+  const text =
+    `deleted index not found: ${index}; ${reason}; to list the deleted indices: ` +
+    "`quidditch-admin index deleted`";
+  throw new MasterError("index_not_found", text, { index });
+}

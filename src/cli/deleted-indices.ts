@@ -1,0 +1,44 @@
+/** The commands `index deleted`, `index undelete` and `index purge`. */
+import type { DeletedIndex__Output } from "../net/protocol/gen/quidditch/master/DeletedIndex.js";
+import { callBudgetMs, changeCall, type CommandContext, confirmed, show, warn } from "./context.js";
+import { renderTable, timeText } from "./table.js";
+
+export async function listDeleted(context: CommandContext): Promise<void> {
+  const response = await context.client.look("ListDeletedIndices", {}, callBudgetMs(context));
+  show(response, () => tableOf(response.indices), context);
+}
+
+export async function undeleteIndex(
+  { index, withoutAliases }: { readonly index: string; readonly withoutAliases: boolean },
+  context: CommandContext,
+): Promise<void> {
+  const request = { index, without_aliases: withoutAliases };
+  const call = changeCall("index list", context);
+  const response = await context.client.change("UndeleteIndex", request, call);
+  const { index_name: name = index, deleted_at_ms: deletedAtMs = 0 } = response.index ?? {};
+  show(response, () => [`restored index ${name}, deleted at ${timeText(deletedAtMs)}`], context);
+  warn(response.warnings, context);
+}
+
+export async function purgeIndex(index: string, given: CommandContext): Promise<void> {
+  const question = `Permanently delete the documents of the deleted index ${index}?`;
+  const context = await confirmed(question, given, "nothing was purged");
+  const call = changeCall("index deleted", context);
+  const response = await context.client.change("PurgeIndex", { index }, call);
+  show(response, () => [`purged index ${response.index?.index_name ?? index}`], context);
+}
+
+function tableOf(indices: readonly DeletedIndex__Output[]): string[] {
+  if (indices.length === 0) return ["no deleted index can be restored"];
+  const titles = ["INDEX", "UUID", "SHARDS", "CREATED", "DELETED", "KEPT UNTIL"];
+  const rows = indices.map((index) => [
+    index.index_name,
+    index.index_uuid,
+    String(index.shards_count),
+    ...[index.created_at_ms, index.deleted_at_ms, index.kept_until_ms].map(timeText),
+  ]);
+  return renderTable(
+    titles.map((title) => ({ title, align: title === "SHARDS" ? "right" : "left" })),
+    rows,
+  );
+}

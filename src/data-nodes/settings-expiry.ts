@@ -1,0 +1,49 @@
+/** Proposes the expiry of cluster settings. */
+import { nextExpiryMs } from "../state/settings-history.js";
+import type { Session } from "./session.js";
+
+export type SettingsExpiryDeps = Pick<
+  Session,
+  "controlPlane" | "view" | "proposer" | "clock" | "log"
+>;
+
+export class SettingsExpiry {
+  readonly #deps: SettingsExpiryDeps;
+  /**
+   * Times of expiry with the same on the monotonic clock, so that a jump of the wall clock does not
+   * end a setting early.
+   */
+  #dueMs = new Map<number, number>();
+  #isProposed = false;
+
+  constructor(deps: SettingsExpiryDeps) {
+    this.#deps = deps;
+    // The clock of an earlier leader may have been ahead.
+    this.noteSettings(Math.min(deps.clock.wallMs(), deps.controlPlane.nowMs()));
+  }
+
+  noteSettings(timeMs: number = this.#deps.controlPlane.nowMs()): void {
+    const { view, clock } = this.#deps;
+    const times = Object.values(view.state.settingsHistory.expiries).map(({ atMs }) => atMs);
+    const nowMs = clock.monotonicMs();
+    this.#dueMs = new Map(
+      times.map((atMs) => [atMs, this.#dueMs.get(atMs) ?? nowMs + atMs - timeMs]),
+    );
+  }
+
+  run(nowMs: number): void {
+    if (this.#isProposed || this.#dueMs.size === 0) return;
+    const { view, controlPlane, proposer, log } = this.#deps;
+    const { settingsHistory } = view.state;
+    const untilMs = nextExpiryMs(settingsHistory);
+    if (nowMs < (this.#dueMs.get(untilMs) ?? Infinity) || controlPlane.nowMs() < untilMs) return;
+    const due = Object.entries(settingsHistory.expiries).filter(([, one]) => one.atMs === untilMs);
+    const keys = due.map(([key]) => key).join(" ");
+    log.info({ event: "cluster-settings-expired", keys }, "cluster settings have expired");
+    this.#isProposed = true;
+    const settle = (): void => {
+      this.#isProposed = false;
+    };
+    proposer.propose({ kind: "cluster.expireSettings", untilMs }).then(settle, settle);
+  }
+}

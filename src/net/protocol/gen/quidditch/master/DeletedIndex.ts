@@ -1,0 +1,21 @@
+// Original file: proto/allocation.proto
+
+import type { Long } from '@grpc/proto-loader';
+
+export interface DeletedIndex {
+  'index_name'?: (string);
+  'index_uuid'?: (string);
+  'shards_count'?: (number);
+  'created_at_ms'?: (number | string | Long);
+  'deleted_at_ms'?: (number | string | Long);
+  'kept_until_ms'?: (number | string | Long);
+}
+
+export interface DeletedIndex__Output {
+  'index_name': (string);
+  'index_uuid': (string);
+  'shards_count': (number);
+  'created_at_ms': (number);
+  'deleted_at_ms': (number);
+  'kept_until_ms': (number);
+}

@@ -1,0 +1,10 @@
+// Original file: proto/allocation.proto
+
+
+export interface PurgeIndexRequest {
+  'index'?: (string);
+}
+
+export interface PurgeIndexRequest__Output {
+  'index': (string);
+}

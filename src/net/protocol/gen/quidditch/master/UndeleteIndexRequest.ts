@@ -1,0 +1,12 @@
+// Original file: proto/allocation.proto
+
+
+export interface UndeleteIndexRequest {
+  'index'?: (string);
+  'without_aliases'?: (boolean);
+}
+
+export interface UndeleteIndexRequest__Output {
+  'index': (string);
+  'without_aliases': (boolean);
+}

@@ -1,0 +1,141 @@
+/**
+ * Commands that delete an index, restore it, and give up its files. The tombstone of a deleted index
+ * keeps its record. Data nodes delete its files only after the record was purged, and a purged
+ * index never returns. Nothing changes the copies in between, so the in-sync sets stay correct.
+ */
+import { boolean, list, natural, optional, string } from "../codec.js";
+import { deleteBlock, findIndex, type Draft, type IndexTarget } from "../draft.js";
+import { isActive, type IndexRecord, type ShardRecord } from "../model.js";
+import { done, rejected, rejection, type CommandResult, type Rejection } from "../outcome.js";
+import { loseCopy, lossSteps, stepFrom, type History, type Step } from "../shard-copies.js";
+import { batchProblem, indexTargetProblem, indexUuidProblem } from "../validation.js";
+import { introducedBy } from "../versions.js";
+import type { CommandTable } from "./definition.js";
+import { newIndexConflict } from "./indices.js";
+
+export interface IndexDelete extends IndexTarget {
+  readonly kind: "index.delete";
+}
+
+export interface IndexUndelete {
+  readonly kind: "index.undelete";
+  readonly uuid: string;
+  readonly withoutAliases: boolean;
+}
+
+/** Ignores indices that are not kept. */
+export interface IndexPurge {
+  readonly kind: "index.purge";
+  readonly uuids: readonly string[];
+}
+
+export const deletedIndexCommands: CommandTable<IndexDelete | IndexUndelete | IndexPurge> = {
+  "index.delete": {
+    codec: { name: string, expectedVersion: optional(natural), expectedUuid: optional(string) },
+    validate: indexTargetProblem,
+    apply: (draft, command) => {
+      const found = findIndex(draft, command);
+      if (!found.found) return rejected(found.why);
+      const why = deleteBlock(draft.before, found.index);
+      if (why !== undefined) return rejected(why);
+      draft.deleteIndex(found.index);
+      return done(found.index.uuid);
+    },
+  },
+  "index.undelete": {
+    codec: { uuid: string, withoutAliases: boolean },
+    validate: ({ uuid }) => indexUuidProblem(uuid),
+    apply: undelete,
+    since: introducedBy("undelete", "restoring a deleted index"),
+  },
+  "index.purge": {
+    codec: { uuids: list(string) },
+    validate: ({ uuids }) => batchProblem(uuids, indexUuidProblem),
+    apply: purge,
+    since: introducedBy("undelete", "purging a deleted index"),
+  },
+};
+
+function purge(draft: Draft, { uuids }: IndexPurge): CommandResult {
+  for (const uuid of uuids) {
+    const tombstone = draft.tombstones.get(uuid);
+    if (tombstone?.kept === undefined) continue;
+    const { indexUuid, indexName, deletedAtMs, holders } = tombstone;
+    draft.setTombstone(indexUuid, { indexUuid, indexName, deletedAtMs, holders });
+  }
+  return done();
+}
+
+function undelete(draft: Draft, { uuid, withoutAliases }: IndexUndelete): CommandResult {
+  const kept = draft.tombstones.get(uuid)?.kept;
+  if (kept === undefined) {
+    const text = `deleted index not found: ${uuid}; it was purged or restored`;
+    return rejected(rejection("index_not_found", text, { indexUuid: uuid }));
+  }
+  const index = withoutAliases ? { ...kept, aliases: {}, aliasOptions: undefined } : kept;
+  const why = conflictOf(draft, index);
+  if (why !== undefined) return rejected(why);
+  const histories = new Map<number, History>();
+  const cause = {
+    reason: "the index was restored after its deletion",
+    plan: "",
+    origin: "operator",
+  };
+  const shards = index.shards.map((before) => {
+    const { shard, steps } = onLiveNodes(draft, before);
+    if (steps.length > 0) histories.set(shard.number, { steps, cause });
+    return shard;
+  });
+  draft.setTombstone(uuid, undefined);
+  draft.createIndex({ ...index, shards }, histories);
+  return done(uuid);
+}
+
+function conflictOf(draft: Draft, index: IndexRecord): Rejection | undefined {
+  const { name, settings, mappings, aliases, aliasOptions = {} } = index;
+  const why = newIndexConflict(draft, { name, settings, mappings, aliases: {} });
+  if (why?.code === "index_already_exists") {
+    const advice = "to restore the earlier index, first delete and purge this one";
+    return { ...why, message: `${why.message}; ${advice}` };
+  }
+  if (why !== undefined) return why;
+  // If a client names only the index, a data node uses its newest files with that name.
+  for (const { kept: later } of draft.tombstones.values()) {
+    if (later?.name !== name || later.version <= index.version) continue;
+    const text =
+      `data nodes still have the files of a later index [${name}]; to delete them permanently: ` +
+      `\`quidditch-admin index purge -- ${later.uuid}\``;
+    return rejection("wrong_state", text, { index: name, indexUuid: later.uuid });
+  }
+  const ofAlias = newIndexConflict(draft, { name, settings, mappings, aliases, aliasOptions });
+  const advice = "or restore the index without its aliases";
+  return ofAlias && { ...ofAlias, message: `${ofAlias.message}, ${advice}` };
+}
+
+/**
+ * Cancels recoveries, and takes copies from nodes that were lost after the deletion. The primary is
+ * last, so that it stays in-sync if all nodes are lost.
+ */
+function onLiveNodes(
+  draft: Draft,
+  before: ShardRecord,
+): { readonly shard: ShardRecord; readonly steps: readonly Step[] } {
+  const { nowMs } = draft.context;
+  const steps: Step[] = [];
+  let shard = before;
+  for (const copy of before.copies) {
+    if (copy.state !== "INITIALIZING") continue;
+    shard = loseCopy(shard, copy, { reason: "allocation_cancelled", nowMs, detail: "" });
+    steps.push(stepFrom("cancelled", copy));
+  }
+  const lost = shard.copies.filter(
+    (copy) => isActive(copy) && (draft.node(copy.nodeId)?.status ?? "offline") === "offline",
+  );
+  lost.sort((a, b) => Number(a.role === "primary") - Number(b.role === "primary"));
+  for (const copy of lost) {
+    const after = loseCopy(shard, copy, { reason: "node_left", nowMs, detail: "" });
+    steps.push(...lossSteps("lost", copy, shard, after));
+    shard = after;
+  }
+  return { shard, steps };
+}

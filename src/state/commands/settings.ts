@@ -1,0 +1,257 @@
+/**
+ * Commands that change, revert and expire cluster settings. The settings are valid now and after
+ * each pending expiry, so an expiry is never rejected.
+ */
+import { counted } from "../../base/counted.js";
+import { ownValue } from "../../base/own-value.js";
+import { sortedNumbers, sortedStrings } from "../../base/sorted.js";
+import { clusterSettingProblem, clusterSettingsConflict } from "../allocation-settings.js";
+import { natural, object, optional, record, string, stringOrNull } from "../codec.js";
+import { patchRecord, sortedRecord, type Draft } from "../draft.js";
+import { limits } from "../limits.js";
+import type { ClusterState } from "../model.js";
+import { done, rejected, rejection, type CommandResult, type Rejection } from "../outcome.js";
+import type {
+  Author,
+  ChangedSetting,
+  Expiry,
+  SettingsHistory,
+  SettingsRecord,
+} from "../settings-history.js";
+import { isTransientMark, transientMarkOf } from "../transient-settings.js";
+import {
+  integerProblem,
+  naturalProblem,
+  recordProblem,
+  settingsProblem,
+  textProblem,
+} from "../validation.js";
+import { introducedBy, isEnabled, upgradeNeeded } from "../versions.js";
+import type { CommandTable } from "./definition.js";
+
+/** Sets cluster settings by flat name. Null removes a setting. */
+export interface ClusterSettingsUpdate {
+  readonly kind: "cluster.settings";
+  readonly changes: Readonly<Record<string, string | null>>;
+  readonly author?: Author;
+  /** Time until the old values return. Without it, the change cancels earlier expiries. */
+  readonly expiresInMs?: number;
+}
+
+/** Restores the values from before the change with this version. */
+export interface ClusterSettingsRevert {
+  readonly kind: "cluster.revertSettings";
+  readonly version: number;
+  readonly author: Author;
+}
+
+export interface ClusterSettingsExpire {
+  readonly kind: "cluster.expireSettings";
+  /** Settings expire if their time is neither after this one nor after that of the entry. */
+  readonly untilMs: number;
+}
+
+const authorCodec = object<Author>({ owner: string, origin: string });
+const noAuthor: Author = { owner: "", origin: "" };
+const expiryRange = { min: 1_000, max: limits.settingExpiryMsMax };
+
+export const settingsCommands: CommandTable<
+  ClusterSettingsUpdate | ClusterSettingsRevert | ClusterSettingsExpire
+> = {
+  "cluster.settings": {
+    codec: {
+      changes: record(stringOrNull),
+      author: optional(authorCodec),
+      expiresInMs: optional(natural),
+    },
+    validate: ({ changes, author = noAuthor, expiresInMs = expiryRange.min }, version) =>
+      recordProblem("cluster settings", changes, {
+        count: limits.settingsCountMax,
+        valueLength: limits.settingValueLengthMax,
+      }) ??
+      settingsProblem(changes, (key, value) => clusterSettingProblem(key, value, version)) ??
+      integerProblem("expires_in_ms", expiresInMs, expiryRange) ??
+      authorProblem(author),
+    apply: update,
+    since: (state, { author, expiresInMs }) =>
+      author === undefined && expiresInMs === undefined
+        ? undefined
+        : upgradeNeeded(state, "settingsHistory", "a setting that expires"),
+  },
+  "cluster.revertSettings": {
+    codec: { version: natural, author: authorCodec },
+    validate: ({ version, author }) => naturalProblem("version", version) ?? authorProblem(author),
+    apply: revert,
+    since: introducedBy("settingsHistory", "reverting settings"),
+  },
+  "cluster.expireSettings": {
+    codec: { untilMs: natural },
+    validate: ({ untilMs }) => naturalProblem("time", untilMs),
+    apply: expire,
+    since: introducedBy("settingsHistory", "a setting that expires"),
+  },
+};
+
+function authorProblem({ owner, origin }: Author): Rejection | undefined {
+  return (
+    textProblem("owner", owner, limits.ownerLengthMax) ??
+    textProblem("origin", origin, limits.originLengthMax)
+  );
+}
+
+/** A value with its expiry. */
+interface Setting {
+  readonly value: string | null;
+  readonly expiry: Expiry | undefined;
+}
+
+interface Edit extends Author {
+  readonly cause: SettingsRecord["cause"];
+  readonly targets: ReadonlyMap<string, Setting>;
+}
+
+function settingOf({ settings, settingsHistory }: ClusterState, key: string): Setting {
+  return {
+    value: ownValue(settings, key) ?? null,
+    expiry: ownValue(settingsHistory.expiries, key),
+  };
+}
+
+function update(draft: Draft, command: ClusterSettingsUpdate): CommandResult {
+  const { changes, author = noAuthor, expiresInMs } = command;
+  const targets = new Map<string, Setting>();
+  const add = (key: string, value: string | null): void => {
+    // If a temporary value is replaced by another one, the permanent value still returns.
+    const current = settingOf(draft.before, key);
+    const permanent = (current.expiry ?? current).value;
+    const atMs = draft.context.nowMs + (expiresInMs ?? 0);
+    const expires = expiresInMs !== undefined && value !== permanent;
+    targets.set(key, { value, expiry: expires ? { atMs, value: permanent } : undefined });
+  };
+  for (const [key, value] of Object.entries(changes)) {
+    add(key, value);
+    // The mark of a transient setting expires together with the setting.
+    const mark = transientMarkOf(key);
+    if (!Object.hasOwn(changes, mark)) add(mark, settingOf(draft.before, mark).value);
+  }
+  return edit(draft, { ...author, cause: "set", targets });
+}
+
+function revert(draft: Draft, { version, author }: ClusterSettingsRevert): CommandResult {
+  const { before } = draft;
+  const found = before.settingsHistory.records.find((one) => one.version === version);
+  const named = `version ${String(version)}`;
+  if (found === undefined) {
+    const text =
+      `the history has no change of settings with ${named}; to list the changes: ` +
+      "`quidditch-admin settings history`";
+    return rejected(rejection("invalid_argument", text, { version }));
+  }
+  if (found.cause === "expiry") {
+    const text = `${named} is an expiry, which cannot be reverted; set the value again`;
+    return rejected(rejection("invalid_argument", text, { version }));
+  }
+  const targets = new Map<string, Setting>();
+  for (const { key, from, to, fromExpiry } of found.changes) {
+    const isExpired = fromExpiry !== undefined && fromExpiry.atMs <= draft.context.nowMs;
+    const old = isExpired
+      ? { ...fromExpiry, expiry: undefined }
+      : { value: from, expiry: fromExpiry };
+    const { value } = settingOf(before, key);
+    if (value !== to && value !== old.value) return rejected(changedSince(before, key, version));
+    targets.set(key, old);
+  }
+  return edit(draft, { ...author, cause: "revert", targets });
+}
+
+function changedSince(state: ClusterState, key: string, version: number): Rejection {
+  const { records } = state.settingsHistory;
+  const last = records.findLast(({ changes }) => changes.some((change) => change.key === key));
+  const name = isTransientMark(key) ? key.slice(transientMarkOf("").length) : key;
+  const text =
+    `setting [${name}] was changed again in version ${String(last?.version)}; revert that ` +
+    `change before version ${String(version)}, or set the value directly`;
+  return rejection("version_conflict", text, { setting: name });
+}
+
+function expire(draft: Draft, { untilMs }: ClusterSettingsExpire): CommandResult {
+  const endMs = Math.min(untilMs, draft.context.nowMs);
+  const due = Object.entries(draft.before.settingsHistory.expiries)
+    .filter(([, { atMs }]) => atMs <= endMs)
+    .map(([key, { value }]) => [key, { value, expiry: undefined }] as const);
+  return edit(draft, { owner: "", origin: "leader", cause: "expiry", targets: new Map(due) });
+}
+
+function edit(draft: Draft, { targets, ...about }: Edit): CommandResult {
+  const { before, version, context } = draft;
+  const expiries = new Map(Object.entries(before.settingsHistory.expiries));
+  const changes: ChangedSetting[] = [];
+  for (const key of sortedStrings(targets.keys())) {
+    const old = settingOf(before, key);
+    const { value, expiry } = targets.get(key) ?? old;
+    if (value === old.value && expiry?.atMs === old.expiry?.atMs) continue;
+    if (expiry === undefined) expiries.delete(key);
+    else expiries.set(key, expiry);
+    const times = { fromExpiry: old.expiry, expiresAtMs: expiry?.atMs };
+    changes.push({ key, from: old.value, to: value, ...times });
+  }
+  if (changes.length === 0) return done();
+  const values = Object.fromEntries(changes.map(({ key, to }) => [key, to]));
+  const settings = patchRecord(before.settings, values) ?? before.settings;
+  const why = about.cause === "expiry" ? undefined : conflictOf(settings, expiries);
+  if (why !== undefined) return rejected(why);
+  const added = { ...about, version, atMs: context.nowMs, changes };
+  const history: SettingsHistory = isEnabled(before, "settingsHistory")
+    ? {
+        records: newestOf([...before.settingsHistory.records, added]),
+        expiries: sortedRecord(expiries),
+      }
+    : before.settingsHistory;
+  draft.setSettings(settings, history);
+  return done();
+}
+
+function conflictOf(
+  settings: ClusterState["settings"],
+  expiries: ReadonlyMap<string, Expiry>,
+): Rejection | undefined {
+  const count = new Set([...Object.keys(settings), ...expiries.keys()]).size;
+  const limit = limits.settingsCountMax;
+  if (count > limit) {
+    const text =
+      `the cluster would have ${counted(count, "setting")}, more than ${String(limit)}; ` +
+      "remove some by setting them to null";
+    return rejection("limit_exceeded", text, { count, limit });
+  }
+  const conflict = clusterSettingsConflict(settings);
+  if (conflict !== undefined) return rejection("invalid_argument", conflict);
+  const watermarks = [...expiries].filter(([key]) => isWatermark(key));
+  for (const endMs of sortedNumbers(watermarks.map(([, { atMs }]) => atMs))) {
+    const due = watermarks.filter(([, { atMs }]) => atMs <= endMs);
+    const values = Object.fromEntries(due.map(([key, { value }]) => [key, value]));
+    const later = clusterSettingsConflict(patchRecord(settings, values) ?? settings);
+    if (later === undefined) continue;
+    const names = due.map(([key]) => `[${key}]`).join(" and ");
+    return rejection("invalid_argument", `after the expiry of ${names}, ${later}`);
+  }
+  return undefined;
+}
+
+/** Only watermarks can conflict with each other. */
+function isWatermark(key: string): boolean {
+  return key.startsWith("cluster.routing.allocation.disk.watermark.");
+}
+
+/** Drops the oldest records that exceed the limits. The newest one always stays. */
+function newestOf(records: readonly SettingsRecord[]): readonly SettingsRecord[] {
+  const newest = records.slice(-limits.settingsRecordsCountMax);
+  let length = 0;
+  const tooOld = newest.findLastIndex(({ changes }) => {
+    for (const { key, from, to, fromExpiry } of changes) {
+      length += key.length + (from ?? "").length + (to ?? "").length;
+      length += (fromExpiry?.value ?? "").length;
+    }
+    return length > limits.settingsRecordsLengthMax;
+  });
+  return newest.slice(Math.min(tooOld + 1, newest.length - 1));
+}

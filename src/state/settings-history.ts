@@ -1,0 +1,82 @@
+/** Past changes of the cluster settings, and the settings that expire. */
+import {
+  list,
+  natural,
+  object,
+  oneOf,
+  optional,
+  record,
+  string,
+  stringOrNull,
+  withText,
+  type TextCodec,
+} from "./codec.js";
+
+export interface Expiry {
+  readonly atMs: number;
+  /** Value after the expiry. Null = the default. */
+  readonly value: string | null;
+}
+
+/** Null = not set. */
+export interface ChangedSetting {
+  readonly key: string;
+  readonly from: string | null;
+  readonly to: string | null;
+  /** Expiry of the old value, which a revert restores. */
+  readonly fromExpiry?: Expiry | undefined;
+  readonly expiresAtMs?: number | undefined;
+}
+
+export interface Author {
+  /** Name that the client gave. It is not verified. */
+  readonly owner: string;
+  /** The caller as the masters identified it. */
+  readonly origin: string;
+}
+
+export interface SettingsRecord extends Author {
+  /** Cluster version after the change. */
+  readonly version: number;
+  readonly atMs: number;
+  readonly cause: "set" | "revert" | "expiry";
+  /** Sorted by key. */
+  readonly changes: readonly ChangedSetting[];
+}
+
+export interface SettingsHistory {
+  /** Oldest first. Empty only if the settings never changed. */
+  readonly records: readonly SettingsRecord[];
+  readonly expiries: Readonly<Record<string, Expiry>>;
+}
+
+export const noSettingsHistory: SettingsHistory = { records: [], expiries: {} };
+
+const expiryCodec = object<Expiry>({ atMs: natural, value: stringOrNull });
+const changedSettingCodec = object<ChangedSetting>({
+  key: string,
+  from: stringOrNull,
+  to: stringOrNull,
+  fromExpiry: optional(expiryCodec),
+  expiresAtMs: optional(natural),
+});
+export const settingsHistoryCodec: TextCodec<SettingsHistory> = withText(
+  object<SettingsHistory>({
+    records: list(
+      object<SettingsRecord>({
+        version: natural,
+        atMs: natural,
+        cause: oneOf("set", "revert", "expiry"),
+        owner: string,
+        origin: string,
+        changes: list(changedSettingCodec),
+      }),
+    ),
+    expiries: record(expiryCodec),
+  }),
+);
+
+/** Returns Infinity if no setting expires. */
+export function nextExpiryMs({ expiries }: SettingsHistory): number {
+  return Math.min(...Object.values(expiries).map(({ atMs }) => atMs));
+}

@@ -1,0 +1,125 @@
+/** Operators undo deletions and settings, with real masters, data nodes and `quidditch-admin`. */
+import { afterEach, describe, expect, it, onTestFinished } from "vitest";
+
+import { runAdmin } from "../support/admin-program.js";
+import { DocumentClient } from "../support/document-client.js";
+import { client, closeMasters, converged, leaderOf, prepare } from "../support/masters.js";
+import { eventually, freePorts, type TestCluster } from "../support/processes.js";
+
+afterEach(closeMasters);
+
+const all = [0, 1, 2];
+
+async function admin(cluster: TestCluster, line: string): Promise<string> {
+  const endpoints = all.flatMap((i) => ["--endpoint", cluster.grpcAddress(i)]);
+  const { code, stdout, stderr } = await runAdmin(...line.split(" "), ...endpoints);
+  return code === 0 ? stdout : `status ${String(code)}: ${stderr}`;
+}
+
+async function http(cluster: TestCluster, request: string, body?: object) {
+  const [method = "", path = ""] = request.split(" ");
+  const response = await fetch(`http://127.0.0.1:${String(cluster.place(0).httpPort)}${path}`, {
+    method,
+    ...(body && { body: JSON.stringify(body), headers: { "content-type": "application/json" } }),
+  });
+  return { status: response.status, body: await response.json() };
+}
+
+/** Starts three masters and a data node for each list of arguments. */
+async function start(...argsOfNodes: readonly (readonly string[])[]) {
+  const cluster = await prepare();
+  cluster.startAll();
+  await leaderOf(cluster);
+  const ports = await freePorts(argsOfNodes.length);
+  const nodes = ports.map((port, at) => {
+    cluster.addNode(`n${String(at + 1)}`, port, argsOfNodes[at]);
+    const documents = new DocumentClient(port);
+    onTestFinished(() => {
+      documents.close();
+    });
+    return documents;
+  });
+  const isJoined = async () => (await client(0).state()).nodes.length === nodes.length || undefined;
+  await eventually("all nodes have registered", isJoined);
+  return { cluster, nodes };
+}
+
+function put(nodes: readonly DocumentClient[], shard: number, id: string): Promise<unknown> {
+  return eventually(`a primary accepts ${id}`, () =>
+    Promise.any(nodes.map((node) => node.put("logs", shard, id))),
+  );
+}
+
+describe("a deleted index", () => {
+  it("returns with its documents, aliases and settings after a restart of all masters", async () => {
+    const { cluster, nodes } = await start(["--disk-bytes", "100gb"], ["--disk-bytes", "100gb"]);
+    await http(cluster, "PUT /logs?wait_for_active_shards=all", {
+      settings: { number_of_shards: 2, refresh_interval: "7s", "blocks.delete": true },
+      mappings: { properties: { title: { type: "text" } } },
+      aliases: { errors: { filter: { term: { level: "error" } }, is_write_index: true } },
+    });
+    const ids = ["a", "b", "c"];
+    for (const shard of [0, 1]) for (const id of ids) await put(nodes, shard, id);
+    expect((await http(cluster, "DELETE /logs")).status).toBe(403);
+    expect(await admin(cluster, "index delete logs")).toMatch(/^status 1: .*protected from/);
+    await admin(cluster, "index settings logs blocks.delete=false");
+    const before = await http(cluster, "GET /logs");
+    expect(await admin(cluster, "index delete logs")).toBe("deleted index logs\n");
+    expect((await http(cluster, "GET /errors")).status).toBe(404);
+
+    await Promise.all(all.map((i) => cluster.master(i).kill()));
+    cluster.startAll();
+    await leaderOf(cluster);
+    expect((await http(cluster, "GET /_undelete")).body).toMatchObject({
+      indices: [{ index_name: "logs", shards_count: 2 }],
+    });
+    expect(await admin(cluster, "index undelete logs")).toMatch(/^restored index logs, deleted at/);
+    expect(await http(cluster, "GET /logs")).toEqual(before);
+    for (const shard of [0, 1]) {
+      await put(nodes, shard, "d");
+      for (const node of nodes) expect(await node.list("logs", shard)).toEqual([...ids, "d"]);
+    }
+    await http(cluster, "DELETE /logs");
+    expect((await http(cluster, "POST /logs/_undelete")).body).toMatchObject({
+      acknowledged: true,
+    });
+    expect((await http(cluster, "POST /logs/_undelete")).status).toBe(404);
+    await converged(cluster, all);
+  }, 90_000);
+
+  it("frees a nearly full disk", async () => {
+    const disk = ["--disk-bytes", "100gb", "--ballast-bytes", "70gb", "--copy-bytes", "18gb"];
+    const { cluster, nodes } = await start(disk);
+    await admin(cluster, "index create logs --replicas 0");
+    await put(nodes, 0, "a");
+    await admin(cluster, "index delete logs");
+    const isFree = async () => {
+      const { body } = await http(cluster, "GET /_cat/allocation?format=json&h=disk.percent");
+      return JSON.stringify(body).includes('"70"') || undefined;
+    };
+    await eventually("the space is free", isFree, 60_000);
+    expect(await admin(cluster, "index undelete logs")).toMatch(/^status 1: .*it was purged/);
+  }, 90_000);
+});
+
+describe("a setting", () => {
+  it("expires although the leader is lost, and a revert gives the same settings", async () => {
+    const { cluster } = await start();
+    const enable = "cluster.routing.allocation.enable";
+    await admin(cluster, `settings set ${enable}=primaries`);
+    const settings = async () => admin(cluster, "settings get");
+    const before = await settings();
+    const set = await admin(cluster, `settings set ${enable}=none --expires 5s --owner ann`);
+    expect(set).toMatch(/EXPIRES\n.* none /);
+    await cluster.master(await leaderOf(cluster)).kill();
+    await eventually("the setting expires", async () => (await settings()) === before || undefined);
+    expect(await admin(cluster, "settings history")).toMatch(
+      / set +\S+ +primaries +none +\S+Z +ann +127.*\n.* expiry +\S+ +none +primaries /,
+    );
+    const changed = await admin(cluster, `settings set ${enable}=all a.b=1 --json`);
+    const { cluster_version: version } = JSON.parse(changed) as { cluster_version: number };
+    expect(await settings()).not.toBe(before);
+    await admin(cluster, `settings revert ${String(version)}`);
+    expect(await settings()).toBe(before);
+  }, 60_000);
+});

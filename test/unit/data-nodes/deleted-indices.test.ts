@@ -1,0 +1,234 @@
+/** Deleted indices on reference data nodes with the real leader, in virtual time. */
+import { describe, expect, it } from "vitest";
+
+import type { Command } from "../../../src/state/commands.js";
+import { limits } from "../../../src/data-nodes/limits.js";
+import { featureVersionMax } from "../../../src/state/versions.js";
+import { casesCount } from "../../support/cases.js";
+import { Harness } from "../../support/data-nodes/harness.js";
+import { SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
+import type { SimulatedMachine } from "../../support/devnode/simulated-node.js";
+
+const keepFor = "cluster.indices.keep_deleted_for";
+
+async function clusterOf(count: number, machine: SimulatedMachine = {}, seed = 1) {
+  const cluster = await SimulatedCluster.withNodes(seed, 0);
+  cluster.plane.useClock(cluster.clock);
+  cluster.plane.cluster.isThorough = false;
+  await propose(cluster, { kind: "cluster.upgrade", featureVersion: featureVersionMax });
+  for (let n = 1; n <= count; n += 1) void cluster.addNode(`n${String(n)}`, machine).start();
+  await cluster.clock.pass(2_000);
+  return cluster;
+}
+
+/** Returns the UUID of the index that the command has changed. */
+async function propose({ plane }: SimulatedCluster, command: Command): Promise<string> {
+  const { result } = await plane.propose(command, { deadlineMs: undefined, origin: "test" });
+  if (!result.ok) throw new Error(result.message);
+  return result.indexUuid;
+}
+
+async function write(cluster: SimulatedCluster, name: string, id: string): Promise<boolean> {
+  const written = cluster.write(name, 0, { id, body: id });
+  await cluster.clock.passUntil(() => cluster.writesUnderWay === 0, 20_000);
+  return written;
+}
+
+async function createAndDelete(cluster: SimulatedCluster, name: string, shards = 1) {
+  await cluster.createIndex(name, shards, Math.min(1, cluster.nodes.size - 1));
+  expect(await cluster.untilComplete(name)).toBe(true);
+  expect(await write(cluster, name, "first")).toBe(true);
+  return propose(cluster, { kind: "index.delete", name });
+}
+
+function undelete(cluster: SimulatedCluster, uuid: string): Promise<string> {
+  return propose(cluster, { kind: "index.undelete", uuid, withoutAliases: false });
+}
+
+function namesOnNodes({ nodes }: SimulatedCluster): string[] {
+  const held = [...nodes.values()].flatMap((node) => node.heldShards());
+  return [...new Set(held.map(({ indexName }) => indexName))].sort();
+}
+
+describe("a deleted index", () => {
+  it("rejects writes, is not dangling, and returns without a recovery", async () => {
+    const cluster = await clusterOf(2);
+    const uuid = await createAndDelete(cluster, "logs");
+    await cluster.clock.pass(10_000);
+    const request = { index_name: "logs", shard_id: 0, document_id: "late", body: Buffer.alloc(1) };
+    for (const node of cluster.nodes.values()) {
+      await expect(node.handle("PutDocument", request)).rejects.toThrow(/block|primary/);
+    }
+    const { nodes, lastMoveSeq } = cluster.plane.cluster.state;
+    expect([...nodes.values()].flatMap(({ dangling }) => dangling)).toEqual([]);
+    await undelete(cluster, uuid);
+    await cluster.clock.pass(100);
+    expect(await write(cluster, "logs", "second")).toBe(true);
+    expect(cluster.losses("logs")).toEqual([]);
+    expect(cluster.plane.cluster.state.lastMoveSeq).toBe(lastMoveSeq);
+    expect(cluster.controller.leader().leaderStats()?.shardBytes("logs/0")).toBeGreaterThan(0);
+  });
+
+  it("is purged when its time has passed, also under another leader", async () => {
+    const cluster = await clusterOf(2);
+    await propose(cluster, { kind: "cluster.settings", changes: { [keepFor]: "60s" } });
+    await createAndDelete(cluster, "logs");
+    await cluster.clock.pass(30_000);
+    cluster.plane.lead(false);
+    cluster.plane.lead(true);
+    await cluster.clock.pass(28_000);
+    expect(namesOnNodes(cluster)).toEqual(["logs"]);
+    await cluster.clock.pass(5_000);
+    expect([namesOnNodes(cluster), cluster.plane.cluster.state.tombstones.size]).toEqual([[], 0]);
+  });
+
+  it("stays beside a new index with its name, and does not count in its figures", async () => {
+    const cluster = await clusterOf(1);
+    const uuid = await createAndDelete(cluster, "logs");
+    await cluster.clock.pass(10_000);
+    await cluster.createIndex("logs", 1, 0);
+    await cluster.clock.pass(10_000);
+    expect([...cluster.controller.shardFigures()].flat()).toMatchObject([{ docsCount: 0 }]);
+    const later = await propose(cluster, { kind: "index.delete", name: "logs" });
+    await propose(cluster, { kind: "index.purge", uuids: [later] });
+    await undelete(cluster, uuid);
+    await cluster.clock.pass(1_000);
+    expect(cluster.node("n1").heldShards()).toMatchObject([{ indexUuid: uuid }]);
+    expect(await write(cluster, "logs", "second")).toBe(true);
+    expect(cluster.losses("logs")).toEqual([]);
+  });
+
+  it("is purged within seconds if a disk is nearly full, but only as much as needed", async () => {
+    const equipment = { diskBytes: 1_000_000, copyBytes: 100_000 };
+    const cluster = await clusterOf(1, { equipment });
+    for (const name of ["a", "b", "c"]) await createAndDelete(cluster, name);
+    await cluster.clock.pass(20_000);
+    expect(namesOnNodes(cluster)).toEqual(["a", "b", "c"]);
+    cluster.node("n1").setFaults({ ballastBytes: 680_000 });
+    await cluster.clock.pass(10_000);
+    expect(namesOnNodes(cluster)).toEqual(["c"]);
+    await cluster.clock.pass(30_000);
+    expect(namesOnNodes(cluster)).toEqual(["c"]);
+  });
+
+  it("is purged if an unassigned copy needs its space", async () => {
+    const cluster = await clusterOf(1, { equipment: { diskBytes: 1_000_000, copyBytes: 500_000 } });
+    await createAndDelete(cluster, "old");
+    void cluster.addNode("n2", { equipment: { diskBytes: 1_000_000, copyBytes: 500_000 } }).start();
+    await propose(cluster, { kind: "cluster.settings", changes: { [excluded]: "n1" } });
+    await cluster.clock.pass(3_000);
+    await cluster.createIndex("new", 1, 0);
+    await cluster.clock.pass(15_000);
+    expect(namesOnNodes(cluster)).toEqual(["new", "old"]);
+    await propose(cluster, { kind: "cluster.settings", changes: { [excluded]: null } });
+    await cluster.setReplicas("new", 1);
+    expect(await cluster.untilComplete("new", 30_000)).toBe(true);
+    expect(namesOnNodes(cluster)).toEqual(["new"]);
+  });
+
+  it("never makes a node with a maximum number of shards reject a new one", async () => {
+    const cluster = await clusterOf(1, { maxShards: 10 });
+    for (const name of ["a", "b", "c"]) await createAndDelete(cluster, name, 7);
+    const kinds = cluster.plane.proposed.map(({ kind }) => kind);
+    expect(kinds).not.toContain("shard.failed");
+    expect(namesOnNodes(cluster)).toEqual(["c"]);
+  });
+
+  it("is never deleted because of a backup from before its return", async () => {
+    const cluster = await clusterOf(2);
+    await propose(cluster, { kind: "cluster.settings", changes: { [keepFor]: "20s" } });
+    const uuid = await createAndDelete(cluster, "logs");
+    const backup = cluster.plane.cluster.state;
+    await undelete(cluster, uuid);
+    const restored = cluster.restore(backup);
+    await cluster.clock.pass(90_000);
+    await restored;
+    expect(namesOnNodes(cluster)).toEqual(["logs"]);
+    expect(cluster.plane.cluster.state.nodes.get("n1")?.dangling).toHaveLength(1);
+  });
+
+  const seeds = Array.from({ length: casesCount({ all: 60, fast: 5 }) }, (_, at) => at + 1);
+  it.each(seeds)("loses no document while nodes and leaders fail, seed %i", async (seed) => {
+    const cluster = await clusterOf(3, {}, seed);
+    const { random, clock, plane } = cluster;
+    await cluster.createIndex("logs", 1, 1);
+    expect(await cluster.untilComplete("logs")).toBe(true);
+    let deleted: string | undefined;
+    for (let step = 0; step < 40; step += 1) {
+      void cluster.write("logs", 0, { id: `d${String(step)}`, body: "text" });
+      await clock.pass(random.below(8));
+      const node = cluster.node(`n${String(1 + random.below(3))}`);
+      const choice = random.below(6);
+      if (choice === 0) plane.lead(true);
+      else if (choice === 1 && node.isUp) node.crash("power");
+      else if (choice <= 3 && !node.isUp && !node.isStarting) void node.start();
+      else if (choice > 3 && deleted === undefined) {
+        deleted = await propose(cluster, { kind: "index.delete", name: "logs" });
+      } else if (deleted !== undefined) {
+        await undelete(cluster, deleted);
+        deleted = undefined;
+      }
+      await clock.pass(random.below(2) * random.below(3_000));
+      expect(cluster.rivals()).toEqual([]);
+    }
+    if (deleted !== undefined) await undelete(cluster, deleted);
+    for (const node of cluster.nodes.values())
+      if (!node.isUp && !node.isStarting) void node.start();
+    await clock.pass(20_000);
+    expect(await cluster.untilComplete("logs")).toBe(true);
+    expect(await write(cluster, "logs", "last")).toBe(true);
+    expect(cluster.losses("logs")).toEqual([]);
+  });
+});
+
+const excluded = "cluster.routing.allocation.exclude._id";
+
+describe("deleted indices", () => {
+  it("return on a Go data node, also after its restart", async () => {
+    const harness = await Harness.leading({ go: 1, isUpgraded: true });
+    await harness.createIndex("logs", { numberOfShards: 2, numberOfReplicas: 0 });
+    await harness.clock.advance(3_000);
+    const { uuid } = harness.plane.cluster.index("logs");
+    await harness.propose({ kind: "index.delete", name: "logs" });
+    harness.node("g1").restart();
+    await harness.join(harness.node("g1"));
+    await harness.clock.advance(10_000);
+    await harness.propose({ kind: "index.undelete", uuid, withoutAliases: false });
+    await harness.clock.advance(10_000);
+    expect(harness.states("logs")).toBe("STARTED 2");
+    expect(harness.orders().sort()).toEqual(["g1 create logs/0", "g1 create logs/1"]);
+  });
+
+  it("are purged at once for a new index with their name if nodes lack index_uuids", async () => {
+    const harness = await Harness.leading({ capable: 1, isUpgraded: true });
+    for (let round = 0; round < 2; round += 1) {
+      await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 0 });
+      await harness.clock.advance(100);
+      expect(harness.states("logs")).toBe("STARTED 1");
+      expect(harness.plane.cluster.state.tombstones.size).toBe(0);
+      await harness.propose({ kind: "index.delete", name: "logs" });
+    }
+  });
+
+  it("are purged, the oldest first, if there are too many", async () => {
+    const harness = await Harness.leading({ capable: 1, isUpgraded: true });
+    await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 0 });
+    await harness.clock.advance(1_000);
+    await harness.propose({ kind: "index.delete", name: "logs" });
+    const { state } = harness.plane.cluster;
+    const [first] = state.tombstones.values();
+    if (first === undefined) throw new Error("there is no tombstone");
+    let { tombstones } = state;
+    for (let n = 1; n <= limits.keptIndicesCountMax; n += 1) {
+      const indexUuid = `later${String(n)}`;
+      const later = { indexUuid, indexName: indexUuid, deletedAtMs: first.deletedAtMs + 1 };
+      tombstones = tombstones.set(indexUuid, { ...first, ...later });
+    }
+    harness.plane.cluster.isThorough = false;
+    harness.plane.replace({ ...state, tombstones });
+    harness.plane.lead(true);
+    await harness.clock.advance(2_000);
+    const purges = harness.plane.proposed.filter(({ kind }) => kind === "index.purge");
+    expect(purges).toEqual([{ kind: "index.purge", uuids: [first.indexUuid] }]);
+  });
+});

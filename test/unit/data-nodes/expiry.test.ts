@@ -1,0 +1,58 @@
+/** The leader ends settings and deleted indices at their time, whatever happens to clocks. */
+import { describe, expect, it } from "vitest";
+
+import { Harness } from "../../support/data-nodes/harness.js";
+
+const enable = "cluster.routing.allocation.enable";
+const minuteMs = 60_000;
+
+async function switchedOff(): Promise<Harness> {
+  const harness = await Harness.leading({ capable: 1, isUpgraded: true });
+  harness.plane.useClock(harness.clock);
+  const changes = { [enable]: "none" };
+  await harness.propose({ kind: "cluster.settings", changes, expiresInMs: 10 * minuteMs });
+  await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 0 });
+  return harness;
+}
+
+describe("allocation that is switched off for ten minutes", () => {
+  it("is on again when the time is up, although the leader was lost", async () => {
+    const harness = await switchedOff();
+    await harness.clock.advance(4 * minuteMs);
+    harness.plane.lead(false);
+    await harness.clock.advance(minuteMs);
+    harness.plane.lead(true);
+    await harness.clock.advance(5 * minuteMs - 2_000);
+    expect(harness.states("logs")).toBe("UNASSIGNED 1");
+    await harness.clock.advance(4_000);
+    expect(harness.plane.cluster.state.settings).toEqual({});
+    expect(harness.states("logs")).toBe("STARTED 1");
+  });
+
+  it("is on again at once if the time passed without a leader", async () => {
+    const harness = await switchedOff();
+    harness.plane.lead(false);
+    await harness.clock.advance(11 * minuteMs);
+    harness.plane.lead(true);
+    await harness.clock.advance(2_000);
+    expect(harness.states("logs")).toBe("STARTED 1");
+  });
+});
+
+describe("a wall clock that jumps ahead by days", () => {
+  it("ends no setting and purges no index", async () => {
+    const harness = await Harness.leading({ capable: 1, isUpgraded: true });
+    harness.plane.useClock(harness.clock);
+    await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 0 });
+    await harness.clock.advance(1_000);
+    await harness.propose({ kind: "index.delete", name: "logs" });
+    await harness.propose({ kind: "cluster.settings", changes: { a: "1" }, expiresInMs: minuteMs });
+    harness.clock.wallAheadMs = 3 * 24 * 60 * minuteMs;
+    await harness.propose({ kind: "cluster.settings", changes: { b: "2" } });
+    await harness.clock.advance(minuteMs - 2_000);
+    expect(harness.plane.cluster.state.settings).toEqual({ a: "1", b: "2" });
+    await harness.clock.advance(4_000);
+    expect(harness.plane.cluster.state.settings).toEqual({ b: "2" });
+    expect(harness.node("n1").shards).toEqual(["logs/0"]);
+  });
+});

@@ -1,0 +1,147 @@
+import { describe, expect, it } from "vitest";
+
+import type { Command } from "../../../src/state/commands.js";
+import { clusterHealth } from "../../../src/state/health.js";
+import { itemsOf, stateFromItems } from "../../../src/state/items.js";
+import { featureVersionMax } from "../../../src/state/versions.js";
+import { aliasAdd, indexAliases, indexCreate, nodeOffline } from "../../support/state/commands.js";
+import { TestCluster } from "../../support/state/test-cluster.js";
+
+const remove: Command = { kind: "index.delete", name: "logs" };
+
+function undelete(uuid: string, withoutAliases = false): Command {
+  return { kind: "index.undelete", uuid, withoutAliases };
+}
+
+function withLogs(featureVersion = featureVersionMax): TestCluster {
+  const cluster = TestCluster.withNodes(3);
+  cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion });
+  cluster.startedIndex("logs", 1);
+  cluster.ok(indexAliases(aliasAdd("logs", "all", { isWriteIndex: true })));
+  return cluster;
+}
+
+describe("a deleted index", () => {
+  it("returns as it was, also from stored items", () => {
+    const first = withLogs();
+    const { shards, version, ...metadata } = first.index("logs");
+    first.ok(remove);
+    expect([first.state.indices.size, clusterHealth(first.state).totalShards]).toEqual([0, 0]);
+    const stored = stateFromItems(itemsOf(first.state));
+    if (!stored.ok) throw new Error(stored.problem);
+    const cluster = TestCluster.from(stored.state);
+    cluster.ok(undelete(metadata.uuid));
+    expect(cluster.index("logs")).toEqual({
+      ...metadata,
+      version: version + 2,
+      shards: shards.map((shard) => ({ ...shard, version: version + 2 })),
+    });
+    expect(cluster.state.tombstones.size).toBe(0);
+    cluster.rejects(undelete(metadata.uuid), "index_not_found");
+  });
+
+  it("never returns after a purge, and its nodes must still delete it", () => {
+    const cluster = withLogs();
+    const { indexUuid } = cluster.ok(remove);
+    cluster.ok({ kind: "index.purge", uuids: [indexUuid, "unknown"] });
+    cluster.unchanged({ kind: "index.purge", uuids: [indexUuid] });
+    cluster.rejects(undelete(indexUuid), "index_not_found");
+    expect(cluster.state.tombstones.get(indexUuid)?.holders).toEqual({ n1: [0], n2: [0] });
+  });
+
+  it("is not kept before the upgrade is finished, or if keeping is disabled", () => {
+    const disabled = withLogs();
+    disabled.ok({ kind: "cluster.settings", changes: { "cluster.indices.keep_deleted_for": "0" } });
+    for (const cluster of [withLogs(9), disabled]) {
+      const { indexUuid } = cluster.ok(remove);
+      expect(cluster.state.tombstones.get(indexUuid)).not.toHaveProperty("kept");
+    }
+  });
+
+  it("is also kept if an alias action removes it", () => {
+    const cluster = withLogs();
+    const { uuid } = cluster.index("logs");
+    cluster.ok(indexAliases({ action: "removeIndex", indexName: "logs" }));
+    cluster.ok(undelete(uuid));
+  });
+
+  it.each([
+    [["n1"], ["0 replica UNASSIGNED n1 node_left", "1 primary STARTED n2"]],
+    [["n2"], ["0 primary STARTED n1", "1 replica UNASSIGNED n2 node_left"]],
+    [
+      ["n1", "n2"],
+      ["0 primary UNASSIGNED n1 node_left", "1 replica UNASSIGNED n2 node_left"],
+    ],
+  ])("loses the copies on %j, which were lost after the deletion", (lost, copies) => {
+    const cluster = withLogs();
+    const { indexUuid } = cluster.ok(remove);
+    for (const nodeId of lost) cluster.ok(nodeOffline(nodeId));
+    cluster.ok(undelete(indexUuid));
+    expect(cluster.copies("logs")).toEqual(copies);
+    expect(cluster.shard("logs").inSync).toHaveLength(1);
+  });
+
+  it("returns without the move that was running", () => {
+    const cluster = withLogs();
+    const move = { action: "relocate", slot: 0, nodeId: "n3", allocationId: "target" } as const;
+    cluster.ok(cluster.decide("logs", move));
+    cluster.ok(undelete(cluster.ok(remove).indexUuid));
+    expect(cluster.copies("logs")).toEqual(["0 primary STARTED n1", "1 replica STARTED n2"]);
+    expect(cluster.shard("logs").superseded).toEqual([{ nodeId: "n3", allocationId: "target" }]);
+  });
+
+  it("waits until a later index with its name is deleted and purged", () => {
+    const cluster = withLogs();
+    const first = cluster.ok(remove).indexUuid;
+    cluster.startedIndex("logs", 0);
+    const { message } = cluster.rejects(undelete(first), "index_already_exists");
+    expect(message).toContain("first delete and purge this one");
+    const second = cluster.ok(remove).indexUuid;
+    expect(cluster.rejects(undelete(first), "wrong_state").message).toContain(second);
+    cluster.ok({ kind: "index.purge", uuids: [second] });
+    cluster.ok(undelete(first));
+  });
+
+  it.each([
+    ["an index", indexCreate("all"), "invalid_argument"],
+    [
+      "another write index",
+      indexAliases(aliasAdd("next", "all", { isWriteIndex: true })),
+      "wrong_state",
+    ],
+  ] as const)("returns only without its aliases if one belongs to %s", (_, conflict, code) => {
+    const cluster = withLogs();
+    const { indexUuid } = cluster.ok(remove);
+    cluster.ok(indexCreate("next"));
+    cluster.ok(conflict);
+    const { message } = cluster.rejects(undelete(indexUuid), code);
+    expect(message).toContain("without its aliases");
+    cluster.ok(undelete(indexUuid, true));
+    expect(cluster.index("logs").aliases).toEqual({});
+  });
+});
+
+describe("index.blocks.delete", () => {
+  const block = (value: string): Command => ({
+    kind: "index.settings",
+    name: "logs",
+    patch: { custom: { "index.blocks.delete": value } },
+  });
+
+  it("rejects each command that deletes the index", () => {
+    const cluster = withLogs();
+    cluster.ok(block("true"));
+    for (const command of [remove, indexAliases({ action: "removeIndex", indexName: "logs" })]) {
+      const { message } = cluster.rejects(command, "wrong_state");
+      expect(message).toContain("index settings logs index.blocks.delete=false");
+    }
+    cluster.ok(block("false"));
+    cluster.ok(remove);
+  });
+
+  it("has no effect while older members would delete the index", () => {
+    const cluster = withLogs(9);
+    cluster.ok(block("true"));
+    cluster.ok(remove);
+  });
+});
