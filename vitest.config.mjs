@@ -39,6 +39,7 @@ const fastClusters = [
 const slow = [
   "test/damage/damage.test.ts",
   "test/fixtures/released.test.ts",
+  "test/unit/cli/rollout-100-nodes.test.ts",
   "test/unit/cluster/backup/stale-backups.test.ts",
   "test/unit/cluster/recovery/revival.test.ts",
   "test/unit/cluster/replica/member-attacks.test.ts",
