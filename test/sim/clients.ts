@@ -223,8 +223,12 @@ export class Clients {
 function clusterCommand(key: number, value: string, long: string): Command {
   const name = `c${String(key % 5)}`;
   switch (key % 3) {
-    case 0:
-      return { kind: "cluster.settings", changes: { "cluster.sim": long } };
+    case 0: {
+      // With the default of a day, no data node would ever delete an index.
+      const keep = { "cluster.indices.keep_deleted_for": key % 2 === 0 ? "0" : "1s" };
+      const expiry = key % 5 === 0 ? { expiresInMs: 2_000 } : {};
+      return { kind: "cluster.settings", changes: { "cluster.sim": long, ...keep }, ...expiry };
+    }
     case 1: {
       const digits = Buffer.from(value, "utf8").toString("hex").padEnd(64, "0");
       return tokenSet(name, "", { hash: digits.slice(0, 64) });
