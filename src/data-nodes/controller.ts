@@ -125,7 +125,8 @@ class Term {
     const { controlPlane, clock } = this.#deps;
     const missed = new MissedChanges(controlPlane);
     this.#missed = missed;
-    this.#scan(new InitialScan(controlPlane.local().state, clock.monotonicMs()), missed);
+    const { state } = controlPlane.local();
+    this.#scan(new InitialScan(state, clock.monotonicMs(), controlPlane.nowMs()), missed);
   }
 
   #scan(scan: InitialScan, missed: MissedChanges): void {

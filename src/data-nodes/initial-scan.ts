@@ -23,8 +23,9 @@ export interface ScannedState {
 export class InitialScan {
   readonly #steps: Generator<number, ScannedState>;
 
-  constructor(state: ClusterState, nowMs: number) {
-    this.#steps = takeIndices(state, nowMs);
+  /** `timeMs` is `nowMs` on the clock of times in the state. */
+  constructor(state: ClusterState, nowMs: number, timeMs: number = 0) {
+    this.#steps = takeIndices(state, nowMs, timeMs);
   }
 
   /** Scans a part of the state. Returns the result after the last one. */
@@ -39,10 +40,14 @@ export class InitialScan {
 }
 
 /** Yields the number of scanned shards. */
-function* takeIndices(state: ClusterState, nowMs: number): Generator<number, ScannedState> {
+function* takeIndices(
+  state: ClusterState,
+  nowMs: number,
+  timeMs: number,
+): Generator<number, ScannedState> {
   const unfencedDelays = new UnfencedNodeDelays(state, nowMs);
   const begun = new Set<string>();
-  const viewing = ClusterView.buildInSteps(state, nowMs);
+  const viewing = ClusterView.buildInSteps(state, nowMs, timeMs);
   for (const index of state.indices.sortedValues()) {
     const step = viewing.next();
     assert(step.done !== true, "the view adds one index per step");

@@ -188,6 +188,7 @@ export const requestSettings: SettingsTable<{
   readonly defaultReplicas: number;
   readonly replaceLostMasters: number;
   readonly keepDeleted: number;
+  readonly massLossDelay: number;
 }> = {
   namesRequired: row(
     "action.destructive_requires_name",
@@ -212,6 +213,12 @@ export const requestSettings: SettingsTable<{
     delayForm(limits.delayedTimeoutMsMax),
     600_000,
     "time without contact after which a spare master takes the vote of a lost one",
+  ),
+  massLossDelay: row(
+    `${allocation}.mass_loss_delay`,
+    delayForm(limits.delayedTimeoutMsMax),
+    1_800_000,
+    "time that copies wait if a fifth of the data nodes, or a zone, is lost within a minute",
   ),
 };
 

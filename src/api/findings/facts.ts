@@ -80,6 +80,8 @@ export interface ClusterFacts {
   readonly missing: readonly CauseGroup[];
   /** Reason and remedy for a shard of a group. Known to the leader only. */
   readonly advice: ReadonlyMap<CauseGroup, ShardAdvice>;
+  /** End of the wait for each node of a mass loss, on the clock of `nowMs`. Known to the leader only. */
+  readonly massLossEndsMs?: ReadonlyMap<string, number>;
   readonly dangling: DanglingShards;
   readonly canFinishUpgrade: boolean;
   /** The last and the next automatic change of the masters, as sentences. */

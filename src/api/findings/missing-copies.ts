@@ -8,6 +8,7 @@ import {
   type AllocationSettings,
 } from "../../state/allocation-settings.js";
 import { clusterHealth, indexHealth, shardHealth } from "../../state/health.js";
+import { canWaitLonger, isLeftBehind } from "../../state/mass-loss.js";
 import {
   isActive,
   isRelocationTarget,
@@ -74,6 +75,8 @@ export interface CauseGroup {
   example: { readonly indexName: string; readonly shard: number; readonly isUnusable: boolean };
   /** Earliest time at which a copy of the group became unassigned. */
   sinceMs: number;
+  /** Copies that wait longer if their node is part of a mass loss. */
+  canWaitCount: number;
   /** Last error that a data node reported, if any. */
   detail: string;
   /** One for each pair of nodes, by their names. */
@@ -157,6 +160,7 @@ function addShard(
     if (group.example.indexName === "" || (blocksShard && !group.example.isUnusable)) {
       group.example = { indexName: index.name, shard: shard.number, isUnusable: blocksShard };
     }
+    if (isLeftBehind(copy) && canWaitLonger(index, shard)) group.canWaitCount += 1;
     group.sinceMs = Math.min(group.sinceMs, copy.sinceMs);
     if (copy.state === "UNASSIGNED" && copy.detail !== "") group.detail = copy.detail;
     const failure = failureOf(context.state, index, shard, copy);
@@ -177,6 +181,7 @@ function groupOf({ groups }: Context, cause: Cause, nodeId: string): CauseGroup 
     others: { unusableCount: 0, partlyUsableCount: 0, incompleteCount: 0, missingCopiesCount: 0 },
     example: { indexName: "", shard: 0, isUnusable: false },
     sinceMs: Infinity,
+    canWaitCount: 0,
     detail: "",
     failures: new Map(),
   };

@@ -149,6 +149,7 @@ export class FindingsMonitor {
       movedTo: movedTo && livesElsewhere(movedTo).message,
       waitsBecause: memberStatus().waitsBecause,
       dataNodes: this.#dataNodes(state),
+      massLossEndsMs: this.#massLossEnds(),
       canFinishUpgrade: upgrade !== undefined && canFinish(upgrade),
       automaticChanges: view?.automaticChanges ?? [],
       waitsForUpgrade: view?.waitsForUpgrade === true,
@@ -258,6 +259,13 @@ export class FindingsMonitor {
     if (!isSilent) this.#silentApis.delete(nodeId);
     else if (!this.#silentApis.has(nodeId)) this.#silentApis.set(nodeId, nowMs);
     return nowMs - (this.#silentApis.get(nodeId) ?? nowMs) >= apiStartMs;
+  }
+
+  #massLossEnds(): ReadonlyMap<string, number> {
+    const { leaderQueries, clock } = this.#deps;
+    const view = leaderQueries.view();
+    const nodeIds = view?.massLossNodes(clock.monotonicMs()) ?? [];
+    return new Map(nodeIds.map((nodeId) => [nodeId, view?.massLossEnd(nodeId)?.timeMs ?? 0]));
   }
 
   #dataNodes({ nodes }: ClusterState): ReadonlyMap<string, DataNodeFacts> {

@@ -13,6 +13,7 @@ import {
   type NodeRecord,
 } from "../../state/model.js";
 import { type Watermark, watermarkBytes } from "../../state/setting-values.js";
+import { requestSettings } from "../../state/settings-table.js";
 import { consequencesOf, explainCommand, isAnyUnusable } from "./copy-findings.js";
 import type { DanglingShards, UnusedCopy, ClusterFacts, DataNodeFacts } from "./facts.js";
 import type { CauseGroup } from "./missing-copies.js";
@@ -20,7 +21,12 @@ import { unreachableAdvice } from "./node-access.js";
 import { counted, listed } from "./words.js";
 
 export function nodeFindings(facts: ClusterFacts): Finding[] {
-  return [...lostNodeFindings(facts), ...diskFindings(facts), ...danglingFindings(facts.dangling)];
+  return [
+    ...lostNodeFindings(facts),
+    ...massLossFindings(facts),
+    ...diskFindings(facts),
+    ...danglingFindings(facts.dangling),
+  ];
 }
 
 function dataNodesOf({ state }: ClusterFacts): NodeRecord[] {
@@ -47,6 +53,34 @@ function lostNodeFindings(facts: ClusterFacts): Finding[] {
   const others = removed.filter((group) => !restarting.includes(group));
   const groups = [...restarting.map((group) => [group]), ...(others.length === 0 ? [] : [others])];
   return [...findings, ...groups.map((group) => removedNodesFinding(facts, group))];
+}
+
+function massLossFindings({ missing, massLossEndsMs, nowMs }: ClusterFacts): Finding[] {
+  const groups = missing.filter(
+    ({ nodeId, canWaitCount }) => canWaitCount > 0 && massLossEndsMs?.has(nodeId) === true,
+  );
+  if (groups.length === 0) return [];
+  const endMs = Math.max(...groups.map(({ nodeId }) => massLossEndsMs?.get(nodeId) ?? 0));
+  const end = new Date(endMs).toISOString().replace(/\.\d+Z$/, "Z");
+  const waitingCount = groups.reduce((sum, { canWaitCount }) => sum + canWaitCount, 0);
+  const { key } = requestSettings.massLossDelay;
+  return [
+    {
+      kind: "copying_delayed",
+      subjects: groups.map(({ nodeId }) => nodeId).sort(),
+      severity: "warning",
+      text: `Many data nodes were lost at once, so copying is delayed until ${end} (${durationText(endMs - nowMs)} left)`,
+      consequences: [
+        `${counted(waitingCount, "copy waits", "copies wait")} for ${counted(groups.length, "data node")} to return`,
+        "Shards with only one copy left do not wait longer than usual",
+      ],
+      advice:
+        "If the nodes will not return, end the delay now. " +
+        `When the copies are built, restore it with 'quidditch-admin settings unset ${key}'`,
+      commands: [`settings set ${key}=0`],
+      startedMs: Math.min(...groups.map(({ sinceMs }) => sinceMs)),
+    },
+  ];
 }
 
 function restartOf({ state }: ClusterFacts, nodeId: string): NodeIntent | undefined {

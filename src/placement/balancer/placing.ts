@@ -21,21 +21,34 @@ import type { IndexColumns } from "./index-columns.js";
 import { limits } from "../limits.js";
 import type { Placed, PlacementDraft } from "./placement-draft.js";
 
-export function* planPlacing(draft: PlacementDraft): Generator<undefined, undefined> {
+/** `massLossNodeIds` are the nodes for which copies wait longer than their index requires. */
+export function* planPlacing(
+  draft: PlacementDraft,
+  massLossNodeIds: readonly string[] = [],
+): Generator<undefined, undefined> {
+  const awaited = new Set(massLossNodeIds.map((nodeId) => draft.model.nodes.numberOf(nodeId)));
   for (const index of draft.model.indices) {
     draft.spent += 1;
     if (index.unassignedCount === 0) continue;
     draft.enter(index);
     for (let shard = index.nextUnassigned(0); shard >= 0; shard = index.nextUnassigned(shard + 1)) {
       draft.spent += index.stride / cellWidth;
-      placeShard(draft, index, shard);
+      placeShard(draft, index, shard, awaited);
       yield;
     }
   }
   return undefined;
 }
 
-function placeShard(draft: PlacementDraft, index: IndexColumns, shard: number): void {
+/** Numbers of the nodes of a mass loss. */
+type AwaitedNodes = ReadonlySet<number>;
+
+function placeShard(
+  draft: PlacementDraft,
+  index: IndexColumns,
+  shard: number,
+  awaited: AwaitedNodes,
+): void {
   const { cells, stride } = index;
   const begin = index.begin(shard);
   let newPrimary = -1;
@@ -43,7 +56,7 @@ function placeShard(draft: PlacementDraft, index: IndexColumns, shard: number): 
     for (let at = begin; at < begin + stride; at += cellWidth) {
       const flags = int(cells, at + flagsAt);
       if (stateOf(flags) !== cellStates.unassigned || (flags & cellBits.primary) !== role) continue;
-      const isPlaced = place(draft, index, at);
+      const isPlaced = place(draft, index, at, awaited);
       if (role === 0) continue;
       // Without a primary, there is no source for replicas.
       if (!isPlaced) return;
@@ -54,14 +67,19 @@ function placeShard(draft: PlacementDraft, index: IndexColumns, shard: number): 
   if (newPrimary >= 0 && index.bytesOf(shard) === 0) chooseRole(draft, index, newPrimary);
 }
 
-function place(draft: PlacementDraft, index: IndexColumns, at: number): boolean {
+function place(
+  draft: PlacementDraft,
+  index: IndexColumns,
+  at: number,
+  awaited: AwaitedNodes,
+): boolean {
   const { cells } = index;
   const flags = int(cells, at + flagsAt);
   const rules = draft.indexRules;
   const isPrimary = (flags & cellBits.primary) !== 0;
   if (isPrimary && (flags & cellBits.everStarted) !== 0) return false;
   if (!(isPrimary ? rules.placesNewPrimaries : rules.placesReplicas)) return false;
-  if ((flags & cellBits.returning) !== 0 && staysHome(draft, index, at)) return false;
+  if ((flags & cellBits.returning) !== 0 && staysHome(draft, index, at, awaited)) return false;
   const target = draft.bestTarget(at);
   if (target < 0) return false;
   draft.want(at, target);
@@ -74,7 +92,12 @@ function note(list: Placed[], placed: Placed): void {
 }
 
 /** Returns true if the copy waits for its node or returns to it. */
-function staysHome(draft: PlacementDraft, index: IndexColumns, at: number): boolean {
+function staysHome(
+  draft: PlacementDraft,
+  index: IndexColumns,
+  at: number,
+  awaited: AwaitedNodes,
+): boolean {
   const { model, nowMs } = draft;
   const home = int(index.cells, at + homeAt);
   if (isPlacedAtHome(draft, index, at)) {
@@ -86,9 +109,24 @@ function staysHome(draft: PlacementDraft, index: IndexColumns, at: number): bool
   const isRestarting = model.intents.has(`restart/${nodeId}`);
   if (isRestarting) return true;
   if (isBack) return false;
+  if (awaited.has(home) && canWaitLonger(index, at)) return true;
   const slot = int(index.cells, at + slotAt);
   const sinceMs = index.waitingSinceMs(index.shardOf(at), slot) ?? nowMs;
   return nowMs < sinceMs + index.settings.delayedTimeoutMs;
+}
+
+/** The rule of state/mass-loss.ts. A copy that this plan has placed counts as being built. */
+function canWaitLonger(index: IndexColumns, at: number): boolean {
+  const { cells, stride } = index;
+  const begin = index.begin(index.shardOf(at));
+  let count = 0;
+  for (let other = begin; other < begin + stride; other += cellWidth) {
+    const state = stateOf(int(cells, other + flagsAt));
+    if (state === cellStates.none) continue;
+    const isPlaced = int(cells, other + wantedAt) !== int(cells, other + homeAt);
+    if (state !== cellStates.unassigned || isPlaced) count += 1;
+  }
+  return count >= 2 && index.settings.delayedTimeoutMs > 0;
 }
 
 /** Returns true if the copy can be placed on the node that it left. */

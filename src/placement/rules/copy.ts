@@ -8,6 +8,7 @@ import {
   indexAllocationSettings,
   type AllocationSettings,
 } from "../../state/allocation-settings.js";
+import { canWaitLonger, massLossDelayMs } from "../../state/mass-loss.js";
 import {
   isActive,
   isRelocationTarget,
@@ -15,6 +16,7 @@ import {
   type CopyRole,
   type UnassignedCopy,
 } from "../../state/model.js";
+import { requestSettings } from "../../state/settings-table.js";
 import { limits } from "../limits.js";
 import type { ClusterView } from "../view/cluster-view.js";
 import type { Loads } from "../view/loads.js";
@@ -118,9 +120,10 @@ export function retryDelayMs(failedAttempts: number, allocationId: string): numb
  * A replica whose node left waits for this node, because a restart is faster than a new copy. The
  * delay starts again with each new leader. If an operator announced the restart, the replica waits
  * until the announcement expires or is cancelled. The wait ends when the node has returned and
- * reported its shards.
+ * reported its shards. The longer delay after a mass loss does not start again.
  */
-export function decideDelayed({ copy, view, index, key, leaderStats }: CopyQuestion): Decision {
+export function decideDelayed(question: CopyQuestion): Decision {
+  const { copy, view, index, shard, key, leaderStats } = question;
   if (copy.state !== "UNASSIGNED" || copy.reason !== "node_left") return yes;
   const { nodeId } = copy;
   if (copy.role === "primary" || nodeId === "") return yes;
@@ -133,11 +136,32 @@ export function decideDelayed({ copy, view, index, key, leaderStats }: CopyQuest
   }
   const { delayedTimeoutMs } = index.settings;
   const atMs = view.unassignedSinceMs(key, copy.slot) + delayedTimeoutMs;
+  const longerMs = view.massLossEnd(nodeId)?.atMs ?? atMs;
+  if (longerMs <= atMs || !canWaitLonger(index, shard)) {
+    return waitFor(question, { atMs, why: "", setting: delayedTimeout, ms: delayedTimeoutMs });
+  }
+  return waitFor(question, {
+    atMs: longerMs,
+    why: ", because many nodes were lost at once",
+    setting: requestSettings.massLossDelay.key,
+    ms: massLossDelayMs(view.state.settings),
+  });
+}
+
+interface Wait {
+  readonly atMs: number;
+  readonly why: string;
+  readonly setting: string;
+  /** Value of the setting. */
+  readonly ms: number;
+}
+
+function waitFor({ copy, leaderStats }: CopyQuestion, { atMs, why, setting, ms }: Wait): Decision {
   const leftMs = atMs - leaderStats.nowMs;
   if (leftMs <= 0) return yes;
-  const wait = `waiting ${String(Math.ceil(leftMs / 1_000))} s for ${nodeId} to return`;
-  const text = `${wait} [${delayedTimeout}=${String(delayedTimeoutMs)}ms]`;
-  return { verdict: "throttle", code: "delayed", text, atMs, setting: delayedTimeout };
+  const wait = `waiting ${String(Math.ceil(leftMs / 1_000))} s for ${copy.nodeId} to return`;
+  const text = `${wait}${why} [${setting}=${String(ms)}ms]`;
+  return { verdict: "throttle", code: "delayed", text, atMs, setting };
 }
 
 /**

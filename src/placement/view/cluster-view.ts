@@ -6,6 +6,7 @@
 import { assert } from "../../base/assert.js";
 import { compareStrings } from "../../base/sorted.js";
 import type { Change, StateDelta } from "../../state/changes.js";
+import { isLeftBehind } from "../../state/mass-loss.js";
 import {
   type ClusterState,
   type IndexRecord,
@@ -21,6 +22,7 @@ import {
 } from "../../state/model.js";
 import { limits } from "../limits.js";
 import { type LoadOrder, LoadOrders } from "./load-order.js";
+import { LostNodes, type MassLossEnd } from "./lost-nodes.js";
 import {
   anyRecovery,
   anyRoom,
@@ -120,6 +122,8 @@ export class ClusterView {
   #origin: ClusterView | undefined;
   /** Nodes that left copies behind, and the end of the wait for each node. */
   readonly #awaitedUntilMs = new Map<string, number>();
+  readonly #lostNodes = new LostNodes();
+  #areLossesChanged = false;
   #dataNodes: readonly NodeRecord[] | undefined;
   #intentIndex: IntentIndex | undefined;
   #relocations = 0;
@@ -134,19 +138,26 @@ export class ClusterView {
     this.#topologyAtMs = nowMs;
     for (const index of state.indices.sortedValues()) this.#addIndex(index, nowMs);
     for (const tombstone of state.tombstones.values()) this.#countTombstone(tombstone, 1);
+    this.#updateLosses(nowMs);
   }
 
   /**
    * Builds the view of a large state index by index, sorted by name. Other work can run between the
-   * steps.
+   * steps. `timeMs` is `nowMs` on the clock of times in the state. Without it, the wait after a mass
+   * loss starts again.
    */
-  static *buildInSteps(state: ClusterState, nowMs: number): Generator<undefined, ClusterView> {
+  static *buildInSteps(
+    state: ClusterState,
+    nowMs: number,
+    timeMs: number = 0,
+  ): Generator<undefined, ClusterView> {
     const view = new ClusterView({ ...state, indices: initialState().indices }, nowMs);
     view.#state = state;
     for (const index of state.indices.sortedValues()) {
-      view.#addIndex(index, nowMs);
+      view.#addIndex(index, nowMs, timeMs);
       yield;
     }
+    view.#updateLosses(nowMs);
     return view;
   }
 
@@ -244,7 +255,21 @@ export class ClusterView {
       else if (untilMs > nowMs) return true;
       else if (this.intentsOf(nodeId).some((intent) => intent.kind === "restart")) return true;
     }
-    return false;
+    return this.massLossNodes(nowMs).length > 0;
+  }
+
+  /** Returns the nodes of a mass loss that copies may still wait for. */
+  massLossNodes(nowMs: number): string[] {
+    const found: string[] = [];
+    for (const [nodeId, { atMs }] of this.#lostNodes.ends) {
+      if (atMs > nowMs && this.load(nodeId).awaited > 0) found.push(nodeId);
+    }
+    return found;
+  }
+
+  /** Returns undefined if the node was not part of a mass loss. */
+  massLossEnd(nodeId: string): MassLossEnd | undefined {
+    return this.#lostNodes.ends.get(nodeId);
   }
 
   /** Returns the copies on a node. Callers must not change them. */
@@ -277,6 +302,7 @@ export class ClusterView {
     assert(delta.before.version === this.#state.version, "versions follow each other");
     this.#state = delta.after;
     for (const change of delta.changes) this.#applyChange(change, nowMs);
+    this.#updateLosses(nowMs);
   }
 
   /** Marks all shards with unassigned copies for another check. */
@@ -401,7 +427,14 @@ export class ClusterView {
     }
   }
 
+  #updateLosses(nowMs: number): void {
+    if (!this.#areLossesChanged) return;
+    this.#areLossesChanged = false;
+    this.#lostNodes.update(this.#state, nowMs, (nodeId) => this.load(nodeId).awaited > 0);
+  }
+
   #topologyChanged(nowMs: number): void {
+    this.#areLossesChanged = true;
     this.#topologyAtMs = nowMs;
     this.touchAllUnassigned();
   }
@@ -436,11 +469,11 @@ export class ClusterView {
     this.#observed.delete(key);
   }
 
-  #addIndex({ name, shards }: IndexRecord, nowMs: number): void {
-    for (const shard of shards) this.#addShard(name, shard, nowMs);
+  #addIndex({ name, shards }: IndexRecord, nowMs: number, timeMs = 0): void {
+    for (const shard of shards) this.#addShard(name, shard, nowMs, timeMs);
   }
 
-  #addShard(indexName: string, shard: ShardRecord, nowMs: number): void {
+  #addShard(indexName: string, shard: ShardRecord, nowMs: number, timeMs = 0): void {
     const key = shardKey(indexName, shard.number);
     for (const copy of shard.copies) this.#count({ indexName, key, shard, copy, sign: 1 });
     for (const old of shard.superseded) this.#own(old.nodeId).superseded.add(key);
@@ -459,7 +492,10 @@ export class ClusterView {
       const known = before?.get(copy.slot);
       const isKnown = known?.marker === marker;
       observed.set(copy.slot, isKnown ? known : { marker, atMs: nowMs });
-      if (!isKnown && copy.reason === "node_left") this.#await(indexName, copy.nodeId, nowMs);
+      if (isKnown || !isLeftBehind(copy)) continue;
+      this.#await(indexName, copy.nodeId, nowMs);
+      const lostAtMs = nowMs - Math.max(0, timeMs - copy.sinceMs);
+      if (this.#lostNodes.note(copy, lostAtMs)) this.#areLossesChanged = true;
     }
     this.#observed.set(key, observed);
   }
@@ -468,7 +504,7 @@ export class ClusterView {
     const delayMs = this.#state.indices.get(indexName)?.settings.delayedTimeoutMs ?? 0;
     const untilMs = nowMs + Math.min(delayMs, limits.awaitedNodeMsMax);
     const before = this.#awaitedUntilMs.get(nodeId) ?? 0;
-    if (nodeId !== "") this.#awaitedUntilMs.set(nodeId, Math.max(before, untilMs));
+    this.#awaitedUntilMs.set(nodeId, Math.max(before, untilMs));
   }
 
   /** Removes the reservations of copies that are now assigned. */

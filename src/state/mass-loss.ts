@@ -1,0 +1,147 @@
+/**
+ * A mass loss is the loss of a fifth of the data nodes, or of a whole zone, within a minute. Its
+ * usual cause is a failure of the network or the power, which ends sooner than the copying would.
+ * It is derived from the unassigned copies, so a new leader finds it too. `apply` does not use it.
+ */
+import { allocationSettings } from "./allocation-settings.js";
+import { indexHealth } from "./health.js";
+import {
+  type ClusterState,
+  type IndexRecord,
+  intentKey,
+  isRelocationTarget,
+  type ShardCopy,
+  type ShardRecord,
+  type UnassignedCopy,
+} from "./model.js";
+import { labelOf } from "./node-attributes.js";
+import { requestSettings } from "./settings-table.js";
+
+const windowMs = 60_000;
+const lostOneIn = 5;
+/** In a small cluster, a single node is a fifth or a whole zone. */
+const lostCountMin = 2;
+/** Detail that `node.unregister` stores in the copies of a node that was not offline. */
+const unregisteredDetail = "the node unregistered";
+
+/** The copy that a node lost last. */
+export type NodeLoss = Pick<UnassignedCopy, "sinceMs" | "detail">;
+
+export function massLossDelayMs(settings: ClusterState["settings"]): number {
+  const { key, form, fallback } = requestSettings.massLossDelay;
+  return form.parse(settings[key] ?? "") ?? fallback;
+}
+
+/** Returns the node labels whose values are zones. */
+export function zoneLabels(settings: ClusterState["settings"]): readonly string[] {
+  const { awarenessAttributes } = allocationSettings(settings);
+  return awarenessAttributes.length > 0 ? awarenessAttributes : ["zone"];
+}
+
+export function isLeftBehind(copy: ShardCopy): copy is UnassignedCopy {
+  return copy.state === "UNASSIGNED" && copy.reason === "node_left" && copy.nodeId !== "";
+}
+
+/**
+ * Returns true if the replicas of a shard may wait for the end of a mass loss. A copy that is being
+ * built counts, so a shard with one copy left gets a second one, and the others wait.
+ */
+export function canWaitLonger({ settings }: IndexRecord, { copies }: ShardRecord): boolean {
+  let count = 0;
+  for (const copy of copies) if (copy.state !== "UNASSIGNED" && !isRelocationTarget(copy)) count++;
+  return count >= 2 && settings.delayedTimeoutMs > 0;
+}
+
+/** Returns true if an operator removed the node after its loss, so it is not expected back. */
+export function isGivenUp({ nodes }: ClusterState, nodeId: string, loss: NodeLoss): boolean {
+  return !nodes.has(nodeId) && loss.detail !== unregisteredDetail;
+}
+
+/**
+ * Returns the nodes that are part of a mass loss. Nodes that have returned, are given up, or
+ * restart as announced do not count.
+ */
+export function findMassLoss(
+  state: ClusterState,
+  losses: ReadonlyMap<string, NodeLoss>,
+): ReadonlySet<string> {
+  const lost = [...losses]
+    .filter(([nodeId, loss]) => isAway(state, nodeId) && !isGivenUp(state, nodeId, loss))
+    .map(([nodeId, { sinceMs }]) => ({ nodeId, sinceMs }))
+    .sort((a, b) => a.sinceMs - b.sinceMs);
+  if (lost.length < lostCountMin) return new Set();
+  const registered = [...state.nodes.values()].filter(({ nodeType }) => nodeType === "data");
+  const nodesCount = registered.length + lost.filter((one) => !state.nodes.has(one.nodeId)).length;
+  const found = new Set(lostTogether(lost, Math.ceil(nodesCount / lostOneIn)));
+  for (const label of zoneLabels(state.settings)) {
+    const running = registered.filter(({ status }) => status !== "offline");
+    const runningZones = new Set(running.map((node) => labelOf(node, label)));
+    const byZone = new Map<string, LostNode[]>();
+    for (const one of lost) {
+      const node = state.nodes.get(one.nodeId);
+      const zone = node && labelOf(node, label);
+      if (zone === undefined || runningZones.has(zone)) continue;
+      const inZone = byZone.get(zone) ?? [];
+      byZone.set(zone, inZone);
+      inZone.push(one);
+    }
+    for (const inZone of byZone.values()) {
+      // More than half: the other nodes of the zone may have failed long before.
+      const countMin = Math.floor(inZone.length / 2) + 1;
+      for (const nodeId of lostTogether(inZone, countMin)) found.add(nodeId);
+    }
+  }
+  return found;
+}
+
+function isAway({ nodes, intents }: ClusterState, nodeId: string): boolean {
+  const status = nodes.get(nodeId)?.status ?? "offline";
+  return status === "offline" && !intents.has(intentKey("restart", nodeId));
+}
+
+interface LostNode {
+  readonly nodeId: string;
+  readonly sinceMs: number;
+}
+
+/** Returns the nodes of all windows with at least `countMin` losses. `lost` is sorted by time. */
+function lostTogether(lost: readonly LostNode[], countMin: number): string[] {
+  const found: string[] = [];
+  let first = 0;
+  let foundUntil = 0;
+  for (const [last, { sinceMs }] of lost.entries()) {
+    while ((lost[first]?.sinceMs ?? Infinity) < sinceMs - windowMs) first += 1;
+    if (last - first + 1 < Math.max(countMin, lostCountMin)) continue;
+    for (const { nodeId } of lost.slice(Math.max(first, foundUntil), last + 1)) found.push(nodeId);
+    foundUntil = last + 1;
+  }
+  return found;
+}
+
+/** Returns true if the copy waits for the end of a mass loss. */
+export type MassLossWait = (index: IndexRecord, shard: ShardRecord, copy: ShardCopy) => boolean;
+
+/**
+ * Finds the waiting copies from the state alone, for members that do not lead. `nowMs` is wall
+ * clock time. Yields after each index.
+ */
+export function* scanMassLoss(
+  state: ClusterState,
+  nowMs: number,
+): Generator<undefined, MassLossWait> {
+  const losses = new Map<string, NodeLoss>();
+  for (const index of state.indices.values()) {
+    yield;
+    if (indexHealth(index).unassignedShards === 0) continue;
+    for (const copy of index.shards.flatMap(({ copies }) => copies.filter(isLeftBehind))) {
+      if (copy.sinceMs > (losses.get(copy.nodeId)?.sinceMs ?? -1)) losses.set(copy.nodeId, copy);
+    }
+  }
+  const lost = findMassLoss(state, losses);
+  const oldestMs = nowMs - massLossDelayMs(state.settings);
+  return (index, shard, copy) =>
+    isLeftBehind(copy) &&
+    lost.has(copy.nodeId) &&
+    (losses.get(copy.nodeId)?.sinceMs ?? oldestMs) > oldestMs &&
+    canWaitLonger(index, shard);
+}

@@ -1,0 +1,173 @@
+/** Reference nodes in three zones, of which some lose their network, in virtual time. */
+import { describe, expect, it } from "vitest";
+
+import type { TimedFinding } from "../../../src/api/findings/report.js";
+import type { Command } from "../../../src/state/commands.js";
+import { clusterHealth } from "../../../src/state/health.js";
+import { SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
+import { monitorOf } from "../../support/devnode/simulated-findings.js";
+import { indexCreate } from "../../support/state/commands.js";
+
+const key = "cluster.routing.allocation.mass_loss_delay";
+const minuteMs = 60_000;
+const patienceMs = 120_000;
+
+async function propose({ plane }: SimulatedCluster, command: Command): Promise<void> {
+  const { result } = await plane.propose(command, { deadlineMs: undefined, origin: "test" });
+  expect(result.ok).toBe(true);
+}
+
+/** Nodes a0, b0, c0, a1, ... with 6 copies each. A recovery takes 10 s. */
+async function zonedCluster(nodesCount: number): Promise<SimulatedCluster> {
+  const cluster = await SimulatedCluster.withNodes(1, 0);
+  cluster.plane.useClock(cluster.clock);
+  cluster.plane.cluster.isThorough = false;
+  const changes = { "cluster.routing.allocation.awareness.attributes": "zone" };
+  await propose(cluster, { kind: "cluster.settings", changes });
+  for (let n = 0; n < nodesCount; n += 1) {
+    const zone = "abc".charAt(n % 3);
+    const machine = { labels: { zone }, equipment: { copyBytes: 2 ** 30, recoveryMs: 10_000 } };
+    void cluster.addNode(`${zone}${String(Math.floor(n / 3))}`, machine).start();
+  }
+  await cluster.clock.pass(3_000);
+  const tiering = { defaultTier: "", tierRules: {} };
+  const settings = { numberOfShards: 2 * nodesCount, numberOfReplicas: 2, tiering };
+  await propose(cluster, indexCreate("logs", { ...settings, delayedTimeoutMs: minuteMs }));
+  expect(await cluster.untilComplete("logs", 5 * minuteMs)).toBe(true);
+  await cluster.clock.pass(30_000);
+  expect(cluster.isComplete("logs")).toBe(true);
+  return cluster;
+}
+
+function cutOff(cluster: SimulatedCluster, isLost: (nodeId: string) => boolean): void {
+  const all = [...cluster.nodes.keys()];
+  const others = ["master", "client", ...all.filter((nodeId) => !isLost(nodeId))];
+  for (const lost of all.filter(isLost)) for (const other of others) cluster.cut(lost, other);
+}
+
+const isInB = (nodeId: string): boolean => nodeId.startsWith("b");
+
+/** Returns a function that counts the copies that nodes were ordered to build and never had. */
+function watchCopying({ plane }: SimulatedCluster): () => number {
+  const places = (): string[] =>
+    plane.cluster
+      .index("logs")
+      .shards.flatMap(({ number, copies }) =>
+        copies.map(({ nodeId }) => `${nodeId}/${String(number)}`),
+      );
+  const seen = new Set(places());
+  const beforeCount = seen.size;
+  plane.watch(undefined, {
+    onDelta: () => {
+      for (const place of places()) seen.add(place);
+    },
+    onSnapshot: () => undefined,
+    onEnd: () => undefined,
+  });
+  return () => seen.size - beforeCount;
+}
+
+async function delayFinding(cluster: SimulatedCluster): Promise<TimedFinding | undefined> {
+  const monitor = monitorOf(cluster);
+  const reported = monitor.report(false);
+  await cluster.clock.pass(100);
+  monitor.close();
+  return (await reported).findings.find(({ kind }) => kind === "copying_delayed");
+}
+
+/** Writes a document to each shard. */
+async function writeAll(cluster: SimulatedCluster, id: string): Promise<void> {
+  const { shards } = cluster.plane.cluster.index("logs");
+  const writes = shards.map(({ number }) => cluster.write("logs", number, { id, body: id }));
+  await cluster.clock.pass(20_000);
+  expect(new Set(await Promise.all(writes))).toEqual(new Set([true]));
+}
+
+describe("a mass loss with reference nodes", () => {
+  it(
+    "copies nothing while 14 of 42 nodes are cut off for four minutes",
+    async () => {
+      const cluster = await zonedCluster(42);
+      const { clock, plane } = cluster;
+      await writeAll(cluster, "before");
+      const copiedCount = watchCopying(cluster);
+      const returnMs = clock.monotonicMs() + 4 * minuteMs;
+      cutOff(cluster, isInB);
+      await clock.pass(90_000);
+      await writeAll(cluster, "meanwhile");
+      const found = await delayFinding(cluster);
+      expect(found?.text).toMatch(/copying is delayed until \S+Z \(28 min left\)$/);
+      expect(found?.consequences[0]).toBe("84 copies wait for 14 data nodes to return");
+      expect(found?.commands).toEqual([`settings set ${key}=0`]);
+
+      plane.lead(false);
+      plane.lead(true);
+      await clock.pass(returnMs - clock.monotonicMs());
+      const endOf = (text = ""): string | undefined => /until (\S+)/.exec(text)?.[1];
+      const later = await delayFinding(cluster);
+      expect(endOf(later?.text)).toBe(endOf(found?.text));
+      expect(later?.text).toContain("(26 min left)");
+
+      cluster.cuts.clear();
+      expect(await cluster.untilComplete("logs", 2 * minuteMs)).toBe(true);
+      await clock.pass(returnMs + 2 * minuteMs - clock.monotonicMs());
+      expect(clusterHealth(plane.cluster.state).status).toBe("GREEN");
+      expect(copiedCount()).toBe(0);
+      expect(cluster.losses("logs")).toEqual([]);
+      expect(await delayFinding(cluster)).toBeUndefined();
+    },
+    patienceMs,
+  );
+
+  it(
+    "starts to copy when the operator ends the delay",
+    async () => {
+      const cluster = await zonedCluster(6);
+      const copiedCount = watchCopying(cluster);
+      cutOff(cluster, isInB);
+      await cluster.clock.pass(3 * minuteMs);
+      expect(copiedCount()).toBe(0);
+      await propose(cluster, { kind: "cluster.settings", changes: { [key]: "0" } });
+      expect(await cluster.untilComplete("logs", minuteMs)).toBe(true);
+      expect(copiedCount()).toBeGreaterThanOrEqual(12);
+    },
+    patienceMs,
+  );
+
+  it(
+    "ends the delay on time after a change of the leader",
+    async () => {
+      const cluster = await zonedCluster(6);
+      const { clock, plane } = cluster;
+      await propose(cluster, { kind: "cluster.settings", changes: { [key]: "5m" } });
+      const copiedCount = watchCopying(cluster);
+      const lostMs = clock.monotonicMs();
+      cutOff(cluster, isInB);
+      await clock.pass(2 * minuteMs);
+      plane.lead(false);
+      plane.lead(true);
+      await clock.passUntil(() => copiedCount() > 0, 10 * minuteMs);
+      expect(clock.monotonicMs() - lostMs).toBeGreaterThan(5 * minuteMs);
+      expect(clock.monotonicMs() - lostMs).toBeLessThan(5 * minuteMs + 25_000);
+    },
+    patienceMs,
+  );
+
+  it.each([4, 42])(
+    "replaces a single lost node of %i after the delay of the index",
+    async (nodesCount) => {
+      const cluster = await zonedCluster(nodesCount);
+      const { clock } = cluster;
+      const copiedCount = watchCopying(cluster);
+      const lostMs = clock.monotonicMs();
+      cutOff(cluster, (nodeId) => nodeId === "b0");
+      await clock.pass(45_000);
+      expect(await delayFinding(cluster)).toBeUndefined();
+      await clock.passUntil(() => copiedCount() > 0, minuteMs);
+      expect(clock.monotonicMs() - lostMs).toBeGreaterThan(minuteMs);
+      expect(clock.monotonicMs() - lostMs).toBeLessThan(minuteMs + 25_000);
+      expect(await cluster.untilComplete("logs", minuteMs)).toBe(true);
+    },
+    patienceMs,
+  );
+});

@@ -1,0 +1,222 @@
+import { describe, expect, it } from "vitest";
+import { Planner } from "../../../../src/placement/balancer/planner.js";
+import { planWhatIf } from "../../../../src/placement/explain/what-if.js";
+import { decideDelayed } from "../../../../src/placement/rules/copy.js";
+import { ClusterView } from "../../../../src/placement/view/cluster-view.js";
+import { noLeaderStats } from "../../../../src/placement/view/leader-stats.js";
+import { lateNodeWaitMs } from "../../../../src/placement/view/lost-nodes.js";
+import { scanMassLoss } from "../../../../src/state/mass-loss.js";
+import { createIndex } from "../../../support/data-nodes/pictures.js";
+import { AllocationLife } from "../../../support/data-nodes/allocation-life.js";
+import { askCopy, register, said } from "../../../support/placement/questions.js";
+import { intentSet, nodeOffline } from "../../../support/state/commands.js";
+import { TestCluster } from "../../../support/state/test-cluster.js";
+
+const key = "cluster.routing.allocation.mass_loss_delay";
+const minuteMs = 60_000;
+const delayMs = 30 * minuteMs;
+
+interface Layout {
+  readonly nodes: number;
+  readonly zoneOf?: (n: number) => string;
+  /** Nodes of the copies of each shard. By default, each node from n2 on has one third copy. */
+  readonly shards?: readonly (readonly number[])[];
+  readonly delayedTimeoutMs?: number;
+}
+
+function lifeOf({ nodes, zoneOf, shards, delayedTimeoutMs = minuteMs }: Layout): AllocationLife {
+  const cluster = new TestCluster();
+  cluster.isThorough = false;
+  for (let n = 0; n < nodes; n += 1) {
+    cluster.ok(register(`n${String(n)}`, { labels: zoneOf ? { zone: zoneOf(n) } : {} }));
+  }
+  const all = shards ?? Array.from({ length: nodes - 2 }, (_, n) => [0, 1, n + 2]);
+  const numberOfReplicas = (all[0]?.length ?? 1) - 1;
+  createIndex(cluster, "logs", { numberOfShards: all.length, numberOfReplicas, delayedTimeoutMs });
+  for (const [shard, holders] of all.entries()) {
+    for (const [slot, n] of holders.entries()) {
+      cluster.assign("logs", slot, `n${String(n)}`, shard);
+      cluster.start("logs", slot, shard);
+    }
+  }
+  return new AllocationLife(cluster);
+}
+
+function pass(life: AllocationLife, byMs: number): void {
+  life.nowMs += byMs;
+  life.cluster.nowMs += byMs;
+}
+
+function lose(life: AllocationLife, ...nodes: readonly number[]): void {
+  for (const n of nodes) life.apply(nodeOffline(`n${String(n)}`));
+}
+
+/** Lets time pass and the allocator work. Returns the number of copies that are still missing. */
+function missingAfter(life: AllocationLife, byMs: number): number {
+  pass(life, byMs);
+  life.settle();
+  const copies = life.cluster.index("logs").shards.flatMap((shard) => shard.copies);
+  return copies.filter(({ state }) => state === "UNASSIGNED").length;
+}
+
+function finish<T>(steps: Generator<undefined, T>): T {
+  for (;;) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
+  }
+}
+
+describe("the delay after a mass loss", () => {
+  it.each([
+    { name: "a fifth", nodes: 15, lost: [2, 3, 4], waiting: 3 },
+    { name: "less than a fifth", nodes: 16, lost: [2, 3, 4], waiting: 0 },
+    { name: "one of five", nodes: 5, lost: [2], waiting: 0 },
+    { name: "two of five", nodes: 5, lost: [2, 3], waiting: 2 },
+    { name: "a small zone", nodes: 16, zone: [2, 3], lost: [2, 3], waiting: 2 },
+    { name: "most of a small zone", nodes: 16, zone: [2, 3, 4], lost: [2, 3], waiting: 0 },
+    { name: "a zone of one node", nodes: 4, zone: [2], lost: [2], waiting: 0 },
+    { name: "a zone and another node", nodes: 16, zone: [2, 3], lost: [2, 3, 4], waiting: 2 },
+  ])("$name: $waiting copies wait", ({ nodes, zone = [], lost, waiting }) => {
+    const life = lifeOf({ nodes, zoneOf: (n) => (zone.includes(n) ? "b" : "a") });
+    lose(life, ...lost);
+    expect(missingAfter(life, minuteMs - 1)).toBe(lost.length);
+    expect(missingAfter(life, 1)).toBe(waiting);
+    expect(life.view.awaitsNodes(life.nowMs)).toBe(waiting > 0);
+    expect(missingAfter(life, delayMs - minuteMs - 1)).toBe(waiting);
+    expect(missingAfter(life, 1)).toBe(0);
+  });
+
+  it.each([
+    [59_000, 2],
+    [61_000, 0],
+  ])("two losses %i ms apart: %i copies wait", (gapMs, waiting) => {
+    const life = lifeOf({ nodes: 10 });
+    lose(life, 2);
+    pass(life, gapMs);
+    lose(life, 3);
+    expect(missingAfter(life, minuteMs)).toBe(waiting);
+  });
+
+  it("a later single loss does not wait longer", () => {
+    const life = lifeOf({ nodes: 10 });
+    lose(life, 2, 3);
+    expect(missingAfter(life, 5 * minuteMs)).toBe(2);
+    lose(life, 4);
+    expect(missingAfter(life, minuteMs)).toBe(2);
+  });
+
+  it("a shard with one copy left gets a second one after the usual delay", () => {
+    const life = lifeOf({ nodes: 6, shards: [[0, 2, 3]] });
+    lose(life, 2, 3);
+    expect(missingAfter(life, minuteMs)).toBe(1);
+    lose(life, 0);
+    expect(missingAfter(life, minuteMs)).toBe(1);
+    const pairs = lifeOf({ nodes: 6, shards: [2, 3].map((n) => [0, n]) });
+    lose(pairs, 2, 3);
+    expect(missingAfter(pairs, minuteMs)).toBe(0);
+  });
+
+  it("an index without a delay does not wait", () => {
+    const life = lifeOf({ nodes: 6, delayedTimeoutMs: 0 });
+    lose(life, 2, 3);
+    expect(missingAfter(life, 0)).toBe(0);
+  });
+
+  it("the setting shortens it and ends it", () => {
+    const life = lifeOf({ nodes: 6 });
+    lose(life, 2, 3);
+    life.apply({ kind: "cluster.settings", changes: { [key]: "10m" } });
+    expect(missingAfter(life, 2 * minuteMs)).toBe(2);
+    const question = { ...askCopy(life.cluster, { slot: 2 }), view: life.view };
+    expect(said(decideDelayed({ ...question, leaderStats: life.leaderStats }))).toBe(
+      "throttle delayed: waiting 480 s for n2 to return, because many nodes were lost at once " +
+        `[${key}=600000ms] (${key}) @601000`,
+    );
+    life.apply({ kind: "cluster.settings", changes: { [key]: "0" } });
+    expect(missingAfter(life, 0)).toBe(0);
+  });
+
+  it("announced restarts do not count, also after their intents have ended", () => {
+    const life = lifeOf({ nodes: 10 });
+    const restarting = ["n2", "n3", "n4"];
+    for (const nodeId of restarting) life.apply(intentSet(nodeId, { intent: "restart" }));
+    lose(life, 2, 3, 4, 5);
+    expect(missingAfter(life, minuteMs)).toBe(3);
+    const ended = { intent: "restart", onlyExpired: false, epoch: 0 } as const;
+    for (const nodeId of restarting) life.apply({ kind: "node.intentClear", nodeId, ...ended });
+    expect(missingAfter(life, 0)).toBe(0);
+  });
+
+  it("nodes that stop regularly count, and nodes that an operator removes later do not", () => {
+    const stopped = lifeOf({ nodes: 10 });
+    for (const nodeId of ["n2", "n3"]) stopped.apply({ kind: "node.unregister", nodeId });
+    expect(missingAfter(stopped, minuteMs)).toBe(2);
+    const removed = lifeOf({ nodes: 10 });
+    lose(removed, 2, 3, 4);
+    expect(missingAfter(removed, minuteMs)).toBe(3);
+    removed.apply({ kind: "node.unregister", nodeId: "n2" });
+    expect(missingAfter(removed, 0)).toBe(2);
+  });
+
+  it("a node that returns later than the others has five more minutes", () => {
+    const life = lifeOf({ nodes: 10 });
+    lose(life, 2, 3, 4);
+    expect(missingAfter(life, 4 * minuteMs)).toBe(3);
+    for (const nodeId of ["n2", "n3"]) life.apply(register(nodeId));
+    expect(missingAfter(life, 0)).toBe(1);
+    expect(missingAfter(life, lateNodeWaitMs - 1)).toBe(1);
+    expect(missingAfter(life, 1)).toBe(0);
+  });
+
+  it("a node that has returned and is lost again alone does not wait longer", () => {
+    const life = lifeOf({ nodes: 10 });
+    lose(life, 2, 3);
+    for (const nodeId of ["n2", "n3"]) life.apply(register(nodeId));
+    expect(missingAfter(life, 10_000)).toBe(0);
+    life.apply(nodeOffline("n2", { incarnation: 2 }));
+    expect(missingAfter(life, minuteMs)).toBe(0);
+  });
+
+  it("a new leader keeps the end, and waits no longer if its clock is behind", () => {
+    const life = lifeOf({ nodes: 6 });
+    lose(life, 2, 3);
+    const { state, nowMs: lostMs } = life.cluster;
+    const endOf = (timeMs: number): unknown =>
+      finish(ClusterView.buildInSteps(state, 500, timeMs)).massLossEnd("n3");
+    const timeMs = lostMs + delayMs;
+    expect(life.view.massLossEnd("n3")?.timeMs).toBe(timeMs);
+    expect(endOf(lostMs + 10 * minuteMs)).toEqual({ atMs: 500 + 20 * minuteMs, timeMs });
+    expect(endOf(lostMs - 1_000)).toEqual({ atMs: 500 + delayMs, timeMs });
+  });
+
+  it("the state alone shows the waiting copies", () => {
+    const life = lifeOf({
+      nodes: 6,
+      shards: [
+        [0, 1, 2],
+        [0, 1, 3],
+        [0, 2, 3],
+      ],
+    });
+    lose(life, 2, 3);
+    const index = life.cluster.index("logs");
+    const countAt = (afterMs: number): number => {
+      const waits = finish(scanMassLoss(life.cluster.state, life.cluster.nowMs + afterMs));
+      return index.shards.flatMap((shard) =>
+        shard.copies.filter((copy) => waits(index, shard, copy)),
+      ).length;
+    };
+    expect([countAt(2 * minuteMs), countAt(delayMs)]).toEqual([2, 0]);
+  });
+
+  it("a plan shows the placement after the delay", () => {
+    const life = lifeOf({ nodes: 6 });
+    lose(life, 2, 3);
+    const nothing = { drain: [], addNodes: [], settings: {}, indexSettings: {} };
+    for (const removeNodes of [[], ["n4"]]) {
+      const asked = { ...nothing, removeNodes };
+      const answer = planWhatIf(life.view, noLeaderStats, asked, () => new Planner());
+      expect(answer).toMatchObject({ plan: { unassignedCount: 0, isComplete: true } });
+    }
+  });
+});
