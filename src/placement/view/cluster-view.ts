@@ -125,6 +125,7 @@ export class ClusterView {
   readonly #lostNodes = new LostNodes();
   #areLossesChanged = false;
   #dataNodes: readonly NodeRecord[] | undefined;
+  #hasSilentNode: boolean | undefined;
   #intentIndex: IntentIndex | undefined;
   #relocations = 0;
   #initializing = 0;
@@ -247,9 +248,12 @@ export class ClusterView {
 
   /**
    * Returns true if a node that left may still return, or has returned but not yet received its
-   * copies. Until then, the loads of nodes are temporary.
+   * copies. Until then, the loads of nodes are temporary. So they are while a node is silent, but not
+   * lost yet.
    */
   awaitsNodes(nowMs: number): boolean {
+    this.#hasSilentNode ??= this.dataNodes.some(isSilent);
+    if (this.#hasSilentNode) return true;
     for (const [nodeId, untilMs] of this.#awaitedUntilMs) {
       if (this.load(nodeId).awaited === 0) this.#awaitedUntilMs.delete(nodeId);
       else if (untilMs > nowMs) return true;
@@ -350,6 +354,7 @@ export class ClusterView {
         return;
       case "node":
         this.#dataNodes = undefined;
+        this.#hasSilentNode = undefined;
         this.#topologyChanged(nowMs);
         if (isOtherPlace(change.before, change.after)) this.#causeChanged();
         if (change.after === undefined) this.#forgetLoads();
@@ -594,6 +599,10 @@ function isOtherPlace(before: NodeRecord | undefined, after: NodeRecord | undefi
     JSON.stringify(before.attributes) !== JSON.stringify(after.attributes) ||
     before.capabilities.join() !== after.capabilities.join()
   );
+}
+
+function isSilent({ status, statusReason }: NodeRecord): boolean {
+  return status === "unhealthy" && statusReason === "silent";
 }
 
 function urgencyOf(shard: ShardRecord): Urgency {
