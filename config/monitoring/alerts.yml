@@ -17,6 +17,13 @@ groups:
         annotations:
           summary: "{{ $value }} conditions need attention before the next loss does harm"
           command: quidditch-admin status
+      - alert: QuidditchLossWouldHarm
+        expr: min by (loss) (quidditch_master_loss_harm_days) <= 14
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "In {{ $value }} days, the loss of a {{ $labels.loss }} would leave copies unassigned"
+          command: quidditch-admin status
       - alert: QuidditchNoMaster
         expr: absent(quidditch_master_findings)
         for: 1m

@@ -8,6 +8,7 @@ import { Gauge } from "prom-client";
 import { clusterHealth, indexHealth, type ShardTotals } from "../state/health.js";
 import type { ClusterState, IndexRecord } from "../state/model.js";
 import type { ShardFigures } from "../placement/view/leader-stats.js";
+import type { LossRisk } from "../placement/explain/loss-check.js";
 import type { CareFigures } from "../cluster/member.js";
 import type { KubernetesFigures, ServerDeps, WalFigures } from "./deps.js";
 import { Slicer } from "./grpc/slicer.js";
@@ -30,6 +31,7 @@ type Deps = Pick<
   | "clock"
   | "nodeReports"
   | "upgradeAdmin"
+  | "lossReport"
 > &
   Required<Pick<ServerDeps, "findings">>;
 type RaftDeps = Pick<ServerDeps, "controlPlane" | "metrics"> & Required<Pick<Deps, "raftStatus">>;
@@ -38,6 +40,7 @@ type RaftDeps = Pick<ServerDeps, "controlPlane" | "metrics"> & Required<Pick<Dep
 export function exposeCluster(deps: Deps): void {
   exposeHealth(deps);
   exposeFindings(deps);
+  exposeLossRisks(deps);
   exposeState(deps);
   exposeUpgrade(deps);
   exposeShards(deps);
@@ -92,6 +95,40 @@ function exposeFindings({ metrics, findings }: Deps): void {
       }
     },
   });
+}
+
+/** Only a leader that has run its check exposes values. Expected harm does not count. */
+function exposeLossRisks({ metrics, lossReport }: Deps): void {
+  const perLoss = (
+    name: string,
+    help: string,
+    of: (risk: LossRisk | undefined) => number,
+  ): void => {
+    new Gauge({
+      name,
+      help,
+      labelNames: ["loss"],
+      registers: [metrics.registry],
+      collect() {
+        this.reset();
+        const report = lossReport?.();
+        if (report === undefined) return;
+        for (const loss of ["node", "zone"] as const) {
+          this.set({ loss }, of(report[loss]?.isExpected === false ? report[loss] : undefined));
+        }
+      },
+    });
+  };
+  perLoss(
+    "quidditch_master_loss_harm_days",
+    "Days until the loss of a node or zone would do harm; +Inf if none is predicted",
+    (risk) => (risk === undefined ? Infinity : (risk.days ?? 0)),
+  );
+  perLoss(
+    "quidditch_master_loss_harm_shards",
+    "Shards that this loss would leave without a copy, or without a place for one",
+    (risk) => (risk === undefined ? 0 : risk.unplacedCount + risk.destroyedCount),
+  );
 }
 
 function exposeState({ controlPlane, metrics, memberStatus, clock }: Deps): void {

@@ -2,6 +2,8 @@
 import type { CancelSignal } from "../base/cancel-signal.js";
 import type { LeaderStats } from "../placement/view/leader-stats.js";
 import type { PlannedRelocation } from "../placement/explain/what-if.js";
+import type { UsageSample } from "../placement/explain/growth.js";
+import type { LossReport } from "../placement/explain/loss-check.js";
 import type { Hypothetical, WhatIfAnswer } from "../placement/explain/what-if-types.js";
 import type { Audit } from "../security/audit/audit-log.js";
 import type { Clock } from "../base/clock.js";
@@ -48,6 +50,15 @@ export interface WhatIfRunner {
     question: { readonly state: ClusterState; readonly indexNames: readonly string[] },
     signal: CancelSignal,
   ): Promise<readonly PlannedRelocation[]>;
+  /** Simulates the loss of each node and zone. Any other computation prevents or cancels it. */
+  losses(
+    question: {
+      readonly state: ClusterState;
+      readonly leaderStats: LeaderStats;
+      readonly history: readonly UsageSample[];
+    },
+    signal: CancelSignal,
+  ): Promise<LossReport>;
 }
 
 /** The numbers are for display only. */
@@ -133,6 +144,8 @@ export interface ServerDeps {
    * takes this one for the leader.
    */
   readonly findings?: (isForwarded: boolean) => Promise<FindingsReport>;
+  /** Returns undefined on other members than the leader, and before its first check. */
+  readonly lossReport?: () => LossReport | undefined;
   /** Warnings about this member, in sentences. */
   readonly warnings?: () => readonly string[];
   /** The warnings that explain why other masters cannot connect. */

@@ -5,6 +5,7 @@ import { clusterHealth } from "../../state/health.js";
 import { copyFindings } from "./copy-findings.js";
 import type { ClusterFacts } from "./facts.js";
 import { intentFindings, nodeFindings } from "./node-findings.js";
+import { lossFindings } from "./loss-risks.js";
 import { masterFindings } from "./master-findings.js";
 import { nodeAccessFindings } from "./node-access.js";
 import { counted } from "./words.js";
@@ -23,6 +24,7 @@ export function clusterFindings(facts: ClusterFacts): Finding[] {
     ...nodeAccessFindings(facts),
     ...copyFindings(facts),
     ...intentFindings(facts),
+    ...lossFindings(facts.losses),
     ...backupFindings(facts),
   ].sort((a, b) => ranks[a.severity] - ranks[b.severity]);
   const isCritical = findings.some(({ severity }) => severity === "critical");

@@ -2,6 +2,7 @@
 import type { Finding } from "../../base/finding.js";
 import type { DiskFigures, NodeConnectionProblem } from "../../placement/view/leader-stats.js";
 import type { ClusterState, Home } from "../../state/model.js";
+import type { LossResult } from "./loss-risks.js";
 import type { CauseGroup } from "./missing-copies.js";
 import type { ShardAdvice } from "./shard-advice.js";
 
@@ -82,6 +83,8 @@ export interface ClusterFacts {
   readonly advice: ReadonlyMap<CauseGroup, ShardAdvice>;
   /** End of the wait for each node of a mass loss, on the clock of `nowMs`. Known to the leader only. */
   readonly massLossEndsMs?: ReadonlyMap<string, number>;
+  /** Known to the leader only. */
+  readonly losses?: LossResult | undefined;
   readonly dangling: DanglingShards;
   readonly canFinishUpgrade: boolean;
   /** The last and the next automatic change of the masters, as sentences. */

@@ -17,6 +17,7 @@ import { clusterFindings } from "./cluster-findings.js";
 import { type FindingsReport, fromMessage, fromTimedMessage, type TimedFinding } from "./report.js";
 import { findDanglingShards } from "./node-findings.js";
 import type { ClusterFacts, DataNodeFacts, MasterFacts } from "./facts.js";
+import { LossChecks } from "./loss-risks.js";
 import type { MemberLink, MemberReport } from "./member-link.js";
 import { type CauseGroup, groupMissingCopies } from "./missing-copies.js";
 import { ownFindings } from "./master-findings.js";
@@ -28,6 +29,7 @@ type Deps = Pick<
   ServerDeps,
   | "controlPlane"
   | "leaderQueries"
+  | "whatIf"
   | "memberAdmin"
   | "memberStatus"
   | "upgradeAdmin"
@@ -56,6 +58,7 @@ const explainedMax = 3;
 const apiStartMs = 15_000;
 
 export class FindingsMonitor {
+  readonly losses: LossChecks;
   readonly #deps: Deps;
   readonly #link: MemberLink;
   readonly #startTimes = new StartTimes();
@@ -70,6 +73,7 @@ export class FindingsMonitor {
   constructor(deps: Deps, link: MemberLink) {
     this.#deps = deps;
     this.#link = link;
+    this.losses = new LossChecks(deps);
     this.#reports = new Cache(deps.clock, { ttlMs: reportKeptMs });
     this.#subscription = deps.controlPlane.onLeaderChange((leader) => {
       this.#onLeader(leader);
@@ -79,6 +83,7 @@ export class FindingsMonitor {
   start(delayMs: number = firstCheckMs): void {
     this.#timer = this.#deps.clock.after(delayMs, () => {
       this.start(checkIntervalMs);
+      void this.losses.tick();
       const { controlPlane, log } = this.#deps;
       const { isSelf, nodeId } = controlPlane.leader();
       // Other members ask the leader when they need the findings.
@@ -98,6 +103,7 @@ export class FindingsMonitor {
 
   close(): void {
     this.#timer?.cancel();
+    this.losses.close();
     this.#subscription.close();
     this.#link.close();
   }
@@ -150,6 +156,7 @@ export class FindingsMonitor {
       waitsBecause: memberStatus().waitsBecause,
       dataNodes: this.#dataNodes(state),
       massLossEndsMs: this.#massLossEnds(),
+      losses: this.losses.result,
       canFinishUpgrade: upgrade !== undefined && canFinish(upgrade),
       automaticChanges: view?.automaticChanges ?? [],
       waitsForUpgrade: view?.waitsForUpgrade === true,
@@ -344,7 +351,7 @@ export type WithFindings = Required<Pick<ServerDeps, "findings">> & {
 export function withFindings<Deps extends AllocationDeps>(
   deps: Deps,
   link: MemberLink,
-): Deps & WithFindings {
+): Deps & WithFindings & Pick<ServerDeps, "lossReport"> {
   const advisor = new ShardAdvisor({ ...deps, api: new LocalApi(deps) });
   const monitor = new FindingsMonitor({ ...deps, advisor }, link);
   return {
@@ -352,5 +359,6 @@ export function withFindings<Deps extends AllocationDeps>(
     advisor,
     monitor,
     findings: (isForwarded) => monitor.report(isForwarded),
+    lossReport: () => monitor.losses.result,
   };
 }

@@ -6,6 +6,8 @@ import type { CancelSignal } from "../../base/cancel-signal.js";
 import { Worker } from "node:worker_threads";
 import { noLeaderStats, type LeaderStats } from "../view/leader-stats.js";
 import type { PlannedRelocation } from "../explain/what-if.js";
+import type { UsageSample } from "../explain/growth.js";
+import type { LossReport } from "../explain/loss-check.js";
 import { encodePlacement } from "./messages.js";
 import type { Hypothetical, WhatIfAnswer } from "../explain/what-if-types.js";
 import { MasterError } from "../../base/errors.js";
@@ -30,6 +32,8 @@ export class WhatIfThreads {
   /** Runs the callback in the next iteration of the event loop. */
   readonly #defer: (callback: () => void) => void;
   #threadsCount = 0;
+  /** Ends the running simulation of losses. */
+  #background: AbortController | undefined;
 
   constructor(defer: (callback: () => void) => void) {
     this.#defer = defer;
@@ -54,19 +58,54 @@ export class WhatIfThreads {
     return this.#answer({ state, leaderStats: noLeaderStats, question }, signal);
   }
 
+  /** Simulates losses. It yields to operators: a plan prevents its start, or cancels it. */
+  async losses(
+    asked: Pick<ThreadRequest, "state" | "leaderStats"> & {
+      readonly history: readonly UsageSample[];
+    },
+    signal: CancelSignal,
+  ): Promise<LossReport> {
+    if (this.#threadsCount > 0 || this.#background !== undefined) {
+      throw new MasterError("overloaded", "a plan is running; try again later");
+    }
+    const { state, leaderStats, history } = asked;
+    const ending = new AbortController();
+    const end = (): void => {
+      ending.abort();
+    };
+    this.#background = ending;
+    signal.addEventListener("abort", end, { once: true });
+    if (signal.aborted) end();
+    try {
+      const question = { kind: "losses", history } as const;
+      return await this.#inThread({ state, leaderStats, question }, ending.signal);
+    } finally {
+      signal.removeEventListener("abort", end);
+      this.#background = undefined;
+    }
+  }
+
   async #answer<Answer>(asked: ThreadRequest, signal: CancelSignal): Promise<Answer> {
     if (this.#threadsCount >= threadsCountMax) {
       const text = `${String(threadsCountMax)} plans are already running, the maximum; try again later`;
       throw new MasterError("overloaded", text);
     }
+    this.#background?.abort();
     this.#threadsCount += 1;
+    try {
+      return await this.#inThread(asked, signal);
+    } finally {
+      this.#threadsCount -= 1;
+    }
+  }
+
+  async #inThread<Answer>(asked: ThreadRequest, signal: CancelSignal): Promise<Answer> {
     const { url, options } = threadProgram("what-if-worker", import.meta.url);
     const worker = new Worker(url, options);
     try {
       return await this.#ask<Answer>(worker, asked, signal);
     } finally {
       await worker.terminate();
-      this.#threadsCount -= 1;
     }
   }
 

@@ -4,6 +4,8 @@
 import { parentPort } from "node:worker_threads";
 import { Planner } from "../balancer/planner.js";
 import { planRebalance, planWhatIf } from "../explain/what-if.js";
+import type { UsageSample } from "../explain/growth.js";
+import { checkLosses } from "../explain/loss-check.js";
 import { PlacementDecoder, type SnapshotPortion } from "./messages.js";
 import type { Hypothetical } from "../explain/what-if-types.js";
 import { assert } from "../../base/assert.js";
@@ -11,6 +13,7 @@ import { assert } from "../../base/assert.js";
 /** A request. Follows the data. */
 export type LongQuestion =
   | { readonly kind: "plan"; readonly hypothetical: Hypothetical }
+  | { readonly kind: "losses"; readonly history: readonly UsageSample[] }
   | { readonly kind: "rebalance"; readonly indexNames: readonly string[] };
 
 export type WhatIfMessage =
@@ -32,5 +35,6 @@ port.on("message", (message: WhatIfMessage) => {
 function answerTo(question: LongQuestion): unknown {
   const view = leader.view();
   if (question.kind === "rebalance") return planRebalance(view.state, question.indexNames);
+  if (question.kind === "losses") return checkLosses(view, leader.leaderStats(), question.history);
   return planWhatIf(view, leader.leaderStats(), question.hypothetical, () => new Planner());
 }

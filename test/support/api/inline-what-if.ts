@@ -1,6 +1,7 @@
 /** Answers long questions about placement at once and here, for tests of what is around them. */
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import { Planner } from "../../../src/placement/balancer/planner.js";
+import { checkLosses } from "../../../src/placement/explain/loss-check.js";
 import { planRebalance, planWhatIf } from "../../../src/placement/explain/what-if.js";
 import type { WhatIfRunner } from "../../../src/api/deps.js";
 
@@ -10,5 +11,7 @@ export const inlineWhatIf: WhatIfRunner = {
     const view = new ClusterView(state, 0);
     return Promise.resolve(planWhatIf(view, leaderStats, hypothetical, () => new Planner()));
   },
+  losses: ({ state, leaderStats, history }) =>
+    Promise.resolve(checkLosses(new ClusterView(state, 0), leaderStats, history)),
   rebalance: ({ state, indexNames }) => Promise.resolve(planRebalance(state, indexNames)),
 };

@@ -76,6 +76,28 @@ describe("a question in a thread", () => {
   }, 20_000);
 });
 
+describe("the simulation of losses in a thread", () => {
+  it("gets the answer that it would get here, and yields to plans", async () => {
+    const state = startedState();
+    const threads = new WhatIfThreads(setImmediate);
+    const usage = new Map([["hot", { copiesBytes: 600, otherBytes: 50 }]]);
+    const history = Array.from({ length: 72 }, (_, hoursAgo) => ({ hoursAgo, usage }));
+    const asked = { state, leaderStats, history };
+    const report = await threads.losses(asked, signal);
+    expect(report).toEqual(await inlineWhatIf.losses(asked, signal));
+    expect(report).toMatchObject({ hasForecast: true, usage });
+    const plan = (): Promise<unknown> =>
+      threads.plan({ state, leaderStats, hypothetical: drain }, signal);
+    const check = (): Promise<unknown> => threads.losses(asked, signal);
+    expect(await Promise.allSettled([check(), plan(), plan(), check()])).toMatchObject([
+      { reason: { code: "cancelled" } },
+      { value: { ok: true } },
+      { value: { ok: true } },
+      { reason: { code: "overloaded" } },
+    ]);
+  }, 20_000);
+});
+
 describe("retelling what a leader knows", () => {
   it("goes in bounded portions, from which the same is put together", () => {
     const cluster = new PlannedCluster();

@@ -1,0 +1,186 @@
+/** Lets a thread of the leader simulate losses once an hour, and words the result as findings. */
+import { MasterError } from "../../base/errors.js";
+import type { Finding } from "../../base/finding.js";
+import { historyDaysMax, type Usage } from "../../placement/explain/growth.js";
+import {
+  forecastDaysCount,
+  type Loss,
+  type LossReport,
+  type LossRisk,
+} from "../../placement/explain/loss-check.js";
+import type { ClusterView } from "../../placement/view/cluster-view.js";
+import type { LeaderStats } from "../../placement/view/leader-stats.js";
+import type { ServerDeps } from "../deps.js";
+import { counted, listed } from "./words.js";
+
+const minuteMs = 60_000;
+const hourMs = 60 * minuteMs;
+const dayMs = 24 * hourMs;
+/** A new leader has more urgent work, and does not know the sizes yet. */
+const firstCheckMs = 5 * minuteMs;
+/** While there is a warning, checks are more frequent, so that it ends soon after its cause. */
+const recheckMs = 5 * minuteMs;
+/** These additional checks use at most this share of a processor. */
+const recheckShare = 0.01;
+/** Maximum wait for nodes that may return. Their absence would cause a short warning. */
+const unsettledWaitMs = 30 * minuteMs;
+
+export interface LossResult extends LossReport {
+  /** Wall clock time. */
+  readonly checkedMs: number;
+}
+
+type Deps = Pick<ServerDeps, "controlPlane" | "clock" | "log"> & {
+  readonly leaderQueries: Pick<ServerDeps["leaderQueries"], "view" | "leaderStats">;
+  readonly whatIf: Pick<ServerDeps["whatIf"], "losses">;
+};
+
+export class LossChecks {
+  readonly #deps: Deps;
+  /** By hour of the monotonic clock. Kept while another member leads for a short time. */
+  readonly #history = new Map<number, Usage>();
+  /** Undefined while this member does not lead. */
+  #term: Term | undefined;
+
+  constructor(deps: Deps) {
+    this.#deps = deps;
+  }
+
+  /** Undefined on other members than the leader, and before its first check. */
+  get result(): LossResult | undefined {
+    const { isSelf, epoch } = this.#deps.controlPlane.leader();
+    return isSelf && this.#term?.epoch === epoch ? this.#term.result : undefined;
+  }
+
+  /** Runs a check if one is due. Must be called every few seconds. Never rejects. */
+  async tick(): Promise<void> {
+    const { controlPlane, leaderQueries, clock } = this.#deps;
+    const { isSelf, epoch } = controlPlane.leader();
+    if (!isSelf || this.#term?.epoch !== epoch) this.close();
+    if (!isSelf) return;
+    const nowMs = clock.monotonicMs();
+    this.#term ??= { epoch, ending: new AbortController(), dueMs: nowMs + firstCheckMs };
+    const term = this.#term;
+    if (nowMs < term.dueMs) return;
+    const [view, leaderStats] = [leaderQueries.view(), leaderQueries.leaderStats()];
+    if (view === undefined || leaderStats === undefined || view.dataNodes.length === 0) return;
+    if (nowMs < term.dueMs + unsettledWaitMs && !isSettled(view, leaderStats)) return;
+    term.dueMs = Infinity;
+    term.dueMs = await this.#check(term, view, leaderStats);
+  }
+
+  /** Ends a running check, and discards the result. */
+  close(): void {
+    this.#term?.ending.abort();
+    this.#term = undefined;
+  }
+
+  /** Returns the time of the next check. */
+  async #check(term: Term, { state }: ClusterView, leaderStats: LeaderStats): Promise<number> {
+    const { whatIf, clock, log } = this.#deps;
+    const startMs = clock.monotonicMs();
+    const hour = Math.floor(startMs / hourMs);
+    const nextHourMs = (hour + 1) * hourMs;
+    for (const old of this.#history.keys()) {
+      if (hour - old >= 24 * historyDaysMax) this.#history.delete(old);
+    }
+    const history = [...this.#history].map(([at, usage]) => ({ hoursAgo: hour - at, usage }));
+    try {
+      const report = await whatIf.losses({ state, leaderStats, history }, term.ending.signal);
+      term.result = { ...report, checkedMs: clock.wallMs() };
+      if (!this.#history.has(hour)) this.#history.set(hour, report.usage);
+      if (report.node === undefined && report.zone?.isExpected !== false) return nextHourMs;
+      const tookMs = clock.monotonicMs() - startMs;
+      return Math.min(nextHourMs, startMs + Math.max(recheckMs, tookMs / recheckShare));
+    } catch (error) {
+      const code = error instanceof MasterError ? error.code : "internal";
+      if (code === "overloaded" || code === "cancelled") return clock.monotonicMs() + minuteMs;
+      term.result = undefined;
+      log.error({ event: "loss-check-failed", error }, "cannot simulate the loss of data nodes");
+      return nextHourMs;
+    }
+  }
+}
+
+interface Term {
+  readonly epoch: number;
+  readonly ending: AbortController;
+  /** Infinite while a check runs. */
+  dueMs: number;
+  result?: LossResult | undefined;
+}
+
+function isSettled(view: ClusterView, leaderStats: LeaderStats): boolean {
+  return (
+    !view.awaitsNodes(leaderStats.nowMs) &&
+    view.dataNodes.every(
+      ({ nodeId, status }) => status === "offline" || leaderStats.isReady(nodeId),
+    )
+  );
+}
+
+export function lossFindings(result: LossResult | undefined): Finding[] {
+  if (result === undefined) return [];
+  const findings = [result.zone, result.node].flatMap((risk) =>
+    risk ? riskFinding(risk, result) : [],
+  );
+  if (result.isComplete) return findings;
+  const incomplete: Finding = {
+    kind: "loss_check_incomplete",
+    subjects: [],
+    severity: "info",
+    text: "The hourly simulation of losses reached its limit, so it skipped some nodes or zones",
+    consequences: [],
+    advice: "",
+    commands: ["plan --remove-node NODE"],
+  };
+  return [...findings, incomplete];
+}
+
+function riskFinding(risk: LossRisk, { checkedMs, hasForecast }: LossResult): Finding {
+  const { label, name, others, isExpected, reason } = risk;
+  const isZone = label !== "";
+  const also = hasForecast ? ` within ${String(forecastDaysCount)} days` : "";
+  return {
+    kind: isZone ? "zone_loss_risk" : "node_loss_risk",
+    subjects: [risk, ...others].map((loss) => loss.name).sort(),
+    severity: isExpected ? "info" : "warning",
+    text: `If ${nameOf(risk)} is lost${whenText(risk.days, checkedMs)}, ${harmText(risk)}`,
+    consequences: [
+      ...(isExpected ? [`These shards keep a copy in each remaining ${label}`] : []),
+      ...(reason === "" ? [] : [`For example, ${reason}`]),
+      ...(others.length === 0
+        ? []
+        : [`Other losses that do harm${also}: ${listed(others.map(nameOf))}`]),
+    ],
+    advice: adviceFor(risk),
+    commands: [
+      isZone ? `plan --remove-zone ${label}=${name}` : `plan --remove-node ${name}`,
+      "node list",
+    ],
+  };
+}
+
+function nameOf({ label, name }: Loss): string {
+  return `${label === "" ? "data node" : label} ${name}`;
+}
+
+function whenText(days: number | undefined, checkedMs: number): string {
+  if (days === undefined) return "";
+  if (days === 0) return " at the daily peak of disk usage";
+  const day = new Date(checkedMs + days * dayMs).toISOString().slice(0, 10);
+  return ` on ${day} or later (in ${counted(days, "day")}, at the current growth)`;
+}
+
+function harmText({ destroyedCount, unplacedCount, isCut }: LossRisk): string {
+  const destroyed = `${counted(destroyedCount, "shard has", "shards have")} no copy left`;
+  const unplaced = `${isCut ? "at least " : ""}${counted(unplacedCount, "shard")} cannot be placed`;
+  if (destroyedCount === 0) return unplaced;
+  return unplacedCount === 0 ? destroyed : `${destroyed}, and ${unplaced}`;
+}
+
+function adviceFor({ label, destroyedCount, isExpected }: LossRisk): string {
+  if (isExpected) return "";
+  if (destroyedCount === 0) return "Add data nodes, delete data, or raise the limit";
+  return `Spread the copies of each shard: add ${label} to cluster.routing.allocation.awareness.attributes`;
+}

@@ -1,0 +1,195 @@
+/**
+ * Measures the disk usage of each storage tier, and predicts it from hourly samples. It compares
+ * only the peaks of whole days, so daily cycles are no growth.
+ */
+import { allocationSettings } from "../../state/allocation-settings.js";
+import { isRelocationTarget, primaryOf, type ShardRecord } from "../../state/model.js";
+import { diskRoom } from "../rules/capacity.js";
+import { type ClusterView, shardKey } from "../view/cluster-view.js";
+import type { DiskFigures, LeaderStats } from "../view/leader-stats.js";
+
+/** With fewer days, a single step could not be told from growth. */
+const historyDaysMin = 3;
+/** The first and the last day are the same day of the week. */
+export const historyDaysMax = 8;
+/** A day with fewer samples may have missed its peak. */
+const samplesPerDayMin = 18;
+
+/** Neither figure changes when copies move, or when nodes join or leave. */
+interface TierUsage {
+  /** Includes unassigned copies. */
+  readonly copiesBytes: number;
+  /** Mean size of all other files on a node. */
+  readonly otherBytes: number;
+}
+
+/** By storage tier. */
+export type Usage = ReadonlyMap<string, TierUsage>;
+
+export interface UsageSample {
+  readonly hoursAgo: number;
+  readonly usage: Usage;
+}
+
+export type Sizes = Pick<LeaderStats, "disk" | "shardBytes">;
+
+export function measureUsage(view: ClusterView, sizes: Sizes): Usage {
+  const copies = new Map<string, number>();
+  for (const { name, shards } of view.state.indices.values()) {
+    for (const shard of shards) {
+      const count = shard.copies.filter((copy) => !isRelocationTarget(copy)).length;
+      add(copies, tierOf(view, shard), count * sizes.shardBytes(shardKey(name, shard.number)));
+    }
+  }
+  const usage = new Map<string, TierUsage>();
+  for (const [tier, disks] of disksByTier(view, sizes)) {
+    const otherBytes = sum(disks, (disk) => disk.usedBytes - disk.copiesBytes) / disks.length;
+    usage.set(tier, { copiesBytes: copies.get(tier) ?? 0, otherBytes });
+  }
+  return usage;
+}
+
+export interface Trend {
+  /** Distance from the current value to the daily peak. */
+  readonly riseBytes: number;
+  readonly perDayBytes: number;
+}
+
+const noTrend: Trend = { riseBytes: 0, perDayBytes: 0 };
+
+/** `days` has the samples of each day, the newest day first. */
+export function trendOf(days: readonly (readonly number[])[], currentBytes: number): Trend {
+  if (days.length < historyDaysMin) return noTrend;
+  const peaks = days.map((samples) => Math.max(...samples));
+  const steps = peaks.slice(1).map((peak, day) => (peaks[day] ?? peak) - peak);
+  // The median ignores a single import. The mean is zero if old data is deleted once a week.
+  const perDayBytes = Math.min(lowerMedian(steps), sum(steps, (step) => step) / steps.length);
+  // After a large deletion, the old peak does not return.
+  const swingBytes = lowerMedian(
+    days.map((samples) => Math.max(...samples) - Math.min(...samples)),
+  );
+  const riseBytes = Math.min((peaks[0] ?? 0) - currentBytes, swingBytes);
+  return { riseBytes: Math.max(0, riseBytes), perDayBytes: Math.max(0, perDayBytes) };
+}
+
+/** Returns the samples of each day, up to the first day with too few of them. */
+function wholeDays(history: readonly UsageSample[]): UsageSample[][] {
+  const days: UsageSample[][] = [];
+  for (let day = 0; day < historyDaysMax; day += 1) {
+    const samples = history.filter(({ hoursAgo }) => Math.floor(hoursAgo / 24) === day);
+    if (samples.length < samplesPerDayMin) break;
+    days.push(samples);
+  }
+  return days;
+}
+
+/** Returns the sizes at the daily peak after a number of days. */
+export type Forecast = (days: number) => Sizes;
+
+/** Returns undefined if the history is too short. All shards of a tier grow by the same factor. */
+export function forecastOf(
+  view: ClusterView,
+  sizes: Sizes,
+  { usage, history }: { readonly usage: Usage; readonly history: readonly UsageSample[] },
+): Forecast | undefined {
+  const days = wholeDays(history);
+  if (days.length < historyDaysMin) return undefined;
+  const tiers = [...disksByTier(view, sizes)].map(([tier, disks]) => {
+    const now = usage.get(tier) ?? { copiesBytes: 0, otherBytes: 0 };
+    const trend = (field: keyof TierUsage): Trend => {
+      const values = days.map((day) => day.flatMap((one) => one.usage.get(tier)?.[field] ?? []));
+      return trendOf(
+        values.filter(({ length }) => length >= samplesPerDayMin),
+        now[field],
+      );
+    };
+    return { tier, disks, now, copies: trend("copiesBytes"), other: trend("otherBytes") };
+  });
+  const known = new Map<number, Sizes>();
+  const sizesAfter = (daysCount: number): Sizes => {
+    const grown = ({ riseBytes, perDayBytes }: Trend): number =>
+      riseBytes + daysCount * perDayBytes;
+    const shares = new Map<string, number>();
+    const all = new Map<string, DiskFigures>();
+    for (const { tier, disks, now, copies, other } of tiers) {
+      const share = now.copiesBytes > 0 ? grown(copies) / now.copiesBytes : 0;
+      shares.set(tier, share);
+      const filled = fill(view, disks, (disk) => share * disk.copiesBytes + grown(other));
+      for (const disk of filled) all.set(disk.nodeId, disk);
+    }
+    return {
+      disk: (nodeId) => all.get(nodeId),
+      shardBytes: (key) => {
+        const shard = view.place(key)?.shard;
+        const share = shard === undefined ? 0 : (shares.get(tierOf(view, shard)) ?? 0);
+        return sizes.shardBytes(key) * (1 + share);
+      },
+    };
+  };
+  return (daysCount) => {
+    const found = known.get(daysCount) ?? sizesAfter(daysCount);
+    known.set(daysCount, found);
+    return found;
+  };
+}
+
+interface NodeDisk extends DiskFigures {
+  readonly nodeId: string;
+  readonly copiesBytes: number;
+}
+
+/** Growth above the low watermark goes to the other disks, as new and moved copies do. */
+function fill(
+  view: ClusterView,
+  disks: readonly NodeDisk[],
+  growthOf: (disk: NodeDisk) => number,
+): NodeDisk[] {
+  const watermarks = allocationSettings(view.state.settings);
+  const parts = disks.map((disk) => {
+    const roomBytes = Math.max(0, diskRoom(disk, watermarks).belowLowBytes);
+    const ownBytes = Math.min(roomBytes, growthOf(disk));
+    return { disk, ownBytes, leftBytes: roomBytes - ownBytes };
+  });
+  const excessBytes = sum(parts, ({ disk, ownBytes }) => growthOf(disk) - ownBytes);
+  const share = Math.min(
+    1,
+    excessBytes /
+      Math.max(
+        1,
+        sum(parts, (part) => part.leftBytes),
+      ),
+  );
+  return parts.map(({ disk, ownBytes, leftBytes }) => ({
+    ...disk,
+    usedBytes: disk.usedBytes + ownBytes + share * leftBytes,
+  }));
+}
+
+function disksByTier(view: ClusterView, sizes: Sizes): Map<string, NodeDisk[]> {
+  const tiers = new Map<string, NodeDisk[]>();
+  for (const { nodeId, status, attributes } of view.dataNodes) {
+    const disk = sizes.disk(nodeId);
+    if (status === "offline" || disk === undefined || disk.totalBytes <= 0) continue;
+    const disks = tiers.get(attributes.storageTier) ?? [];
+    tiers.set(attributes.storageTier, disks);
+    const copiesBytes = sum([...view.load(nodeId).held], (key) => sizes.shardBytes(key));
+    disks.push({ ...disk, nodeId, copiesBytes });
+  }
+  return tiers;
+}
+
+function tierOf({ state }: ClusterView, shard: ShardRecord): string {
+  return state.nodes.get(primaryOf(shard)?.nodeId ?? "")?.attributes.storageTier ?? "";
+}
+
+function lowerMedian(values: readonly number[]): number {
+  return values.toSorted((a, b) => a - b)[Math.floor((values.length - 1) / 2)] ?? 0;
+}
+
+function sum<T>(items: readonly T[], valueOf: (item: T) => number): number {
+  return items.reduce((total, item) => total + valueOf(item), 0);
+}
+
+function add(sums: Map<string, number>, key: string, value: number): void {
+  sums.set(key, (sums.get(key) ?? 0) + value);
+}

@@ -1,0 +1,391 @@
+/**
+ * Simulates the loss of each data node and of each zone, now and at the predicted sizes. It uses
+ * the rules of the allocator, but places only the lost copies. So a pass over all nodes costs about
+ * as much as one plan.
+ */
+import { PersistentMap } from "../../base/persistent-map.js";
+import { allocationSettings } from "../../state/allocation-settings.js";
+import type { Change } from "../../state/changes.js";
+import { isLeftBehind, zoneLabels } from "../../state/mass-loss.js";
+import { isActive, type NodeRecord, primaryOf, type ShardRecord } from "../../state/model.js";
+import { labelOf } from "../../state/node-attributes.js";
+import { loseCopy } from "../../state/shard-copies.js";
+import { checkedDisk, diskRoom } from "../rules/capacity.js";
+import { allAnswers, decideNode } from "../rules/decider.js";
+import { type CopyQuestion, type DeciderCode, yes } from "../rules/decision.js";
+import { eligibleNodes } from "../rules/node-selection.js";
+import { decideAwareness } from "../rules/spread.js";
+import { ClusterView, type ShardPlace } from "../view/cluster-view.js";
+import { type LeaderStats, noLeaderStats } from "../view/leader-stats.js";
+import { Loads } from "../view/loads.js";
+import {
+  type Forecast,
+  forecastOf,
+  measureUsage,
+  type Sizes,
+  type Usage,
+  type UsageSample,
+} from "./growth.js";
+
+export const forecastDaysCount = 14;
+/** Maximum number of pairs of copy and node in a search. This takes about a minute. */
+const searchChecksCountMax = 20_000_000;
+/** A prime. Steps of this size visit all nodes, and mix zones whose nodes have similar IDs. */
+const nodeStride = 2_654_435_761;
+
+/** Other reasons follow from the layout of the cluster, such as one copy on each of three nodes. */
+const capacityCodes: ReadonlySet<DeciderCode> = new Set([
+  "disk_low_watermark",
+  "max_shards",
+  "total_shards_per_node",
+]);
+
+export interface Loss {
+  /** Label of the zone, or empty for a single node. */
+  readonly label: string;
+  /** Value of the label, or node ID. */
+  readonly name: string;
+}
+
+export interface Harm {
+  /** Shards with a copy for which no node has capacity. */
+  readonly unplacedCount: number;
+  /** Shards with replicas that lose all their copies. */
+  readonly destroyedCount: number;
+  /** Reason why a node rejects the first of these copies. */
+  readonly reason: string;
+  /** True if the search ended early, so that there may be more such shards. */
+  readonly isCut: boolean;
+}
+
+/** The loss that does harm first. */
+export interface LossRisk extends Loss, Harm {
+  /** Undefined if it does harm now. 0 = at the peak of the daily cycle. */
+  readonly days: number | undefined;
+  /** True if the shards keep a copy in each remaining zone. */
+  readonly isExpected: boolean;
+  /** Other losses that do harm within {@link forecastDaysCount}, the earliest first. */
+  readonly others: readonly Loss[];
+}
+
+export interface LossReport {
+  readonly zone: LossRisk | undefined;
+  readonly node: LossRisk | undefined;
+  readonly usage: Usage;
+  /** False if the history was too short, so that only the current sizes were checked. */
+  readonly hasForecast: boolean;
+  /** False if some losses were not checked. */
+  readonly isComplete: boolean;
+}
+
+export function checkLosses(
+  given: ClusterView,
+  sizes: Sizes,
+  history: readonly UsageSample[],
+  checksCountMax: number = searchChecksCountMax,
+): LossReport {
+  const view = withoutRestarts(given);
+  const usage = measureUsage(view, sizes);
+  const forecast = forecastOf(view, sizes, {
+    usage,
+    history: [...history, { hoursAgo: 0, usage }],
+  });
+  const search = new RiskSearch(view, { sizes, forecast, checksCountMax });
+  const zones = zonesOf(view);
+  const zone =
+    search.first(zones, false) ?? (search.sawExpected ? search.first(zones, true) : undefined);
+  const nodes = view.dataNodes.map((one) => ({ label: "", name: one.nodeId, nodes: [one] }));
+  const node = search.first(nodes, false);
+  return { zone, node, usage, hasForecast: forecast !== undefined, isComplete: search.isComplete };
+}
+
+/** A node that is marked for a restart soon takes copies again. */
+function withoutRestarts(view: ClusterView): ClusterView {
+  const { state } = view;
+  const kept = [...state.intents.entries()].filter(([, { kind }]) => kind !== "restart");
+  if (kept.length === state.intents.size) return view;
+  return new ClusterView({ ...state, intents: PersistentMap.from(kept) }, 0);
+}
+
+interface LostNodes extends Loss {
+  readonly nodes: readonly NodeRecord[];
+}
+
+/** Omits zones of one node, because each node is checked anyway. */
+function zonesOf({ state, dataNodes }: ClusterView): LostNodes[] {
+  const running = dataNodes.filter(({ status }) => status !== "offline");
+  return zoneLabels(state.settings).flatMap((label) => {
+    const names = new Set(running.flatMap((node) => labelOf(node, label) ?? []));
+    return [...names]
+      .map((name) => ({ label, name, nodes: running.filter((n) => labelOf(n, label) === name) }))
+      .filter(({ nodes }) => nodes.length > 1);
+  });
+}
+
+interface SearchInputs {
+  readonly sizes: Sizes;
+  readonly forecast: Forecast | undefined;
+  readonly checksCountMax: number;
+}
+
+/** Day of the current sizes. Day 0 has those of the daily peak. */
+const now = -1;
+
+class RiskSearch {
+  isComplete = true;
+  /** True if a harm was ignored because it is expected. */
+  sawExpected = false;
+  readonly #view: ClusterView;
+  readonly #inputs: SearchInputs;
+  /** Nodes with the same values of all awareness labels have the same number. */
+  readonly #groups = new Map<string, number>();
+
+  constructor(view: ClusterView, inputs: SearchInputs) {
+    this.#view = view;
+    this.#inputs = inputs;
+    const { awarenessAttributes } = allocationSettings(view.state.settings);
+    const numbers = new Map<string, number>();
+    for (const node of view.dataNodes) {
+      const values = JSON.stringify(awarenessAttributes.map((name) => labelOf(node, name)));
+      if (!numbers.has(values)) numbers.set(values, numbers.size);
+      this.#groups.set(node.nodeId, numbers.get(values) ?? 0);
+    }
+  }
+
+  /** Returns the loss that does harm first. */
+  first(losses: readonly LostNodes[], isExpected: boolean): LossRisk | undefined {
+    const budget = { checksCount: this.#inputs.checksCountMax };
+    const found: { loss: LostNodes; day: number; destroyedCount: number }[] = [];
+    for (const loss of losses) {
+      const scenario = suppose(this.#view, loss);
+      const day = this.#firstDay(scenario, { budget, isExpected, isCounting: false });
+      if (day !== undefined) found.push({ loss, day, destroyedCount: scenario.destroyedCount });
+      if (budget.checksCount > 0) continue;
+      this.isComplete = false;
+      break;
+    }
+    found.sort((a, b) => a.day - b.day || b.destroyedCount - a.destroyedCount);
+    const [worst, ...others] = found;
+    if (worst === undefined) return undefined;
+    const { loss, day } = worst;
+    budget.checksCount = this.#inputs.checksCountMax;
+    return {
+      ...this.#try(suppose(this.#view, loss), day, { budget, isExpected, isCounting: true }),
+      ...{ label: loss.label, name: loss.name, days: day === now ? undefined : day, isExpected },
+      others: others.map(({ loss: { label, name } }) => ({ label, name })),
+    };
+  }
+
+  #firstDay(scenario: Scenario, options: TrialOptions): number | undefined {
+    if (scenario.destroyedCount > 0) return now;
+    const harms = (day: number): boolean => this.#try(scenario, day, options).unplacedCount > 0;
+    let harmful = this.#inputs.forecast === undefined ? now : forecastDaysCount;
+    if (!harms(harmful)) return undefined;
+    if (harmful === now || harms(now)) return now;
+    for (let safe = now; harmful - safe > 1;) {
+      const day = Math.floor((safe + harmful) / 2);
+      if (harms(day)) harmful = day;
+      else safe = day;
+    }
+    return harmful;
+  }
+
+  #try(scenario: Scenario, day: number, options: TrialOptions): Harm {
+    const { sizes, forecast } = this.#inputs;
+    const trial = new Trial(scenario.view, {
+      sizes: day === now || forecast === undefined ? sizes : forecast(day),
+      groups: this.#groups,
+      budget: options.budget,
+    });
+    let unplacedCount = 0;
+    let reason = "";
+    for (const damaged of scenario.damaged) {
+      if (options.budget.checksCount <= 0) break;
+      const refusal = trial.repair(damaged);
+      if (refusal === undefined) continue;
+      this.sawExpected ||= damaged.isExpected;
+      if (damaged.isExpected && !options.isExpected) continue;
+      unplacedCount += 1;
+      reason ||= refusal;
+      if (!options.isCounting) break;
+    }
+    const { destroyedCount } = scenario;
+    return { unplacedCount, destroyedCount, reason, isCut: options.budget.checksCount <= 0 };
+  }
+}
+
+interface Budget {
+  checksCount: number;
+}
+
+interface TrialOptions {
+  readonly budget: Budget;
+  /** True if expected harm counts. */
+  readonly isExpected: boolean;
+  /** False to stop at the first harm. */
+  readonly isCounting: boolean;
+}
+
+/** A shard after the loss. */
+interface Damaged extends ShardPlace {
+  readonly key: string;
+  readonly before: ShardRecord;
+  readonly activeCount: number;
+  readonly isExpected: boolean;
+}
+
+interface Scenario {
+  /** The lost nodes are offline in it, but its shards are unchanged. */
+  readonly view: ClusterView;
+  /** In the order of the allocator: the most endangered first. */
+  readonly damaged: readonly Damaged[];
+  readonly destroyedCount: number;
+}
+
+/** The commands for a loss are not used, because each one would scan all shards. */
+function suppose(base: ClusterView, { label, nodes: lost }: LostNodes): Scenario {
+  const view = base.fork();
+  let { nodes } = base.state;
+  const changes = lost.map((before): Change => {
+    const after = { ...before, status: "offline" } as const;
+    nodes = nodes.set(before.nodeId, after);
+    return { kind: "node", nodeId: before.nodeId, before, after };
+  });
+  view.apply({ before: base.state, after: { ...base.state, nodes }, changes }, 0);
+  const lostIds = new Set(lost.map(({ nodeId }) => nodeId));
+  const damaged: Damaged[] = [];
+  let destroyedCount = 0;
+  for (const key of new Set(lost.flatMap(({ nodeId }) => [...base.load(nodeId).held]))) {
+    const place = base.place(key);
+    if (place === undefined) continue;
+    const { index, shard: before } = place;
+    const shard = withoutNodes(before, lostIds);
+    const eligible = eligibleNodes({ view, index });
+    const primary = primaryOf(shard);
+    if (primary === undefined || !isActive(primary)) {
+      if (before.copies.filter(isActive).length > 1 && eligible.nodes.length > 0) destroyedCount++;
+      continue;
+    }
+    const holders = shard.copies.filter(isActive).flatMap(({ nodeId }) => nodes.get(nodeId) ?? []);
+    const zonesCount = new Set(holders.map((node) => labelOf(node, label))).size;
+    const isExpected = label !== "" && zonesCount >= eligible.valuesOf(label).size;
+    damaged.push({ key, index, shard, before, activeCount: holders.length, isExpected });
+  }
+  damaged.sort((a, b) => a.activeCount - b.activeCount);
+  return { view, damaged, destroyedCount };
+}
+
+function withoutNodes(before: ShardRecord, lostIds: ReadonlySet<string>): ShardRecord {
+  let shard = before;
+  for (const { slot, nodeId } of before.copies) {
+    const copy = lostIds.has(nodeId) ? shard.copies.find((one) => one.slot === slot) : undefined;
+    if (copy !== undefined)
+      shard = loseCopy(shard, copy, { reason: "node_left", nowMs: 0, detail: "" });
+  }
+  return shard;
+}
+
+interface TrialInputs {
+  readonly sizes: Sizes;
+  readonly groups: ReadonlyMap<string, number>;
+  readonly budget: Budget;
+}
+
+/** Places lost copies on the nodes in turn. They arrive at once, so no limit delays them. */
+class Trial {
+  readonly #view: ClusterView;
+  readonly #inputs: TrialInputs;
+  readonly #leaderStats: LeaderStats;
+  readonly #loads: Loads;
+  readonly #addedBytes = new Map<string, number>();
+  readonly #roomBytes = new Map<string, number>();
+  #turn = 0;
+
+  constructor(view: ClusterView, inputs: TrialInputs) {
+    const { sizes } = inputs;
+    this.#view = view;
+    this.#inputs = inputs;
+    this.#leaderStats = {
+      ...noLeaderStats,
+      shardBytes: (key) => sizes.shardBytes(key),
+      disk: (nodeId) => {
+        const disk = sizes.disk(nodeId);
+        const addedBytes = this.#addedBytes.get(nodeId) ?? 0;
+        return disk && { totalBytes: disk.totalBytes, usedBytes: disk.usedBytes + addedBytes };
+      },
+    };
+    this.#loads = new Loads(view, this.#leaderStats);
+  }
+
+  /** Places the lost copies of a shard. Returns the reason if there is no capacity for one. */
+  repair({ key, index, shard, before }: Damaged): string | undefined {
+    const [view, loads, leaderStats] = [this.#view, this.#loads, this.#leaderStats];
+    for (const { nodeId } of before.copies) loads.suppose(key, nodeId, false);
+    for (const { nodeId, state } of shard.copies) {
+      if (state === "STARTED" || state === "INITIALIZING") loads.suppose(key, nodeId, true);
+    }
+    for (const copy of shard.copies) {
+      if (!isLeftBehind(copy) || before.copies.includes(copy)) continue;
+      const question = { view, loads, leaderStats, key, index, shard, copy };
+      if (!this.#place(question)) return this.#lackOfCapacity(question);
+    }
+    return undefined;
+  }
+
+  #place(question: CopyQuestion): boolean {
+    const { key, index } = question;
+    const bytes = this.#leaderStats.shardBytes(key);
+    const node = this.#find(question, (one) => {
+      if (bytes >= this.#roomOf(one.nodeId)) return false;
+      this.#inputs.budget.checksCount -= 1;
+      return decideNode({ ...question, node: one }).verdict !== "no";
+    });
+    if (node === undefined) return false;
+    const { nodeId } = node;
+    this.#loads.place({ nodeId, indexName: index.name, key, primary: false, empty: true });
+    this.#addedBytes.set(nodeId, (this.#addedBytes.get(nodeId) ?? 0) + bytes);
+    this.#roomBytes.delete(nodeId);
+    return true;
+  }
+
+  /** Returns the answer of a node that rejects the copy only for lack of capacity. */
+  #lackOfCapacity(question: CopyQuestion): string | undefined {
+    let reason: string | undefined;
+    this.#find(question, (node) => {
+      this.#inputs.budget.checksCount -= 1;
+      const answers = allAnswers({ ...question, node }).map(({ decision }) => decision);
+      const refusals = answers.filter(({ verdict }) => verdict === "no");
+      if (refusals.every(({ code }) => capacityCodes.has(code))) reason = refusals[0]?.text;
+      return reason !== undefined;
+    });
+    return reason;
+  }
+
+  /** Returns the next node that passes the test. Awareness is checked once for each group. */
+  #find(question: CopyQuestion, test: (node: NodeRecord) => boolean): NodeRecord | undefined {
+    const { nodes } = eligibleNodes(question);
+    const allowed: (boolean | undefined)[] = [];
+    const stride = nodeStride % nodes.length;
+    for (let left = nodes.length; left > 0; left -= 1) {
+      this.#turn += 1;
+      const node = nodes[(this.#turn * stride) % nodes.length];
+      if (node === undefined) continue;
+      const group = this.#inputs.groups.get(node.nodeId) ?? 0;
+      allowed[group] ??= decideAwareness({ ...question, node }) === yes;
+      if (allowed[group] && test(node)) return node;
+    }
+    return undefined;
+  }
+
+  /** Lets the search skip full disks without the cost of the rules. */
+  #roomOf(nodeId: string): number {
+    let bytes = this.#roomBytes.get(nodeId);
+    if (bytes === undefined) {
+      const disk = checkedDisk(this.#view, this.#leaderStats.disk(nodeId));
+      const watermarks = allocationSettings(this.#view.state.settings);
+      bytes = disk === undefined ? Infinity : diskRoom(disk, watermarks).belowLowBytes;
+      this.#roomBytes.set(nodeId, bytes);
+    }
+    return bytes;
+  }
+}

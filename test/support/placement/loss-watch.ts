@@ -1,0 +1,39 @@
+/** The hourly checks of a leader, on a clock that a test moves. */
+import { LossChecks, lossFindings } from "../../../src/api/findings/loss-risks.js";
+import type { WhatIfRunner } from "../../../src/api/deps.js";
+import type { Finding } from "../../../src/base/finding.js";
+import type { LeaderQueries } from "../../../src/data-nodes/controller.js";
+import { inlineWhatIf } from "../api/inline-what-if.js";
+import { silentLogger } from "../cluster/silent-logger.js";
+import { FakeClock } from "../data-nodes/fake-clock.js";
+import { FakeControlPlane } from "../data-nodes/fake-control-plane.js";
+
+export const hourMs = 3_600_000;
+
+export class LossWatch {
+  readonly clock: FakeClock = new FakeClock();
+  readonly plane: FakeControlPlane = new FakeControlPlane();
+  readonly checks: LossChecks;
+  readonly errors: unknown[] = [];
+  checksCount = 0;
+  run: WhatIfRunner["losses"] = (question, signal) => inlineWhatIf.losses(question, signal);
+
+  constructor(leaderQueries: Pick<LeaderQueries, "view" | "leaderStats">) {
+    const losses: WhatIfRunner["losses"] = (question, signal) => {
+      this.checksCount += 1;
+      return this.run(question, signal);
+    };
+    const log = { ...silentLogger, error: (fields: unknown) => void this.errors.push(fields) };
+    const { plane: controlPlane, clock } = this;
+    this.checks = new LossChecks({ controlPlane, clock, log, leaderQueries, whatIf: { losses } });
+    this.plane.lead(true);
+    void this.checks.tick();
+  }
+
+  /** Returns the findings after this time. */
+  async after(byMs: number): Promise<Finding[]> {
+    this.clock.stall(byMs);
+    await this.checks.tick();
+    return lossFindings(this.checks.result);
+  }
+}

@@ -1,0 +1,86 @@
+/** Reference nodes whose disks fill, and the real loss of a zone after the warning. */
+import { describe, expect, it } from "vitest";
+
+import { SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
+import { monitorOf } from "../../support/devnode/simulated-findings.js";
+import { hourMs, LossWatch } from "../../support/placement/loss-watch.js";
+
+const gib = 2 ** 30;
+
+/** Two nodes in each of three zones, with four copies each. */
+async function zonedCluster(): Promise<SimulatedCluster> {
+  const cluster = await SimulatedCluster.withNodes(1, 0);
+  cluster.plane.cluster.isThorough = false;
+  const changes = { "cluster.routing.allocation.awareness.attributes": "zone" };
+  await cluster.plane.propose(
+    { kind: "cluster.settings", changes },
+    { deadlineMs: undefined, origin: "test" },
+  );
+  for (const nodeId of ["a0", "a1", "b0", "b1", "c0", "c1"]) {
+    const machine = { labels: { zone: nodeId.charAt(0) }, equipment: { diskBytes: 100 * gib } };
+    void cluster.addNode(nodeId, machine).start();
+  }
+  await cluster.clock.pass(3_000);
+  await cluster.createIndex("logs", 12, 1);
+  expect(await cluster.untilComplete("logs")).toBe(true);
+  return cluster;
+}
+
+/** Returns when the leader knows the new sizes. */
+async function fillTo(
+  { nodes, clock, controller }: SimulatedCluster,
+  percent: number,
+): Promise<void> {
+  const logs = Math.round((percent * gib) / 4);
+  for (const node of nodes.values()) node.setFaults({ indexBytes: { logs } });
+  const isKnown = (): boolean => {
+    const [view, stats] = [controller.leader().view(), controller.leader().leaderStats()];
+    return [...nodes.keys()].every((nodeId) => {
+      const held = [...(view?.load(nodeId).held ?? [])];
+      const perCopyBytes = (stats?.disk(nodeId)?.usedBytes ?? 0) / held.length;
+      const sizes = [perCopyBytes, ...held.map((key) => stats?.shardBytes(key) ?? 0)];
+      // The files of a copy have a header.
+      return sizes.every((bytes) => Math.abs(bytes - logs) < 100);
+    });
+  };
+  expect(await clock.passUntil(isKnown, 120_000)).toBe(true);
+}
+
+async function unassignedAfterLoss(cluster: SimulatedCluster): Promise<number | undefined> {
+  for (const nodeId of ["a0", "a1"]) cluster.node(nodeId).crash();
+  await cluster.clock.pass(60_000);
+  return cluster.controller.leader().view()?.unassigned.size;
+}
+
+describe("the warning before a loss, with reference nodes", () => {
+  it("names the first day on which a real loss leaves copies unassigned", async () => {
+    const cluster = await zonedCluster();
+    // An hour of the checks passes whenever the nodes have reported their sizes.
+    const watch = new LossWatch(cluster.controller.leader());
+    const percentOn = (day: number): number => 44 + 2 * day;
+    for (let hour = 0; hour <= 72; hour += 1) {
+      await fillTo(cluster, percentOn(hour / 24));
+      await watch.after(hourMs);
+    }
+    expect((await watch.after(0))[0]?.text).toMatch(/^If zone a is lost on .* \(in 4 days, /);
+    await fillTo(cluster, percentOn(3 + 3));
+    expect(await unassignedAfterLoss(cluster)).toBe(0);
+    const later = await zonedCluster();
+    await fillTo(later, percentOn(3 + 4));
+    expect(await unassignedAfterLoss(later)).toBeGreaterThan(0);
+  }, 120_000);
+
+  it("is among the findings of the leader after five minutes", async () => {
+    const cluster = await zonedCluster();
+    await fillTo(cluster, 60);
+    const monitor = monitorOf(cluster);
+    monitor.start();
+    await cluster.clock.pass(310_000);
+    const { findings } = await monitor.report(false);
+    monitor.close();
+    const count = await unassignedAfterLoss(cluster);
+    expect(findings.map(({ text }) => text)).toEqual([
+      `If zone a is lost, ${String(count)} shards cannot be placed`,
+    ]);
+  }, 120_000);
+});

@@ -1,0 +1,247 @@
+import { describe, expect, it } from "vitest";
+import { exposeCluster } from "../../../../src/api/cluster-gauges.js";
+import { lossFindings } from "../../../../src/api/findings/loss-risks.js";
+import { createMetrics } from "../../../../src/api/metrics.js";
+import { MasterError } from "../../../../src/base/errors.js";
+import { trendOf } from "../../../../src/placement/explain/growth.js";
+import { checkLosses, type LossReport } from "../../../../src/placement/explain/loss-check.js";
+import { FakeControlPlane } from "../../../support/api/fake-control-plane.js";
+import { testDeps } from "../../../support/api/grpc-harness.js";
+import { ManualClock } from "../../../support/api/manual-clock.js";
+import { FillingCluster, gib } from "../../../support/placement/filling-cluster.js";
+import { hourMs, LossWatch } from "../../../support/placement/loss-watch.js";
+import { intentSet, nodeOffline } from "../../../support/state/commands.js";
+
+const allocation = "cluster.routing.allocation";
+const awareness = { [`${allocation}.awareness.attributes`]: "zone" };
+const minuteMs = 60_000;
+
+interface Layout {
+  readonly zones?: string;
+  readonly perZone?: number;
+  readonly replicas?: number;
+  readonly settings?: Readonly<Record<string, string>>;
+  /** Mean usage of the disks. */
+  readonly percent: number;
+}
+
+/** Each node has 12 copies and a disk of 100 GiB. */
+function clusterOf(layout: Layout): FillingCluster {
+  const { zones = "abc", perZone = 2, replicas = 1, settings = awareness, percent } = layout;
+  const cluster = new FillingCluster();
+  cluster.configure(settings);
+  cluster.addZones(zones, perZone);
+  const keys = cluster.addIndex("logs", (12 * zones.length * perZone) / (1 + replicas), replicas);
+  for (const key of keys) cluster.sizes.set(key, (percent * gib) / 12);
+  return cluster;
+}
+
+function fillTo({ sizes }: FillingCluster, percent: number): void {
+  for (const key of sizes.keys()) sizes.set(key, (percent * gib) / 12);
+}
+
+function reportOf({ life }: FillingCluster, checksCountMax?: number): LossReport {
+  return checkLosses(life.view, life.leaderStats, [], checksCountMax);
+}
+
+function linesOf(cluster: FillingCluster, checksCountMax?: number): string[] {
+  const findings = lossFindings({ ...reportOf(cluster, checksCountMax), checkedMs: 0 });
+  return findings.map(({ severity, text }) => `${severity}: ${text}`);
+}
+
+function watchOf({ life }: FillingCluster): LossWatch {
+  return new LossWatch({ view: () => life.view, leaderStats: () => life.leaderStats });
+}
+
+describe("the simulation of losses", () => {
+  it("counts the shards that a real loss of a zone leaves without a place", () => {
+    const cluster = clusterOf({ percent: 65 });
+    expect(cluster.unassignedAfterLoss(["a0", "a1"])).toBe(12);
+    expect(lossFindings({ ...reportOf(cluster), checkedMs: 0 })).toEqual([
+      {
+        kind: "zone_loss_risk",
+        subjects: ["a", "b", "c"],
+        severity: "warning",
+        text: "If zone a is lost, 12 shards cannot be placed",
+        consequences: [
+          expect.stringMatching(/^For example, \w+ would use 86.7 % of its 100.0 GiB disk, above/),
+          "Other losses that do harm: zone b and zone c",
+        ],
+        advice: "Add data nodes, delete data, or raise the limit",
+        commands: ["plan --remove-zone zone=a", "node list"],
+      },
+    ]);
+  });
+
+  it.each<[string, Layout]>([
+    ["enough space", { percent: 50 }],
+    ["one node", { zones: "a", perZone: 1, replicas: 0, percent: 84 }],
+    ["no replicas", { replicas: 0, percent: 84 }],
+    ["as many copies as nodes", { zones: "a", perZone: 3, replicas: 2, percent: 84 }],
+    ["as many copies as zones of one node", { perZone: 1, replicas: 2, percent: 84 }],
+    ["one zone", { zones: "a", perZone: 4, percent: 50 }],
+    [
+      "forced zones",
+      {
+        ...{ zones: "ab", perZone: 4, percent: 55 },
+        settings: { ...awareness, [`${allocation}.awareness.force.zone.values`]: "a,b" },
+      },
+    ],
+  ])("finds nothing with %s", (_, layout) => {
+    expect(linesOf(clusterOf(layout))).toEqual([]);
+  });
+
+  it("only informs if each remaining zone keeps a copy", () => {
+    expect(linesOf(clusterOf({ zones: "ab", perZone: 4, percent: 55 }))).toEqual([
+      "info: If zone a is lost, 24 shards cannot be placed",
+    ]);
+  });
+
+  it("finds the loss of a node, with full disks and with a limit of shards", () => {
+    const layout = { zones: "a", perZone: 4, settings: {} };
+    const full = clusterOf({ ...layout, percent: 70 });
+    const limited = clusterOf({ ...layout, percent: 1 });
+    limited.configure({ [`${allocation}.total_shards_per_node`]: "14" });
+    for (const cluster of [full, limited]) {
+      expect(cluster.unassignedAfterLoss(["a0"])).toBe(8);
+      expect(linesOf(cluster)).toEqual([
+        "warning: If data node a0 is lost, 8 shards cannot be placed",
+      ]);
+    }
+  });
+
+  it("finds shards that have all their copies in one zone", () => {
+    const cluster = clusterOf({ zones: "a", settings: {}, percent: 1 });
+    cluster.addZones("b", 2);
+    expect(linesOf(cluster)).toEqual(["warning: If zone a is lost, 12 shards have no copy left"]);
+  });
+
+  it("counts the space of nodes that are marked for a restart", () => {
+    const cluster = clusterOf({ percent: 50 });
+    cluster.life.apply(intentSet("b0", { intent: "restart" }));
+    expect(linesOf(cluster)).toEqual([]);
+    cluster.life.apply(intentSet("b0", { intent: "exclude" }));
+    expect(linesOf(cluster)[0]).toMatch(/^warning: If zone a is lost/);
+  });
+
+  it("handles copies that are moving", () => {
+    const cluster = clusterOf({ percent: 20 });
+    cluster.life.apply(intentSet("a0", { intent: "drain" }));
+    cluster.life.replan();
+    cluster.life.actAll();
+    expect(cluster.life.view.relocations).toBeGreaterThan(0);
+    expect(linesOf(cluster)).toEqual([]);
+  });
+
+  it("says that it reached its limit", () => {
+    expect(linesOf(clusterOf({ percent: 50 }), 30)).toEqual([
+      "info: The hourly simulation of losses reached its limit, so it skipped some nodes or zones",
+    ]);
+  });
+});
+
+describe("the trend of the usage", () => {
+  it.each<[string, number[], number]>([
+    ["steady growth", [130, 120, 110], 10],
+    ["too few days", [120, 110], 0],
+    ["one import", [200, 100, 100], 0],
+    ["growth and an import", [230, 220, 110, 100], 10],
+    ["a weekly deletion", [130, 120, 110, 100, 160, 150, 140, 130], 0],
+    ["shrinking", [100, 110, 120], 0],
+  ])("%s", (_, peaks, perDayBytes) => {
+    const days = peaks.map((peak) => [peak - 5, peak]);
+    expect(trendOf(days, peaks[0] ?? 0)).toEqual({ riseBytes: 0, perDayBytes });
+  });
+
+  it("expects the daily peak again, but not the one before a large deletion", () => {
+    const day = [90, 100];
+    expect(trendOf([day, day, day], 93).riseBytes).toBe(7);
+    expect(trendOf([[40, 100], day, day], 40).riseBytes).toBe(10);
+  });
+});
+
+describe("the checks of a leader", () => {
+  it("start after five minutes, and repeat each hour", async () => {
+    const watch = watchOf(clusterOf({ percent: 50 }));
+    await watch.after(4 * minuteMs);
+    expect(watch.checksCount).toBe(0);
+    for (let minute = 0; minute < 180; minute += 1) await watch.after(minuteMs);
+    expect(watch.checksCount).toBe(4);
+  });
+
+  it("end a warning within five minutes after its cause", async () => {
+    const cluster = clusterOf({ percent: 65 });
+    const watch = watchOf(cluster);
+    expect(await watch.after(5 * minuteMs)).toHaveLength(1);
+    fillTo(cluster, 50);
+    expect(await watch.after(5 * minuteMs)).toEqual([]);
+  });
+
+  it("name the day after three days of growth", async () => {
+    const cluster = clusterOf({ percent: 0 });
+    const watch = watchOf(cluster);
+    const textAt = async (hour: number): Promise<string | undefined> => {
+      fillTo(cluster, 45 + hour / 24);
+      return (await watch.after(hourMs))[0]?.text;
+    };
+    for (let hour = 0; hour < 60; hour += 1) expect(await textAt(hour)).toBeUndefined();
+    for (let hour = 60; hour < 72; hour += 1) await textAt(hour);
+    // Two zones must hold everything, below 85 %: the harm begins at 56.7 %.
+    expect(await textAt(72)).toMatch(
+      /^If zone a is lost on 2023-11-26 or later \(in 9 days, at the current growth\), \d+ shards/,
+    );
+  });
+
+  it("wait for a lost node, but not for more than half an hour", async () => {
+    const cluster = clusterOf({ percent: 30 });
+    const watch = watchOf(cluster);
+    cluster.life.apply(nodeOffline("a0"));
+    await watch.after(34 * minuteMs);
+    expect(watch.checksCount).toBe(0);
+    await watch.after(minuteMs);
+    expect(watch.checksCount).toBe(1);
+  });
+
+  it("keep the result if a plan is in the way, and drop it after an error", async () => {
+    const watch = watchOf(clusterOf({ percent: 65 }));
+    await watch.after(5 * minuteMs);
+    watch.run = () => Promise.reject(new MasterError("overloaded", "a plan is running"));
+    expect(await watch.after(5 * minuteMs)).toHaveLength(1);
+    watch.run = () => Promise.reject(new Error("out of memory"));
+    expect(await watch.after(minuteMs)).toEqual([]);
+    expect(watch.errors).toMatchObject([{ event: "loss-check-failed" }]);
+  });
+
+  it("end with the leadership", async () => {
+    const watch = watchOf(clusterOf({ percent: 65 }));
+    await watch.after(5 * minuteMs);
+    const signals: { readonly aborted: boolean }[] = [];
+    watch.run = (_, signal) => new Promise(() => signals.push(signal));
+    void watch.after(hourMs);
+    expect(await watch.after(hourMs)).toHaveLength(1);
+    watch.plane.lead(false);
+    expect(await watch.after(0)).toEqual([]);
+    expect(signals.map(({ aborted }) => aborted)).toEqual([true]);
+  });
+});
+
+describe("the metrics of losses", () => {
+  async function samplesOf(report: LossReport | undefined): Promise<string[]> {
+    const clock = new ManualClock();
+    const metrics = createMetrics();
+    const deps = testDeps(new FakeControlPlane(clock), clock);
+    exposeCluster({ ...deps, metrics, lossReport: () => report });
+    const lines = (await metrics.registry.metrics()).split("\n");
+    return lines.flatMap((line) => /^quidditch_master_loss_harm_(.*)/.exec(line)?.[1] ?? []);
+  }
+
+  it("have the days and the shards of warnings, and no values without a check", async () => {
+    expect(await samplesOf(undefined)).toEqual([]);
+    expect(await samplesOf(reportOf(clusterOf({ percent: 65 })))).toEqual([
+      ...['days{loss="node"} +Inf', 'days{loss="zone"} 0'],
+      ...['shards{loss="node"} 0', 'shards{loss="zone"} 12'],
+    ]);
+    const expected = reportOf(clusterOf({ zones: "ab", perZone: 4, percent: 55 }));
+    expect(await samplesOf(expected)).toContain('days{loss="zone"} +Inf');
+  });
+});
