@@ -5,6 +5,7 @@
 import { durationText } from "../../base/text.js";
 import type { Finding, Severity } from "../../base/finding.js";
 import { allocationSettings } from "../../state/allocation-settings.js";
+import { massLossDelayMs } from "../../state/mass-loss.js";
 import {
   type ClusterState,
   intentKey,
@@ -14,6 +15,7 @@ import {
 } from "../../state/model.js";
 import { type Watermark, watermarkBytes } from "../../state/setting-values.js";
 import { requestSettings } from "../../state/settings-table.js";
+import { isEnabled } from "../../state/versions.js";
 import { consequencesOf, explainCommand, isAnyUnusable } from "./copy-findings.js";
 import type { DanglingShards, UnusedCopy, ClusterFacts, DataNodeFacts } from "./facts.js";
 import type { CauseGroup } from "./missing-copies.js";
@@ -55,7 +57,7 @@ function lostNodeFindings(facts: ClusterFacts): Finding[] {
   return [...findings, ...groups.map((group) => removedNodesFinding(facts, group))];
 }
 
-function massLossFindings({ missing, massLossEndsMs, nowMs }: ClusterFacts): Finding[] {
+function massLossFindings({ state, missing, massLossEndsMs, nowMs }: ClusterFacts): Finding[] {
   const groups = missing.filter(
     ({ nodeId, canWaitCount }) => canWaitCount > 0 && massLossEndsMs?.has(nodeId) === true,
   );
@@ -63,7 +65,6 @@ function massLossFindings({ missing, massLossEndsMs, nowMs }: ClusterFacts): Fin
   const endMs = Math.max(...groups.map(({ nodeId }) => massLossEndsMs?.get(nodeId) ?? 0));
   const end = new Date(endMs).toISOString().replace(/\.\d+Z$/, "Z");
   const waitingCount = groups.reduce((sum, { canWaitCount }) => sum + canWaitCount, 0);
-  const { key } = requestSettings.massLossDelay;
   return [
     {
       kind: "copying_delayed",
@@ -74,13 +75,22 @@ function massLossFindings({ missing, massLossEndsMs, nowMs }: ClusterFacts): Fin
         `${counted(waitingCount, "copy waits", "copies wait")} for ${counted(groups.length, "data node")} to return`,
         "Shards with only one copy left do not wait longer than usual",
       ],
-      advice:
-        "If the nodes will not return, end the delay now. " +
-        `When the copies are built, restore it with 'quidditch-admin settings unset ${key}'`,
-      commands: [`settings set ${key}=0`],
+      ...endOfDelay(state),
       startedMs: Math.min(...groups.map(({ sinceMs }) => sinceMs)),
     },
   ];
+}
+
+function endOfDelay(state: ClusterState): Pick<Finding, "advice" | "commands"> {
+  const { key } = requestSettings.massLossDelay;
+  const advice = "If the nodes will not return, end the delay now";
+  if (!isEnabled(state, "settingsHistory")) {
+    const later = `When the copies are built, restore it with 'quidditch-admin settings unset ${key}'`;
+    return { advice: `${advice}. ${later}`, commands: [`settings set ${key}=0`] };
+  }
+  // The current delay is over when the setting returns.
+  const minutes = Math.ceil(massLossDelayMs(state.settings) / 60_000);
+  return { advice, commands: [`settings set ${key}=0 --expires ${String(minutes)}m`] };
 }
 
 function restartOf({ state }: ClusterFacts, nodeId: string): NodeIntent | undefined {

@@ -4,6 +4,7 @@ import { describe, expect, it } from "vitest";
 import type { TimedFinding } from "../../../src/api/findings/report.js";
 import type { Command } from "../../../src/state/commands.js";
 import { clusterHealth } from "../../../src/state/health.js";
+import { featureVersionMax } from "../../../src/state/versions.js";
 import { SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
 import { monitorOf } from "../../support/devnode/simulated-findings.js";
 import { indexCreate } from "../../support/state/commands.js";
@@ -127,6 +128,9 @@ describe("a mass loss with reference nodes", () => {
       cutOff(cluster, isInB);
       await cluster.clock.pass(3 * minuteMs);
       expect(copiedCount()).toBe(0);
+      await propose(cluster, { kind: "cluster.upgrade", featureVersion: featureVersionMax });
+      const command = `settings set ${key}=0 --expires 30m`;
+      expect((await delayFinding(cluster))?.commands).toEqual([command]);
       await propose(cluster, { kind: "cluster.settings", changes: { [key]: "0" } });
       expect(await cluster.untilComplete("logs", minuteMs)).toBe(true);
       expect(copiedCount()).toBeGreaterThanOrEqual(12);

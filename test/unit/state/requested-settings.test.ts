@@ -20,6 +20,7 @@ import {
   replaceLostMastersAfterMs,
 } from "../../../src/state/allocation-settings.js";
 import { deleteBlock } from "../../../src/state/draft.js";
+import { massLossDelayMs } from "../../../src/state/mass-loss.js";
 import type { ClusterState } from "../../../src/state/model.js";
 import { settingFamilies, type OwnedSetting } from "../../../src/state/settings-table.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
@@ -50,6 +51,7 @@ function goesBy(state: ClusterState): string {
       ...[isWriteBlocked(index), numberOfReplicas, tiering, delayedTimeoutMs],
       ...[state.settings["action.destructive_requires_name"] === "true"],
       ...[defaultReplicas(state, ""), replaceLostMastersAfterMs(state.settings)],
+      massLossDelayMs(state.settings),
       ...[keepDeletedMs(state.settings), deleteBlock(state, index)],
     ],
     plain,
