@@ -4,7 +4,9 @@
  */
 import { MasterError } from "../../../base/errors.js";
 import { allocationSettings } from "../../../state/allocation-settings.js";
+import { massLossDelayMs } from "../../../state/mass-loss.js";
 import type { ClusterState } from "../../../state/model.js";
+import { requestSettings } from "../../../state/settings-table.js";
 import type { AllocationDecision__Output } from "../../../net/protocol/gen/quidditch/master/AllocationDecision.js";
 import type { CopyExplanation__Output } from "../../../net/protocol/gen/quidditch/master/CopyExplanation.js";
 import type { ExplainShardResponse__Output } from "../../../net/protocol/gen/quidditch/master/ExplainShardResponse.js";
@@ -249,7 +251,10 @@ function unassignedBody(copy: CopyExplanation__Output, known: Known): object {
     allocate_explanation: reasons.length === 0 ? "can allocate the shard" : reasons.join("; "),
     ...targetBody(copy, nodes),
     ...(isDelayed && {
-      configured_delay_in_millis: index?.settings.delayedTimeoutMs ?? 0,
+      configured_delay_in_millis:
+        anywhere?.setting === requestSettings.massLossDelay.key
+          ? massLossDelayMs(state.settings)
+          : (index?.settings.delayedTimeoutMs ?? 0),
       remaining_delay_in_millis: waiting?.next_try_in_ms ?? 0,
     }),
     ...nodeDecisions(copy, known, (node) => {

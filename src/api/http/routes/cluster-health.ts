@@ -11,6 +11,7 @@ import {
   type HealthStatus,
   type ShardTotals,
 } from "../../../state/health.js";
+import { scanMassLoss } from "../../../state/mass-loss.js";
 import {
   isActive,
   primaryOf,
@@ -359,11 +360,14 @@ function* delayedOf(
   let { awaitedShards: left } = totals;
   let delayed = 0;
   if (left === 0) return delayed;
+  const waitsLonger = yield* scanMassLoss(state, nowMs);
   for (const record of recordsOf(state, scope)) {
     const { awaitedShards } = indexHealth(record);
     if (awaitedShards > 0) {
-      for (const { copies } of record.shards) {
-        delayed += copies.filter((copy) => isDelayed(state, record, copy, nowMs)).length;
+      for (const shard of record.shards) {
+        delayed += shard.copies.filter(
+          (copy) => isDelayed(state, record, copy, nowMs) || waitsLonger(record, shard, copy),
+        ).length;
       }
     }
     left -= awaitedShards;
