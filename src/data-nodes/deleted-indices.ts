@@ -25,8 +25,23 @@ interface Kept {
   readonly shardsCount: number;
 }
 
-/** Reasons by index UUID. */
-type Purges = Map<string, string>;
+/** The indices of one command. Its size is limited, because members hash each changed tombstone. */
+class Purges {
+  /** By index UUID. */
+  readonly reasons = new Map<string, string>();
+  #shardsCount = 0;
+
+  get isFull(): boolean {
+    const { purgeIndicesCountMax, purgeShardsCountMax } = limits;
+    return this.reasons.size >= purgeIndicesCountMax || this.#shardsCount >= purgeShardsCountMax;
+  }
+
+  add(uuid: string, kept: Kept | undefined, why: string): void {
+    if (kept === undefined || this.isFull || this.reasons.has(uuid)) return;
+    this.reasons.set(uuid, why);
+    this.#shardsCount += kept.shardsCount;
+  }
+}
 
 export class DeletedIndices {
   readonly #deps: DeletedIndicesDeps;
@@ -37,6 +52,7 @@ export class DeletedIndices {
   readonly #reused = new Set<string>();
   #shardsCount = 0;
   #pausedUntilMs = -Infinity;
+  #proposedCount = 0;
 
   constructor(deps: DeletedIndicesDeps) {
     this.#deps = deps;
@@ -68,30 +84,43 @@ export class DeletedIndices {
   noteCreated(name: string): void {
     if (!this.#uuids.has(name)) return;
     this.#reused.add(name);
-    this.#purge(this.#freeName(name, new Map()));
+    this.#purge(this.#freeName(name, new Purges()));
   }
 
   run(nowMs: number): void {
-    if (this.#kept.size === 0 || nowMs < this.#pausedUntilMs) return;
+    if (this.#kept.size === 0 || this.#proposedCount > 0) return;
     const purges = this.#oldest(nowMs);
     for (const name of this.#reused) this.#freeName(name, purges);
-    const waitingBytes = this.#largestUnassigned();
-    for (const tracker of this.#deps.trackers.values()) {
-      if (purges.size < limits.purgesCountMax) this.#freeNode(tracker, waitingBytes, purges);
+    if (nowMs >= this.#pausedUntilMs) {
+      const waitingBytes = this.#largestUnassigned();
+      for (const node of this.#deps.trackers.values()) this.#freeNode(node, waitingBytes, purges);
+      if (purges.reasons.size > 0) this.#pausedUntilMs = nowMs + limits.purgePauseMs;
     }
-    if (purges.size > 0) this.#pausedUntilMs = nowMs + limits.purgePauseMs;
     this.#purge(purges);
   }
 
   /** If the proposal is lost, the next check repeats it. */
-  #purge(purges: Purges): void {
-    if (purges.size === 0) return;
-    const { proposer, log } = this.#deps;
-    for (const [indexUuid, why] of purges) {
+  #purge({ reasons, isFull }: Purges): void {
+    if (reasons.size === 0) return;
+    const { proposer, log, clock } = this.#deps;
+    for (const [indexUuid, why] of reasons) {
       const index = this.#kept.get(indexUuid)?.name;
       log.info({ event: "index-purged", index, indexUuid, why }, "purging a deleted index");
     }
-    proposer.propose({ kind: "index.purge", uuids: [...purges.keys()] }).catch(() => undefined);
+    this.#proposedCount += 1;
+    const settle = (isApplied: boolean): void => {
+      this.#proposedCount -= 1;
+      // Clients can delete thousands of indices in a second.
+      if (isApplied && isFull) this.run(clock.monotonicMs());
+    };
+    proposer.propose({ kind: "index.purge", uuids: [...reasons.keys()] }).then(
+      (result) => {
+        settle(result?.ok === true);
+      },
+      () => {
+        settle(false);
+      },
+    );
   }
 
   /** A node without `peer_recovery` would keep the files anyway. */
@@ -106,23 +135,24 @@ export class DeletedIndices {
           node !== undefined && hasCapability(node, "peer_recovery") && !separatesIndices(node)
         );
       });
-      if (holder !== undefined) purges.set(uuid, `${holder} cannot have two indices with one name`);
+      if (holder === undefined) continue;
+      purges.add(uuid, this.#kept.get(uuid), `${holder} cannot have two indices with one name`);
     }
     return purges;
   }
 
   #oldest(nowMs: number): Purges {
     const keepMs = keepDeletedMs(this.#deps.view.state.settings);
-    const purges: Purges = new Map();
+    const purges = new Purges();
     let shardsLeft = this.#shardsCount;
-    for (const [uuid, { sinceMs, shardsCount }] of this.#kept) {
-      const isDue = nowMs - sinceMs >= keepMs;
+    for (const [uuid, kept] of this.#kept) {
+      const isDue = nowMs - kept.sinceMs >= keepMs;
       const isTooMany =
-        this.#kept.size - purges.size > limits.keptIndicesCountMax ||
+        this.#kept.size - purges.reasons.size > limits.keptIndicesCountMax ||
         shardsLeft > limits.keptShardsCountMax;
-      if ((!isDue && !isTooMany) || purges.size >= limits.purgesCountMax) break;
-      purges.set(uuid, isDue ? "its time has passed" : "too many deleted indices are kept");
-      shardsLeft -= shardsCount;
+      if ((!isDue && !isTooMany) || purges.isFull) break;
+      purges.add(uuid, kept, isDue ? "its time has passed" : "too many deleted indices are kept");
+      shardsLeft -= kept.shardsCount;
     }
     return purges;
   }
@@ -146,14 +176,14 @@ export class DeletedIndices {
     if (held === undefined || deleted.size === 0 || !tracker.liveness.reachable) return;
     const freed = { bytes: 0, count: 0 };
     const need = (): string | undefined => this.#needOf(tracker, waitingBytes, freed);
-    if (need() === undefined) return;
-    for (const uuid of new Set([...deleting, ...purges.keys(), ...this.#kept.keys()])) {
+    if (purges.isFull || need() === undefined) return;
+    for (const uuid of new Set([...deleting, ...purges.reasons.keys(), ...this.#kept.keys()])) {
       const tombstone = view.state.tombstones.get(uuid);
       const numbers = tombstone && ownValue(tombstone.holders, nodeId);
       if (tombstone === undefined || numbers === undefined) continue;
       const why = need();
-      if (why === undefined || purges.size >= limits.purgesCountMax) return;
-      if (tombstone.kept !== undefined && !purges.has(uuid)) purges.set(uuid, why);
+      if (why === undefined || purges.isFull) return;
+      purges.add(uuid, this.#kept.get(uuid), why);
       for (const entry of numbers.flatMap((n) => held.of(shardKey(tombstone.indexName, n)))) {
         if (!fits(entry.indexUuid, uuid)) continue;
         freed.bytes += entry.sizeBytes;

@@ -122,8 +122,9 @@ export const limits = {
   /** Deleted indices that can be restored, and their shards. */
   keptIndicesCountMax: 5_000,
   keptShardsCountMax: 500_000,
-  /** Indices in one purge. */
-  purgesCountMax: 200,
+  /** Indices and shards in one purge. */
+  purgeIndicesCountMax: 100,
+  purgeShardsCountMax: 1_000,
   /** Time for data nodes to report the space that a purge has freed. */
   purgePauseMs: 3_000,
   /** Share of its maximum number of shards from which a node loses deleted indices. */

@@ -119,6 +119,7 @@ function weightOf(delta: PastDelta): number {
   for (const change of delta.changes) {
     bytes += changeBytesEstimate;
     if (change.kind === "index") bytes += weightOfIndex(change.before, change.after);
+    if (change.kind === "tombstone") bytes += weightOfIndex(undefined, change.before?.kept);
     if (change.kind === "template") {
       bytes += (change.before?.body.length ?? 0) + (change.after?.body.length ?? 0);
     }

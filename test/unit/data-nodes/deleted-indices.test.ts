@@ -218,8 +218,9 @@ describe("deleted indices", () => {
     const { state } = harness.plane.cluster;
     const [first] = state.tombstones.values();
     if (first === undefined) throw new Error("there is no tombstone");
+    const surplus = 3 * limits.purgeIndicesCountMax + 1;
     let { tombstones } = state;
-    for (let n = 1; n <= limits.keptIndicesCountMax; n += 1) {
+    for (let n = 1; n < limits.keptIndicesCountMax + surplus; n += 1) {
       const indexUuid = `later${String(n)}`;
       const later = { indexUuid, indexName: indexUuid, deletedAtMs: first.deletedAtMs + 1 };
       tombstones = tombstones.set(indexUuid, { ...first, ...later });
@@ -227,8 +228,8 @@ describe("deleted indices", () => {
     harness.plane.cluster.isThorough = false;
     harness.plane.replace({ ...state, tombstones });
     harness.plane.lead(true);
-    await harness.clock.advance(2_000);
-    const purges = harness.plane.proposed.filter(({ kind }) => kind === "index.purge");
-    expect(purges).toEqual([{ kind: "index.purge", uuids: [first.indexUuid] }]);
+    await harness.clock.advance(1_500);
+    const purged = harness.plane.proposed.flatMap((one) => ("uuids" in one ? one.uuids : []));
+    expect([purged[0], purged.length]).toEqual([first.indexUuid, surplus]);
   });
 });
