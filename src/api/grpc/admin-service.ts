@@ -49,7 +49,6 @@ import type { MoveClusterResponse } from "../../net/protocol/gen/quidditch/maste
 
 export const adminServiceName = "quidditch.master.AdminService";
 
-/** Information of this member about itself. */
 function ownWords(
   deps: ServerDeps,
 ): Pick<
@@ -256,7 +255,6 @@ function knownTo(admin: MemberAdmin): MembersView {
   throw new MasterError("no_leader", "this member is in no cluster, or does not trust its data");
 }
 
-/** Changes the members, and logs the request with its outcome. */
 async function administer(
   operation: MemberOperation,
   context: CallContext,

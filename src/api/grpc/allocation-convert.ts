@@ -145,7 +145,6 @@ function toAdvisedChange(change: Change, ref: ShardOf, why: Decision): AdvisedCh
   };
 }
 
-/** Replaces the descriptions of changes in an advice by those of {@link changeText}. */
 function fixText({ text, changes, why }: Extract<Advice, { kind: "fix" }>, ref: ShardOf): string {
   return changes.reduce(
     (all, one) => all.replace(describeChange(one, ref.indexName), () => changeText(one, ref, why)),

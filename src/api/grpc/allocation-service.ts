@@ -66,7 +66,6 @@ export function allocationService(deps: AllocationDeps, gate: Gate): AllocationS
   };
 }
 
-/** All methods with one response. */
 export function allocationMethods(deps: AllocationDeps): Methods {
   const byMember = memberMethods(
     {
@@ -129,7 +128,7 @@ function leaderMethods(deps: AllocationDeps): Methods {
     ListDataNodes: repeatable("ListDataNodes", listDataNodes),
     ListRecoveries: repeatable("ListRecoveries", listRecoveries),
     ListShardFigures: repeatable("ListShardFigures", listShardFigures),
-    // It changes nothing. But if a leader crashes because of it, the next one must not crash, too.
+    // Changes nothing, but is not repeated: a plan that crashes one leader must not crash the next.
     PlanAllocation: once("PlanAllocation", planAllocation),
     Reroute: once("Reroute", reroute),
     RemoveNode: once("RemoveNode", removeNode),

@@ -173,8 +173,6 @@ function messageOf(
   };
 }
 
-/** Records a successful backup in the cluster state. */
-
 export function reportBackup(
   deps: WriteDeps,
   gate: Gate,

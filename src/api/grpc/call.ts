@@ -80,7 +80,6 @@ export function withReadyBytes(service: object): ServiceDefinition {
   );
 }
 
-/** Returns the response or throws a MasterError. */
 export type Handler<Request, Response> = (
   request: Request,
   context: CallContext,
@@ -89,7 +88,6 @@ export type Handler<Request, Response> = (
 /** The caller must pass a request of the right type. */
 export type Methods = Readonly<Record<string, Handler<never, unknown>>>;
 
-/** State that all calls of a server share. */
 export interface Gate {
   stopping: boolean;
   readonly largeAnswers: Pick<LargeAnswers, "turnOf">;
@@ -97,15 +95,14 @@ export interface Gate {
   readonly watchOver?: WatchOver;
 }
 
-/** Our own server knows the size of the metadata without decoding it. */
+/** `NativeServer` knows the size of the metadata without decoding it. */
 interface MetadataCall {
   readonly metadata: Metadata;
   readonly metadataBytes?: number;
 }
 
-/** Our own server combines concurrent identical calls into one. */
+/** `NativeServer` combines concurrent identical calls into one. */
 interface SharedCall<Response> extends CallEnd {
-  /** Number of combined calls. */
   readonly callsCount?: number;
   /** Returns a separate call for each client that still waits. */
   apart?(): readonly (CallEnd & { readonly respond: sendUnaryData<Response> })[];
@@ -142,7 +139,7 @@ export function unary<Request, Response>(
     };
     answerOf(call, context, served).then(
       (answer) => {
-        // Other calls leave no records, so a new ID would be useless.
+        // Creates a request ID only for recorded calls.
         const requestId = isRecorded ? context.requestId : context.givenRequestId;
         const trailer = withRequestId(answer.trailer, requestId);
         deliver(answer.message, { call, context, gate, respond: callback }, (respond, count) => {
@@ -256,7 +253,6 @@ export class ServedContext implements CallContext {
     return originOf(this.caller, this.#call.getPeer(), this.#field(forwardedMarker));
   }
 
-  /** The ID that the client has sent. */
   get givenRequestId(): string | undefined {
     return givenRequestId((name) => this.#field(name));
   }
@@ -275,7 +271,6 @@ export class ServedContext implements CallContext {
   }
 }
 
-/** Logs an error, and returns it for the client. */
 export function toMasterError(failure: {
   readonly method: string;
   readonly thrown: unknown;

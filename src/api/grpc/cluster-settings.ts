@@ -135,7 +135,6 @@ function matcherOf(prefixes: readonly string[]): (key: string) => boolean {
   return (key) => prefixes.length === 0 || prefixes.some((prefix) => key.startsWith(prefix));
 }
 
-/** Returns the handler of OpenIndex or CloseIndex. */
 export function setIndexState(
   wanted: IndexState,
 ): (

@@ -351,7 +351,6 @@ function requireFits(bytes: number, state: ClusterState): void {
   );
 }
 
-/** Returns the position of the first name after `after`, in sorted names. */
 function firstAfter(names: readonly string[], after: string): number {
   let low = 0;
   let high = names.length;

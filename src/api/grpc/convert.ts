@@ -107,14 +107,13 @@ export function toIndexMetadata(record: IndexRecord, withMappings: boolean): Ind
   };
 }
 
-/** All copies of an index. */
 export function toIndexRouting(record: IndexRecord): IndexRoutingTable {
   const shards: Record<number, ShardRouting> = {};
   for (const shard of record.shards) shards[shard.number] = toShardRouting(shard);
   return { index_name: record.name, shards };
 }
 
-/** All copies of a shard. `allocation` must always be present: existing clients fail without it. */
+/** `allocation` must always be present: existing clients fail without it. */
 export function toShardRouting(shard: ShardRecord): ShardRouting {
   const { nodeId, state } = publishedOf(shard);
   return {
@@ -260,7 +259,6 @@ export function toAskedSettings(settings: IndexSettings__Output): RequestedSetti
   return { fields, named: settings.custom };
 }
 
-/** Conditions on the index that a request changes. */
 export function toPrecondition(request: {
   readonly expected_version?: number;
   readonly expected_index_uuid?: string;

@@ -95,7 +95,6 @@ async function firstReports(
   }
 }
 
-/** @throws MasterError if the cluster state would reject the command. */
 function requireAppliable(command: Command, state: ClusterState, deps: AllocationDeps): void {
   const { epoch } = deps.controlPlane.leader();
   const { result } = dryRun(state, command, { nowMs: nowMsOf(deps), uuid: deps.newId(), epoch });
@@ -128,7 +127,6 @@ interface WantedIndex {
 }
 
 interface FoundShard extends AdoptedShard {
-  /** True if the node does not respond. */
   readonly isAway: boolean;
 }
 
@@ -142,7 +140,6 @@ interface Sources extends Pick<LeaderQueries, "shownShards"> {
   readonly newId: () => string;
 }
 
-/** A copy that a data node reports. */
 interface Shown {
   readonly node: NodeRecord;
   readonly copy: ShownShard;

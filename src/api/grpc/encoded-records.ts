@@ -37,7 +37,6 @@ export class Fragments {
     );
   }
 
-  /** Part of an IndexMetadataResponse with one index. */
   fullIndex(record: IndexRecord): Buffer {
     return remembered(this.#fullMetadata, record, () => {
       const bytes = messages.IndexMetadata.serialize(toIndexMetadata(record, true));
@@ -114,7 +113,6 @@ function varintLength(value: number): number {
   return length;
 }
 
-/** Returns the offset after the varint. */
 function writeVarint(buffer: Buffer, value: number, offset: number): number {
   let at = offset;
   let rest = value;
@@ -181,7 +179,6 @@ function tailOf(nodeId: string, state: RoutingState): Buffer {
   return out;
 }
 
-/** Length of a length-delimited field with a one-byte tag and `length` bytes. */
 function sized(length: number): number {
   return 1 + varintLength(length) + length;
 }

@@ -236,7 +236,6 @@ function requireSettings(settings: IndexSettings__Output | null): IndexSettings_
   throw new MasterError("invalid_argument", "settings is required", { field: "settings" });
 }
 
-/** A command that was committed and applied. */
 interface Committed {
   readonly version: number;
   readonly indexUuid: string;
@@ -244,7 +243,6 @@ interface Committed {
 }
 
 interface WriteOptions {
-  /** Origin of the change, for records in the cluster state. */
   readonly origin: string;
   /** Monotonic time. Undefined for no limit. */
   readonly deadlineMs: number | undefined;
@@ -252,14 +250,12 @@ interface WriteOptions {
   readonly changeFacts?: ChangeFacts | undefined;
 }
 
-/** Throws a MasterError if the cluster state does not allow a command. */
 type StateCheck = (state: ClusterState) => void;
 
 type WriterDeps = Pick<WriteDeps, "controlPlane" | "clock" | "reader"> & {
   readonly metrics: Pick<ClusterMetrics, "commit">;
 };
 
-/** Validates and proposes the commands of all handlers. */
 export class Writer {
   readonly #deps: WriterDeps;
 
@@ -362,7 +358,6 @@ export function hasActiveCopies(index: IndexRecord, copiesMin: number): boolean 
   return index.shards.every((shard) => shard.copies.filter(isActive).length >= copiesMin);
 }
 
-/** True if the allocation settings allow enough copies of a new index. */
 function isAllowed(state: ClusterState, index: IndexRecord, copiesMin: number): boolean {
   const ofIndex = indexAllocationSettings(index.settings).allocationEnable;
   const enable = ofIndex ?? allocationSettings(state.settings).allocationEnable;

@@ -33,7 +33,6 @@ interface Connection {
   unsentBytes: number;
 }
 
-/** True for responses that may have to wait. */
 export function isLarge(answer: unknown): answer is Buffer {
   return Buffer.isBuffer(answer) && answer.length >= largeAnswerBytes;
 }
@@ -83,7 +82,7 @@ export class LargeAnswers {
     for (const [peer, connection] of this.#connections) {
       const [first] = connection.waiting;
       if (first === undefined || !this.#hasRoom(connection, first.bytes)) continue;
-      // At the end of the map, this loop reaches the connection again.
+      // Moves the connection to the end of the map, where this loop reaches it again.
       this.#connections.delete(peer);
       this.#connections.set(peer, connection);
       this.#start(peer, connection, first);

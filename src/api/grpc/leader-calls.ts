@@ -32,7 +32,6 @@ import { type Answer, type CallContext, fromStatus, type Handler, type Methods }
 export interface LeaderContext {
   readonly view: ClusterView;
   readonly leaderStats: LeaderStats;
-  /** Remaining steps of the leader's plan. */
   readonly moves: UpcomingMoves;
 }
 
@@ -120,7 +119,7 @@ export class LeaderCalls {
         const leader = await this.leader(context);
         if (leader !== undefined) return call.serve(leader);
       } else if (isForwarded(context)) {
-        // Forwarded only once, because two members can take each other for the leader.
+        // Forwarded only once, because two members can each assume that the other one leads.
         throw new MasterError("not_leader", "this master is not the leader: try again");
       } else if (leader.grpcAddress !== "") {
         const response = await this.#forward(leader.grpcAddress, call, isRetry);
@@ -303,7 +302,6 @@ export class LeaderConnection {
     return this.#connection;
   }
 
-  /** Cancels pending calls. */
   close(): void {
     this.#connection?.close();
     this.#connection = undefined;

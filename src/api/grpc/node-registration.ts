@@ -94,7 +94,7 @@ async function tryToRegister(
       { nodeId: command.nodeId },
     );
   }
-  // If the leader handles the call, it would take the address of this member for that of the node.
+  // If the call is forwarded, the leader would mistake the address of this member for the node's.
   const named = { ...request, bind_addr: command.bindAddr };
   const answer = await patiently(context, deps, (each) => {
     const call = { method: "RegisterNode", request: named, context: each } as const;
@@ -130,7 +130,6 @@ function requireKnownToAll({ capabilities }: NodeRegister, { controlPlane }: Nod
   if (why !== undefined) throw new MasterError("wrong_state", why.message, why.details);
 }
 
-/** Warns of capabilities that this release does not know, in the response and in the log. */
 function warningsFor(request: RegisterNodeRequest__Output, { log }: NodeDeps): string[] {
   const warnings = unknownCapabilities(request.capabilities).map(
     (name) =>
@@ -370,7 +369,6 @@ function hostProblem(host: string): string | undefined {
   return `bind_addr [${host}] is neither an IP address nor the name of a host`;
 }
 
-/** Returns the host without brackets and without the prefix of IPv4-mapped addresses. */
 function bareHost(host: string): string {
   const bare = host.trim().replace(/^\[(.*)\]$/, "$1");
   return bare.replace(/^::ffff:(?=\d+\.\d+\.\d+\.\d+$)/i, "");
@@ -392,7 +390,6 @@ export class LateCapabilities {
   /** By node ID. */
   readonly #reported = new Map<string, { processUuid: string; names: readonly string[] }>();
 
-  /** Called after each registration, with the capabilities that the node has reported. */
   registered(nodeId: string, processUuid: string, capabilities: readonly string[]): void {
     const names = [...featuresOf.keys()].filter((name) => capabilities.includes(name));
     this.#reported.set(nodeId, { processUuid, names });
@@ -415,10 +412,7 @@ export class LateCapabilities {
 
 const namedShardsMax = 10;
 
-/**
- * Removes a lost data node from the cluster state. The node must not respond, and must not have the
- * last complete copy of a shard.
- */
+/** The node must not respond, and must not have the last complete copy of a shard. */
 export async function removeNode(
   request: RemoveNodeRequest__Output,
   { context, leader }: AtLeader,

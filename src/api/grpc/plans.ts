@@ -124,7 +124,6 @@ async function makeTrue(
   return (await deps.writer.write(intent, writeOptions(context))).version;
 }
 
-/** True if commands can make all assumptions of the plan true. */
 function isReal({ addNodes, removeNodes, removeZone }: Hypothetical): boolean {
   return addNodes.length === 0 && removeNodes.length === 0 && removeZone === undefined;
 }

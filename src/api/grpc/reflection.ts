@@ -20,7 +20,6 @@ import { FatalError, exitCode } from "../../base/errors.js";
 const versions = ["v1", "v1alpha"] as const;
 const methodName = "ServerReflectionInfo";
 
-/** The single method of a version of the service. */
 interface Reflection {
   readonly method: MethodDefinition<object, object>;
   readonly handle: handleBidiStreamingCall<object, object>;

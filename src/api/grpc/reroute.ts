@@ -139,7 +139,6 @@ function commandOf(judged: readonly OrderResult[], request: RerouteRequest__Outp
   };
 }
 
-/** Returns the origin of a move, for the history of the shard. */
 export function originOf(owner: string): string {
   return owner === "" ? "operator" : `operator ${requireShort(owner, "owner")}`;
 }

@@ -153,7 +153,6 @@ export function createGrpcServer(options: GrpcServerOptions, deps: GrpcServerDep
   };
 }
 
-/** Services that health and reflection list. */
 const servedNames: readonly string[] = [serviceName, adminServiceName, allocationServiceName];
 
 /**
@@ -241,7 +240,6 @@ function shutDown(
   });
 }
 
-/** Returns the caller. Throws a gRPC status if the call is not allowed. */
 type Admit = (call: ArrivingCall) => Caller;
 
 function admitting(
@@ -276,7 +274,6 @@ function admitting(
   };
 }
 
-/** The last log line about a host, and the number of disconnects since then. */
 interface HostLine {
   readonly loggedMs: number;
   count: number;

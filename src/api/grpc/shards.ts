@@ -22,7 +22,7 @@ import type { ReportShardFailedResponse } from "../../net/protocol/gen/quidditch
 import type { ReportShardStartedRequest__Output } from "../../net/protocol/gen/quidditch/master/ReportShardStartedRequest.js";
 import type { ReportShardStartedResponse } from "../../net/protocol/gen/quidditch/master/ReportShardStartedResponse.js";
 
-/** Runs on the leader. If the leader has already placed the copy, that counts. */
+/** Runs on the leader. Also succeeds if the leader has already placed the copy. */
 export async function allocateShard(
   request: AllocateShardRequest__Output,
   context: CallContext,
@@ -188,7 +188,6 @@ interface Report {
   readonly indexUuid: string;
   readonly shard: number;
   readonly allocationId: string;
-  /** Omitted if the node does not name its process. */
   readonly process?: ReportingProcess;
 }
 

@@ -25,7 +25,6 @@ import type { Template } from "../../state/template.js";
 import { settingsInEffect } from "../../state/transient-settings.js";
 import { flatSettingsOf } from "../http/settings.js";
 
-/** Part of a ClusterStateChange, with the type of its event. */
 interface Seen {
   readonly type: EventType;
   readonly piece: Buffer;
@@ -207,7 +206,6 @@ function shardEventType(before: ShardRecord | undefined, after: ShardRecord): Ev
   return grown ? "EVENT_TYPE_SHARD_ALLOCATED" : "EVENT_TYPE_SHARD_UPDATED";
 }
 
-/** Returns the targets of all moves, for comparison. */
 function movesOf(shard: ShardRecord): string {
   return shard.copies
     .filter(isRelocationTarget)
@@ -304,7 +302,6 @@ export function differencesOf(change: Change, delta: PastDelta): readonly string
   }
 }
 
-/** By name. */
 type Values = ReadonlyMap<string, string>;
 
 /** A setting that was removed has its default value again. */
@@ -391,7 +388,6 @@ function shown(name: string, value: string): string {
   return secretName.test(name) ? "(not shown)" : cut(value);
 }
 
-/** Returns one line of limited length. */
 function cut(text: string): string {
   const line = text.slice(0, differenceLengthMax).replace(/\p{Cc}/gu, " ");
   return text.length > differenceLengthMax ? `${line}…` : line;

@@ -48,7 +48,7 @@ const method = "WatchClusterState";
 export class Watches {
   readonly #deps: ServerDeps;
   readonly #gate: Gate;
-  /** With the host of its client. */
+  /** Host of the client, by watcher. */
   readonly #watchers = new Map<Watcher, string>();
 
   constructor(deps: ServerDeps, gate: Gate) {
@@ -208,7 +208,6 @@ class Watcher {
     else this.#subscription = subscription;
   }
 
-  /** Called when the client has gone. */
   cancel(): void {
     this.#end(errorTable.cancelled.grpc);
   }
