@@ -23,7 +23,6 @@ import { changesPerCaller } from "./limits.js";
 export interface Asked {
   readonly socket: Duplex;
   readonly field: (name: string) => string | undefined;
-  /** Name of the method or route. */
   readonly name: string;
   /**
    * Undefined for methods and routes without an entry in the table of permissions. These are
@@ -58,7 +57,7 @@ export interface Denied {
 export class Admission {
   readonly #deps: AdmissionDeps;
   readonly #plain: Caller;
-  /** The tokens that the callers have shown. */
+  /** Bearer token of each caller. */
   readonly #secrets = new WeakMap<Caller, string>();
 
   constructor(deps: AdmissionDeps) {

@@ -31,7 +31,6 @@ export interface ClusterMetrics {
   staleRead(): void;
   /** Records the size of a response to GetClusterState. */
   stateAnswer(bytes: number, nearLimit: boolean): void;
-  /** Counts a watch that began (+1) or ended (-1). */
   watchers(change: 1 | -1): void;
   watcherSlow(): void;
   /** Records the time from a proposal of this member until it was applied. */
@@ -39,7 +38,6 @@ export interface ClusterMetrics {
   readonly writeStage: (stage: string, seconds: number) => void;
   /** Records the time without a leader. */
   election(seconds: number): void;
-  /** Counts an order of the leader to a data node. */
   shardOperation(operation: string, status: string): void;
   /** Counts empty replicas that were cancelled because their primary had started without them. */
   lateReplicas(count: number): void;
@@ -73,7 +71,6 @@ function countOpenFiles(registry: Registry): void {
   });
 }
 
-/** `logLinesDropped` returns the number of log lines that were lost. */
 export function createMetrics(logLinesDropped: () => number = () => 0): ClusterMetrics {
   const registry = new Registry();
   collectDefaultMetrics({ register: registry });

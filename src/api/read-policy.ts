@@ -8,7 +8,6 @@ import { MasterError } from "../base/errors.js";
 import type { CallOptions, ControlPlane, ReadView } from "../cluster/control-plane.js";
 import { callBudgetDefaultMs, staleAfterMs, staleRetryMs, timerEarlyMs } from "./limits.js";
 
-/** `default` applies to requests that name no consistency. */
 export type ReadMode = "default" | "linearizable" | "local";
 
 /**
@@ -19,7 +18,7 @@ export class Reader {
   readonly #controlPlane: ControlPlane;
   readonly #clock: Clock;
   readonly #onStale: () => void;
-  /** Start of the first default read that has found no leader since. */
+  /** Start of the first default read in the current series of reads without a leader. */
   #leaderlessSinceMs: number | undefined;
   /** End of the last such read. */
   #leaderlessUntilMs = Number.NEGATIVE_INFINITY;
@@ -48,7 +47,7 @@ export class Reader {
   async #readOrStale(options: CallOptions): Promise<ReadView> {
     if (this.#isMoved()) return this.#stale();
     const startedMs = this.#clock.monotonicMs();
-    // An old observation says nothing about the present.
+    // A gap between reads ends the series: there may have been a leader meanwhile.
     if (startedMs - this.#leaderlessUntilMs > staleAfterMs) this.#leaderlessSinceMs = undefined;
     const knownMs = startedMs - (this.#leaderlessSinceMs ?? startedMs);
     // Without any state, there is no stale response: the read waits until its deadline.
