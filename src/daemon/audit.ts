@@ -8,7 +8,6 @@ import { systemClock } from "../host/system-clock.js";
 import type { Denied } from "../api/admission.js";
 import type { CertificateMisuse } from "../security/tls/certificate-files.js";
 
-/** Undefined if the configuration has no audit log. */
 export function openAudit(
   { audit: { file: path, ...options }, nodeId }: MasterConfig,
   log: ProcessLogger,

@@ -33,7 +33,6 @@ export class DaemonTls {
   #members: TlsGate | undefined;
   readonly #secured = new Map<Listener, ConnectionSecurity>();
   readonly #distrusted: DistrustedPeers;
-  /** Called for rejected connections to any port. */
   onRefused: FilesDeps["onRefused"];
 
   private constructor(config: TlsConfig, deps: FilesDeps) {
@@ -194,7 +193,6 @@ export class DaemonTls {
 /** Checks the certificate files in the same way as the start of a master. */
 
 export interface FileFindings {
-  /** Errors that prevent the start. */
   readonly mistakes: readonly string[];
   readonly warnings: readonly string[];
 }

@@ -35,11 +35,9 @@ export interface ModeFacts {
   readonly join: boolean;
   /** True if KUBERNETES_SERVICE_HOST is set. */
   readonly isPod: boolean;
-  /** First missing file with certificates or the token. */
   readonly missingFile: string | undefined;
   /** Problem with the permissions of the token file. */
   readonly exposure?: string | undefined;
-  /** `kubernetes_*` settings that are set. */
   readonly kubernetesKeys: readonly string[];
   /**
    * Reason why the log in the Kubernetes API cannot be used, with the solution. Undefined if it is
@@ -51,7 +49,6 @@ export interface ModeFacts {
 export interface ModeChoice {
   readonly mode: "raft" | "kubernetes" | "refused";
   readonly why: string;
-  /** A problem that does not prevent the start. */
   readonly warning?: string;
 }
 
@@ -84,7 +81,6 @@ function automatic(facts: ModeFacts): ModeChoice {
   return { mode: "raft", why: "this is not a pod, and no Kubernetes API is configured" };
 }
 
-/** Checks that the Kubernetes API is configured and that its log is readable. */
 function onKubernetes(facts: ModeFacts, why: string): ModeChoice {
   const { isPod, missingFile, exposure, kubernetesKeys, logProblem } = facts;
   const raft = ". To use the disks of the masters, set control_plane_mode: raft";
@@ -124,7 +120,6 @@ export interface KubernetesPlace {
 export interface Pod {
   /** Address of the Kubernetes API, empty outside of pods. */
   readonly service: { readonly host: string; readonly port: string };
-  /** Directory of the service account. */
   readonly folder: string;
 }
 
@@ -245,7 +240,6 @@ function podNamespace(folder: string): string {
   return existsSync(file) ? readFileSync(file, "utf8").trim() : namespaceDefault;
 }
 
-/** A member before it listens and joins. */
 export interface OpenedMember {
   readonly member: ClusterMember;
   /** The figures of the other mode are omitted. */

@@ -20,7 +20,7 @@ import { MoveToKubernetes, raftSideOf } from "../kubernetes/moving/move-to-kuber
 import { KubeClient } from "../kubernetes/client/client.js";
 
 export interface RaftModeDeps extends ModeDeps {
-  /** Initial members: from the configuration, or from the members that called this one. */
+  /** Founders: from the configuration, or from the masters that invited this one. */
   readonly peers: readonly string[];
   /**
    * Called if initial members list this master, which has already formed its own cluster. The
@@ -157,7 +157,6 @@ function statusOf(member: RaftMember): RaftStatus {
   };
 }
 
-/** Used until the member has joined. */
 const noStatus: RaftStatus = {
   isLeader: false,
   term: 0,
@@ -182,7 +181,6 @@ function openMove(member: RaftMember, config: MasterConfig, deps: ModeDeps): Mov
   });
 }
 
-/** Waits for the cluster from the Kubernetes API. */
 function takeOverHere(config: MasterConfig, deps: ModeDeps): NonNullable<OpenDeps["takeOver"]> {
   const grpcAddress = hostPortText({ host: deps.advertiseHost, port: config.grpcPort });
   return (self, waiting) => {
@@ -192,7 +190,7 @@ function takeOverHere(config: MasterConfig, deps: ModeDeps): NonNullable<OpenDep
   };
 }
 
-/** Without access to the Kubernetes API, this master has no task. */
+/** Exits with status 78 without access to the Kubernetes API: there is no cluster to take over. */
 function logOrEnd(config: MasterConfig, deps: ModeDeps): ApiLog {
   try {
     return openLog(config, deps);
