@@ -23,7 +23,7 @@ export class Mutex {
   }
 }
 
-/** A promise and the function that resolves it. Later calls of the function have no effect. */
+/** Later calls of the function have no effect. */
 export interface Deferred<T> {
   readonly promise: Promise<T>;
   readonly resolve: (value: T) => void;

@@ -88,7 +88,6 @@ export interface MasterLink {
   close(): void;
 }
 
-/** Connections to other data nodes, by `host:port`. */
 export interface PeerLinks {
   replicate(
     address: string,

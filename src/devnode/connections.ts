@@ -113,7 +113,6 @@ export class GrpcPeerLinks implements PeerLinks {
   readonly #problems: ConnectionProblems;
   readonly #connections = new Map<string, FreshConnection<DocumentServiceClient>>();
 
-  /** Uses plain text if `security` is undefined. */
   constructor(
     callerId: string,
     security: OutgoingSecurity | undefined,
@@ -163,7 +162,7 @@ export class GrpcPeerLinks implements PeerLinks {
     }
   }
 
-  /** Closes all connections. The next call opens a new one. */
+  /** The next call opens a new one. */
   close(): void {
     for (const connection of this.#connections.values()) connection.close();
     this.#connections.clear();
@@ -208,9 +207,7 @@ export interface NodeLinks {
   readonly onPlainTextRule: (acceptsPlainText: boolean) => void;
 }
 
-/**
- * Creates connections that open with the first call. Uses plain text if `security` is undefined.
- */
+/** Creates connections that open with the first call. */
 export function createLinks(
   { nodeId: callerId, masters }: Pick<DevNodeOptions, "nodeId" | "masters">,
   security: NodeSecurity | undefined,

@@ -12,7 +12,6 @@ import { CallError } from "./call-error.js";
 export interface Equipment {
   /** 0 means the size of the disk with the data directory. */
   readonly diskBytes: number;
-  /** Space that other files use. */
   readonly ballastBytes: number;
   /** Space that each copy uses in addition to its documents. */
   readonly copyBytes: number;

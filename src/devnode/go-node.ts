@@ -222,7 +222,6 @@ function keyOf(indexName: string, shard: number): string {
   return `${indexName}:${shard}`;
 }
 
-/** Unlike the Go node, rejects names that lead out of the data directory. */
 function checkFolderName(indexName: string): void {
   if (indexName === "") throw invalid("index name is required");
   const isFolder = indexName !== "." && indexName !== ".." && !/[/\0]/.test(indexName);

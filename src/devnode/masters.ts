@@ -23,7 +23,6 @@ export class Masters<Link extends MasterLink = MasterLink> {
   #current = 0;
   #checksCount = 0;
 
-  /** `links` has one connection for each master. */
   constructor(links: readonly Link[], clock: Clock) {
     assert(links.length > 0, "there is at least one master");
     this.#links = links;

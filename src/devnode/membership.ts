@@ -31,7 +31,6 @@ import {
 import type { Masters } from "./masters.js";
 import type { DevNodeOptions } from "./options.js";
 
-/** Tests use shorter times. */
 export interface MembershipTimes {
   readonly heartbeatIntervalMs: number;
   readonly registerRetryMs: number;
@@ -139,7 +138,6 @@ async function heartbeatUntilLost(deps: MembershipDeps, signal: AbortSignal): Pr
   }
 }
 
-/** Omits the process ID if the node has none, like the Go node. */
 function senderOf(registered: RegisterNodeRequest): UnregisterNodeRequest {
   const { node_id: nodeId = "", process_uuid: processUuid } = registered;
   return {

@@ -6,7 +6,6 @@ import type { TlsPaths } from "../security/tls/material.js";
 import type { Equipment } from "./equipment.js";
 import { fleetCountMax } from "./limits.js";
 
-/** `go` behaves exactly like the existing data node in Go. */
 export type NodeMode = "reference" | "go";
 
 export interface DevNodeOptions {
@@ -25,7 +24,6 @@ export interface DevNodeOptions {
   /** 0 means no limit. */
   readonly maxShards: number;
   readonly labels: Readonly<Record<string, string>>;
-  /** Version that the node reports. */
   readonly version: string;
   readonly equipment: Equipment;
   readonly mode: NodeMode;
@@ -52,7 +50,6 @@ export type Invocation =
 
 const portMax = 65_535;
 
-/** Flags and their descriptions, for --help and the manual page. */
 export const flagHelps: readonly (readonly [flags: string, text: string])[] = [
   ["--node-id ID", "name of the node, unique in the cluster (required)"],
   ["--data-dir DIR", "data directory (required)"],
@@ -113,7 +110,6 @@ const flags = {
   help: { type: "boolean", short: "h", default: false },
 } as const;
 
-/** Flags that the Go data node does not have. */
 const notForGo = [
   "ca",
   "advertise-addr",

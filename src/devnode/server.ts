@@ -186,7 +186,6 @@ function streamHandler<Req, Res>(
   };
 }
 
-/** Waits whenever the client reads slowly. */
 async function send<Req, Res>(
   call: ServerWritableStream<Req, Res>,
   messages: Iterable<Res>,
@@ -197,7 +196,6 @@ async function send<Req, Res>(
   }
 }
 
-/** Resolves when the stream accepts more messages, or has ended. */
 function drained<Req, Res>(call: ServerWritableStream<Req, Res>): Promise<void> {
   return new Promise((resolve) => {
     const done = (): void => {
