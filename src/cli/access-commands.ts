@@ -129,7 +129,6 @@ function certificateOf(line: CommandLine): CertificateRequest {
   };
 }
 
-/** A certificate has the role `master` or `node`, or one of the roles of clients. */
 function certifiedRole(line: CommandLine): CertificateRequest["role"] {
   const kinds = ["master", "node", "client"] as const;
   const kind = kinds.find((one) => one === line.operand(0));

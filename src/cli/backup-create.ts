@@ -31,13 +31,12 @@ export interface CreateOptions {
 export interface BackupDeps {
   readonly disk: Disk;
   readonly self: WritingProcess;
-  /** Registers a function that runs when the process ends. */
   readonly atExit: (cleanUp: () => void) => void;
   /** Omitted without a terminal. */
   readonly showProgress?: ((text: string) => void) | undefined;
 }
 
-/** Without a name, the contents determine it. */
+/** Without a file name, the name is derived from the backup. */
 interface Place {
   readonly folder: string;
   readonly name: string | undefined;
@@ -125,7 +124,6 @@ async function receive(
   return assertDefined(summary, "the first part contains the summary");
 }
 
-/** Reads the file back from the disk. */
 async function verifyWritten({ path }: BackupFile, disk: Disk): Promise<void> {
   try {
     const { pages } = await openBackup(disk, path);

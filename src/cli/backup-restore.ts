@@ -128,8 +128,8 @@ function requireOwner(file: string, directory: string, { otherOwner }: RestoreDe
 }
 
 /**
- * Files that are no data: those of a master that was killed during its first start, and the
- * directory for files that a file system recovers.
+ * Files that do not count as data: those of a master that was killed during its first start, and
+ * `lost+found`.
  */
 function leftoversIn(directory: string, socketName: string): readonly string[] {
   const { lock, identity } = dataPaths(directory);

@@ -86,7 +86,6 @@ export async function exportState(given: CommandContext): Promise<void> {
   });
 }
 
-/** Prints the state in a backup. */
 export async function exportFile(path: string, { terminal }: RunContext): Promise<ExitCode> {
   const file = resolve(path);
   await withFileErrors(file, () => printState(file, createDisk(), terminal));
@@ -120,7 +119,7 @@ const kinds = {
 } as const;
 type Counts = Record<(typeof kinds)[keyof typeof kinds], number>;
 
-/** Shows the contents of a backup. Returns the exit code 79 if it is damaged. */
+/** Returns the exit code 79 if the backup is damaged. */
 export function verifyBackup(
   path: string,
   context: Pick<RunContext, "json" | "terminal">,

@@ -6,7 +6,6 @@ import { reconnectMsMax, reconnectMsMin } from "./limits.js";
 import { span } from "./table.js";
 
 export const channelOptions: ChannelOptions = {
-  // Ignores a proxy in the environment.
   "grpc.enable_http_proxy": 0,
   "grpc.use_local_subchannel_pool": 1,
   "grpc.initial_reconnect_backoff_ms": reconnectMsMin,
@@ -59,12 +58,10 @@ export function canUseOther(error: ServiceError): boolean {
   return isUnsent(error) || ["stopping", "falling_behind"].includes(codeOf(error) ?? "");
 }
 
-/** True if there was no connection for the call. */
 function isUnsent(error: ServiceError): boolean {
   return !isFromMember(error) && /^(No connection established|Name resolution)/.test(error.details);
 }
 
-/** True if the error is a response of a master, and not of the connection. */
 export function isFromMember(error: ServiceError): boolean {
   return codeOf(error) !== undefined;
 }
@@ -84,7 +81,7 @@ const unknownCodes: readonly (string | undefined)[] = [
   "deadline",
   "cancelled",
 ];
-/** Errors without a change. Another attempt can succeed. */
+/** Errors after which nothing was changed, and a retry can succeed. */
 const laterCodes: readonly (string | undefined)[] = [
   "no_leader",
   "not_leader",
@@ -111,7 +108,6 @@ const unexpectedCodes: readonly (string | undefined)[] = [
   ...["internal", "corrupt", "leader_lost", "deadline"],
 ];
 
-/** Returns the request ID, by which the logs name the call. */
 function requestOf(error: ServiceError): string {
   const id = error.metadata.get("x-request-id")[0]?.toString() ?? "";
   const isWanted = id !== "" && unexpectedCodes.includes(codeOf(error));

@@ -8,7 +8,6 @@ import { endpointsCountMax, timeoutMsMax, timeoutMsMin } from "./limits.js";
 
 const apiPortDefault = 9301;
 
-/** Values of the environment variables that replace flags. */
 export type ConnectionVariables = Readonly<
   Partial<Record<"endpoint" | "ca" | "cert" | "key" | "token-file", string>>
 >;

@@ -17,7 +17,6 @@ import { MasterClient } from "./master-client.js";
 import { timeText } from "./table.js";
 import { programVersion } from "../config/environment.js";
 
-/** Requested from the HTTP port of each master. */
 const paths = ["/_health", "/metrics", "/_cluster/health?local&level=indices"];
 
 /** Prints the path of the file. */

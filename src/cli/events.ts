@@ -88,7 +88,6 @@ async function firstAvailable(
   return available;
 }
 
-/** Prints events, and tracks the last complete version. */
 class Feed {
   readonly #terminal: Terminal;
   readonly #json: boolean;

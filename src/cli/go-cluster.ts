@@ -109,7 +109,6 @@ export interface ShownNode {
   readonly shards: ReadonlyMap<string, number>;
 }
 
-/** Returns the key in {@link ShownNode}. */
 export function shardName(indexName: string, shard: number): string {
   return `${indexName}/${String(shard)}`;
 }

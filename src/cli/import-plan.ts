@@ -27,7 +27,6 @@ export interface IndexSources {
   readonly dataNodes: Pick<GoDataNodes, "countDocuments">;
 }
 
-/** The node of a shard, or the reason why it is uncertain. */
 type Place = { readonly nodeId: string } | { readonly problem: string };
 
 export async function planIndex(index: GoIndex, sources: IndexSources): Promise<PlannedIndex> {
@@ -68,7 +67,6 @@ function shapeProblem({ name, nodeIds }: GoIndex): string | undefined {
 interface Asked {
   readonly index: GoIndex;
   readonly shard: number;
-  /** The node according to the Go master. */
   readonly nodeId: string;
 }
 
@@ -165,7 +163,6 @@ interface NodeSources {
   readonly dataNodes: Pick<GoDataNodes, "show">;
 }
 
-/** Checks the data nodes of the Go master, and those in `--node`. */
 export async function planNodes(sources: NodeSources): Promise<ReadonlyMap<string, PlannedNode>> {
   const { go, addresses } = sources;
   const known = new Set(go.nodes.map(({ nodeId }) => nodeId));

@@ -127,7 +127,6 @@ async function readGo({ options, ...context }: Context): Promise<GoCluster> {
   return { ...go, indices: go.indices.filter(({ name }) => indexNames.includes(name)) };
 }
 
-/** Imports what is possible now. */
 async function importOnce(
   go: GoCluster,
   context: Context,
@@ -155,7 +154,6 @@ async function importOnce(
   return { nodes: [...nodes.values()], indices };
 }
 
-/** Limits the time of one call. */
 function limited(context: Context): Context {
   const budgetMs = Math.min(callBudgetMs(context), callTimeoutDefaultMs);
   return { ...context, endMs: context.clock.monotonicMs() + budgetMs };
@@ -293,7 +291,6 @@ interface IndexOutcome {
   readonly problem: string;
 }
 
-/** The JSON document of the command. */
 interface ImportReport {
   readonly from: string;
   /** Version of the state of the Go master. */
@@ -303,7 +300,6 @@ interface ImportReport {
   readonly nodes: readonly Pick<PlannedNode, "nodeId" | "at" | "action" | "problem" | "shown">[];
   /** Imported indices with missing shards, and the nodes of these shards. */
   readonly waiting: readonly string[];
-  /** Dangling shards on the nodes. */
   readonly leftOver: readonly string[];
 }
 
@@ -370,14 +366,12 @@ function listed(title: string, names: readonly string[]): string[] {
   return names.length === 0 ? [] : ["", `${title}: ${names.join(", ")}`];
 }
 
-/** A shard on a node that belongs to no index. */
 interface DanglingShard {
   readonly nodeId: string;
   readonly indexName: string;
   readonly shard: number;
 }
 
-/** Reads the state of the masters that receive the import. */
 class OwnCluster {
   readonly #client: MasterClient;
   readonly #context: RunContext;
@@ -403,7 +397,6 @@ class OwnCluster {
     return new Map(indices.map((index) => [index.index_name, index.index_uuid]));
   }
 
-  /** Returns indices with a shard that cannot be searched. */
   async redIndices(): Promise<ReadonlySet<string>> {
     const indices = await this.#indices();
     const red = indices.filter(({ health }) => health === "CLUSTER_STATUS_RED");

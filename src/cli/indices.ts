@@ -272,7 +272,6 @@ function hasEffect(key: string, value: string): boolean {
   return judged.hasEffect && !Object.values(indexFields).some((field) => field === judged.row);
 }
 
-/** Returns `green`, `yellow` or `red`. */
 export function healthOf(status: string): string {
   return status.replace("CLUSTER_STATUS_", "").toLowerCase();
 }

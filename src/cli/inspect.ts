@@ -40,7 +40,6 @@ export interface InspectOptions {
 export interface InspectDeps {
   readonly disk: Disk;
   readonly terminal: Terminal;
-  /** Returns the ID of the process that uses a data directory. */
   readonly runningMaster: (dataDirectory: string) => number | undefined;
 }
 
@@ -267,7 +266,6 @@ function readMeta(bytes: Uint8Array): Readonly<Record<string, unknown>> | undefi
   }
 }
 
-/** The condition of the log, and what a master does with it. */
 const decisions: Readonly<Record<WalVerdict["decision"], string>> = {
   open: "sound",
   torn: "sound, except for an incomplete last batch that was never acknowledged. The master removes it",
@@ -313,7 +311,6 @@ function lostOf({ firstLogIndex: first, lastLogIndex: last }: Finding): string {
   return `; log indexes ${String(first)} to ${String(last)} are unreadable`;
 }
 
-/** Returns the lowest and the highest value in a segment. */
 function rangeOf({ batches }: InspectedSegment, what: "LogIndex" | "Term"): string {
   const ranges = batches.flatMap(({ entries }) => (entries === undefined ? [] : [entries]));
   if (ranges.length === 0) return "-";

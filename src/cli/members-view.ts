@@ -168,7 +168,6 @@ function ownViewLines({ seen_by: seenBy }: Members__Output): string[] {
   return seenBy === "" ? [] : [`View of ${seenBy}, possibly outdated:`];
 }
 
-/** True if the cluster state is in the Kubernetes API. */
 export function isOnKubernetes({ control_plane: controlPlane }: Members__Output): boolean {
   return controlPlane === "CONTROL_PLANE_KUBERNETES";
 }

@@ -92,7 +92,7 @@ export async function listMembers(context: CommandContext): Promise<void> {
   }
 }
 
-/** Makes a change. With `wait`, follows the new member until it is a voter. */
+/** With `wait`, follows the new member until it is a voter. */
 export async function changeMembers(command: MemberChange, given: CommandContext): Promise<void> {
   const before = await readMembers(given.client, callBudgetMs(given));
   if (isOnKubernetes(before) && command.name !== "transfer") throw noVotesError(command.name);
@@ -134,8 +134,8 @@ function learnMembers(
 }
 
 /**
- * Makes a change. If the result is unknown, for example because the called member was removed, the
- * members decide: a change describes a state that can be checked.
+ * If the result of a change is unknown, for example because the called member was removed, the list
+ * of members shows whether it took effect.
  */
 async function settledChange(
   request: Request,
@@ -186,7 +186,7 @@ function changedMember(
   }
 }
 
-/** Returns the leader after a transfer. If `wanted` is 0, any new leader is accepted. */
+/** If `wanted` is 0, any new leader is accepted. */
 function newLeader(
   wanted: number,
   before: number | undefined,

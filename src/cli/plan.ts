@@ -11,7 +11,6 @@ import type { SettingChange } from "./setting-arguments.js";
 import { toWireSetting } from "./settings.js";
 import { renderTable, sizeText, type Column } from "./table.js";
 
-/** Changes whose effect a plan shows. */
 export interface Supposition {
   readonly drain: readonly string[];
   readonly addNodes: readonly {

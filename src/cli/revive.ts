@@ -24,7 +24,6 @@ export interface ReviveDeps {
   readonly disk: Disk;
   readonly openKeyValue: OpenKeyValue;
   readonly terminal: Terminal;
-  /** Returns the owner of a data directory, if this process has another user. */
   readonly otherOwner: (dataDirectory: string) => string | undefined;
   /** Returns a random positive safe integer. */
   readonly newId: () => number;
@@ -149,7 +148,6 @@ async function withCopyOf<T>(state: string, look: (copy: string) => Promise<T>):
   }
 }
 
-/** Describes the entries that can be recovered, and those that cannot. */
 function reachOf({ state, leftOut }: RestartState): string[] {
   const line = `can be recovered up to ${placeOf(state)}; later changes on other members would be lost`;
   if (leftOut === undefined) return [line];
@@ -173,7 +171,6 @@ function damageOf(log: WalVerdict | undefined): string[] {
   return [`its log is damaged: ${place}: expected ${expected}, found ${actual}`];
 }
 
-/** Shows which parts of the data are not used. */
 function warningsTo(terminal: Terminal): Logger {
   const logger: Logger = {
     error: () => undefined,

@@ -29,7 +29,6 @@ export async function runCommandLine(
   }
 }
 
-/** @throws FatalError with the exit code and the message for the user. */
 export async function runCommand(
   invocation: CommandInvocation,
   deps: Pick<CommandContext, "clock" | "terminal" | "userName">,

@@ -256,7 +256,7 @@ function addedNodes(line: CommandLine, text: string): Supposition["addNodes"][nu
   };
 }
 
-/** Without a label, the value is one of the label `zone`. */
+/** The default label is `zone`. */
 function zoneOf(text: string): Supposition["removeZone"] {
   const at = text.indexOf("=");
   if (at < 0) return { attribute: "zone", value: text };

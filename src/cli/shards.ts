@@ -76,7 +76,6 @@ export async function explainShards(
   context: CommandContext,
 ): Promise<void> {
   const options = { nodes_max: nodesMax, ...(slot === undefined ? {} : { slot }) };
-  // Without a name, the master chooses a shard.
   const named = shards === undefined ? [{}] : await shardsOf(shards, context);
   const answers: ExplainShardResponse__Output[] = [];
   for (const one of named) {
@@ -89,7 +88,6 @@ export async function explainShards(
   show(document, lines, context);
 }
 
-/** Retries failed copies: of the named shards, or of all. */
 export async function retryShards(
   named: NamedShards | undefined,
   context: CommandContext,

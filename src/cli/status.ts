@@ -59,7 +59,6 @@ function toProblem({
   return { text, advice: sentences.join(". "), commands };
 }
 
-/** Reads the views of the masters that respond. */
 async function leaderless({ client }: CommandContext): Promise<Details> {
   // The first call returns the addresses of other masters.
   await memberViews(client, ownViewMs);

@@ -7,13 +7,11 @@ export interface MasterFacts {
   readonly isLeader: boolean;
   /** In Kubernetes mode, true for every master. */
   readonly isVoter: boolean;
-  /** True if the leader receives no heartbeats from it. */
   readonly isSilent: boolean;
   /** True for a spare that is gone. It has no vote, so an upgrade does not wait for it. */
   readonly isLostSpare: boolean;
   /** Number of committed entries that it has not applied. */
   readonly behindCount: number;
-  /** Problems that it reports about itself. */
   readonly troubles: readonly string[];
   /** Empty for older releases, undefined if it does not respond. */
   readonly release: string | undefined;
@@ -24,16 +22,14 @@ export interface ClusterFacts {
   readonly upgrade: Upgrade__Output | null;
   /** Number of voters that must run. In Kubernetes mode: 1. */
   readonly quorum: number;
-  /** Texts about unfinished changes of the membership, and moves of the cluster. */
   readonly changes: readonly string[];
   /** Text about the masters that could not be checked, or undefined if there are none. */
   readonly unchecked: string | undefined;
 }
 
-/** A reason not to stop a master now. */
 export interface Obstacle {
   readonly text: string;
-  /** True if it can disappear without an action. */
+  /** True if it can clear without an operator. */
   readonly passes: boolean;
 }
 

@@ -6,7 +6,6 @@ export interface Column {
   readonly align: "left" | "right";
 }
 
-/** The first line has the titles. */
 export function renderTable(
   columns: readonly Column[],
   rows: readonly (readonly string[])[],
@@ -34,7 +33,6 @@ export function span(ms: number): string {
   return durationText(ms);
 }
 
-/** Formats a size: `512 B`, `3.4 GiB`. */
 export function sizeText(bytes: number): string {
   const units = ["B", "KiB", "MiB", "GiB", "TiB"];
   let size = bytes;

@@ -37,7 +37,6 @@ export class Screen implements Terminal {
   #timer: NodeJS.Timeout | undefined;
   #hasProgress = false;
 
-  /** @param ask Omitted without a terminal. */
   constructor(streams: Streams, ask?: (question: string) => Promise<boolean>) {
     this.#streams = streams;
     if (ask !== undefined) {

@@ -74,7 +74,6 @@ export function upgradeLines(upgrade: Upgrade__Output | null): string[] {
   return ["", `The upgrade is not finished (${state}). It waits for ${names}.`];
 }
 
-/** The JSON document of `upgrade check`. */
 interface CheckResult {
   readonly may_stop: boolean;
   /** Empty without a leader. */
@@ -320,7 +319,7 @@ function uncheckedText(
   return `cannot check the ${parts}certificates of ${names}: ${why}`;
 }
 
-/** Returns what an error says about the master. Empty if the caller can be the reason, too. */
+/** Returns the reason from an error. Empty if the cause can also be on the caller's side. */
 function silenceReason(error: ServiceError | undefined): string {
   if (error === undefined) return "";
   if (error.code === status.DEADLINE_EXCEEDED) return "its machine or the network does not respond";
