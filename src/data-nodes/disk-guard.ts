@@ -10,7 +10,6 @@ import type { IndexRecord } from "../state/model.js";
 import { limits } from "./limits.js";
 import type { Session } from "./session.js";
 
-/** Setting that makes an index read-only, except for deletion. */
 export const floodBlockSetting = "index.blocks.read_only_allow_delete";
 
 export type DiskGuardDeps = Pick<Session, "view" | "trackers" | "proposer" | "log">;

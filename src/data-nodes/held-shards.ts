@@ -5,7 +5,6 @@
 import { shardKey } from "../placement/view/cluster-view.js";
 import { isSameCondition, type Order, type ReportedShard } from "./data-node.js";
 
-/** The part that the reconciler uses. */
 export interface HeldView {
   /** Version of the state when the last report was requested. */
   readonly requestedAtVersion: number;
@@ -37,7 +36,6 @@ export interface ReportChanges {
   readonly incomplete: readonly ReportedShard[];
 }
 
-/** Copies of one shard. */
 interface Slot {
   readonly key: string;
   /** Not empty while the slot is used. */
@@ -156,7 +154,6 @@ export class HeldShards implements HeldView {
     );
   }
 
-  /** Returns the position of the next copy of the shard in this report. */
   #countIn(slot: Slot): number {
     if (slot.reportNo !== this.#reportNo) {
       slot.reportNo = this.#reportNo;
@@ -189,7 +186,6 @@ export class HeldShards implements HeldView {
     }
   }
 
-  /** Removes the copies that are not part of this report. */
   #dropUnreported(changed: string[]): void {
     for (const { key, entries, reportNo, reportedCount } of this.#slots.values()) {
       const count = reportNo === this.#reportNo ? reportedCount : 0;

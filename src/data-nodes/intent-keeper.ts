@@ -15,13 +15,13 @@ export type IntentKeeperDeps = Pick<
 
 interface Ending {
   readonly expiresAtMs: number;
-  /** The same on the monotonic clock, calculated when this leader first saw the intent. */
+  /** Expiry on the monotonic clock, calculated when this leader first saw the intent. */
   readonly dueAtMs: number;
 }
 
 export class IntentKeeper {
   readonly #deps: IntentKeeperDeps;
-  /** Intents without a record of the start, and the times at which this leader first saw them. */
+  /** Intents whose start is not recorded yet, with the time at which this leader first saw each. */
   readonly #unnoted = new Map<string, number>();
   /**
    * Intents that expire. The monotonic clock ensures that a change of the system time does not end

@@ -11,7 +11,7 @@ export interface Liveness {
    * to wait.
    */
   readonly heardAtMs: number;
-  /** The same for answers to probes. */
+  /** Like `heardAtMs`, but only for answers to probes. */
   readonly answeredAtMs: number;
   /** Number of refused or reset connections since the last sign of life. */
   readonly refusals: number;
@@ -27,7 +27,6 @@ export interface Liveness {
   readonly unansweredSinceMs: number;
 }
 
-/** A sign of life, or a missing one. */
 export type Sign =
   /** A probe is being sent. Silence only counts after a probe. */
   | { readonly kind: "asked" }
@@ -41,7 +40,7 @@ export type Sign =
   /** There was no valid answer within the deadline. */
   | { readonly kind: "silent" };
 
-/** The status of a node. Reasons are constant texts, so that equal results can be compared. */
+/** Reasons are constant texts, so that equal results can be compared. */
 export interface Verdict {
   readonly status: NodeStatus;
   readonly reason: string;
@@ -192,7 +191,6 @@ export interface GapHistory {
   readonly longestBeforeMs: number;
 }
 
-/** Silence after which a node counts as unhealthy, and after which it counts as lost. */
 interface SilenceLimits {
   readonly suspectAfterMs: number;
   readonly lostAfterMs: number;

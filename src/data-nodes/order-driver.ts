@@ -115,7 +115,6 @@ export class OrderDriver {
     return this.#overlooked(tracker, this.#contexts.of(tracker, held), keys);
   }
 
-  /** Returns the number of checked shards. */
   #checkNode(tracker: NodeTracker, held: HeldShards, countMax: number): number {
     const { marks, nodeId } = tracker;
     const { view, epoch } = this.#session;
@@ -206,7 +205,6 @@ export class OrderDriver {
     return keys.length;
   }
 
-  /** Returns the shards that should have been marked. */
   #overlooked(tracker: NodeTracker, context: NodeContext, keys: readonly string[]): string[] {
     const isRight = (key: string): boolean =>
       tracker.inFlight.has(key) || tracker.marks.wasRight(key, this.#reconcile(context, key).noted);

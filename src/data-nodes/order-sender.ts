@@ -107,7 +107,6 @@ export class OrderSender {
     }
   }
 
-  /** Returns the current order for a shard, or undefined if none is needed. */
   #orderNow(tracker: NodeTracker, key: string): Order | undefined {
     const { signal, trackers, fence } = this.#session;
     if (signal.aborted || trackers.get(tracker.nodeId) !== tracker) return undefined;
@@ -310,7 +309,6 @@ export class OrderQueue {
         if (task === undefined) continue;
         this.#queued -= 1;
         started = true;
-        // The node goes to the end of the line.
         this.#lanes.delete(nodeId);
         this.#lanes.set(nodeId, lane);
         this.#start(nodeId, lane, task);
@@ -341,7 +339,6 @@ export class NodeContexts {
    */
   readonly #deletionVersions = new Map<string, number>();
 
-  /** `begun`: allocation IDs of copies that an earlier leader may have ordered. */
   constructor(session: Pick<Session, "view" | "clock">, begun: Set<string>) {
     this.#session = session;
     this.#maybeOrdered = begun;
@@ -361,7 +358,6 @@ export class NodeContexts {
     this.#maybeOrdered.add(allocationId);
   }
 
-  /** Returns the version since which the index is known to be deleted. */
   deletedSince(indexUuid: string): number {
     return this.#deletionVersions.get(indexUuid) ?? Infinity;
   }

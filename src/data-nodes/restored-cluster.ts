@@ -58,7 +58,6 @@ export type ReportsByNode = ReadonlyMap<string, readonly ReportedShard[]>;
 export interface SettledState {
   readonly cluster: ClusterState;
   readonly changedCount: number;
-  /** Number of shards for which an operator must choose a copy. */
   readonly undecidedCount: number;
 }
 
@@ -70,8 +69,8 @@ interface Held extends ReportedShard {
 }
 
 /**
- * Returns the new state. `nowMs` is for display. `isComplete`: all expected nodes have answered.
- * Yields the number of checked shards, so that other work can run.
+ * `nowMs` is for display. `isComplete`: all expected nodes have answered. Yields the number of
+ * checked shards, so that other work can run.
  */
 export function* settleRestored(
   cluster: ClusterState,
@@ -390,7 +389,7 @@ async function inPortions<T>(steps: Generator<number, T>, clock: Clock): Promise
   }
 }
 
-/** Returns all known data nodes. Addresses from registrations replace those in the state. */
+/** Addresses from registrations replace those in the state. */
 function knownNodes(
   cluster: ClusterState,
   arrived: Iterable<ArrivedNode>,

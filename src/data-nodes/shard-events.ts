@@ -7,7 +7,6 @@ import { type ClusterView, shardKey } from "../placement/view/cluster-view.js";
 import type { Clock, TimerHandle } from "../base/clock.js";
 import type { Change } from "../state/changes.js";
 
-/** Copies that a node has deleted. */
 export interface CleanedItems {
   readonly superseded: (ShardRef & { readonly allocationId: string })[];
   readonly tombstones: string[];
@@ -59,10 +58,7 @@ export class ShardEvents {
     if (known.size > 0) this.#cleaned.set(nodeId, known);
   }
 
-  /**
-   * Proposes the collected events. Failures come first, because they can free capacity. Usually,
-   * there are no events.
-   */
+  /** Failures come first, because they can free capacity. Usually, there are no events. */
   flush(): void {
     if (this.#failed.size + this.#started.size + this.#cleaned.size === 0) return;
     const { epoch } = this.#deps;
@@ -144,14 +140,12 @@ interface FirstStartsDeps {
   readonly clock: Clock;
   /** Receives the events that must be in one log entry, the primary first. */
   readonly onReady: (items: readonly ShardStartedItem[]) => void;
-  /** Called with the number of empty replicas that were not started with their primary. */
   readonly onLate: (count: number) => void;
   /** Schedules an iteration, which proposes the events. */
   readonly wake: () => void;
 }
 
 interface Waiting {
-  /** Events by allocation ID. */
   readonly items: Map<string, ShardStartedItem>;
   /** Started by the event of the primary. */
   timer: TimerHandle | undefined;
@@ -170,7 +164,6 @@ export class FirstStarts {
     this.#deps = deps;
   }
 
-  /** Number of shards with delayed events. */
   get size(): number {
     return this.#waiting.size;
   }
@@ -247,13 +240,11 @@ export class FirstStarts {
   }
 }
 
-/** Returns the replicas that can start together with the primary. */
 function emptyReplicas({ everStarted, copies }: ShardRecord): readonly ShardCopy[] {
   if (everStarted) return [];
   return copies.filter(({ role, state }) => role === "replica" && state === "INITIALIZING");
 }
 
-/** Counts the empty replicas that the first start of the primary cancelled. */
 function countLate(before: ShardRecord | undefined, after: ShardRecord | undefined): number {
   if (before === undefined || before.everStarted || after?.everStarted !== true) return 0;
   const isActiveNow = ({ allocationId }: ShardCopy): boolean => after.inSync.includes(allocationId);

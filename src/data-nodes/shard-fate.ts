@@ -37,7 +37,6 @@ export interface NodeContext {
    * received no order to delete shards of the index. Then, it has no files that it does not report.
    */
   readonly showsFilesOf: (tombstone: Tombstone) => boolean;
-  /** Returns true if a recovery on the node makes no progress. */
   readonly isIdle: (allocationId: string) => boolean;
   /** Returns true if the node reaches its maximum number of shards only because of deleted ones. */
   readonly isFullOfDeleted: () => boolean;

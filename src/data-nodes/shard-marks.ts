@@ -17,14 +17,12 @@
  */
 import type { DanglingShard } from "../state/model.js";
 
-/** Result of a check that is kept. */
 export interface Noted {
   /** True if another check can have another result without a mark. */
   readonly isOpen: boolean;
   readonly dangling: readonly DanglingShard[];
 }
 
-/** The shards of one node, given by their keys in the cluster view. */
 export class ShardMarks {
   readonly #due = new Set<string>();
   #isAllDue = false;
@@ -102,7 +100,7 @@ export class ShardMarks {
     return this.#unreviewed.splice(0, countMax);
   }
 
-  /** Records the result of a check. Returns true if the dangling copies have changed. */
+  /** Returns true if the dangling copies have changed. */
   note(key: string, { isOpen, dangling }: Noted): boolean {
     if (isOpen) this.#open.add(key);
     else this.#open.delete(key);

@@ -39,7 +39,6 @@ export interface Reconciled {
   readonly order?: Order;
   readonly started?: ShardStartedItem;
   readonly failed?: ShardFailedItem;
-  /** Superseded copies that the node has deleted. */
   readonly cleaned?: readonly string[];
   /** The copy is recovering, so another report is needed. */
   readonly recovering?: boolean;
@@ -349,7 +348,6 @@ const blockSettings: readonly string[] = [
   "index.blocks.read_only_allow_delete",
 ];
 
-/** Returns true if the index accepts writes after a change but not before, or the reverse. */
 export function isBlockChange(change: {
   readonly before: IndexRecord | undefined;
   readonly after: IndexRecord | undefined;
