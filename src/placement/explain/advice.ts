@@ -22,7 +22,6 @@ import { holdersOfInSync } from "./remedies.js";
 import { primaryOf, type ShardCopy } from "../../state/model.js";
 
 export type Advice =
-  /** The copy is assigned. */
   | { readonly kind: "nothing_to_do"; readonly slot: number; readonly text: string }
   /** The allocator will place the copy without a change. `why` contains the reason for the wait. */
   | {

@@ -33,7 +33,6 @@ export type Change =
       readonly from: number;
       readonly to: number;
     }
-  /** Free at least this much disk space. */
   | { readonly kind: "free_disk"; readonly nodeId: string; readonly bytes: number }
   /** Start the node again, with the files on its disk. */
   | { readonly kind: "return_node"; readonly nodeId: string }
@@ -63,7 +62,6 @@ export const supposedNodePrefix = "+";
 export interface ChangeScope {
   readonly indexName: string;
   readonly shard: number;
-  /** Returns the allocation ID of a forced primary. */
   readonly newId: () => string;
 }
 
@@ -166,7 +164,6 @@ export function suppose(
   }
 }
 
-/** Returns the first unused ID for a node in a simulation. */
 export function freeNodeId(state: ClusterState): string {
   let number = 1;
   while (state.nodes.has(`${supposedNodePrefix}${String(number)}`)) number += 1;

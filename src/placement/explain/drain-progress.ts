@@ -13,14 +13,12 @@ import { limits } from "../limits.js";
 import { Loads } from "../view/loads.js";
 import { clearer } from "../placing/placement.js";
 
-/** Speed at which copies have left the node recently. */
 export interface DrainRate {
   readonly copiesPerSecond: number;
   /** 0 if unknown. */
   readonly bytesPerSecond: number;
 }
 
-/** A copy that is still on the node. */
 export interface LeavingCopy {
   readonly indexName: string;
   readonly shard: number;
@@ -32,7 +30,6 @@ export interface LeavingCopy {
   readonly otherCopies: number;
 }
 
-/** A copy that no node can take. */
 export interface StuckCopy extends LeavingCopy {
   readonly decision: Decision;
   readonly advice: Advice;
@@ -106,7 +103,6 @@ interface Held {
   readonly leaving: LeavingCopy;
 }
 
-/** Checks the copies on a node, most endangered first. */
 class DrainSurvey {
   readonly left: readonly Held[];
   readonly bytesLeft: number;
@@ -141,7 +137,6 @@ class DrainSurvey {
     this.bytesLeft = bytesLeft;
   }
 
-  /** Counts a copy as moving, waiting or stuck. */
   *judge({ question, leaving }: Held): Generator<undefined, void> {
     const { copy, shard } = question;
     if (copy.state === "RELOCATING") {

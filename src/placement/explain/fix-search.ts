@@ -46,7 +46,6 @@ export function* findFix(
 interface Proposal {
   readonly changes: readonly Change[];
   readonly cost: number;
-  /** Node that the changes are for. */
   readonly nodeId: string;
   readonly extensions: number;
 }
@@ -110,7 +109,6 @@ class FixSearch {
     return undefined;
   }
 
-  /** Adds sets with changes for all reasons against the node. */
   #propose(simulation: Simulation, from: Proposal): void {
     const { indexName, shard, slot } = this.#trial.ref;
     const question = simulation.question(indexName, shard, slot);
@@ -215,7 +213,7 @@ function subjectOf(change: Change): string {
   return `${change.kind} ${nodeId} ${what}`;
 }
 
-/** The second change was found in a simulation that contained the first. */
+/** `change` was found in a simulation that already contained `known`. */
 function merged(known: Change, change: Change): Change {
   if (known.kind === "setting" && change.kind === "setting") return { ...change, from: known.from };
   if (known.kind === "raise_max_shards" && change.kind === "raise_max_shards") {
@@ -423,7 +421,6 @@ function carryOut(simulation: Simulation, assignment: Assignment): void {
   finishShard(simulation, shardKey(assignment.indexName, assignment.shard));
 }
 
-/** Returns true if the rules allow an assigned copy to stay on its node. */
 export function mayStay(question: CopyQuestion): boolean {
   const { copy, view } = question;
   const node = view.state.nodes.get(copy.nodeId);

@@ -21,7 +21,7 @@ export interface Hypothetical {
   readonly removeNodes: readonly string[];
 }
 
-/** A step. Steps of the same `round` run at the same time. */
+/** Steps of the same `round` run at the same time. */
 export interface WhatIfStep {
   readonly round: number;
   readonly kind: "relocate" | "swap" | "place";
@@ -91,7 +91,6 @@ export interface WhatIfPlan {
   readonly isComplete: boolean;
 }
 
-/** The plan, or the reason why the changes are invalid. */
 export type WhatIfAnswer =
   | { readonly ok: true; readonly plan: WhatIfPlan }
   | { readonly ok: false; readonly problem: string };

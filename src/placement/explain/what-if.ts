@@ -27,7 +27,6 @@ import { Loads } from "../view/loads.js";
 import { type DesiredMove, feedOfState } from "../balancer/planner-port.js";
 import { Planner } from "../balancer/planner.js";
 
-/** Commands that carry out a plan, or the shards that have changed since. */
 export type PlanApplication =
   | {
       readonly ok: true;
@@ -123,7 +122,6 @@ function commandsOf(hypothetical: Hypothetical): Command[] {
 
 const replicasKey = "index.number_of_replicas";
 
-/** Makes the changes in a simulation. Returns the reason if one is invalid. */
 function supposeAll(simulation: Simulation, hypothetical: Hypothetical): string | undefined {
   const { drain, removeNodes } = hypothetical;
   for (const nodeId of [...drain, ...removeNodes]) {
@@ -232,7 +230,6 @@ function fingerprint(text: string): string {
   return digits;
 }
 
-/** A move that improves the balance. */
 export interface PlannedRelocation {
   readonly fromNode: string;
   /** The assignment without the ID of the new copy. */

@@ -323,7 +323,6 @@ interface LeaderData {
   readonly leaderStats: LeaderStats;
 }
 
-/** The decision to propose, or the reason why there is none. */
 export type PlacementAnswer =
   | { readonly kind: "assign"; readonly nodeId: string; readonly assignment: Assignment }
   | { readonly kind: "assigned"; readonly copy: ShardCopy }

@@ -23,7 +23,6 @@ export function isFull(count: number, limit: number): boolean {
   return limit > 0 && count >= limit;
 }
 
-/** Returns true if copies must leave a node with this number of copies. 0 means no limit. */
 function isOverfull(count: number, limit: number): boolean {
   return limit > 0 && count > limit;
 }
@@ -195,7 +194,6 @@ function tooFull(
   return { verdict: "no", code: `disk_${mark}_watermark`, text, setting };
 }
 
-/** Formats bytes: `512 B`, `3.4 GiB`. */
 export function bytesText(bytes: number): string {
   const units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
   let amount = bytes;

@@ -49,7 +49,6 @@ export function decideStorageTierRemain(question: IndexNodeQuestion): Decision {
   return own >= 0 && (current < 0 || own <= current) ? yes : wrongTier(question);
 }
 
-/** Position of the first tier with a healthy data node, or -1. */
 function currentTier(view: ClusterView, tiers: readonly string[]): number {
   const healthy = healthyTiers(view);
   for (let i = 0; i < tiers.length; i += 1) if (healthy.has(tiers[i] ?? "")) return i;
@@ -130,7 +129,6 @@ export function indexFiltersAgainst(
   return decision === yes ? undefined : decision.text;
 }
 
-/** Returns true if an intent moves all copies off its node. */
 export function isEmptying({ kind }: NodeIntent): boolean {
   return kind === "drain" || kind === "replace";
 }
@@ -162,7 +160,7 @@ export function eligibleNodes({
   return eligible;
 }
 
-/** Eligible nodes. Valid as long as the state has the same objects for settings and intents. */
+/** Valid as long as the state has the same objects for settings and intents. */
 interface EligibleCache {
   readonly settings: Readonly<Record<string, string>>;
   readonly intents: PersistentMap<NodeIntent>;

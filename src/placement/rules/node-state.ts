@@ -59,7 +59,6 @@ export function decideNodeIntent(question: NodeQuestion): Decision {
   return rejectedBy(intent, text);
 }
 
-/** A copy must leave a node that is being drained or replaced. */
 export function decideNodeIntentRemain({
   view,
   node,

@@ -58,7 +58,6 @@ export function decideAwareness(question: NodeQuestion): Decision {
   return yes;
 }
 
-/** Returns the maximum number of copies of one shard on the nodes with one value. */
 export function copiesPerValueMax(
   { numberOfReplicas }: IndexSettings,
   valuesCount: number,

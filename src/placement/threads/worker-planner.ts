@@ -31,7 +31,6 @@ interface Unpacking {
  * unpacked, in parts between other work. There is one thread per leader.
  */
 export class WorkerPlanner implements PlannerPort {
-  /** Runs the callback in the next iteration of the event loop. */
   readonly #defer: (callback: () => void) => void;
   readonly #worker: Worker;
   readonly #packer = new Packer();

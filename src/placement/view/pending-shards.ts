@@ -6,7 +6,6 @@ import { assert, assertDefined } from "../../base/assert.js";
 import { limits } from "../limits.js";
 import { TimeQueue } from "./time-queue.js";
 
-/** Reason why a shard waits after a check. */
 export interface Parking {
   /**
    * IDs of nodes whose recoveries must end, {@link anyRoom} or {@link anyRecovery}. One of these
@@ -117,7 +116,6 @@ export class PendingShards {
     queueOf(this.#all, entry.urgency).delete(key);
   }
 
-  /** Makes a shard wait after a check. */
   park(key: string, parking: Parking): void {
     const entry = this.#entries.get(key);
     if (entry === undefined) return;
@@ -169,7 +167,6 @@ export class PendingShards {
     for (const key of this.#times.takeDue(nowMs)) this.touch(key);
   }
 
-  /** Time of the next shard for {@link releaseDue}. */
   nextDueMs(): number | undefined {
     return this.#times.nextMs();
   }
@@ -279,22 +276,18 @@ export class ReservedPlaces {
   readonly #nodes = new Map<string, Reserved>();
   readonly #onCount: (nodeId: string, by: 1 | -1) => void;
 
-  /** `onCount` is called for each copy that is added to a node or removed from it. */
   constructor(onCount: (nodeId: string, by: 1 | -1) => void) {
     this.#onCount = onCount;
   }
 
-  /** Returns the node that is reserved for a copy. */
   of(key: string, slot: number): string | undefined {
     return this.#places.get(key)?.get(slot);
   }
 
-  /** Returns true if the node is reserved for any copy of the shard. */
   isMeantFor(key: string, nodeId: string): boolean {
     return this.#nodes.get(nodeId)?.indices.get(indexOf(key))?.has(key) === true;
   }
 
-  /** Returns the nodes that are reserved for a shard, by slot. */
   ofShard(key: string): ReadonlyMap<number, string> | undefined {
     return this.#places.get(key);
   }

@@ -36,7 +36,6 @@ export class TimeQueue {
     return keys;
   }
 
-  /** Returns the earliest time, or undefined if the queue is empty. */
   nextMs(): number | undefined {
     for (let first = this.#heap[0]; first !== undefined; first = this.#heap[0]) {
       if (this.#isValid(first.key, first.atMs)) return first.atMs;
