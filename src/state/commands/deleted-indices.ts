@@ -1,7 +1,7 @@
 /**
- * Commands that delete an index, restore it, and give up its files. The tombstone of a deleted index
- * keeps its record. Data nodes delete its files only after the record was purged, and a purged
- * index never returns. Nothing changes the copies in between, so the in-sync sets stay correct.
+ * Commands that delete, restore and purge an index. The tombstone of a deleted index keeps its
+ * record. Data nodes delete its files only after the purge, and a purged index never returns.
+ * Nothing changes the copies in between, so the in-sync sets stay correct.
  */
 import { boolean, list, natural, optional, string } from "../codec.js";
 import { deleteBlock, findIndex, type Draft, type IndexTarget } from "../draft.js";
