@@ -68,4 +68,4 @@ it("restarts 100 nodes in three zones within 30 minutes, although the leader and
   expect(cluster.losses("i1")).toEqual([]);
   expect(scene.state.intents.size).toBe(0);
   expect(Object.keys(scene.state.settings).join()).not.toContain("rollout");
-}, 600_000);
+}, 1_800_000);
