@@ -2,12 +2,7 @@
 import { MasterError } from "../../base/errors.js";
 import type { Finding } from "../../base/finding.js";
 import { historyDaysMax, type Usage } from "../../placement/explain/growth.js";
-import {
-  forecastDaysCount,
-  type Loss,
-  type LossReport,
-  type LossRisk,
-} from "../../placement/explain/loss-check.js";
+import type { Loss, LossReport, LossRisk } from "../../placement/explain/loss-check.js";
 import type { ClusterView } from "../../placement/view/cluster-view.js";
 import type { LeaderStats } from "../../placement/view/leader-stats.js";
 import type { ServerDeps } from "../deps.js";
@@ -137,10 +132,10 @@ export function lossFindings(result: LossResult | undefined): Finding[] {
   return [...findings, incomplete];
 }
 
-function riskFinding(risk: LossRisk, { checkedMs, hasForecast }: LossResult): Finding {
+function riskFinding(risk: LossRisk, { checkedMs, forecastDays }: LossResult): Finding {
   const { label, name, others, isExpected, reason } = risk;
   const isZone = label !== "";
-  const also = hasForecast ? ` within ${String(forecastDaysCount)} days` : "";
+  const also = forecastDays === undefined ? "" : ` within ${String(forecastDays)} days`;
   return {
     kind: isZone ? "zone_loss_risk" : "node_loss_risk",
     subjects: [risk, ...others].map((loss) => loss.name).sort(),

@@ -1,6 +1,6 @@
 /**
  * Measures the disk usage of each storage tier, and predicts it from hourly samples. It compares
- * only the peaks of whole days, so daily cycles are no growth.
+ * only the means of whole days, so daily cycles are no growth.
  */
 import { allocationSettings } from "../../state/allocation-settings.js";
 import { isRelocationTarget, primaryOf, type ShardRecord } from "../../state/model.js";
@@ -8,8 +8,8 @@ import { diskRoom } from "../rules/capacity.js";
 import { type ClusterView, shardKey } from "../view/cluster-view.js";
 import type { DiskFigures, LeaderStats } from "../view/leader-stats.js";
 
-/** With fewer days, a single step could not be told from growth. */
-const historyDaysMin = 3;
+/** With fewer days, a single import would look like growth. */
+const historyDaysMin = 4;
 /** The first and the last day are the same day of the week. */
 export const historyDaysMax = 8;
 /** A day with fewer samples may have missed its peak. */
@@ -60,15 +60,18 @@ const noTrend: Trend = { riseBytes: 0, perDayBytes: 0 };
 /** `days` has the samples of each day, the newest day first. */
 export function trendOf(days: readonly (readonly number[])[], currentBytes: number): Trend {
   if (days.length < historyDaysMin) return noTrend;
-  const peaks = days.map((samples) => Math.max(...samples));
-  const steps = peaks.slice(1).map((peak, day) => (peaks[day] ?? peak) - peak);
-  // The median ignores a single import. The mean is zero if old data is deleted once a week.
-  const perDayBytes = Math.min(lowerMedian(steps), sum(steps, (step) => step) / steps.length);
+  const means = days.map((samples) => sum(samples, (bytes) => bytes) / samples.length);
+  const steps = means.slice(1).map((mean, day) => (means[day] ?? mean) - mean);
+  // A single import raises two steps, so the two largest ones never decide.
+  const third = steps.toSorted((a, b) => b - a)[2] ?? 0;
+  // The mean step is zero if old data is deleted once a week.
+  const meanStep = sum(steps, (step) => step) / steps.length;
+  const perDayBytes = Math.min(lowerMedian(steps), third, meanStep);
   // After a large deletion, the old peak does not return.
   const swingBytes = lowerMedian(
     days.map((samples) => Math.max(...samples) - Math.min(...samples)),
   );
-  const riseBytes = Math.min((peaks[0] ?? 0) - currentBytes, swingBytes);
+  const riseBytes = Math.min(Math.max(...(days[0] ?? [])) - currentBytes, swingBytes);
   return { riseBytes: Math.max(0, riseBytes), perDayBytes: Math.max(0, perDayBytes) };
 }
 
@@ -83,8 +86,12 @@ function wholeDays(history: readonly UsageSample[]): UsageSample[][] {
   return days;
 }
 
-/** Returns the sizes at the daily peak after a number of days. */
-export type Forecast = (days: number) => Sizes;
+export interface Forecast {
+  /** Twice the span of the history, so 6 to 14 days. The error of the growth adds up each day. */
+  readonly daysMax: number;
+  /** Returns the sizes at the daily peak after a number of days. */
+  readonly after: (days: number) => Sizes;
+}
 
 /** Returns undefined if the history is too short. All shards of a tier grow by the same factor. */
 export function forecastOf(
@@ -126,11 +133,12 @@ export function forecastOf(
       },
     };
   };
-  return (daysCount) => {
+  const after = (daysCount: number): Sizes => {
     const found = known.get(daysCount) ?? sizesAfter(daysCount);
     known.set(daysCount, found);
     return found;
   };
+  return { daysMax: 2 * (days.length - 1), after };
 }
 
 interface NodeDisk extends DiskFigures {

@@ -27,8 +27,7 @@ import {
   type UsageSample,
 } from "./growth.js";
 
-export const forecastDaysCount = 14;
-/** Maximum number of pairs of copy and node in a search. This takes about a minute. */
+/** Maximum number of pairs of copy and node in a search. This takes a few minutes. */
 const searchChecksCountMax = 20_000_000;
 /** A prime. Steps of this size visit all nodes, and mix zones whose nodes have similar IDs. */
 const nodeStride = 2_654_435_761;
@@ -64,7 +63,7 @@ export interface LossRisk extends Loss, Harm {
   readonly days: number | undefined;
   /** True if the shards keep a copy in each remaining zone. */
   readonly isExpected: boolean;
-  /** Other losses that do harm within {@link forecastDaysCount}, the earliest first. */
+  /** Other losses that do harm within the forecast, the earliest first. */
   readonly others: readonly Loss[];
 }
 
@@ -72,8 +71,8 @@ export interface LossReport {
   readonly zone: LossRisk | undefined;
   readonly node: LossRisk | undefined;
   readonly usage: Usage;
-  /** False if the history was too short, so that only the current sizes were checked. */
-  readonly hasForecast: boolean;
+  /** Undefined if the history was too short, so that only the current sizes were checked. */
+  readonly forecastDays: number | undefined;
   /** False if some losses were not checked. */
   readonly isComplete: boolean;
 }
@@ -88,7 +87,7 @@ export function checkLosses(
   const usage = measureUsage(view, sizes);
   const forecast = forecastOf(view, sizes, {
     usage,
-    history: [...history, { hoursAgo: 0, usage }],
+    history: [...history.filter(({ hoursAgo }) => hoursAgo > 0), { hoursAgo: 0, usage }],
   });
   const search = new RiskSearch(view, { sizes, forecast, checksCountMax });
   const zones = zonesOf(view);
@@ -96,7 +95,7 @@ export function checkLosses(
     search.first(zones, false) ?? (search.sawExpected ? search.first(zones, true) : undefined);
   const nodes = view.dataNodes.map((one) => ({ label: "", name: one.nodeId, nodes: [one] }));
   const node = search.first(nodes, false);
-  return { zone, node, usage, hasForecast: forecast !== undefined, isComplete: search.isComplete };
+  return { zone, node, usage, forecastDays: forecast?.daysMax, isComplete: search.isComplete };
 }
 
 /** A node that is marked for a restart soon takes copies again. */
@@ -179,7 +178,7 @@ class RiskSearch {
   #firstDay(scenario: Scenario, options: TrialOptions): number | undefined {
     if (scenario.destroyedCount > 0) return now;
     const harms = (day: number): boolean => this.#try(scenario, day, options).unplacedCount > 0;
-    let harmful = this.#inputs.forecast === undefined ? now : forecastDaysCount;
+    let harmful = this.#inputs.forecast?.daysMax ?? now;
     if (!harms(harmful)) return undefined;
     if (harmful === now || harms(now)) return now;
     for (let safe = now; harmful - safe > 1;) {
@@ -193,7 +192,7 @@ class RiskSearch {
   #try(scenario: Scenario, day: number, options: TrialOptions): Harm {
     const { sizes, forecast } = this.#inputs;
     const trial = new Trial(scenario.view, {
-      sizes: day === now || forecast === undefined ? sizes : forecast(day),
+      sizes: day === now || forecast === undefined ? sizes : forecast.after(day),
       groups: this.#groups,
       budget: options.budget,
     });
@@ -299,6 +298,7 @@ class Trial {
   readonly #loads: Loads;
   readonly #addedBytes = new Map<string, number>();
   readonly #roomBytes = new Map<string, number>();
+  readonly #groupsCounts = new Map<readonly NodeRecord[], number>();
   #turn = 0;
 
   constructor(view: ClusterView, inputs: TrialInputs) {
@@ -366,15 +366,27 @@ class Trial {
     const { nodes } = eligibleNodes(question);
     const allowed: (boolean | undefined)[] = [];
     const stride = nodeStride % nodes.length;
-    for (let left = nodes.length; left > 0; left -= 1) {
+    let groupsCount = this.#groupsCountOf(nodes);
+    for (let left = nodes.length; left > 0 && groupsCount > 0; left -= 1) {
       this.#turn += 1;
       const node = nodes[(this.#turn * stride) % nodes.length];
       if (node === undefined) continue;
       const group = this.#inputs.groups.get(node.nodeId) ?? 0;
-      allowed[group] ??= decideAwareness({ ...question, node }) === yes;
+      if (allowed[group] === undefined) {
+        allowed[group] = decideAwareness({ ...question, node }) === yes;
+        if (!allowed[group]) groupsCount -= 1;
+      }
       if (allowed[group] && test(node)) return node;
     }
     return undefined;
+  }
+
+  #groupsCountOf(nodes: readonly NodeRecord[]): number {
+    const { groups } = this.#inputs;
+    const count =
+      this.#groupsCounts.get(nodes) ?? new Set(nodes.map(({ nodeId }) => groups.get(nodeId))).size;
+    this.#groupsCounts.set(nodes, count);
+    return count;
   }
 
   /** Lets the search skip full disks without the cost of the rules. */

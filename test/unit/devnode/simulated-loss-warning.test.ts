@@ -57,16 +57,16 @@ describe("the warning before a loss, with reference nodes", () => {
     const cluster = await zonedCluster();
     // An hour of the checks passes whenever the nodes have reported their sizes.
     const watch = new LossWatch(cluster.controller.leader());
-    const percentOn = (day: number): number => 44 + 2 * day;
-    for (let hour = 0; hour <= 72; hour += 1) {
+    const percentOn = (day: number): number => 42 + 2 * day;
+    for (let hour = 0; hour <= 96; hour += 1) {
       await fillTo(cluster, percentOn(hour / 24));
       await watch.after(hourMs);
     }
     expect((await watch.after(0))[0]?.text).toMatch(/^If zone a is lost on .* \(in 4 days, /);
-    await fillTo(cluster, percentOn(3 + 3));
+    await fillTo(cluster, percentOn(4 + 3));
     expect(await unassignedAfterLoss(cluster)).toBe(0);
     const later = await zonedCluster();
-    await fillTo(later, percentOn(3 + 4));
+    await fillTo(later, percentOn(4 + 4));
     expect(await unassignedAfterLoss(later)).toBeGreaterThan(0);
   }, 120_000);
 

@@ -142,9 +142,9 @@ describe("the simulation of losses", () => {
 
 describe("the trend of the usage", () => {
   it.each<[string, number[], number]>([
-    ["steady growth", [130, 120, 110], 10],
-    ["too few days", [120, 110], 0],
-    ["one import", [200, 100, 100], 0],
+    ["steady growth", [130, 120, 110, 100], 10],
+    ["too few days", [120, 110, 100], 0],
+    ["one import", [200, 150, 100, 100], 0],
     ["growth and an import", [230, 220, 110, 100], 10],
     ["a weekly deletion", [130, 120, 110, 100, 160, 150, 140, 130], 0],
     ["shrinking", [100, 110, 120], 0],
@@ -155,8 +155,8 @@ describe("the trend of the usage", () => {
 
   it("expects the daily peak again, but not the one before a large deletion", () => {
     const day = [90, 100];
-    expect(trendOf([day, day, day], 93).riseBytes).toBe(7);
-    expect(trendOf([[40, 100], day, day], 40).riseBytes).toBe(10);
+    expect(trendOf([day, day, day, day], 93).riseBytes).toBe(7);
+    expect(trendOf([[40, 100], day, day, day], 40).riseBytes).toBe(10);
   });
 });
 
@@ -177,18 +177,18 @@ describe("the checks of a leader", () => {
     expect(await watch.after(5 * minuteMs)).toEqual([]);
   });
 
-  it("name the day after three days of growth", async () => {
+  it("name the day after four days of growth", async () => {
     const cluster = clusterOf({ percent: 0 });
     const watch = watchOf(cluster);
     const textAt = async (hour: number): Promise<string | undefined> => {
-      fillTo(cluster, 45 + hour / 24);
+      fillTo(cluster, 48 + hour / 24);
       return (await watch.after(hourMs))[0]?.text;
     };
-    for (let hour = 0; hour < 60; hour += 1) expect(await textAt(hour)).toBeUndefined();
-    for (let hour = 60; hour < 72; hour += 1) await textAt(hour);
+    for (let hour = 0; hour < 84; hour += 1) expect(await textAt(hour)).toBeUndefined();
+    for (let hour = 84; hour < 96; hour += 1) await textAt(hour);
     // Two zones must hold everything, below 85 %: the harm begins at 56.7 %.
-    expect(await textAt(72)).toMatch(
-      /^If zone a is lost on 2023-11-26 or later \(in 9 days, at the current growth\), \d+ shards/,
+    expect(await textAt(96)).toMatch(
+      /^If zone a is lost on 2023-11-23 or later \(in 5 days, at the current growth\), \d+ shards/,
     );
   });
 

@@ -81,11 +81,11 @@ describe("the simulation of losses in a thread", () => {
     const state = startedState();
     const threads = new WhatIfThreads(setImmediate);
     const usage = new Map([["hot", { copiesBytes: 600, otherBytes: 50 }]]);
-    const history = Array.from({ length: 72 }, (_, hoursAgo) => ({ hoursAgo, usage }));
+    const history = Array.from({ length: 96 }, (_, hoursAgo) => ({ hoursAgo, usage }));
     const asked = { state, leaderStats, history };
     const report = await threads.losses(asked, signal);
     expect(report).toEqual(await inlineWhatIf.losses(asked, signal));
-    expect(report).toMatchObject({ hasForecast: true, usage });
+    expect(report).toMatchObject({ forecastDays: 6, usage });
     const plan = (): Promise<unknown> =>
       threads.plan({ state, leaderStats, hypothetical: drain }, signal);
     const check = (): Promise<unknown> => threads.losses(asked, signal);
