@@ -3,20 +3,29 @@
  * or when a data node needs the space or the name.
  */
 import { ownValue } from "../base/own-value.js";
+import { decideNode } from "../placement/rules/decider.js";
+import type { CopyQuestion } from "../placement/rules/decision.js";
 import { separatesIndices } from "../placement/rules/node-state.js";
 import { diskStage } from "../placement/rules/capacity.js";
 import { shardKey } from "../placement/view/cluster-view.js";
+import type { DiskFigures } from "../placement/view/leader-stats.js";
 import { keepDeletedMs } from "../state/allocation-settings.js";
 import { hasCapability, type Tombstone } from "../state/model.js";
 import { limits } from "./limits.js";
 import type { NodeTracker } from "./node-tracker.js";
 import type { Session } from "./session.js";
 import { fits } from "./shard-fate.js";
+import { StuckCopies, type StuckCopiesDeps } from "./stuck-copies.js";
 
-export type DeletedIndicesDeps = Pick<
-  Session,
-  "controlPlane" | "view" | "trackers" | "sizes" | "proposer" | "clock" | "log"
->;
+export type DeletedIndicesDeps = StuckCopiesDeps &
+  Pick<Session, "controlPlane" | "trackers" | "proposer" | "clock" | "log">;
+
+interface Freed {
+  readonly bytes: number;
+  readonly count: number;
+}
+
+type Need = (freed: Freed) => string | undefined;
 
 interface Kept {
   /** Time of the deletion on the monotonic clock, so that a jump of the wall clock purges nothing. */
@@ -45,6 +54,7 @@ class Purges {
 
 export class DeletedIndices {
   readonly #deps: DeletedIndicesDeps;
+  readonly #stuck: StuckCopies;
   /** By index UUID, oldest first. */
   readonly #kept = new Map<string, Kept>();
   /** UUIDs of kept indices by name, and the names that a new index has taken. */
@@ -56,6 +66,7 @@ export class DeletedIndices {
 
   constructor(deps: DeletedIndicesDeps) {
     this.#deps = deps;
+    this.#stuck = new StuckCopies(deps);
     const kept = [...deps.view.state.tombstones.values()].filter((one) => one.kept !== undefined);
     kept.sort((a, b) => a.deletedAtMs - b.deletedAtMs);
     // The clock of an earlier leader may have been ahead.
@@ -92,8 +103,7 @@ export class DeletedIndices {
     const purges = this.#oldest(nowMs);
     for (const name of this.#reused) this.#freeName(name, purges);
     if (nowMs >= this.#pausedUntilMs) {
-      const waitingBytes = this.#largestUnassigned();
-      for (const node of this.#deps.trackers.values()) this.#freeNode(node, waitingBytes, purges);
+      this.#freeNodes(nowMs, purges);
       if (purges.reasons.size > 0) this.#pausedUntilMs = nowMs + limits.purgePauseMs;
     }
     this.#purge(purges);
@@ -157,32 +167,40 @@ export class DeletedIndices {
     return purges;
   }
 
-  #largestUnassigned(): number {
-    const { view, sizes } = this.#deps;
-    let [bytes, count] = [0, 0];
-    for (const key of view.unassigned) {
-      bytes = Math.max(bytes, sizes.of(key));
-      count += 1;
-      if (count >= limits.purgeUnassignedCountMax) break;
+  #freeNodes(nowMs: number, purges: Purges): void {
+    const { view, trackers } = this.#deps;
+    const holders = [...trackers.values()].filter(
+      ({ nodeId, liveness }) => liveness.reachable && view.load(nodeId).deleted.size > 0,
+    );
+    for (const node of holders) this.#free(node, (freed) => this.#needOf(node, freed), purges);
+    if (purges.reasons.size > 0) return;
+    for (const copy of this.#stuck.next(nowMs)) {
+      for (const node of holders) {
+        if (!takesAfter(copy, node, node.disk?.usedBytes ?? 0)) continue;
+        const all = this.#free(node, () => "", new Purges());
+        if (!takesAfter(copy, node, all.bytes)) continue;
+        const why = `a copy of ${copy.key} needs the space on ${node.nodeId}`;
+        this.#free(node, ({ bytes }) => (takesAfter(copy, node, bytes) ? undefined : why), purges);
+        return;
+      }
     }
-    return bytes;
   }
 
-  /** Adds as many indices as the node needs. Files that it is already deleting count as free. */
-  #freeNode(tracker: NodeTracker, waitingBytes: number, purges: Purges): void {
+  /**
+   * Adds indices of a node while `need` returns a reason. Files that the node is already deleting
+   * count as free.
+   */
+  #free({ nodeId, held }: NodeTracker, need: Need, purges: Purges): Freed {
     const { view } = this.#deps;
-    const { nodeId, held } = tracker;
-    const { deleted, deleting } = view.load(nodeId);
-    if (held === undefined || deleted.size === 0 || !tracker.liveness.reachable) return;
     const freed = { bytes: 0, count: 0 };
-    const need = (): string | undefined => this.#needOf(tracker, waitingBytes, freed);
-    if (purges.isFull || need() === undefined) return;
+    if (held === undefined || need(freed) === undefined) return freed;
+    const { deleting } = view.load(nodeId);
     for (const uuid of new Set([...deleting, ...purges.reasons.keys(), ...this.#kept.keys()])) {
       const tombstone = view.state.tombstones.get(uuid);
       const numbers = tombstone && ownValue(tombstone.holders, nodeId);
       if (tombstone === undefined || numbers === undefined) continue;
-      const why = need();
-      if (why === undefined || purges.isFull) return;
+      const why = need(freed);
+      if (why === undefined) break;
       purges.add(uuid, this.#kept.get(uuid), why);
       for (const entry of numbers.flatMap((n) => held.of(shardKey(tombstone.indexName, n)))) {
         if (!fits(entry.indexUuid, uuid)) continue;
@@ -190,26 +208,33 @@ export class DeletedIndices {
         freed.count += 1;
       }
     }
+    return freed;
   }
 
-  #needOf(
-    { nodeId, disk, held, record }: NodeTracker,
-    waitingBytes: number,
-    freed: { readonly bytes: number; readonly count: number },
-  ): string | undefined {
+  #needOf(node: NodeTracker, freed: Freed): string | undefined {
     const { view } = this.#deps;
+    const { nodeId, held, record } = node;
     const { maxShards } = record.attributes;
     const load = view.load(nodeId);
     const count = (held?.count ?? 0) + load.incoming.size + load.initialPrimaries - freed.count;
     if (maxShards > 0 && count >= maxShards * limits.purgeShardsRatio) {
       return `${nodeId} is near its maximum number of shards`;
     }
-    // A node without `peer_recovery` keeps the files anyway.
-    if (disk === undefined || !hasCapability(record, "peer_recovery")) return undefined;
-    const stageWith = (bytes: number): ReturnType<typeof diskStage> =>
-      diskStage({ ...disk, usedBytes: disk.usedBytes - freed.bytes + bytes }, view.state.settings);
-    if (stageWith(0) !== "roomy") return `the disk of ${nodeId} is above the low watermark`;
-    const hasSpace = ["roomy", "low"].includes(stageWith(waitingBytes));
-    return hasSpace ? undefined : `the disk of ${nodeId} has no space for an unassigned copy`;
+    const disk = diskAfter(node, freed.bytes);
+    if (disk === undefined || diskStage(disk, view.state.settings) === "roomy") return undefined;
+    return `the disk of ${nodeId} is above the low watermark`;
   }
+}
+
+/** Undefined if a purge frees no space, because the node keeps the files anyway. */
+function diskAfter({ disk, record }: NodeTracker, freedBytes: number): DiskFigures | undefined {
+  if (disk === undefined || !hasCapability(record, "peer_recovery")) return undefined;
+  return { ...disk, usedBytes: disk.usedBytes - freedBytes };
+}
+
+function takesAfter(question: CopyQuestion, tracker: NodeTracker, freedBytes: number): boolean {
+  const disk = diskAfter(tracker, freedBytes);
+  if (disk === undefined) return false;
+  const leaderStats = { ...question.leaderStats, disk: () => disk };
+  return decideNode({ ...question, leaderStats, node: tracker.record }).verdict !== "no";
 }

@@ -85,7 +85,8 @@ export class LeaderSession {
     this.#places = new CreationPlaces(this.#session);
     this.#allocator = new Allocator(this.#session, deps.startPlanner());
     this.#judge = new NodeJudge(this.#session);
-    this.#checks = new NodeChecks(this.#session, (nowMs) => {
+    const hasStuckMoves = (): boolean => this.#allocator.moves.isStuck;
+    this.#checks = new NodeChecks({ ...this.#session, hasStuckMoves }, (nowMs) => {
       this.#allocator.noteChange(nowMs);
     });
     this.#prober = new Prober(this.#session, this.#checks);

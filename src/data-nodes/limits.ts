@@ -129,8 +129,8 @@ export const limits = {
   purgePauseMs: 3_000,
   /** Share of its maximum number of shards from which a node loses deleted indices. */
   purgeShardsRatio: 0.8,
-  /** Unassigned shards whose sizes are compared with the free space. */
-  purgeUnassignedCountMax: 1_000,
+  /** Shards and nodes that one search for copies without a place checks. */
+  stuckChecksCountMax: 500,
   /**
    * Delay before a copy that broke twice is created on the same node again, and time for which
    * failures count.

@@ -215,7 +215,12 @@ export class OrderDriver {
   #finishedTombstones(tracker: NodeTracker, context: NodeContext, isFinal: boolean): string[] {
     const finished: string[] = [];
     const { view } = this.#session;
-    for (const indexUuid of view.load(tracker.nodeId).deleting) {
+    const { deleted, deleting } = view.load(tracker.nodeId);
+    // On a node without `peer_recovery`, an operator may have removed the files of a kept index.
+    const uuids = hasCapability(tracker.record, "peer_recovery")
+      ? deleting
+      : [...deleted.values()].flatMap((some) => [...some]);
+    for (const indexUuid of uuids) {
       const tombstone = assertDefined(view.state.tombstones.get(indexUuid), "it has a tombstone");
       const { indexName, holders } = tombstone;
       const keys = (ownValue(holders, tracker.nodeId) ?? []).map((n) => shardKey(indexName, n));

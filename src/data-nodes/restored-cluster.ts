@@ -113,6 +113,10 @@ export function* settleRestored(
     yield shards.length;
   }
   const tombstones = [...cluster.tombstones.entries()].flatMap(([uuid, tombstone]) => {
+    // The index may have been restored after this state was saved. Its shards become dangling.
+    const isChanged = (shard: ShardRecord): boolean =>
+      !isAsRecorded(shard, held.get(keyOf(uuid, shard.number)) ?? []);
+    if (tombstone.kept?.shards.some(isChanged) === true) return [];
     const known = withoutNames(tombstone, recovers);
     return known === undefined ? [] : [[uuid, known] as const];
   });
@@ -257,8 +261,6 @@ function withoutNames(
   tombstone: Tombstone,
   recovers: (nodeId: string) => boolean,
 ): Tombstone | undefined {
-  // The index may have been restored after this state was saved. Its shards become dangling.
-  if (tombstone.kept !== undefined) return undefined;
   const all = Object.entries(tombstone.holders);
   const known = all.filter(([nodeId]) => recovers(nodeId));
   if (known.length === all.length) return tombstone;

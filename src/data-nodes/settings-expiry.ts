@@ -18,12 +18,12 @@ export class SettingsExpiry {
 
   constructor(deps: SettingsExpiryDeps) {
     this.#deps = deps;
-    // The clock of an earlier leader may have been ahead.
-    this.noteSettings(Math.min(deps.clock.wallMs(), deps.controlPlane.nowMs()));
+    this.noteSettings();
   }
 
-  noteSettings(timeMs: number = this.#deps.controlPlane.nowMs()): void {
-    const { view, clock } = this.#deps;
+  noteSettings(): void {
+    const { view, clock, controlPlane } = this.#deps;
+    const timeMs = controlPlane.nowMs();
     const times = Object.values(view.state.settingsHistory.expiries).map(({ atMs }) => atMs);
     const nowMs = clock.monotonicMs();
     this.#dueMs = new Map(

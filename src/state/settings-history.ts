@@ -80,3 +80,16 @@ export const settingsHistoryCodec: TextCodec<SettingsHistory> = withText(
 export function nextExpiryMs({ expiries }: SettingsHistory): number {
   return Math.min(...Object.values(expiries).map(({ atMs }) => atMs));
 }
+
+/** Returns the settings as they will be after all expiries. */
+export function permanentSettings(state: {
+  readonly settings: Readonly<Record<string, string>>;
+  readonly settingsHistory: SettingsHistory;
+}): Readonly<Record<string, string>> {
+  const settings = new Map(Object.entries(state.settings));
+  for (const [key, { value }] of Object.entries(state.settingsHistory.expiries)) {
+    if (value === null) settings.delete(key);
+    else settings.set(key, value);
+  }
+  return Object.fromEntries(settings);
+}

@@ -111,7 +111,8 @@ describe("a setting", () => {
     const before = await settings();
     const set = await admin(cluster, `settings set ${enable}=none --expires 5s --owner ann`);
     expect(set).toMatch(/EXPIRES\n.* none /);
-    await cluster.master(await leaderOf(cluster)).kill();
+    const lost = await leaderOf(cluster);
+    await cluster.master(lost).kill();
     await eventually("the setting expires", async () => (await settings()) === before || undefined);
     expect(await admin(cluster, "settings history")).toMatch(
       / set +\S+ +primaries +none +\S+Z +ann +127.*\n.* expiry +\S+ +none +primaries /,
@@ -121,5 +122,15 @@ describe("a setting", () => {
     expect(await settings()).not.toBe(before);
     await admin(cluster, `settings revert ${String(version)}`);
     expect(await settings()).toBe(before);
+    cluster.master(lost).start();
+    await converged(cluster, all);
+    // A transient value does not make a value that expires permanent.
+    for (const values of [[null], ["all", null]]) {
+      await admin(cluster, `settings set ${enable}=none --expires 1h`);
+      for (const value of values) {
+        await http(cluster, "PUT /_cluster/settings", { transient: { [enable]: value } });
+      }
+      expect(await settings()).toBe(before);
+    }
   }, 60_000);
 });

@@ -8,11 +8,15 @@ import type { PurgeIndexResponse } from "../../net/protocol/gen/quidditch/master
 import type { UndeleteIndexRequest__Output } from "../../net/protocol/gen/quidditch/master/UndeleteIndexRequest.js";
 import type { UndeleteIndexResponse } from "../../net/protocol/gen/quidditch/master/UndeleteIndexResponse.js";
 import { keepDeletedMs } from "../../state/allocation-settings.js";
+import { laterIndexOf } from "../../state/commands/deleted-indices.js";
 import type { ClusterState } from "../../state/model.js";
 import { upgradeNeeded } from "../../state/versions.js";
+import { awaitState } from "../await-state.js";
 import type { CallContext } from "./call.js";
 import { requireText } from "./convert.js";
 import { writeOptions, type WriteDeps } from "./indices.js";
+
+const purgeWaitMs = 3_000;
 
 export async function listDeletedIndices(
   _request: ListDeletedIndicesRequest__Output,
@@ -30,6 +34,13 @@ export async function undeleteIndex(
 ): Promise<UndeleteIndexResponse> {
   const [index, ...earlier] = await findDeleted(request.index, context, deps);
   const { index_name: name, index_uuid: uuid } = index;
+  // A later index with this name may have been purged a moment ago.
+  const isFree = (state: ClusterState): true | undefined => {
+    const later = laterIndexOf(state, uuid);
+    return later === undefined || later.kept !== undefined || undefined;
+  };
+  const deadlineMs = Math.min(deps.clock.monotonicMs() + purgeWaitMs, context.deadlineMs);
+  await awaitState(isFree, { deadlineMs, signal: context.signal }, deps);
   const { version } = await deps.writer.write(
     { kind: "index.undelete", uuid, withoutAliases: request.without_aliases },
     writeOptions(context),

@@ -10,6 +10,7 @@ import type { Logger } from "../../base/log.js";
 import type { ControlPlane } from "../../cluster/control-plane.js";
 import type { Command } from "../../state/commands.js";
 import { outlookOf } from "../../state/index-outlook.js";
+import { deleteBlock } from "../../state/draft.js";
 import type { ClusterState, IndexRecord } from "../../state/model.js";
 import {
   type IndexClaims,
@@ -274,6 +275,11 @@ export class IndexReconciler {
       index !== undefined && (object.status?.uuid === index.uuid || isBeingCreated(object));
     if (!isOwn || object.spec.deletionPolicy === "Retain") {
       await this.#release(object);
+      return;
+    }
+    const blocked = deleteBlock(pair.state, index);
+    if (blocked !== undefined) {
+      await this.#reportSpec(pair, { reason: "Refused", message: blocked.message });
       return;
     }
     if (object.status?.state !== "DELETING") {

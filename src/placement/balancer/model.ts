@@ -29,6 +29,7 @@ export class Model {
   #sorted: readonly IndexColumns[] | undefined;
   /** Deleted indices by UUID. */
   readonly #tombstones = new Map<string, Tombstone>();
+  readonly #tombstonesByName = new Map<string, readonly Tombstone[]>();
   readonly #dangling = new Map<string, string[]>();
   settings: Readonly<Record<string, string>> = {};
   records: PersistentMap<NodeRecord> = PersistentMap.empty();
@@ -56,8 +57,7 @@ export class Model {
 
   /** Returns the nodes on which files of a deleted index with this name are in the way. */
   *holdersOf(indexName: string): Generator<string, undefined> {
-    for (const tombstone of this.#tombstones.values()) {
-      if (tombstone.indexName !== indexName) continue;
+    for (const tombstone of this.#tombstonesByName.get(indexName) ?? []) {
       for (const nodeId of Object.keys(tombstone.holders)) {
         const node = this.records.get(nodeId);
         if (node === undefined || !separatesIndices(node)) yield nodeId;
@@ -129,13 +129,22 @@ export class Model {
         else this.intents = this.intents.set(item.key, item.intent);
         return;
       case "tombstone":
-        if (item.tombstone === undefined) this.#tombstones.delete(item.indexUuid);
-        else this.#tombstones.set(item.indexUuid, item.tombstone);
+        this.#takeTombstone(item.indexUuid, item.tombstone);
         return;
       case "ready":
         this.#entry(item.nodeId).ready = item.isReady;
         return;
     }
+  }
+
+  #takeTombstone(uuid: string, tombstone: Tombstone | undefined): void {
+    const name = (tombstone ?? this.#tombstones.get(uuid))?.indexName ?? "";
+    const others = this.#tombstonesByName.get(name)?.filter((one) => one.indexUuid !== uuid) ?? [];
+    if (tombstone === undefined) this.#tombstones.delete(uuid);
+    else this.#tombstones.set(uuid, tombstone);
+    const all = tombstone === undefined ? others : [...others, tombstone];
+    if (all.length === 0) this.#tombstonesByName.delete(name);
+    else this.#tombstonesByName.set(name, all);
   }
 
   #entry(nodeId: string): ReturnType<NodeColumns["entry"]> {

@@ -3,11 +3,26 @@
  * record. Data nodes delete its files only after the purge, and a purged index never returns.
  * Nothing changes the copies in between, so the in-sync sets stay correct.
  */
+import { assertDefined } from "../../base/assert.js";
 import { boolean, list, natural, optional, string } from "../codec.js";
 import { deleteBlock, findIndex, type Draft, type IndexTarget } from "../draft.js";
-import { isActive, type IndexRecord, type ShardRecord } from "../model.js";
+import {
+  isActive,
+  type ClusterState,
+  type IndexRecord,
+  type ShardCopy,
+  type ShardRecord,
+  type Tombstone,
+} from "../model.js";
 import { done, rejected, rejection, type CommandResult, type Rejection } from "../outcome.js";
-import { loseCopy, lossSteps, stepFrom, type History, type Step } from "../shard-copies.js";
+import {
+  copyInSlot,
+  loseCopy,
+  lossSteps,
+  stepFrom,
+  type History,
+  type Step,
+} from "../shard-copies.js";
 import { batchProblem, indexTargetProblem, indexUuidProblem } from "../validation.js";
 import { introducedBy } from "../versions.js";
 import type { CommandTable } from "./definition.js";
@@ -99,13 +114,13 @@ function conflictOf(draft: Draft, index: IndexRecord): Rejection | undefined {
     return { ...why, message: `${why.message}; ${advice}` };
   }
   if (why !== undefined) return why;
-  // If a client names only the index, a data node uses its newest files with that name.
-  for (const { kept: later } of draft.tombstones.values()) {
-    if (later?.name !== name || later.version <= index.version) continue;
-    const text =
-      `data nodes still have the files of a later index [${name}]; to delete them permanently: ` +
-      `\`quidditch-admin index purge -- ${later.uuid}\``;
-    return rejection("wrong_state", text, { index: name, indexUuid: later.uuid });
+  const later = laterIndexOf(draft.before, index.uuid);
+  if (later !== undefined) {
+    const remedy = later.kept
+      ? `to delete them permanently: \`quidditch-admin index purge -- ${later.indexUuid}\``
+      : "try again when they have deleted them";
+    const text = `data nodes still have the files of a later index [${name}]; ${remedy}`;
+    return rejection("wrong_state", text, { index: name, indexUuid: later.indexUuid });
   }
   const ofAlias = newIndexConflict(draft, { name, settings, mappings, aliases, aliasOptions });
   const advice = "or restore the index without its aliases";
@@ -113,8 +128,27 @@ function conflictOf(draft: Draft, index: IndexRecord): Rejection | undefined {
 }
 
 /**
- * Cancels recoveries, and takes copies from nodes that were lost after the deletion. The primary is
- * last, so that it stays in-sync if all nodes are lost.
+ * Returns a later index with the same name whose files share a running node with those of a deleted
+ * one. If a client names only the index, the node would use these files.
+ */
+export function laterIndexOf(
+  { tombstones, nodes }: ClusterState,
+  uuid: string,
+): Tombstone | undefined {
+  const own = tombstones.get(uuid);
+  if (own === undefined) return undefined;
+  const isInTheWay = (nodeId: string): boolean =>
+    Object.hasOwn(own.holders, nodeId) && (nodes.get(nodeId)?.status ?? "offline") !== "offline";
+  return [...tombstones.values()].find((other) => {
+    if (other === own || other.indexName !== own.indexName) return false;
+    if (other.deletedAtMs < own.deletedAtMs) return false;
+    return other.kept !== undefined || Object.keys(other.holders).some(isInTheWay);
+  });
+}
+
+/**
+ * Cancels recoveries, and takes copies from nodes that were lost after the deletion. If all are
+ * lost, the last one stays in-sync: one whose node is still registered, and preferably the primary.
  */
 function onLiveNodes(
   draft: Draft,
@@ -131,8 +165,12 @@ function onLiveNodes(
   const lost = shard.copies.filter(
     (copy) => isActive(copy) && (draft.node(copy.nodeId)?.status ?? "offline") === "offline",
   );
-  lost.sort((a, b) => Number(a.role === "primary") - Number(b.role === "primary"));
-  for (const copy of lost) {
+  const rankOf = ({ nodeId, role }: ShardCopy): number =>
+    (draft.node(nodeId) === undefined ? 0 : 2) + Number(role === "primary");
+  lost.sort((a, b) => rankOf(a) - rankOf(b));
+  for (const { slot } of lost) {
+    // An earlier loss may have changed its role.
+    const copy = assertDefined(copyInSlot(shard, slot), "a lost copy keeps its slot");
     const after = loseCopy(shard, copy, { reason: "node_left", nowMs, detail: "" });
     steps.push(...lossSteps("lost", copy, shard, after));
     shard = after;

@@ -91,6 +91,7 @@ describe("a deleted index", () => {
     expect([...cluster.controller.shardFigures()].flat()).toMatchObject([{ docsCount: 0 }]);
     const later = await propose(cluster, { kind: "index.delete", name: "logs" });
     await propose(cluster, { kind: "index.purge", uuids: [later] });
+    await cluster.clock.pass(100);
     await undelete(cluster, uuid);
     await cluster.clock.pass(1_000);
     expect(cluster.node("n1").heldShards()).toMatchObject([{ indexUuid: uuid }]);
@@ -111,19 +112,40 @@ describe("a deleted index", () => {
     expect(namesOnNodes(cluster)).toEqual(["c"]);
   });
 
-  it("is purged if an unassigned copy needs its space", async () => {
-    const cluster = await clusterOf(1, { equipment: { diskBytes: 1_000_000, copyBytes: 500_000 } });
+  it.each(["a replica", "a move"])("is purged if %s needs its space", async (what) => {
+    const equipment = { diskBytes: 1_000_000, copyBytes: 440_000 };
+    const cluster = await clusterOf(1, { equipment });
     await createAndDelete(cluster, "old");
-    void cluster.addNode("n2", { equipment: { diskBytes: 1_000_000, copyBytes: 500_000 } }).start();
+    void cluster.addNode("n2", { equipment }).start();
     await propose(cluster, { kind: "cluster.settings", changes: { [excluded]: "n1" } });
     await cluster.clock.pass(3_000);
-    await cluster.createIndex("new", 1, 0);
+    await cluster.createIndex("new", 1, what === "a replica" ? 1 : 0);
     await cluster.clock.pass(15_000);
     expect(namesOnNodes(cluster)).toEqual(["new", "old"]);
-    await propose(cluster, { kind: "cluster.settings", changes: { [excluded]: null } });
-    await cluster.setReplicas("new", 1);
-    expect(await cluster.untilComplete("new", 30_000)).toBe(true);
-    expect(namesOnNodes(cluster)).toEqual(["new"]);
+    const changes = { [excluded]: what === "a move" ? "n2" : null };
+    await propose(cluster, { kind: "cluster.settings", changes });
+    await cluster.clock.pass(30_000);
+    expect(cluster.node("n1").heldShards()).toMatchObject([{ indexName: "new", state: "STARTED" }]);
+  });
+
+  it("stays if its space would not help an unassigned copy", async () => {
+    const cluster = await clusterOf(1, { equipment: { diskBytes: 1_000_000, copyBytes: 320_000 } });
+    await cluster.createIndex("live", 1, 1);
+    await createAndDelete(cluster, "old");
+    await cluster.clock.pass(30_000);
+    expect(namesOnNodes(cluster)).toEqual(["live", "old"]);
+  });
+
+  it("can still return after the masters were restored from a backup", async () => {
+    const cluster = await clusterOf(2);
+    const uuid = await createAndDelete(cluster, "logs");
+    const restored = cluster.restore(cluster.plane.cluster.state);
+    await cluster.clock.pass(60_000);
+    await restored;
+    await undelete(cluster, uuid);
+    await cluster.clock.pass(1_000);
+    expect(await write(cluster, "logs", "second")).toBe(true);
+    expect(cluster.losses("logs")).toEqual([]);
   });
 
   it("never makes a node with a maximum number of shards reject a new one", async () => {
@@ -140,6 +162,7 @@ describe("a deleted index", () => {
     const uuid = await createAndDelete(cluster, "logs");
     const backup = cluster.plane.cluster.state;
     await undelete(cluster, uuid);
+    await cluster.clock.pass(100);
     const restored = cluster.restore(backup);
     await cluster.clock.pass(90_000);
     await restored;
@@ -197,6 +220,21 @@ describe("deleted indices", () => {
     await harness.clock.advance(10_000);
     expect(harness.states("logs")).toBe("STARTED 2");
     expect(harness.orders().sort()).toEqual(["g1 create logs/0", "g1 create logs/1"]);
+  });
+
+  it("no longer block their name on a Go data node whose files were removed", async () => {
+    const harness = await Harness.leading({ go: 1, isUpgraded: true });
+    const node = harness.node("g1");
+    for (let round = 0; round < 2; round += 1) {
+      await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 0 });
+      await harness.clock.advance(3_000);
+      expect(harness.states("logs")).toBe("STARTED 1");
+      await harness.propose({ kind: "index.delete", name: "logs" });
+      node.wipe();
+      node.restart();
+      await harness.join(node);
+      await harness.clock.advance(10_000);
+    }
   });
 
   it("are purged at once for a new index with their name if nodes lack index_uuids", async () => {

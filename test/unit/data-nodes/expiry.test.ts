@@ -40,6 +40,19 @@ describe("allocation that is switched off for ten minutes", () => {
 });
 
 describe("a wall clock that jumps ahead by days", () => {
+  it("does not delay an expiry under a later leader with the right time", async () => {
+    const harness = await Harness.leading({ isUpgraded: true });
+    harness.plane.useClock(harness.clock);
+    harness.clock.wallAheadMs = 3 * 24 * 60 * minuteMs;
+    await harness.propose({ kind: "cluster.settings", changes: { a: "1" }, expiresInMs: minuteMs });
+    harness.plane.lead(false);
+    harness.clock.wallAheadMs = 0;
+    harness.plane.lead(true);
+    // Until the difference is gone, the time of the cluster runs at 96 % of normal speed.
+    await harness.clock.advance(minuteMs + 4_000);
+    expect(harness.plane.cluster.state.settings).toEqual({});
+  });
+
   it("ends no setting and purges no index", async () => {
     const harness = await Harness.leading({ capable: 1, isUpgraded: true });
     harness.plane.useClock(harness.clock);

@@ -1,5 +1,6 @@
 /** When a change of figures makes whoever plans look again. */
 import { describe, expect, it } from "vitest";
+import { noLeaderStats } from "../../../src/placement/view/leader-stats.js";
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import { assertDefined } from "../../../src/base/assert.js";
 import type { ReportedStats } from "../../../src/placement/view/leader-stats.js";
@@ -59,6 +60,8 @@ class CaredFor {
       view: this.view,
       trackers,
       figures: this.figures,
+      hasStuckMoves: () => false,
+      leaderStats: () => noLeaderStats,
       sizes: new ShardSizes(this.view, trackers),
       proposer: new Proposer({ ...shared, clock: this.clock }),
     };

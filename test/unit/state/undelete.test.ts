@@ -81,6 +81,17 @@ describe("a deleted index", () => {
     expect(cluster.shard("logs").inSync).toHaveLength(1);
   });
 
+  it("keeps the copy in-sync whose node can return", () => {
+    const cluster = withLogs();
+    const { allocationId } = cluster.copy("logs", 1);
+    const { indexUuid } = cluster.ok(remove);
+    cluster.ok({ kind: "node.unregister", nodeId: "n1" });
+    cluster.ok(nodeOffline("n2"));
+    cluster.ok(undelete(indexUuid));
+    expect(cluster.shard("logs").inSync).toEqual([allocationId]);
+    expect(cluster.copies("logs")).toContain("1 primary UNASSIGNED n2 node_left");
+  });
+
   it("returns without the move that was running", () => {
     const cluster = withLogs();
     const move = { action: "relocate", slot: 0, nodeId: "n3", allocationId: "target" } as const;
@@ -99,6 +110,9 @@ describe("a deleted index", () => {
     const second = cluster.ok(remove).indexUuid;
     expect(cluster.rejects(undelete(first), "wrong_state").message).toContain(second);
     cluster.ok({ kind: "index.purge", uuids: [second] });
+    expect(cluster.rejects(undelete(first), "wrong_state").message).toContain("try again");
+    const cleaned = { epoch: 1, nodeId: "n1", superseded: [], tombstones: [second] };
+    cluster.ok({ kind: "shard.cleaned", ...cleaned });
     cluster.ok(undelete(first));
   });
 

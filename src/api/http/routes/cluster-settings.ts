@@ -7,6 +7,7 @@ import {
   settingLayers,
   type SettingLayers,
 } from "../../../state/transient-settings.js";
+import { permanentSettings } from "../../../state/settings-history.js";
 import { isEnabled } from "../../../state/versions.js";
 import { parseError } from "../body.js";
 import { flagOf } from "../parameters.js";
@@ -87,11 +88,15 @@ async function updateSettings(request: ChangeRequest, { api }: HttpDeps): Promis
     return Object.fromEntries(changeableSettings(given[kind], { scope: "cluster", kind, stored }));
   };
   const layered = { transient: changesOf("transient"), persistent: changesOf("persistent") };
+  // A value that expires must not become the persistent one below a transient one.
+  const permanent = permanentSettings(state);
   const changes = Object.entries(
-    isLayered ? layeredChanges(settings, layered) : { ...layered.persistent, ...layered.transient },
+    isLayered
+      ? layeredChanges(permanent, layered)
+      : { ...layered.persistent, ...layered.transient },
   );
   requireOneKindOfWatermark(setOnly({ ...settings, ...Object.fromEntries(changes) }));
-  if (isLayered) request.warn(ineffectiveResets(layered, layers));
+  if (isLayered) request.warn(ineffectiveResets(layered, settingLayers(permanent)));
   if (changes.length > 0) {
     const message = {
       changes: changes.map(([key, value]) => (value === null ? { key } : { key, value })),

@@ -233,6 +233,26 @@ describe("an index whose object somebody deletes", () => {
     expect(kubectl.events("products").at(-1)).toMatch(/^Normal Retained: /);
   });
 
+  it("stays with its object while it has a delete block, without further writes", async () => {
+    await kubectl.leader.propose({ kind: "cluster.upgrade", featureVersion: 10 });
+    kubectl.create("products", { shards: 1 });
+    await kubectl.pass(3_000);
+    const block = (value: string | null) => {
+      const patch = { custom: { "index.blocks.delete": value } };
+      return kubectl.leader.propose({ kind: "index.settings", name: "products", patch });
+    };
+    kubectl.delete("products");
+    await block("true");
+    await kubectl.pass(10_000);
+    const writesCount = kubectl.writes.length;
+    await kubectl.pass(30_000);
+    expect([hasIndex("products"), kubectl.writes.length]).toEqual([true, writesCount]);
+    expect(kubectl.events("products").at(-1)).toContain("protected from deletion");
+    await block(null);
+    await kubectl.pass(3_000);
+    expect(hasIndex("products")).toBe(false);
+  });
+
   it("stays when it is another one of the same name", async () => {
     kubectl.create("products", { shards: 2 });
     await kubectl.pass(3_000);
