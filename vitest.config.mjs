@@ -45,8 +45,11 @@ const slow = [
   "test/unit/cluster/replica/member-attacks.test.ts",
   "test/unit/cluster/replica/members-chaos.test.ts",
   "test/unit/devnode/simulated-chaos.test.ts",
+  "test/unit/devnode/simulated-loss-warning.test.ts",
+  "test/unit/devnode/simulated-mass-loss.test.ts",
   "test/unit/kubernetes/moving/failures.test.ts",
   "test/unit/kubernetes/moving/moving.test.ts",
+  "test/unit/placement/explain/loss-forecast.test.ts",
 ];
 /** Small files that take long. Before its first run, vitest starts the largest files first. */
 const longest = ["test/unit/sim/seeds.test.ts"];
