@@ -24,6 +24,8 @@ const lostAfterMs = 3000;
 const lostMs = lostAfterMs + 2500;
 /** Time until a member that has just started, or has a new leader, can get a vote. */
 const steadyMs = steadyChecksMin * 1000 + 4000;
+/** A member that is behind may need two snapshots, and the leader offers the second 3 s later. */
+const caughtUpMs = steadyMs + 4000;
 const electionMs = 3000;
 
 async function loseThreeOfFive(stage: Stage): Promise<void> {
@@ -112,7 +114,7 @@ export const scenarios: readonly Scenario[] = [
     script: async (stage) => {
       await shrink(stage);
       stage.start(5);
-      await stage.becomes(steadyMs, "12345");
+      await stage.becomes(caughtUpMs, "12345");
     },
   },
   {
@@ -124,7 +126,7 @@ export const scenarios: readonly Scenario[] = [
       stage.stop(3);
       await stage.becomes(lostMs, "124 | d3x d5x");
       stage.start(3, 5);
-      await stage.becomes(steadyMs, "12345");
+      await stage.becomes(caughtUpMs, "12345");
     },
   },
   {
@@ -158,7 +160,7 @@ export const scenarios: readonly Scenario[] = [
       const hasCommitted = [1, 2].some((one) => standingOf(one).commitLogIndex > lastLogIndex);
       stage.expect(!hasCommitted && !writes.some((isDone) => isDone()), "1 and 2 commit nothing");
       stage.connect();
-      await stage.becomes(steadyMs, "12345");
+      await stage.becomes(caughtUpMs, "12345");
     },
   },
   {
@@ -172,7 +174,7 @@ export const scenarios: readonly Scenario[] = [
       machine.erase();
       stage.start(3);
       await stage.stays(lostAfterMs - 1200, "123x");
-      await stage.becomes(11_200, "123x | 3'", "123'");
+      await stage.becomes(lostMs + caughtUpMs, "123x | 3'", "123'");
       await stage.stays(1000, "123'");
       stage.stop(3);
       const [newDisk, newId] = [machine.disk, stage.idOf(3)];
@@ -192,7 +194,7 @@ export const scenarios: readonly Scenario[] = [
     script: async (stage) => {
       stage.stop(3);
       stage.replace(3);
-      await stage.becomes(10_000, "123x | 4 6", "126 | 4");
+      await stage.becomes(caughtUpMs, "123x | 4 6", "126 | 4");
       await stage.stays(steadyMs, "126 | 4");
       stage.expect([...stage.votersCounts].join() === "3", "there are always three voters");
     },

@@ -96,6 +96,6 @@ export const lostMastersMutants: readonly Mutant[] = [
     file: "cluster/raft/membership/membership-rules.ts",
     find: "  if (old !== undefined) return takePlace(view, record, old);\n",
     replace: "",
-    seedsMax: 100,
+    seedsMax: 400,
   },
 ];
