@@ -463,6 +463,8 @@ export class SimMaster {
     const { checker, seed } = this.#deps;
     if (!checker.isChangingMembers(this.place)) return;
     const disk = this.#disk.crash(streamOf(seed, "restart"), "lost");
+    // The recovery writes a copy of a torn tail, and the original disk may be full.
+    disk.capacityBytes = 2 ** 40;
     const { recovered } = openLog({ ...options, snapshot: options.snapshot, disk });
     checker.checkMembershipCommits(this.place, recovered);
   }

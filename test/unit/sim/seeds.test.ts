@@ -41,6 +41,15 @@ describe("the simulator", () => {
     120_000,
   );
 
+  it.each([
+    { seed: 971, what: "an empty disk whose only peer has lost a commit position" },
+    { seed: 983, what: "a membership change on a full disk" },
+  ])("finds nothing after $what", async ({ seed }) => {
+    const mode = modes["lost-masters"];
+    const { violation } = await runSeed(seed, { dropped: new Set(), isTwice: false, mode });
+    expect(violation).toBeUndefined();
+  });
+
   it("runs other things for other seeds, and for a seed without some of its faults", async () => {
     const all = await runSeed(1, { dropped: new Set(), isTwice: false });
     const other = await runSeed(2, { dropped: new Set(), isTwice: false });
