@@ -56,6 +56,8 @@ export interface MasterDeps {
   readonly dialDataNode: (place: number, lane: Lane, address: string) => DataNodeClient;
   readonly routes: Routes;
   readonly wasRemoved: (memberId: MemberId) => boolean;
+  /** True if members run, but none has applied the entry that enables spares. */
+  readonly areAllOutdated: () => boolean;
   /** A process of this place ran. */
   readonly onTouched: (place: number) => void;
   readonly onEnded: (place: number) => void;
@@ -464,6 +466,7 @@ export class SimMaster {
     if (!checker.isChangingMembers(this.place)) return;
     const disk = this.#disk.crash(streamOf(seed, "restart"), "lost");
     // The recovery writes a copy of a torn tail, and the original disk may be full.
+    if (disk.capacityBytes === 0) this.#deps.coverage.count("restart checked on a full disk");
     disk.capacityBytes = 2 ** 40;
     const { recovered } = openLog({ ...options, snapshot: options.snapshot, disk });
     checker.checkMembershipCommits(this.place, recovered);
@@ -503,8 +506,16 @@ export class SimMaster {
       return;
     }
     const text = thrown instanceof Error ? (thrown.stack ?? thrown.message) : String(thrown);
-    findings.add("process died", `m${String(this.place)}: ${text}`);
+    if (this.#isRejectedBeforeSpares(code, text))
+      coverage.count("empty disk rejected before spares");
+    else findings.add("process died", `m${String(this.place)}: ${text}`);
     this.#end(process, "kill");
+  }
+
+  /** Members reject an empty disk until spares are enabled. An operator restarts it. */
+  #isRejectedBeforeSpares(code: number, text: string): boolean {
+    const isRejected = code === exitCode.dataRefused && text.includes("data directory is empty");
+    return isRejected && this.#erasedId !== undefined && this.#deps.areAllOutdated();
   }
 
   /** What ended by itself is started again. */

@@ -1,5 +1,5 @@
 /**
- * Ten scripted runs with lost masters. Clients read and write meanwhile, all checks of the simulator
+ * Ten scripted runs with lost masters. Clients read and write meanwhile, all checks
  * apply, and the calm follows. The seed decides the latencies, the clocks and the snapshots.
  */
 import { assertDefined } from "../../../src/base/assert.js";

@@ -41,12 +41,9 @@ describe("the simulator", () => {
     120_000,
   );
 
-  it.each([
-    { seed: 971, what: "an empty disk whose only peer has lost a commit position" },
-    { seed: 983, what: "a membership change on a full disk" },
-  ])("finds nothing after $what", async ({ seed }) => {
-    const mode = modes["lost-masters"];
-    const { violation } = await runSeed(seed, { dropped: new Set(), isTwice: false, mode });
+  // 971: an empty disk meets only a member without spares. 983: members change on a full disk.
+  it.each([971, 983])("finds nothing in seed %i with lost masters", async (seed) => {
+    const { violation } = await modes["lost-masters"].simulate(seed, new Set());
     expect(violation).toBeUndefined();
   });
 
