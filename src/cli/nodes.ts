@@ -280,6 +280,10 @@ function renderNodes(
   nodes: readonly DataNode__Output[],
   versions: Readonly<Record<string, number>>,
 ): string[] {
+  const hasLoad = nodes.some((node) => (node.load_ms_per_sec ?? 0) >= 1);
+  const columns: readonly Column[] = hasLoad
+    ? [...nodeColumns, { title: "LOAD", align: "right" }]
+    : nodeColumns;
   const rows = nodes.map((node) => [
     node.node_id,
     statusOf(node),
@@ -294,12 +298,35 @@ function renderNodes(
     String(node.incoming_count),
     String(node.outgoing_count),
     orDash(node.intents.map(intentText).join(", ")),
+    ...(hasLoad ? [loadText(node.load_ms_per_sec)] : []),
   ]);
   const kinds = Object.entries(versions).map(
     ([version, count]) => `${counted(count, "node runs", "nodes run")} ${orDash(version)}`,
   );
   const mixed = kinds.length > 1 ? ["", `Versions differ: ${kinds.sort().join(", ")}.`] : [];
-  return [counted(nodes.length, "data node"), "", ...renderTable(nodeColumns, rows), ...mixed];
+  const table = renderTable(columns, rows);
+  return [
+    counted(nodes.length, "data node"),
+    "",
+    ...table,
+    ...nodes.flatMap(highLoadLines),
+    ...mixed,
+  ];
+}
+
+function highLoadLines(node: DataNode__Output): string[] {
+  const { load_ms_per_sec: load, mean_load_ms_per_sec: mean, busy_shards: shards } = node;
+  if (shards.length === 0 || load === undefined || mean === undefined) return [];
+  const figures = `${loadText(load)}, the mean of its tier is ${loadText(mean)}`;
+  const lines = shards.map(
+    (one) =>
+      `  [${one.index_name}][${String(one.shard_id)}]: searches ${loadText(one.search_ms_per_sec)}, writes ${loadText(one.write_ms_per_sec)}`,
+  );
+  return ["", `${node.node_id} has a high load (${figures}). Its busiest shards:`, ...lines];
+}
+
+function loadText(msPerSec: number | undefined): string {
+  return msPerSec === undefined ? "-" : `${String(Math.round(msPerSec))} ms/s`;
 }
 
 const intentColumns: readonly Column[] = [

@@ -95,6 +95,7 @@ export class Allocator {
       this.#feeder.sendSome();
       this.#session.wake();
     }
+    this.#feeder.sendWorkloads();
     if (this.#awaitsFirstReports(nowMs)) return;
     if (!this.#session.readiness.hasReady) {
       this.#reportMissingNodes(nowMs);
@@ -165,7 +166,8 @@ export class Allocator {
     this.#feeder.sendFigures(nowMs);
     const { topologyNo, indicesNo } = this.#session.view;
     const basis = { topologyNo, indicesNo };
-    this.#running = this.#planner.request({ nowMs }, (result) => {
+    const workload = this.#session.workloads.current(nowMs)?.summary;
+    this.#running = this.#planner.request({ nowMs, workload }, (result) => {
       this.#adopt(result, basis);
     });
   }
@@ -287,7 +289,10 @@ interface Late {
   readonly nowMs: number;
 }
 
-type FeederSession = Pick<Session, "view" | "trackers" | "figures" | "leaderStats" | "clock">;
+type FeederSession = Pick<
+  Session,
+  "view" | "trackers" | "figures" | "workloads" | "leaderStats" | "clock"
+>;
 
 /**
  * Sends the state to the planner in parts, followed by the changes of each version. Before each
@@ -339,6 +344,19 @@ class PlanFeeder {
     if (this.#state !== undefined) return;
     for (const { delta, nowMs } of this.#late) this.#port.feed(feedOfDelta(delta, nowMs));
     this.#late = [];
+  }
+
+  /** Sends some of the changed workloads. There can be too many to send them with a request. */
+  sendWorkloads(): void {
+    const { workloads, view } = this.#session;
+    if (!this.isLoaded || !workloads.hasChanges) return;
+    const items: FeedItem[] = [];
+    for (const key of workloads.takeChanges()) {
+      const ref = refOf(view, key);
+      if (ref !== undefined)
+        items.push({ kind: "workload", ...ref, workload: workloads.ofShard(key) });
+    }
+    this.#port.feed(items);
   }
 
   /** Sends the leader's data that has changed since the last request. */

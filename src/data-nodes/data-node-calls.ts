@@ -28,7 +28,11 @@ export interface DataNodeClient {
    * orders of earlier leaders.
    */
   getNodeStats(
-    options: { readonly includeShards: boolean; readonly leader?: Leadership | undefined },
+    options: {
+      readonly includeShards: boolean;
+      readonly includeWorkloads?: boolean;
+      readonly leader?: Leadership | undefined;
+    },
     limits: CallLimits,
   ): Promise<CallResult<NodeAnswer>>;
   /** Returns the phase of a shard, if the node has loaded it. */

@@ -10,6 +10,7 @@ import type {
   NodeHeat,
 } from "../placement/view/leader-stats.js";
 import type { ConnectionProblem__Output } from "../net/protocol/gen/quidditch/data/ConnectionProblem.js";
+import type { CopyLoad__Output } from "../net/protocol/gen/quidditch/data/CopyLoad.js";
 import type { CreateShardRequest } from "../net/protocol/gen/quidditch/data/CreateShardRequest.js";
 import type { CreateShardResponse__Output } from "../net/protocol/gen/quidditch/data/CreateShardResponse.js";
 import type { DataNodeStats__Output } from "../net/protocol/gen/quidditch/data/DataNodeStats.js";
@@ -30,6 +31,7 @@ import {
   type OrderAuthority,
   type Peer,
   type ReportedShard,
+  type ReportedWorkload,
   emptyReport,
 } from "./data-node.js";
 import type { CallFailure, CallLimits, CallResult, DataNodeClient } from "./data-node-calls.js";
@@ -73,10 +75,11 @@ export interface DataNodeLink {
 
 export function clientOver(link: DataNodeLink): DataNodeClient {
   return {
-    getNodeStats: ({ includeShards, leader }, limits) => {
+    getNodeStats: ({ includeShards, includeWorkloads, leader }, limits) => {
       const signature =
         leader === undefined ? {} : { cluster_uuid: leader.clusterUuid, epoch: leader.epoch };
-      const request = { include_shards: includeShards, ...signature };
+      const request: GetNodeStatsRequest = { include_shards: includeShards, ...signature };
+      if (includeWorkloads === true) request.include_load = true;
       return link.call("GetNodeStats", request, limits);
     },
     getShardPhase: async ({ indexName, shard }, limits) => {
@@ -217,6 +220,7 @@ export type StatsMessage = Pick<
   | "search_queries_per_sec"
   | "indexing_rate_per_sec"
   | "process_uuid"
+  | "load"
 > & { readonly connection_problems?: readonly ConnectionProblem__Output[] };
 
 export function answerWith(stats: StatsMessage, shards: readonly ReportedShard[]): NodeAnswer {
@@ -239,7 +243,24 @@ export function answerWith(stats: StatsMessage, shards: readonly ReportedShard[]
       heat: heatOf(stats),
     },
     shards,
+    workloads: workloadsOf(stats),
   };
+}
+
+/** Ignores impossible figures. */
+function workloadsOf({ load }: StatsMessage): readonly ReportedWorkload[] | undefined {
+  const isSane = (msPerSec: number): boolean =>
+    msPerSec >= 0 && msPerSec <= bounds.workloadMsPerSecMax;
+  return load?.copies
+    .slice(0, bounds.workloadsPerNodeCountMax)
+    .filter((copy) => isSane(copy.search_ms_per_sec) && isSane(copy.write_ms_per_sec))
+    .map((copy) => ({
+      indexName: copy.index_name,
+      shard: copy.shard_id,
+      allocationId: copy.allocation_id,
+      searchMsPerSec: copy.search_ms_per_sec,
+      writeMsPerSec: copy.write_ms_per_sec,
+    }));
 }
 
 function problemsOf({
@@ -320,6 +341,7 @@ export class NodeAnswerReader {
       const tag = fields.uint();
       if (tag === shardsTag) shards.push(this.#shard(fields));
       else if (tag === problemsTag) problems.push(readProblem(fields));
+      else if (tag === loadTag) stats.load = { copies: readLoads(fields) };
       else readStats(stats, tag, fields);
     }
     mustEndAt(fields, fields.length);
@@ -348,6 +370,7 @@ export class NodeAnswerReader {
 /** A tag is the number of a field times eight, plus its wire type. */
 const shardsTag = 74;
 const problemsTag = 858;
+const loadTag = 866;
 
 function emptyStats(): StatsMessage {
   return {
@@ -424,6 +447,41 @@ function readProblem(fields: ProtoBytes): ConnectionProblem__Output {
   }
   mustEndAt(fields, end);
   return problem;
+}
+
+function readLoads(fields: ProtoBytes): CopyLoad__Output[] {
+  const copies: CopyLoad__Output[] = [];
+  const end = fields.end();
+  while (fields.at < end) {
+    const tag = fields.uint();
+    if (tag === 10 && copies.length < bounds.workloadsPerNodeCountMax)
+      copies.push(readLoad(fields));
+    else fields.skip(tag);
+  }
+  mustEndAt(fields, end);
+  return copies;
+}
+
+function readLoad(fields: ProtoBytes): CopyLoad__Output {
+  const copy = {
+    index_name: "",
+    shard_id: 0,
+    allocation_id: "",
+    search_ms_per_sec: 0,
+    write_ms_per_sec: 0,
+  };
+  const end = fields.end();
+  while (fields.at < end) {
+    const tag = fields.uint();
+    if (tag === 10) copy.index_name = fields.text("");
+    else if (tag === 16) copy.shard_id = fields.int();
+    else if (tag === 26) copy.allocation_id = fields.text("");
+    else if (tag === 33) copy.search_ms_per_sec = fields.double();
+    else if (tag === 41) copy.write_ms_per_sec = fields.double();
+    else fields.skip(tag);
+  }
+  mustEndAt(fields, end);
+  return copy;
 }
 
 function readShard(

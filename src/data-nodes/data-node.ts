@@ -1,5 +1,9 @@
 /** Orders to data nodes, and their reports. */
-import type { NodeConnectionProblem, ReportedStats } from "../placement/view/leader-stats.js";
+import type {
+  CopyWorkload,
+  NodeConnectionProblem,
+  ReportedStats,
+} from "../placement/view/leader-stats.js";
 import type { RecoverySource } from "../state/model.js";
 
 /**
@@ -62,6 +66,12 @@ export interface NodeAnswer {
   readonly connectionProblems?: readonly NodeConnectionProblem[] | undefined;
   /** Empty unless the probe requested shards. */
   readonly shards: readonly ReportedShard[];
+  /** Undefined unless the probe requested the load, and the node measures it. */
+  readonly workloads?: readonly ReportedWorkload[] | undefined;
+}
+
+export interface ReportedWorkload extends CopyWorkload {
+  readonly allocationId: string;
 }
 
 export interface Peer {

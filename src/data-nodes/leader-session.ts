@@ -26,6 +26,7 @@ import { OrderDriver } from "./order-driver.js";
 import { Prober } from "./prober.js";
 import { fits } from "./shard-fate.js";
 import { ShardEvents } from "./shard-events.js";
+import { WorkloadTracker } from "./workload-tracker.js";
 import type { MissedChanges, ScannedState } from "./initial-scan.js";
 
 export interface SessionStats {
@@ -151,6 +152,7 @@ export class LeaderSession {
       heartbeatAgeMs: peerRecovery ? nowMs - tracker.heartbeatAtMs : undefined,
       hasSentHeartbeat: tracker.hasSentHeartbeat,
       connectionProblems: tracker.connectionProblems,
+      workload: this.#session.workloads.node(nodeId),
     };
   }
 
@@ -253,7 +255,8 @@ export class LeaderSession {
     });
     const trackers = new Map<string, NodeTracker>();
     const sizes = new ShardSizes(view, trackers);
-    const sources = { view, trackers, sizes, unfencedDelays };
+    const workloads = new WorkloadTracker(view, controlPlane);
+    const sources = { view, trackers, sizes, workloads, unfencedDelays };
     return {
       epoch,
       signal,
@@ -270,6 +273,7 @@ export class LeaderSession {
       agenda: new NodeAgenda(),
       readiness: new Readiness(),
       sizes,
+      workloads,
       figures: new ChangedStats(),
       leaderStats: (nowMs) => leaderStatsOf(sources, nowMs),
       fence,
@@ -353,6 +357,7 @@ export class LeaderSession {
       if (tracker.refusals.size > 0) this.#expireRefusals(tracker, nowMs);
     }
     this.#checks.tick(nowMs);
+    if (this.#session.workloads.isPlanDue(nowMs)) this.#allocator.noteChange(nowMs);
     this.#driver.tick(nowMs);
     this.#session.wake();
   }
@@ -406,6 +411,7 @@ export class LeaderSession {
       this.#driver.note(change, delta.after.version);
       this.#roster.note(change, delta.after.version);
       this.#checks.noteChange(change);
+      this.#session.workloads.noteChange(change);
     }
     this.#allocator.noteDelta(delta, nowMs);
     if (delta.changes.every(({ kind }) => kind === "index"))

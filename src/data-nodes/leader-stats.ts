@@ -5,12 +5,14 @@ import type { UnfencedNodeDelays } from "./initial-scan.js";
 import type { NodeTracker } from "./node-tracker.js";
 import type { HeldShards } from "./held-shards.js";
 import { limits } from "./limits.js";
+import type { WorkloadTracker } from "./workload-tracker.js";
 
 export interface LeaderStatsSources {
   readonly view: ClusterView;
   readonly trackers: ReadonlyMap<string, NodeTracker>;
   readonly unfencedDelays: UnfencedNodeDelays;
   readonly sizes: ShardSizes;
+  readonly workloads: WorkloadTracker;
 }
 
 /** Returns the data for placement decisions. Later changes of the inputs affect it. */
@@ -33,6 +35,7 @@ export function leaderStatsOf(sources: LeaderStatsSources, nowMs: number): Leade
     disk: (nodeId): DiskFigures | undefined => trackers.get(nodeId)?.disk,
     shardBytes: (key) => sizes.of(key),
     heat: (nodeId): NodeHeat | undefined => trackers.get(nodeId)?.heat,
+    workloads: sources.workloads.current(nowMs),
   };
 }
 

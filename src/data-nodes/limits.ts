@@ -63,6 +63,24 @@ export const limits = {
    */
   heatSpanMs: 300_000,
   heatKnownAfterMs: 60_000,
+  /** Minimum time between requests for the workloads of a node. */
+  workloadIntervalMs: 10_000,
+  /** Maximum number of reported workloads per second. With more, the interval grows. */
+  workloadsPerSecCountMax: 5_000,
+  workloadsPerNodeCountMax: 1_000,
+  workloadMsPerSecMax: 1_000_000,
+  /** Time over which a data node averages a workload. */
+  reportedWorkloadSpanMs: 60_000,
+  /** Workload below which a copy counts as idle, and minimum change that the planner receives. */
+  idleMsPerSec: 0.05,
+  workloadChangePercent: 3,
+  sentWorkloadsPerIterationCountMax: 2_000,
+  /** Time for which workloads affect placement after the last node was busy. */
+  workloadLastsMs: 3_600_000,
+  /** Interval of plans while they do. */
+  workloadPlanIntervalMs: 30_000,
+  /** After this time, a copy of a new shard counts a third as new. */
+  newCopyFadeMs: 3_600_000,
   /**
    * Minimum changes that affect a plan: disk usage in percent, CPU usage in percentage points, and
    * requests per second.

@@ -72,6 +72,8 @@ export class NodeTracker {
   wantsReport = true;
   nextProbeAtMs: number;
   askedAtMs: number = -Infinity;
+  /** Time from which a probe requests the workloads. */
+  workloadsAtMs: number = -Infinity;
   readonly recovering: Set<string> = new Set<string>();
   readonly growth: RecoveryGrowth = new RecoveryGrowth();
   pollAtMs: number = Infinity;

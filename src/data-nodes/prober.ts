@@ -164,7 +164,8 @@ export class Prober {
     this.#sign(tracker, { kind: "asked" }, tracker.askedAtMs);
     const { clusterUuid } = view.state;
     const leader = includeShards ? { clusterUuid, epoch: this.#session.epoch } : undefined;
-    const asked = { includeShards, leader };
+    const includeWorkloads = tracker.askedAtMs >= tracker.workloadsAtMs;
+    const asked = { includeShards, includeWorkloads, leader };
     const answer = await tracker.client.getNodeStats(asked, { deadlineMs, signal });
     if (signal.aborted || !this.#isCurrent(tracker)) return;
     const nowMs = clock.monotonicMs();
@@ -181,6 +182,11 @@ export class Prober {
       tracker.wantsReport = true;
       this.#sign(tracker, { kind: "stranger", reason: stranger }, nowMs);
       return;
+    }
+    if (includeWorkloads) {
+      const { workloads } = this.#session;
+      workloads.noteReport(tracker.nodeId, answer.value.workloads, nowMs);
+      tracker.workloadsAtMs = nowMs + workloads.nextIntervalMs();
     }
     this.#answered(tracker, answer.value, { includeShards, requestedAtVersion, nowMs });
   }

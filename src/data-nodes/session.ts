@@ -9,6 +9,7 @@ import type { NodeAgenda, NodeTracker, Readiness } from "./node-tracker.js";
 import type { ChangedStats, ShardSizes } from "./leader-stats.js";
 import type { LeadershipFence, Proposer } from "./leadership.js";
 import type { DataNodeClient, OrderOutcome } from "./data-node-calls.js";
+import type { WorkloadTracker } from "./workload-tracker.js";
 import type { Order } from "./data-node.js";
 import type { PlannerPort } from "../placement/balancer/planner-port.js";
 
@@ -29,6 +30,7 @@ export interface Session {
   readonly agenda: NodeAgenda<NodeTracker>;
   readonly readiness: Readiness;
   readonly sizes: ShardSizes;
+  readonly workloads: WorkloadTracker;
   /** Changed figures that the planner does not have yet. */
   readonly figures: ChangedStats;
   readonly leaderStats: (nowMs: number) => LeaderStats;

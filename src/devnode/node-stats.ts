@@ -10,6 +10,7 @@ import { status } from "@grpc/grpc-js";
 import type { Clock } from "../base/clock.js";
 import { countedBlockBytes } from "../base/files.js";
 import type { DataNodeStats } from "../net/protocol/gen/quidditch/data/DataNodeStats.js";
+import type { LoadReport } from "../net/protocol/gen/quidditch/data/LoadReport.js";
 import type { ShardInfo } from "../net/protocol/gen/quidditch/data/ShardInfo.js";
 import type { ShardStats } from "../net/protocol/gen/quidditch/data/ShardStats.js";
 import type { NodeStats } from "../net/protocol/gen/quidditch/master/NodeStats.js";
@@ -18,7 +19,7 @@ import type { ConnectionProblems } from "./connection-problems.js";
 import type { DiskSpace } from "./disk-space.js";
 import type { FaultGate } from "./faults.js";
 import type { FenceRecord } from "./fence.js";
-import { rateFadeMs } from "./limits.js";
+import { loadFadeMs, loadSpanMinMs, rateFadeMs, reportedLoadsCountMax } from "./limits.js";
 import type { Reporter } from "./reports.js";
 import type { ShardCopy } from "./shard-copy.js";
 import type { ShardRegistry } from "./shard-registry.js";
@@ -49,21 +50,54 @@ export class StatsCollector {
   readonly #startedMs: number;
   readonly #searches: RateMeter = new RateMeter();
   readonly #writes: RateMeter = new RateMeter();
+  readonly #times = new WeakMap<ShardCopy, CopyTimes>();
 
   constructor(deps: StatsDeps) {
     this.#deps = deps;
     this.#startedMs = deps.clock.monotonicMs();
   }
 
-  noteSearch(copy: ShardCopy): void {
+  timeSearch<T>(copy: ShardCopy, search: () => T): T {
+    const { clock } = this.#deps;
+    const startMs = clock.monotonicMs();
     copy.searchesCount += 1;
-    this.#searches.note(this.#deps.clock.monotonicMs());
+    this.#searches.note(startMs);
+    const found = search();
+    this.#timesOf(copy).searches.note(startMs, clock.monotonicMs());
+    return found;
   }
 
-  /** Counts a write of a document, from a client or from the primary. */
-  noteWrite(copy: ShardCopy): void {
+  /** Runs a write from a client or from the primary at once, and measures it until it is durable. */
+  timeWrite(copy: ShardCopy, write: () => Promise<void>): Promise<void> {
+    const { clock } = this.#deps;
+    const startMs = clock.monotonicMs();
     copy.writesCount += 1;
-    this.#writes.note(this.#deps.clock.monotonicMs());
+    this.#writes.note(startMs);
+    const durable = write();
+    const end = (): void => {
+      this.#timesOf(copy).writes.note(startMs, clock.monotonicMs());
+    };
+    durable.then(end, end);
+    return durable;
+  }
+
+  load(): LoadReport {
+    const nowMs = this.#deps.clock.monotonicMs();
+    const loads = this.#shown().flatMap((copy) => {
+      const times = this.#times.get(copy);
+      const search = times?.searches.msPerSec(nowMs) ?? 0;
+      const write = times?.writes.msPerSec(nowMs) ?? 0;
+      return search + write < idleMsPerSec ? [] : [{ record: copy.record, search, write }];
+    });
+    loads.sort((a, b) => b.search + b.write - a.search - a.write);
+    const copies = loads.slice(0, reportedLoadsCountMax).map(({ record, search, write }) => ({
+      index_name: record.indexName,
+      shard_id: record.shard,
+      allocation_id: record.allocationId,
+      search_ms_per_sec: search,
+      write_ms_per_sec: write,
+    }));
+    return { copies };
   }
 
   async heartbeat(): Promise<NodeStats> {
@@ -131,6 +165,7 @@ export class StatsCollector {
   /** Response to GetShardStats, and the entry of a shard in GetNodeStats. */
   shardStats(copy: ShardCopy): ShardStats {
     const { record } = this.#mustBeShown(copy);
+    const times = this.#times.get(copy);
     return {
       index_name: record.indexName,
       shard_id: record.shard,
@@ -138,7 +173,9 @@ export class StatsCollector {
       docs_count: copy.readable ? copy.documents.count : 0,
       size_bytes: this.#deps.disk.bytesOf(copy),
       search_queries_total: copy.searchesCount,
+      search_queries_time_millis: Math.round(times?.searches.totalMs ?? 0),
       indexing_total: copy.writesCount,
+      indexing_time_millis: Math.round(times?.writes.totalMs ?? 0),
       index_uuid: record.indexUuid,
       allocation_id: record.allocationId,
       primary_term: copy.filledTerm ?? record.primaryTerm,
@@ -168,6 +205,15 @@ export class StatsCollector {
       searchPerSec: faults.searchPerSec ?? this.#searches.perSecond(nowMs),
       indexingPerSec: faults.indexingPerSec ?? this.#writes.perSecond(nowMs),
     };
+  }
+
+  #timesOf(copy: ShardCopy): CopyTimes {
+    let times = this.#times.get(copy);
+    if (times === undefined) {
+      times = { searches: new TimeMeter(), writes: new TimeMeter() };
+      this.#times.set(copy, times);
+    }
+    return times;
   }
 
   #shown(): ShardCopy[] {
@@ -212,6 +258,40 @@ export class RateMeter {
 
   #faded(nowMs: number): number {
     return this.#weight * Math.exp(-Math.max(0, nowMs - this.#atMs) / rateFadeMs);
+  }
+}
+
+interface CopyTimes {
+  readonly searches: TimeMeter;
+  readonly writes: TimeMeter;
+}
+
+const idleMsPerSec = 0.01;
+
+/** Measures busy time, which fades like the events of a {@link RateMeter}. */
+export class TimeMeter {
+  totalMs = 0;
+  #weightMs = 0;
+  #firstMs: number | undefined;
+  #endMs = 0;
+
+  /** Overlapping times count once, because writes wait for the same sync. */
+  note(startMs: number, endMs: number): void {
+    this.#firstMs ??= startMs;
+    const busyMs = endMs - Math.max(startMs, this.#endMs);
+    this.totalMs += busyMs;
+    this.#weightMs = this.#faded(endMs) + busyMs;
+    this.#endMs = endMs;
+  }
+
+  msPerSec(nowMs: number): number {
+    const ageMs = Math.max(loadSpanMinMs, nowMs - (this.#firstMs ?? nowMs));
+    const spanMs = loadFadeMs * (1 - Math.exp(-ageMs / loadFadeMs));
+    return (this.#faded(nowMs) * 1000) / spanMs;
+  }
+
+  #faded(nowMs: number): number {
+    return this.#weightMs * Math.exp(-(nowMs - this.#endMs) / loadFadeMs);
   }
 }
 

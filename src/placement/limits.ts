@@ -12,6 +12,47 @@ export const limits = {
   hotCpuPercentMin: 90,
   /** Mean CPU usage up to which the nodes of an index count as calm. */
   calmCpuPercentMax: 70,
+  /** Workload from which a node is busy: half of a thread. Below it, no copy moves for load. */
+  busyMsPerSecMin: 500,
+  /** Workloads relative to the mean of a tier: copies leave a node above the first value. */
+  highWorkloadRatio: 1.2,
+  /** A node can receive busy copies up to this value. The gap keeps noise from causing moves. */
+  fairWorkloadRatio: 1.1,
+  /**
+   * Above this value, a node whose busy copies cannot move gives other copies away: those that have
+   * at least the second value as their part of its excess.
+   */
+  trimmedWorkloadRatio: 1.25,
+  trimmedCopyRatioMin: 0.05,
+  /** Above this value, a node may exchange copies with one that is busier until both have moved. */
+  urgentWorkloadRatio: 1.3,
+  /** Minimum by which the target of a move stays below the previous workload of its source. */
+  workloadGainRatioMin: 0.1,
+  /** A copy is busy from this part of the mean of a node, or from this part of a typical copy. */
+  busyCopyOfNodeRatio: 0.02,
+  busyCopyOfTypicalRatio: 0.1,
+  /**
+   * Weight of the expected workload of new shards. Measured workloads have the weight 1, because
+   * they often end when new indices take over.
+   */
+  newWorkloadWeight: 3,
+  expectedMsPerSecMin: 1,
+  /** Part of a high workload that the listed shards explain, and their maximum number. */
+  listedWorkloadRatio: 0.7,
+  listedBusyShardsCountMax: 5,
+  /** In a busy cluster: time after a move in which a shard is not rebalanced. */
+  movedShardRestMs: 3_600_000,
+  /** In a busy cluster: time in which a new index moves only for load, which is not known yet. */
+  newIndexRestMs: 600_000,
+  /** Limits of one search for moves for load: nodes, copies of each, and resulting moves. */
+  reliefNodesCountMax: 96,
+  reliefCopiesCountMax: 16,
+  reliefMovesCountMax: 128,
+  /** Its random trials: for each pair of copy and node, and in total. These take about 30 ms. */
+  reliefTrialsPerPairCount: 40,
+  reliefTrialsCountMax: 200_000,
+  /** Number of steps in which its temperature falls. */
+  reliefRoundsCount: 50,
   /** Maximum number of copies of an index that are placed by the entry that creates it. */
   copiesPlacedAtCreationCountMax: 200,
   /** Mean size of copies from which the planner also balances bytes. */
@@ -140,6 +181,7 @@ assert(
   limits.waitingMovesCountMax < limits.movesPerPlanCountMax,
   "waiting moves do not block a plan",
 );
+assert(limits.fairWorkloadRatio < limits.highWorkloadRatio, "a fair workload is not high");
 assert(limits.retryBaseMs < limits.retryMaxMs, "the delay grows");
 assert(limits.interimGrowthRatio > 1, "interim plans become rarer");
 assert(limits.unitsPerCheckCount <= limits.unitsPerSliceCount, "each slice checks the clock");

@@ -1,6 +1,7 @@
 /** ListDataNodes, ListShardFigures, ListRecoveries, ListIndices and ListMoves. */
 import { type ClusterView, shardKey } from "../../placement/view/cluster-view.js";
 import type { NodeFigures, ShardFigures } from "../../placement/view/leader-stats.js";
+import { causesOfHighWorkload } from "../../placement/rules/workload.js";
 import { MasterError } from "../../base/errors.js";
 import { sortedBy, sortedStrings } from "../../base/sorted.js";
 import { limits as stateLimits } from "../../state/limits.js";
@@ -77,14 +78,47 @@ export function listDataNodes(
     versions: Object.fromEntries(leaderQueries.versionCounts()),
   };
   function* parts(): Generator<ListDataNodesResponse, undefined> {
+    const means = meanWorkloads(view.dataNodes, leaderQueries);
     for (const node of page) {
-      yield { nodes: [toDataNode(node, view, leaderQueries.nodeFigures(node.nodeId))] };
+      const figures = leaderQueries.nodeFigures(node.nodeId);
+      const workload = workloadOf(figures, means.get(node.attributes.storageTier));
+      yield { nodes: [{ ...toDataNode(node, view, figures), ...workload }] };
     }
     yield ofAll;
     return undefined;
   }
   const { responseSerialize } = wire.AllocationAdmin.service.ListDataNodes;
   return encodedParts(parts(), responseSerialize, clock);
+}
+
+/** Returns the mean of the healthy nodes that report a workload, by tier. */
+function meanWorkloads(
+  nodes: readonly NodeRecord[],
+  queries: AllocationDeps["leaderQueries"],
+): ReadonlyMap<string, number> {
+  const tiers = new Map<string, { sum: number; count: number }>();
+  for (const { nodeId, status, attributes } of nodes) {
+    const workload = queries.nodeFigures(nodeId)?.workload;
+    if (workload === undefined || status !== "healthy") continue;
+    const { sum, count } = tiers.get(attributes.storageTier) ?? { sum: 0, count: 0 };
+    tiers.set(attributes.storageTier, { sum: sum + workload.msPerSec, count: count + 1 });
+  }
+  return new Map([...tiers].map(([tier, { sum, count }]) => [tier, sum / count]));
+}
+
+function workloadOf(figures: NodeFigures | undefined, mean: number | undefined): Partial<DataNode> {
+  const workload = figures?.workload;
+  if (workload === undefined || mean === undefined) return {};
+  return {
+    load_ms_per_sec: workload.msPerSec,
+    mean_load_ms_per_sec: mean,
+    busy_shards: causesOfHighWorkload(workload, mean).map((copy) => ({
+      index_name: copy.indexName,
+      shard_id: copy.shard,
+      search_ms_per_sec: copy.searchMsPerSec,
+      write_ms_per_sec: copy.writeMsPerSec,
+    })),
+  };
 }
 
 function toDataNode(

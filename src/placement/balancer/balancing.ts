@@ -17,6 +17,7 @@ import {
   stateOf,
   wantedAt,
 } from "./cells.js";
+import type { IndexRules } from "./compiled-rules.js";
 import type { IndexColumns } from "./index-columns.js";
 import { limits } from "../limits.js";
 import { crowding, gainMin } from "./objective.js";
@@ -30,6 +31,14 @@ type Stage = "to_average" | "fill" | "any";
 
 export function* planBalancing(draft: PlacementDraft): Generator<undefined, undefined> {
   const balancer = new Balancer(draft);
+  yield* runStages(balancer);
+  if (draft.workloads?.hasSparedCopies !== true) return undefined;
+  draft.workloads.sparesBusyCopies = false;
+  yield* runStages(balancer);
+  return undefined;
+}
+
+function* runStages(balancer: Balancer): Generator<undefined, undefined> {
   for (const which of ["placed", "all"] as const) {
     if (which === "all") yield* balancer.run({ which, stage: "to_average", isThrifty: true });
     for (let pass = 0; pass < limits.passesPerPlanCountMax; pass += 1) {
@@ -226,37 +235,23 @@ class Balancer {
   #movable(index: IndexColumns, which: Run["which"]): number[] {
     const found: number[] = [];
     const { stride } = index;
-    this.#draft.spent += index.cells.length / cellWidth;
+    const draft = this.#draft;
+    const rules = draft.indexRules;
+    const mayMove = which === "all" && draft.workloads?.isNew(index) !== true;
+    draft.spent += index.cells.length / cellWidth;
     for (let shard = 0; shard < index.shardsCount; shard += 1) {
       const begin = index.begin(shard);
-      const stands = which === "all" && this.#mayMove(index, shard);
+      const stands =
+        mayMove &&
+        mayMoveShard(draft, index, shard) &&
+        draft.workloads?.rests(index, shard) !== true;
       for (let at = begin; at < begin + stride; at += cellWidth) {
-        if (isPlacedByPlan(index.cells, at) || (stands && this.#mayMoveRole(index, at))) {
+        if (isPlacedByPlan(index.cells, at) || (stands && mayMoveRole(rules, index, at))) {
           found.push(at);
         }
       }
     }
     return found;
-  }
-
-  /** Returns true if all copies of the shard are started and none is moving. */
-  #mayMove(index: IndexColumns, shard: number): boolean {
-    if (!this.#draft.mayBalance || this.#draft.isSettled(index, shard)) return false;
-    if (index.extrasOf(shard).length > 0) return false;
-    const { cells, stride } = index;
-    const begin = index.begin(shard);
-    for (let at = begin; at < begin + stride; at += cellWidth) {
-      const state = stateOf(int(cells, at + flagsAt));
-      if (state !== cellStates.none && state !== cellStates.started) return false;
-    }
-    return true;
-  }
-
-  #mayMoveRole({ cells }: IndexColumns, at: number): boolean {
-    const flags = int(cells, at + flagsAt);
-    if (stateOf(flags) === cellStates.none) return false;
-    const { balancesPrimaries, balancesReplicas } = this.#draft.indexRules;
-    return (flags & cellBits.primary) !== 0 ? balancesPrimaries : balancesReplicas;
   }
 
   /**
@@ -286,6 +281,7 @@ class Balancer {
       gain -= tieBreak * size;
       if ((int(index.cells, at + flagsAt) & cellBits.primary) !== 0) gain -= tieBreak;
       if (gain <= best) continue;
+      if (draft.workloads?.overloads(index, at, target) === true) continue;
       if (!draft.isGoodTarget(at, target)) continue;
       best = gain;
       position = i;
@@ -293,6 +289,26 @@ class Balancer {
     if (position >= 0) return { position, gain: best };
     return isHopeless ? "hopeless" : "blocked";
   }
+}
+
+/** Returns true if all copies of the shard are started, and none is moving. */
+export function mayMoveShard(draft: PlacementDraft, index: IndexColumns, shard: number): boolean {
+  if (!draft.mayBalance || draft.isSettled(index, shard)) return false;
+  if (index.extrasOf(shard).length > 0) return false;
+  const { cells, stride } = index;
+  const begin = index.begin(shard);
+  for (let at = begin; at < begin + stride; at += cellWidth) {
+    const state = stateOf(int(cells, at + flagsAt));
+    if (state !== cellStates.none && state !== cellStates.started) return false;
+  }
+  return true;
+}
+
+/** Returns true if the cell has a copy that the settings allow to rebalance. */
+export function mayMoveRole(rules: IndexRules, { cells }: IndexColumns, at: number): boolean {
+  const flags = int(cells, at + flagsAt);
+  if (stateOf(flags) === cellStates.none) return false;
+  return (flags & cellBits.primary) !== 0 ? rules.balancesPrimaries : rules.balancesReplicas;
 }
 
 /** Returns true if the plan has chosen the node of the copy, so that another node costs nothing. */

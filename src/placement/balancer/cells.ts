@@ -154,6 +154,7 @@ export interface PackedIndex {
   readonly kind: "packedIndex";
   readonly name: string;
   readonly uuid: string;
+  readonly createdAtMs: number;
   readonly settings: IndexSettings;
   readonly shardsCount: number;
   /** Cells per shard. Unused cells are empty. */
@@ -215,7 +216,7 @@ export class Packer {
     return item;
   }
 
-  #packIndex({ name, uuid, settings, shards }: IndexRecord): PackedIndex {
+  #packIndex({ name, uuid, createdAtMs, settings, shards }: IndexRecord): PackedIndex {
     let width = 1 + settings.numberOfReplicas;
     for (const shard of shards) width = Math.max(width, cellsCount(shard));
     const cells = new Int32Array(shards.length * width * cellWidth);
@@ -224,6 +225,7 @@ export class Packer {
       kind: "packedIndex",
       name,
       uuid,
+      createdAtMs,
       settings,
       width,
       cells,

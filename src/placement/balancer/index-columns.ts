@@ -1,6 +1,8 @@
 /** An index in the planner: its cells, and its copies per node. */
 import { assert } from "../../base/assert.js";
-import type { IndexSettings } from "../../state/model.js";
+import type { IndexSettings, MoveRecord } from "../../state/model.js";
+import { limits } from "../limits.js";
+import type { ShardWorkload } from "../view/leader-stats.js";
 import {
   cellBits,
   cellStates,
@@ -16,16 +18,22 @@ import {
   wantedAt,
 } from "./cells.js";
 
+type RecentMove = Pick<MoveRecord, "shard" | "toNode" | "atMs">;
+
 /** An index as cells. {@link Model} counts them. */
 export class IndexColumns {
   readonly name: string;
   readonly uuid: string;
+  readonly createdAtMs: number;
   readonly nameHash: number;
   readonly settings: IndexSettings;
   readonly shardsCount: number;
   #width: number;
   #cells: Int32Array;
   #sizes: Float64Array | undefined;
+  /** Two per shard: of a replica, then of the primary. */
+  #workloads: Float64Array | undefined;
+  #moves: Map<number, readonly RecentMove[]> | undefined;
   readonly #extras = new Map<number, readonly Extra[]>();
   /** Times since which copies wait for their node, by {@link waitKey}. */
   readonly #waitingSinceMs = new Map<number, number>();
@@ -48,6 +56,7 @@ export class IndexColumns {
     assert(cells.length === shardsCount * width * cellWidth, "each shard has its cells");
     this.name = name;
     this.uuid = uuid;
+    this.createdAtMs = packed.createdAtMs;
     let hash = 0;
     for (let i = 0; i < name.length; i += 1) hash = (Math.imul(hash, 31) + name.charCodeAt(i)) | 0;
     this.nameHash = hash;
@@ -100,10 +109,46 @@ export class IndexColumns {
     this.#sizes[shard] = bytes;
   }
 
-  /** Copies the sizes, waits and rejections of an earlier version of the index. */
+  get hasWorkloads(): boolean {
+    return this.#workloads !== undefined;
+  }
+
+  /** Returns the workload of a copy with these flags. */
+  workloadOf(shard: number, flags: number): number {
+    if (this.#workloads === undefined) return 0;
+    return num(this.#workloads, 2 * shard + ((flags & cellBits.primary) === 0 ? 0 : 1));
+  }
+
+  setWorkload(shard: number, workload: ShardWorkload | undefined): void {
+    this.#workloads ??= new Float64Array(2 * this.shardsCount);
+    this.#workloads.set([workload?.replica ?? 0, workload?.primary ?? 0], 2 * shard);
+  }
+
+  /**
+   * Returns the end of the last move of a copy of the shard, to this node or to any. The time is
+   * that of the cluster state.
+   */
+  movedAtMs(shard: number, toNode?: string): number {
+    let lastMs = -Infinity;
+    for (const move of this.#moves?.get(shard) ?? []) {
+      if (move.toNode === (toNode ?? move.toNode)) lastMs = Math.max(lastMs, move.atMs);
+    }
+    return lastMs;
+  }
+
+  noteMove(move: RecentMove): void {
+    this.#moves ??= new Map();
+    const sinceMs = move.atMs - limits.movedShardRestMs;
+    const recent = this.#moves.get(move.shard)?.filter(({ atMs }) => atMs > sinceMs) ?? [];
+    this.#moves.set(move.shard, [...recent, move]);
+  }
+
+  /** Copies the figures, waits and rejections of an earlier version of the index. */
   inherit(older: IndexColumns): void {
     if (older.uuid !== this.uuid) return;
     this.#sizes = older.#sizes;
+    this.#workloads = older.#workloads;
+    this.#moves = older.#moves;
     for (const [key, sinceMs] of older.#waitingSinceMs) this.#waitingSinceMs.set(key, sinceMs);
     for (const key of older.#refusals) this.#refusals.add(key);
   }

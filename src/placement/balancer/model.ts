@@ -96,6 +96,14 @@ export class Model {
       case "bytes":
         this.#takeBytes(item.indexName, item.shard, item.bytes);
         return;
+      case "workload":
+        this.#takeWorkload(item);
+        return;
+      case "moved": {
+        const index = this.#indices.get(item.indexName);
+        if (index?.uuid === item.indexUuid) index.noteMove(item);
+        return;
+      }
       case "refusal": {
         const index = this.#indices.get(item.indexName);
         index?.setRefused(item.shard, this.nodes.numberOf(item.nodeId), item.isRefused);
@@ -207,6 +215,27 @@ export class Model {
     this.#countShard(index, shard, 1);
   }
 
+  #takeWorkload({ indexName, shard, workload }: Extract<PackedItem, { kind: "workload" }>): void {
+    const index = this.#indices.get(indexName);
+    if (index === undefined || shard >= index.shardsCount) return;
+    this.#countWorkloads(index, shard, -1);
+    index.setWorkload(shard, workload);
+    this.#countWorkloads(index, shard, 1);
+  }
+
+  #countWorkloads(index: IndexColumns, shard: number, sign: 1 | -1): void {
+    if (!index.hasWorkloads) return;
+    const { cells, stride } = index;
+    const { workloads } = this.nodes;
+    const begin = index.begin(shard);
+    for (let at = begin; at < begin + stride; at += cellWidth) {
+      const flags = int(cells, at + flagsAt);
+      const home = int(cells, at + homeAt);
+      if (stateOf(flags) === cellStates.none || home < 0) continue;
+      workloads[home] = (workloads[home] ?? 0) + sign * index.workloadOf(shard, flags);
+    }
+  }
+
   #countIndex(index: IndexColumns, sign: 1 | -1): void {
     for (let shard = 0; shard < index.shardsCount; shard += 1) this.#countShard(index, shard, sign);
   }
@@ -223,6 +252,7 @@ export class Model {
       }
     }
     index.setUnassigned(shard, index.unassignedCount > unassignedCount);
+    this.#countWorkloads(index, shard, sign);
     const { held, leavingBytes } = this.nodes;
     for (const extra of index.extrasOf(shard)) {
       if (extra.kind === "failed") continue;
@@ -310,6 +340,8 @@ class NodeColumns {
   primaries: Int32Array<ArrayBuffer> = new Int32Array(firstCapacity);
   /** Bytes of `copies`. */
   bytes: Float64Array<ArrayBuffer> = new Float64Array(firstCapacity);
+  /** Workload of `copies`. */
+  workloads: Float64Array<ArrayBuffer> = new Float64Array(firstCapacity);
   /** Bytes of copies that are arriving, and of those that are leaving. */
   arrivingBytes: Float64Array<ArrayBuffer> = new Float64Array(firstCapacity);
   leavingBytes: Float64Array<ArrayBuffer> = new Float64Array(firstCapacity);
@@ -346,6 +378,7 @@ class NodeColumns {
     this.held = grownInts(this.held, capacity);
     this.primaries = grownInts(this.primaries, capacity);
     this.bytes = grownNumbers(this.bytes, capacity);
+    this.workloads = grownNumbers(this.workloads, capacity);
     this.arrivingBytes = grownNumbers(this.arrivingBytes, capacity);
     this.leavingBytes = grownNumbers(this.leavingBytes, capacity);
   }

@@ -33,6 +33,35 @@ export const gainMin = 1.5;
  */
 export const notPreferredCost = 1e15;
 
+/** Cost per ms/s that a busy copy brings a node above a fair workload. Outweighs the sum. */
+export const overloadCost = 1e6;
+
+/**
+ * A copy counts this much on its new node. Otherwise, a shard that is too busy for any node would
+ * move again and again to the one with the lowest other workload.
+ */
+export const arrivalRatio = 1.05;
+
+/** Excess over a fair workload from which a move for load is worth its cost, and its increase for new figures. */
+const worthwhileExcess = 0.09;
+const doubtfulExcess = 0.3;
+/** The same if another copy of the shard has moved recently. */
+const secondExcess = 0.17;
+
+/**
+ * Cost of a move for load, in the separate sum of relieving.ts. Its unit is the mean workload of a
+ * tier. A large copy costs more.
+ */
+export function workloadMoveCost(
+  workload: number,
+  size: number,
+  { doubt, isSecond }: { readonly doubt: number; readonly isSecond: boolean },
+): number {
+  const excess = (isSecond ? secondExcess : worthwhileExcess) + doubt * doubtfulExcess;
+  const gain = excess * Math.min(excess, 2 * workload);
+  return gain * (0.75 + 0.25 * Math.min(2, size));
+}
+
 /** Cost if a copy of `size` arrives at a node that has `copies` with the total size `load`. */
 export function arrivalCost(copies: number, load: number, size: number): number {
   return 2 * copies + 1 + byteWeight * size * (2 * load + size);

@@ -1,6 +1,7 @@
 /**
  * The plan while it is being made: the steps so far, and the cluster as these steps leave it. The
- * phases of the plan (placing.ts, leaving.ts, swapping.ts, balancing.ts) decide which copies move.
+ * phases of the plan (placing.ts, leaving.ts, swapping.ts, relieving.ts, balancing.ts) decide which
+ * copies move.
  */
 import { assert } from "../../base/assert.js";
 import { limits } from "../limits.js";
@@ -43,6 +44,8 @@ import {
   heatArrivalCost,
   notPreferredCost,
 } from "./objective.js";
+import type { PlanRequest } from "./planner-port.js";
+import { WorkloadDraft } from "./workload-draft.js";
 
 /** A move of an assigned copy. Its cell contains the target node. */
 export interface Relocation {
@@ -51,9 +54,12 @@ export interface Relocation {
   readonly slot: number;
   readonly at: number;
   readonly from: number;
-  readonly cause: "must_leave" | "balance";
+  readonly cause: "must_leave" | "load" | "balance";
   readonly bytes: number;
-  /** For `balance`, the gain of the move. For `must_leave`, the number of other active copies. */
+  /**
+   * For `balance`, the gain of the move. For `must_leave`, the number of other active copies. For
+   * `load`, the relative workload of the busiest node that it helps.
+   */
   readonly rank: number;
 }
 
@@ -87,6 +93,8 @@ export class PlacementDraft {
   readonly placedPrimaries: Placed[] = [];
   readonly placedReplicas: Placed[] = [];
   readonly disks: DiskBounds;
+  /** Undefined if the plan ignores workloads. */
+  readonly workloads: WorkloadDraft | undefined;
   /** Sums per node after the steps so far; see {@link Model.nodes}. */
   readonly copies: Int32Array;
   readonly primaries: Int32Array;
@@ -121,7 +129,7 @@ export class PlacementDraft {
   readonly #floors = new Map<Int32Array, number>();
   #floorsSize = 0;
 
-  constructor(model: Model, rules: CompiledRules, nowMs: number) {
+  constructor(model: Model, rules: CompiledRules, { nowMs, workload }: PlanRequest) {
     this.model = model;
     this.rules = rules;
     this.nowMs = nowMs;
@@ -148,6 +156,7 @@ export class PlacementDraft {
     this.here = this.#spread.copies.of;
     this.primariesHere = this.#spread.primaries.of;
     this.disks = diskBounds(model, rules);
+    this.workloads = workload && new WorkloadDraft(model, rules, workload);
   }
 
   get index(): IndexColumns {
@@ -276,6 +285,7 @@ export class PlacementDraft {
       if (nodeCost < least) least = nodeCost;
       let cost = nodeCost + crowding(int(this.here, target), this.#share);
       if (cost >= best) continue;
+      cost += this.workloads?.arrivalCost(index, at, target) ?? 0;
       if (this.#isNotPreferred(shard, target)) cost += notPreferredCost;
       if (cost >= best || !this.mayCome(at, target)) continue;
       best = cost;
@@ -333,6 +343,7 @@ export class PlacementDraft {
       // A copy occupies the node that it is on until it has moved.
       if (from !== int(cells, at + homeAt)) this.#occupy(from, -1, index.bytesOf(shard));
     }
+    this.workloads?.move(index, at, node);
     cells[at + wantedAt] = node;
     this.#add(node, 1, size, isPrimary);
     if (node !== int(cells, at + homeAt)) this.#occupy(node, 1, index.bytesOf(shard));
@@ -357,6 +368,7 @@ export class PlacementDraft {
     assert(!this.isSettled(index, shard), "a shard takes one step");
     const to = int(index.cells, at + homeAt);
     this.movePrimary(giver, to);
+    this.workloads?.handOver(index, shard, giver, to);
     this.settle(index, shard);
     this.swaps.push({ index, shard, slot: int(index.cells, at + slotAt), from: giver, to });
   }
@@ -444,6 +456,11 @@ export class PlacementDraft {
     for (const extra of this.index.extrasOf(shard)) {
       if (extra.kind === "failed" && extra.node === node) return true;
     }
+    return this.lacksCpu(node);
+  }
+
+  /** Returns true if the CPU of the node is busy, unlike those of most nodes for the index. */
+  lacksCpu(node: number): boolean {
     return this.#areNodesCalm && isBusy(this.model.nodes.entries[node]?.heat);
   }
 

@@ -8,12 +8,18 @@ import type { StateDelta } from "../../state/changes.js";
 import type {
   ClusterState,
   IndexRecord,
+  MoveRecord,
   NodeIntent,
   NodeRecord,
   ShardRecord,
   Tombstone,
 } from "../../state/model.js";
-import type { DiskFigures, NodeHeat } from "../view/leader-stats.js";
+import type {
+  DiskFigures,
+  NodeHeat,
+  ShardWorkload,
+  WorkloadSummary,
+} from "../view/leader-stats.js";
 
 /** A change of the planner's data. It replaces earlier values of the same object. */
 export type FeedItem =
@@ -53,6 +59,18 @@ export type FeedItem =
       readonly shard: number;
       readonly bytes: number;
     }
+  | {
+      readonly kind: "workload";
+      readonly indexName: string;
+      readonly shard: number;
+      /** Undefined if all copies are idle. */
+      readonly workload: ShardWorkload | undefined;
+    }
+  /** A move of a copy has ended. */
+  | ({ readonly kind: "moved" } & Pick<
+      MoveRecord,
+      "indexName" | "indexUuid" | "shard" | "toNode" | "atMs"
+    >)
   /** The node has rejected the shard, or may receive it again. */
   | {
       readonly kind: "refusal";
@@ -75,12 +93,14 @@ export interface DesiredMove {
   readonly fromNode: string;
   readonly toNode: string;
   readonly kind: "relocate" | "swap" | "place";
-  readonly cause: "must_leave" | "balance" | "place";
+  readonly cause: "must_leave" | "load" | "balance" | "place";
 }
 
 export interface PlanRequest {
   /** Time on the leader's monotonic clock, for waits of copies. */
   readonly nowMs: number;
+  /** Without it, the plan ignores workloads and earlier moves. */
+  readonly workload?: WorkloadSummary | undefined;
 }
 
 /** A plan, or the part of it that is complete. */
@@ -119,7 +139,12 @@ export function* feedOfState(state: ClusterState, nowMs: number): Generator<Feed
     yield { kind: "tombstone", indexUuid: tombstone.indexUuid, tombstone };
   }
   for (const index of state.indices.sortedValues()) yield { kind: "index", index };
+  for (const move of state.moves.values()) if (move.event === "moved") yield movedItem(move);
   return undefined;
+}
+
+function movedItem({ indexName, indexUuid, shard, toNode, atMs }: MoveRecord): FeedItem {
+  return { kind: "moved", indexName, indexUuid, shard, toNode, atMs };
 }
 
 export function feedOfDelta(delta: StateDelta, nowMs: number): FeedItem[] {
@@ -130,7 +155,9 @@ export function feedOfDelta(delta: StateDelta, nowMs: number): FeedItem[] {
       case "backups":
       case "token":
       case "template":
+        break;
       case "move":
+        if (change.after.event === "moved") items.push(movedItem(change.after));
         break;
       case "settings":
         items.push({ kind: "settings", settings: delta.after.settings });

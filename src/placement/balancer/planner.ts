@@ -24,6 +24,7 @@ import { Model } from "./model.js";
 import { planPlacing } from "./placing.js";
 import { CompiledRules } from "./compiled-rules.js";
 import { type Placed, type Relocation, PlacementDraft } from "./placement-draft.js";
+import { planRelieving } from "./relieving.js";
 import { planSwapping } from "./swapping.js";
 
 /**
@@ -55,7 +56,7 @@ export class Planner {
     this.#model.apply(packed);
   }
 
-  begin({ nowMs }: PlanRequest): void {
+  begin(request: PlanRequest): void {
     this.#end();
     const model = this.#model;
     if (this.#rulesEra !== model.topologyEra || this.#rules?.nodesCount !== model.nodes.count) {
@@ -63,7 +64,7 @@ export class Planner {
       this.#rulesEra = model.topologyEra;
       for (const index of model.indices) index.needsCheck = true;
     }
-    this.#draft = new PlacementDraft(model, this.#rules, nowMs);
+    this.#draft = new PlacementDraft(model, this.#rules, request);
     this.#phases = allPhases(this.#draft);
     this.#planNo += 1;
     this.#isFinal = false;
@@ -120,6 +121,7 @@ export class Planner {
     for (const index of this.#model.indices) index.needsCheck = false;
     for (const { index } of draft.relocations) index.needsCheck = true;
     for (const { index } of draft.swaps) index.needsCheck = true;
+    for (const index of draft.workloads?.postponed ?? []) index.needsCheck = true;
   }
 
   /** Removes the steps of the plan from the data. */
@@ -150,6 +152,7 @@ function* allPhases(draft: PlacementDraft): Generator<undefined, undefined> {
   yield* planPlacing(draft);
   yield* planLeaving(draft);
   yield* planSwapping(draft);
+  yield* planRelieving(draft);
   yield* planBalancing(draft);
   return undefined;
 }
@@ -167,6 +170,10 @@ function movesOf(draft: PlacementDraft): DesiredMove[] {
     const nodes = { fromNode: idOf(draft, from), toNode: idOf(draft, to) };
     listed.push({ indexName: index.name, shard, slot, ...nodes, kind: "swap", cause: "balance" });
   }
+  const forLoad = relocations
+    .filter(({ cause }) => cause === "load")
+    .sort((a, b) => b.rank - a.rank);
+  for (const move of forLoad) listed.push(relocationOf(draft, move));
   for (const move of inTurns(balance).slice(0, countMax)) listed.push(relocationOf(draft, move));
   return listed;
 }

@@ -223,6 +223,8 @@ function isHeir(draft: PlacementDraft, cells: Int32Array, at: number): boolean {
   const flags = int(cells, at + flagsAt);
   if ((flags & cellBits.inSync) === 0 || (flags & cellBits.primary) !== 0) return false;
   const home = int(cells, at + homeAt);
+  if (draft.workloads?.roleOverloads(draft.index, draft.index.shardOf(at), home) === true)
+    return false;
   return int(draft.rules.tierOf, home) >= 0 && bits(draft.indexRules.mustLeave, home) === 0;
 }
 

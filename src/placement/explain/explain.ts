@@ -21,6 +21,7 @@ import {
   type Decision,
   type NodeQuestion,
 } from "../rules/decision.js";
+import { decideRest } from "../rules/workload.js";
 import type { LeaderStats, NodeHeat } from "../view/leader-stats.js";
 import { copyCost, copyGain, Loads } from "../view/loads.js";
 import { bestOf, findPlace } from "../placing/placement.js";
@@ -84,7 +85,7 @@ export type NextStep =
   | { readonly kind: "stay"; readonly why: Decision }
   | {
       readonly kind: "move";
-      readonly cause: "must_leave" | "balance";
+      readonly cause: "must_leave" | "load" | "balance";
       readonly nodeId: string;
       readonly why: Decision;
     };
@@ -176,7 +177,8 @@ export function nextStep(question: CopyQuestion): NextStep {
     case "STARTED": {
       const remain = remainOf(question);
       if (remain?.verdict === "no") return leaveStep(question, remain);
-      return { kind: "stay", why: decideRebalance(question) };
+      const rest = decideRest(question);
+      return { kind: "stay", why: rest === yes ? decideRebalance(question) : rest };
     }
   }
 }
@@ -235,7 +237,8 @@ function leaveStep(question: CopyQuestion, remain: Decision): NextStep {
 function withPlan(step: NextStep, planned: NextStep | undefined): NextStep {
   if (planned?.kind !== "move") return step;
   if (step.kind === "move") return { ...step, nodeId: planned.nodeId };
-  return step.kind === "stay" ? { ...planned, why: step.why } : step;
+  if (step.kind !== "stay") return step;
+  return step.why.code === "moved_recently" ? planned : { ...planned, why: step.why };
 }
 
 /** Returns the move of the plan for a started copy, if any. */

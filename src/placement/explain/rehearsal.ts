@@ -8,8 +8,9 @@ import type { Assignment } from "../../state/commands/shard-assign.js";
 import { isActive, primaryOf, type ShardCopy, type ShardRecord } from "../../state/model.js";
 import { shardKey, type ClusterView, type ShardPlace } from "../view/cluster-view.js";
 import { decideRemain } from "../rules/decider.js";
+import { supposedNodePrefix } from "./changes.js";
 import { nextStep } from "./explain.js";
-import type { LeaderStats } from "../view/leader-stats.js";
+import type { LeaderStats, WorkloadSummary } from "../view/leader-stats.js";
 import { limits } from "../limits.js";
 import { Loads } from "../view/loads.js";
 import { DesiredMoves } from "../placing/moves.js";
@@ -86,9 +87,20 @@ export class Rehearsal {
   #search(planner: MovePlanner): PlanResult {
     const { view, leaderStats } = this.simulation;
     planner.feed([...feedOfState(view.state, 0), ...this.#figures()]);
-    planner.begin({ nowMs: leaderStats.nowMs });
+    planner.begin({ nowMs: leaderStats.nowMs, workload: this.#workload() });
     while (planner.step(limits.searchUnitsPerStepCountMax) === "more");
     return planner.result();
+  }
+
+  /** Hypothetical nodes count as reporting their workloads. */
+  #workload(): WorkloadSummary | undefined {
+    const { view, leaderStats } = this.simulation;
+    const summary = leaderStats.workloads?.summary;
+    if (summary === undefined) return undefined;
+    const added = view.dataNodes
+      .map(({ nodeId }) => nodeId)
+      .filter((id) => id.startsWith(supposedNodePrefix));
+    return { ...summary, nodeIds: [...summary.nodeIds, ...added] };
   }
 
   #figures(): FeedItem[] {
@@ -101,8 +113,12 @@ export class Rehearsal {
     }
     for (const index of view.state.indices.values()) {
       for (const { number: shard } of index.shards) {
-        const bytes = leaderStats.shardBytes(shardKey(index.name, shard));
-        if (bytes > 0) items.push({ kind: "bytes", indexName: index.name, shard, bytes });
+        const indexName = index.name;
+        const key = shardKey(indexName, shard);
+        const bytes = leaderStats.shardBytes(key);
+        if (bytes > 0) items.push({ kind: "bytes", indexName, shard, bytes });
+        const workload = leaderStats.workloads?.ofShard(key);
+        if (workload !== undefined) items.push({ kind: "workload", indexName, shard, workload });
       }
     }
     return items;

@@ -164,5 +164,6 @@ function supposedLeaderStats(
     disk: (nodeId) => supposed.disks.get(nodeId) ?? known.disk(nodeId),
     shardBytes: (key) => known.shardBytes(key),
     heat: (nodeId) => known.heat(nodeId),
+    workloads: known.workloads,
   };
 }

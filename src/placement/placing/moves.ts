@@ -7,6 +7,7 @@ import { hasCapability, type NodeRecord, type ShardCopy } from "../../state/mode
 import { shardKey } from "../view/cluster-view.js";
 import { decideBalance, decideNode, decideRebalance, decideRemain } from "../rules/decider.js";
 import type { CopyQuestion, CopyRef } from "../rules/decision.js";
+import { decideRest } from "../rules/workload.js";
 import { limits } from "../limits.js";
 import type { DesiredMove, PlanResult } from "../balancer/planner-port.js";
 import type { PlannedAssignment, PlanScope } from "./unassigned.js";
@@ -109,7 +110,10 @@ export class DesiredMoves {
       if (move?.kind !== "place" || !view.state.nodes.has(move.toNode)) continue;
       const { slot, toNode: nodeId } = move;
       const key = shardKey(move.indexName, move.shard);
-      const copy = view.place(key)?.shard.copies.find((one) => one.slot === slot);
+      const shard = view.place(key)?.shard;
+      // The planner does not know the expected workload of new shards.
+      if (shard?.everStarted === false && scope.leaderStats.workloads !== undefined) continue;
+      const copy = shard?.copies.find((one) => one.slot === slot);
       if (copy?.state !== "UNASSIGNED" || view.reserved.of(key, slot) !== undefined) continue;
       if (loads.holds(nodeId, key) || view.reserved.isMeantFor(key, nodeId)) continue;
       loads.reserve({ key, slot, nodeId });
@@ -191,18 +195,21 @@ export class DesiredMoves {
     const mustLeave = remain.verdict === "no";
     const objection = mustLeave ? undefined : this.#objectionToBalance(asked, move);
     if (objection !== undefined) return objection;
-    const { verdict } = (mustLeave ? decideNode : decideBalance)({ ...asked, node: to });
+    const { verdict, code } = (mustLeave ? decideNode : decideBalance)({ ...asked, node: to });
     if (verdict === "throttle") return "wait";
-    if (verdict === "no" || (verdict === "not_preferred" && !mustLeave)) return "refused";
+    const isForLoad = move.cause === "load";
+    const isNeeded = mustLeave || (isForLoad && code === "index_spread");
+    if (verdict === "no" || (verdict === "not_preferred" && !isNeeded)) return "refused";
     if (!mustLeave) this.#remember(asked, to.nodeId);
-    const reason = mustLeave ? remain.text : "copies spread evenly";
+    const reason = mustLeave ? remain.text : `${isForLoad ? "load" : "copies"} spread evenly`;
     return { reason, plan: this.#planId, ...relocate(scope, asked, to.nodeId) };
   }
 
   /** Returns a result other than a move if the copy should stay on its node. */
   #objectionToBalance(asked: CopyQuestion, move: DesiredMove): Judgement | undefined {
     if (move.cause === "must_leave" || this.#restsHere(asked)) return "dropped";
-    if (this.#isOutdated(asked) && !improves(asked, move)) return "dropped";
+    const rest = decideRest(asked, move.cause === "load" ? move.fromNode : undefined);
+    if (rest.verdict === "no" || this.#isUseless(asked, move)) return "dropped";
     if (asked.view.awaitsNodes(asked.leaderStats.nowMs)) return "wait_all";
     const { verdict } = decideRebalance(asked);
     if (verdict === "throttle") return "wait_all";
@@ -236,10 +243,12 @@ export class DesiredMoves {
     };
   }
 
-  /** True if nodes, settings or indices have changed since the plan. */
-  #isOutdated({ view }: CopyQuestion): boolean {
-    const { topologyNo, indicesNo } = this.#basis;
-    return topologyNo !== view.topologyNo || indicesNo !== view.indicesNo;
+  /** True if nodes, settings or indices have changed since the plan, so that the move may not help. */
+  #isUseless(asked: CopyQuestion, move: DesiredMove): boolean {
+    const { topologyNo, indicesNo } = asked.view;
+    const hasSameNodes = topologyNo === this.#basis.topologyNo;
+    if (move.cause === "load") return !hasSameNodes;
+    return !(hasSameNodes && indicesNo === this.#basis.indicesNo) && !improves(asked, move);
   }
 
   #restsHere({ view, key, copy, leaderStats }: CopyQuestion): boolean {

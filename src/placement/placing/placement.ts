@@ -8,6 +8,7 @@ import { hasCapability, type NodeRecord } from "../../state/model.js";
 import { decideCopy, decideNode } from "../rules/decider.js";
 import { eligibleNodes } from "../rules/node-selection.js";
 import type { CopyQuestion, Decision } from "../rules/decision.js";
+import { type Overload, overloadFor } from "../rules/workload.js";
 import { limits } from "../limits.js";
 import { copyCost, primaryCost } from "../view/loads.js";
 import type { ShardPlace } from "../view/cluster-view.js";
@@ -61,10 +62,17 @@ export function bestOf(question: CopyQuestion, effort?: Effort): PlaceFound {
   const { view, loads } = question;
   const { nodes } = eligibleNodes(question);
   const order = loads.orderOf(nodes);
-  const search: NodeSearch = { question, effort, spare: undefined, objection: undefined };
+  const overload = overloadFor(question);
+  const search: NodeSearch = { question, effort, overload, spare: undefined, objection: undefined };
   const few = limits.candidatesCountMax;
   const found =
-    searchAmong(search, order.slice(0, few)) ?? searchAmong(search, order.slice(few, nodes.length));
+    overload === undefined
+      ? (searchAmong(search, order.slice(0, few)) ??
+        searchAmong(search, order.slice(few, nodes.length)))
+      : (searchAmong(
+          search,
+          order.first(few, (node) => overload(node) === 0),
+        ) ?? searchAmong(search, nodes));
   if (found !== undefined) return found;
   if (search.spare !== undefined) return { kind: "place", node: search.spare };
   if (effort === undefined) {
@@ -78,6 +86,7 @@ export function bestOf(question: CopyQuestion, effort?: Effort): PlaceFound {
 interface NodeSearch {
   readonly question: CopyQuestion;
   readonly effort: Effort | undefined;
+  readonly overload: Overload | undefined;
   /** Node that the rules allow but do not prefer. */
   spare: NodeRecord | undefined;
   objection: Decision | undefined;
@@ -90,7 +99,7 @@ interface NodeSearch {
 function searchAmong(search: NodeSearch, nodes: readonly NodeRecord[]): PlaceFound | undefined {
   const { question, effort } = search;
   if (effort !== undefined) effort.units += nodes.length / limits.costsPerUnitCount;
-  const byCost = nodes.map((node) => ({ node, cost: costOf(question, node) }));
+  const byCost = nodes.map((node) => ({ node, cost: costOf(search, node) }));
   byCost.sort((a, b) => compareCosts(a.cost, b.cost) || byId(a.node, b.node));
   for (const { node } of byCost) {
     if (effort !== undefined) effort.units += 1;
@@ -137,14 +146,14 @@ function reservedNode({ view, key, copy }: CopyQuestion): NodeRecord | undefined
 }
 
 /** Compared from left to right. */
-type Cost = readonly [avoided: number, copies: number, role: number];
+type Cost = readonly [avoided: number, overload: number, copies: number, role: number];
 
-function costOf(question: CopyQuestion, node: NodeRecord): Cost {
+function costOf({ question, overload }: NodeSearch, node: NodeRecord): Cost {
   const { copy, loads, index } = question;
   const copies = copyCost(loads, node.nodeId, index.name);
   const primaries = primaryCost(loads, node.nodeId, index.name);
   const byRole = copy.role === "primary" ? primaries : -primaries;
-  return [avoidance(question, node), copies, byRole];
+  return [avoidance(question, node), overload?.(node) ?? 0, copies, byRole];
 }
 
 /**
@@ -161,7 +170,7 @@ function avoidance({ copy, view, key }: CopyQuestion, { nodeId }: NodeRecord): n
 }
 
 function compareCosts(a: Cost, b: Cost): number {
-  return a[0] - b[0] || a[1] - b[1] || a[2] - b[2];
+  return a[0] - b[0] || a[1] - b[1] || a[2] - b[2] || a[3] - b[3];
 }
 
 function byId(a: NodeRecord, b: NodeRecord): number {
@@ -254,15 +263,16 @@ function exchangePlaces(
 ): void {
   const { view, loads, index } = question;
   const better = takenByOwnShard(question, nodeId);
-  if (better === undefined) return;
+  const node = view.state.nodes.get(better ?? "");
+  if (better === undefined || node === undefined) return;
+  if ((overloadFor(question)?.(node) ?? 0) > 0) return;
   let left = limits.exchangesCountMax;
   for (const [key, slot] of view.reserved.ofIndexOn(nodeId, index.name)) {
     if (left === 0) return;
     left -= 1;
     const place = placeOf(key);
     const copy = place?.shard.copies.find((one) => one.slot === slot);
-    const node = view.state.nodes.get(better);
-    if (place === undefined || copy === undefined || node === undefined) continue;
+    if (place === undefined || copy === undefined) continue;
     if (view.reserved.isMeantFor(key, better)) continue;
     effort.units += 1;
     const { verdict } = decideNode({ ...question, ...place, key, copy, node });

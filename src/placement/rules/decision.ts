@@ -32,6 +32,7 @@ export type DeciderCode =
   | "rebalance_disabled"
   | "rebalance_not_allowed"
   | "shard_not_active"
+  | "moved_recently"
   | "index_spread"
   | "node_heat"
   | "no_valid_copy"

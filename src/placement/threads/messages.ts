@@ -14,6 +14,8 @@ import {
   type LeaderStats,
   type NodeHeat,
   noLeaderStats,
+  type ShardWorkload,
+  type WorkloadSummary,
 } from "../view/leader-stats.js";
 import { limits } from "../limits.js";
 
@@ -35,7 +37,7 @@ export interface PlannerReport {
 /** Index, shard, slot, source, target, kind, cause. */
 const moveWidth = 7;
 const kinds: readonly DesiredMove["kind"][] = ["relocate", "swap", "place"];
-const causes: readonly DesiredMove["cause"][] = ["must_leave", "balance", "place"];
+const causes: readonly DesiredMove["cause"][] = ["must_leave", "load", "balance", "place"];
 
 export function reportOf({ requestNo, result }: NumberedResult): PlannerReport {
   const { moves, ...rest } = result;
@@ -87,6 +89,7 @@ interface NodeFacts {
   readonly nodeId: string;
   readonly disk: DiskFigures | undefined;
   readonly heat: NodeHeat | undefined;
+  readonly workload: number | undefined;
   /** Keys of shards that the node rejected. */
   readonly refused: readonly string[];
 }
@@ -96,6 +99,8 @@ export interface SnapshotPortion {
   readonly nodes: readonly NodeFacts[];
   /** Bytes of a copy by shard key, if they are known. */
   readonly sizes: readonly (readonly [key: string, bytes: number])[];
+  readonly workloads?: readonly (readonly [key: string, workload: ShardWorkload])[];
+  readonly summary?: WorkloadSummary | undefined;
 }
 
 /**
@@ -117,21 +122,26 @@ export function* encodePlacement(
     nodeId,
     disk: leaderStats.disk(nodeId),
     heat: leaderStats.heat(nodeId),
+    workload: leaderStats.workloads?.ofNode(nodeId),
     refused: [...leaderStats.refusedBy(nodeId)],
   }));
-  yield { items, nodes, sizes: [] };
+  yield { items, nodes, sizes: [], summary: leaderStats.workloads?.summary };
   let sizes: [string, number][] = [];
+  let workloads: [string, ShardWorkload][] = [];
   for (const index of state.indices.values()) {
     for (const { number } of index.shards) {
       const key = shardKey(index.name, number);
       const bytes = leaderStats.shardBytes(key);
       if (bytes > 0) sizes.push([key, bytes]);
+      const workload = leaderStats.workloads?.ofShard(key);
+      if (workload !== undefined) workloads.push([key, workload]);
     }
-    if (sizes.length < limits.snapshotPortionItemsCountMax) continue;
-    yield { items: [], nodes: [], sizes };
+    if (sizes.length + workloads.length < limits.snapshotPortionItemsCountMax) continue;
+    yield { items: [], nodes: [], sizes, workloads };
     sizes = [];
+    workloads = [];
   }
-  yield { items: [], nodes: [], sizes };
+  yield { items: [], nodes: [], sizes, workloads };
   return undefined;
 }
 
@@ -140,8 +150,12 @@ export class PlacementDecoder {
   readonly #nodes = new Map<string, NodeFacts>();
   readonly #refused = new Map<string, ReadonlySet<string>>();
   readonly #sizes = new Map<string, number>();
+  readonly #workloads = new Map<string, ShardWorkload>();
+  #summary: WorkloadSummary | undefined;
 
-  take({ items, nodes, sizes }: SnapshotPortion): void {
+  take({ items, nodes, sizes, workloads = [], summary }: SnapshotPortion): void {
+    this.#summary ??= summary;
+    for (const [key, workload] of workloads) this.#workloads.set(key, workload);
     for (const item of items) this.#items.push(item);
     for (const node of nodes) {
       this.#nodes.set(node.nodeId, node);
@@ -171,6 +185,12 @@ export class PlacementDecoder {
       disk: (nodeId) => this.#nodes.get(nodeId)?.disk,
       heat: (nodeId) => this.#nodes.get(nodeId)?.heat,
       shardBytes: (key) => this.#sizes.get(key) ?? 0,
+      workloads: this.#summary && {
+        summary: this.#summary,
+        ofNode: (nodeId) => this.#nodes.get(nodeId)?.workload,
+        ofShard: (key) => this.#workloads.get(key),
+        newCopies: () => 0,
+      },
     };
   }
 }

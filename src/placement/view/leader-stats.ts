@@ -12,6 +12,50 @@ export interface NodeHeat {
   readonly indexingPerSec: number;
 }
 
+/** A workload is the time spent on searches and writes, in milliseconds per second. */
+export interface CopyWorkload {
+  readonly indexName: string;
+  readonly shard: number;
+  readonly searchMsPerSec: number;
+  readonly writeMsPerSec: number;
+}
+
+/** Workload of the primary, and of one replica. */
+export interface ShardWorkload {
+  readonly primary: number;
+  readonly replica: number;
+}
+
+export interface NodeWorkload {
+  readonly msPerSec: number;
+  /** Returns the copies that are not idle, busiest first. */
+  busiest(): readonly CopyWorkload[];
+}
+
+/** Figures about the workload of a cluster. Plain data, so that threads can receive it. */
+export interface WorkloadSummary {
+  /** Current time, comparable with the times in the cluster state. */
+  readonly timeMs: number;
+  /** Workload of a typical busy copy: the mean of all copies, weighted by their workloads. */
+  readonly typicalMsPerSec: number;
+  /** False while the figures are too new or incomplete to be the reason for a move. */
+  readonly isSteady: boolean;
+  /** Falls from 1 to 0 while the averages cover more and more of their full time. */
+  readonly doubt: number;
+  /** Nodes that report workloads. */
+  readonly nodeIds: readonly string[];
+}
+
+export interface Workloads {
+  readonly summary: WorkloadSummary;
+  /** Returns undefined if the node reports none. */
+  ofNode(nodeId: string): number | undefined;
+  /** Returns undefined if all copies are idle. */
+  ofShard(key: string): ShardWorkload | undefined;
+  /** Returns the number of copies of new shards that the node got recently. Older ones count less. */
+  newCopies(nodeId: string): number;
+}
+
 /** Size of a shard as its primary reported it last. For display. */
 export interface ShardFigures {
   readonly indexName: string;
@@ -73,6 +117,7 @@ export interface NodeFigures {
   /** True if this leader has received a heartbeat from its process. */
   readonly hasSentHeartbeat?: boolean;
   readonly connectionProblems?: readonly NodeConnectionProblem[];
+  readonly workload?: NodeWorkload | undefined;
 }
 
 /**
@@ -124,6 +169,8 @@ export interface LeaderStats {
   shardBytes(key: string): number;
   /** Returns the mean load of the last minutes, or undefined if it is unknown. */
   heat(nodeId: string): NodeHeat | undefined;
+  /** Undefined unless a node was busy recently. Then workloads do not affect any decision. */
+  readonly workloads?: Workloads | undefined;
 }
 
 /** Used by members that do not lead. All nodes count as ready. */

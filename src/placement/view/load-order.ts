@@ -60,6 +60,16 @@ export class LoadOrder {
     return nodes;
   }
 
+  /** Returns the first nodes that `accepts` returns true for. */
+  first(countMax: number, accepts: (node: NodeRecord) => boolean): NodeRecord[] {
+    const nodes: NodeRecord[] = [];
+    for (const number of this.#order) {
+      const node = this.#numbered.nodes[number];
+      if (node !== undefined && accepts(node) && nodes.push(node) >= countMax) break;
+    }
+    return nodes;
+  }
+
   /**
    * Adds or removes one copy. This takes a binary search, but nodes with equal numbers of copies
    * are no longer sorted by ID. Ignores nodes that are not in the order.

@@ -51,6 +51,7 @@ export class Loads {
   readonly #orders = new Map<readonly NodeRecord[], LoadOrder>();
   #recoveries = 0;
   #relocations = 0;
+  #addedCount = 0;
 
   constructor(view: ClusterView, leaderStats: LeaderStats) {
     this.#view = view;
@@ -79,6 +80,16 @@ export class Loads {
   /** Number of copies, including reserved ones, but not those that are leaving. */
   expected(nodeId: string): number {
     return this.copies(nodeId) + this.#view.reserved.copies(nodeId);
+  }
+
+  /** Number of copies that the plan has placed or reserved, minus those that it moves away. */
+  added(nodeId: string): number {
+    return (this.#planned.get(nodeId)?.copies ?? 0) + this.#view.reserved.copies(nodeId);
+  }
+
+  /** Sum of {@link added} over all nodes, without reservations of earlier plans. */
+  get addedCount(): number {
+    return this.#addedCount;
   }
 
   /** Number of copies of the index, counted like {@link expected}. */
@@ -247,6 +258,7 @@ export class Loads {
   }
 
   #count(nodeId: string, by: 1 | -1): void {
+    this.#addedCount += by;
     for (const order of this.#orders.values()) order.count(nodeId, by);
   }
 

@@ -40,6 +40,8 @@ export class FakeDataNode {
   heat: NodeHeat | undefined;
   /** Bytes that a shard is reported with. */
   bytesOf: (shard: ReportedShard) => number = () => 0;
+  /** Milliseconds per second that a started copy spends on searches. Undefined: not measured. */
+  workloadOf: ((shard: ReportedShard) => number) | undefined;
   maxShards = 0;
   /** Errors that the next orders get, first come first. */
   readonly failures: string[] = [];
@@ -114,12 +116,12 @@ export class FakeDataNode {
 
   client(onDisconnect?: () => void): DataNodeClient {
     return {
-      getNodeStats: ({ includeShards, leader }, limits) => {
+      getNodeStats: ({ includeShards, includeWorkloads = false, leader }, limits) => {
         this.probesCount += 1;
         if (onDisconnect !== undefined) this.#onDisconnect.add(onDisconnect);
         return this.#answer(limits, () => {
           if (this.capable) this.epoch = Math.max(this.epoch, leader?.epoch ?? 0);
-          return this.#stats(includeShards);
+          return this.#stats(includeShards, includeWorkloads);
         });
       },
       getShardPhase: ({ indexName, shard }, limits) =>
@@ -151,7 +153,7 @@ export class FakeDataNode {
     return act();
   }
 
-  #stats(includeShards: boolean): CallResult<NodeAnswer> {
+  #stats(includeShards: boolean, includeWorkloads: boolean): CallResult<NodeAnswer> {
     const shards = [...this.#loaded.values()].map((shard) =>
       this.capable ? shard : entryOf(shard),
     );
@@ -175,8 +177,17 @@ export class FakeDataNode {
       shards: includeShards
         ? shards.map((shard) => ({ ...shard, sizeBytes: this.bytesOf(shard) }))
         : [],
+      workloads: includeWorkloads ? this.#workloads() : undefined,
     };
     return { ok: true, value };
+  }
+
+  #workloads(): NodeAnswer["workloads"] {
+    const { workloadOf } = this;
+    if (workloadOf === undefined) return undefined;
+    return this.reportedShards
+      .filter(({ phase }) => phase === "started")
+      .map((shard) => ({ ...shard, searchMsPerSec: workloadOf(shard), writeMsPerSec: 0 }));
   }
 
   #obey(order: Order, authority: OrderAuthority): CallResult<void> {

@@ -9,6 +9,7 @@ import type { LogFields, Logger } from "../../../src/base/log.js";
 import type { Random } from "../../../src/base/random.js";
 import { NodeAgenda, type NodeTracker, Readiness } from "../../../src/data-nodes/node-tracker.js";
 import { ChangedStats, leaderStatsOf, ShardSizes } from "../../../src/data-nodes/leader-stats.js";
+import { WorkloadTracker } from "../../../src/data-nodes/workload-tracker.js";
 import type { DataNodeClient } from "../../../src/data-nodes/data-node-calls.js";
 import { InitialScan } from "../../../src/data-nodes/initial-scan.js";
 import { LeadershipFence, Proposer } from "../../../src/data-nodes/leadership.js";
@@ -62,6 +63,7 @@ export class LookingLeader {
       for (const tracker of trackers.values()) tracker.markOpen();
     };
     const shared = { controlPlane: plane, clock, epoch, signal, log };
+    const workloads = new WorkloadTracker(view, plane);
     this.#session = {
       ...shared,
       random,
@@ -74,8 +76,10 @@ export class LookingLeader {
       agenda: new NodeAgenda(),
       readiness: new Readiness(),
       sizes,
+      workloads,
       figures: new ChangedStats(),
-      leaderStats: (nowMs) => leaderStatsOf({ view, trackers, sizes, unfencedDelays }, nowMs),
+      leaderStats: (nowMs) =>
+        leaderStatsOf({ view, trackers, sizes, workloads, unfencedDelays }, nowMs),
       fence: new LeadershipFence({ ...shared, gapMs: Infinity, onConfirmed: markOpen }),
       proposer: new Proposer(shared),
       wake: () => undefined,

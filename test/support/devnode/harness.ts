@@ -76,7 +76,7 @@ export class NodeClient {
 
   /** As asked by a leadership, or by nobody in particular. */
   stats(
-    leader: Pick<GetNodeStatsRequest, "cluster_uuid" | "epoch"> = {},
+    leader: Pick<GetNodeStatsRequest, "cluster_uuid" | "epoch" | "include_load"> = {},
   ): Promise<DataNodeStats__Output> {
     const request = { include_shards: true, ...leader };
     return call((options, reply) => this.#data.GetNodeStats(request, options, reply));

@@ -99,6 +99,50 @@ describe("node", () => {
     );
     expect(text).toMatch(/^n2 +healthy, no report yet +- .* - +0 +1 +0 +0 +exclude$/m);
     expect(text).not.toContain("Versions differ");
+    expect(text).not.toContain("LOAD");
+  });
+
+  it("list names the shards that cause a high load", async () => {
+    scene.nodes("n1", "n2", "n3");
+    const report = (nodeId: string, searches: readonly number[]): void => {
+      const copies = searches.map((searchMsPerSec, shard) => ({
+        indexName: "logs",
+        shard,
+        searchMsPerSec,
+        writeMsPerSec: 100,
+      }));
+      const msPerSec = searches.reduce((sum, one) => sum + one + 100, 0);
+      harness.deps.leaderQueries.figures.set(nodeId, {
+        isReachable: true,
+        isReady: true,
+        lastSeenMs: 5_000,
+        silentMs: 0,
+        suspectAfterMs: 4_000,
+        lostAfterMs: 10_000,
+        disk: undefined,
+        heat: undefined,
+        workload: { msPerSec, busiest: () => copies },
+      });
+    };
+    report("n1", [1_400, 900, 400]);
+    report("n2", [900]);
+    const text = await run("node list");
+    expect(text).toMatch(/ LOAD\nn1 .* 3000 ms\/s\nn2 .* 1000 ms\/s\nn3 .* -\n/);
+    expect(text.split("\n\n").slice(2)).toEqual([
+      [
+        "n1 has a high load (3000 ms/s, the mean of its tier is 2000 ms/s). Its busiest shards:",
+        "  [logs][0]: searches 1400 ms/s, writes 100 ms/s",
+        "  [logs][1]: searches 900 ms/s, writes 100 ms/s",
+      ].join("\n"),
+    ]);
+    const first = { index_name: "logs", shard_id: 0, search_ms_per_sec: 1_400 };
+    expect(JSON.parse(await run("node list --json"))).toMatchObject({
+      nodes: [
+        { load_ms_per_sec: 3_000, mean_load_ms_per_sec: 2_000, busy_shards: [first, {}] },
+        { load_ms_per_sec: 1_000, busy_shards: [] },
+        { busy_shards: [] },
+      ],
+    });
   });
 
   it("drain and its like are set in the name of the user, and taken back", async () => {

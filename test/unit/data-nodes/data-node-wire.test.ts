@@ -61,6 +61,17 @@ function drawStats(random: Random, shards: ShardStats[]): DataNodeStats {
     search_queries_per_sec: random.below(100) / 7,
     indexing_rate_per_sec: random.below(100) / 7,
     process_uuid: pick(random, texts),
+    load: {
+      copies: Array.from({ length: random.below(3) }, () =>
+        some(random, {
+          index_name: pick(random, texts),
+          shard_id: pick(random, integers.slice(0, 9)),
+          allocation_id: pick(random, texts),
+          search_ms_per_sec: random.below(100) / 7,
+          write_ms_per_sec: random.below(100) / 7,
+        }),
+      ),
+    },
     connection_problems: Array.from({ length: random.below(3) }, () =>
       some(random, {
         address: pick(random, texts),
@@ -89,6 +100,18 @@ describe("an answer to GetNodeStats", () => {
         expect(reader.read(bytes)).toEqual(answerOf(responseDeserialize(bytes)));
       }
     }
+  });
+
+  it("has no impossible workloads, and not too many", () => {
+    const read = (figures: readonly number[]): number[] | undefined => {
+      const copies = figures.map((figure) => ({ write_ms_per_sec: figure }));
+      const { workloads } = new NodeAnswerReader().read(responseSerialize({ load: { copies } }));
+      return workloads?.map(({ writeMsPerSec }) => writeMsPerSec);
+    };
+    expect(read([NaN, -1, 7, Infinity, 1e300])).toEqual([7]);
+    expect(read([])).toEqual([]);
+    expect(read(new Array<number>(5_000).fill(1))).toHaveLength(1_000);
+    expect(new NodeAnswerReader().read(responseSerialize({})).workloads).toBeUndefined();
   });
 
   it("has the same objects for the shards that it repeats", () => {

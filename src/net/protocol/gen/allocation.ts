@@ -17,6 +17,7 @@ import type { AllocationPlan as _quidditch_master_AllocationPlan, AllocationPlan
 import type { ApplyPlanRequest as _quidditch_master_ApplyPlanRequest, ApplyPlanRequest__Output as _quidditch_master_ApplyPlanRequest__Output } from './quidditch/master/ApplyPlanRequest.js';
 import type { ApplyPlanResponse as _quidditch_master_ApplyPlanResponse, ApplyPlanResponse__Output as _quidditch_master_ApplyPlanResponse__Output } from './quidditch/master/ApplyPlanResponse.js';
 import type { AttributeValue as _quidditch_master_AttributeValue, AttributeValue__Output as _quidditch_master_AttributeValue__Output } from './quidditch/master/AttributeValue.js';
+import type { BusyShard as _quidditch_master_BusyShard, BusyShard__Output as _quidditch_master_BusyShard__Output } from './quidditch/master/BusyShard.js';
 import type { CancelCopyCommand as _quidditch_master_CancelCopyCommand, CancelCopyCommand__Output as _quidditch_master_CancelCopyCommand__Output } from './quidditch/master/CancelCopyCommand.js';
 import type { ClearNodeIntentRequest as _quidditch_master_ClearNodeIntentRequest, ClearNodeIntentRequest__Output as _quidditch_master_ClearNodeIntentRequest__Output } from './quidditch/master/ClearNodeIntentRequest.js';
 import type { ClearNodeIntentResponse as _quidditch_master_ClearNodeIntentResponse, ClearNodeIntentResponse__Output as _quidditch_master_ClearNodeIntentResponse__Output } from './quidditch/master/ClearNodeIntentResponse.js';
@@ -176,6 +177,7 @@ export interface ProtoGrpcType {
       ApplyPlanRequest: MessageTypeDefinition<_quidditch_master_ApplyPlanRequest, _quidditch_master_ApplyPlanRequest__Output>
       ApplyPlanResponse: MessageTypeDefinition<_quidditch_master_ApplyPlanResponse, _quidditch_master_ApplyPlanResponse__Output>
       AttributeValue: MessageTypeDefinition<_quidditch_master_AttributeValue, _quidditch_master_AttributeValue__Output>
+      BusyShard: MessageTypeDefinition<_quidditch_master_BusyShard, _quidditch_master_BusyShard__Output>
       CancelCopyCommand: MessageTypeDefinition<_quidditch_master_CancelCopyCommand, _quidditch_master_CancelCopyCommand__Output>
       ClearNodeIntentRequest: MessageTypeDefinition<_quidditch_master_ClearNodeIntentRequest, _quidditch_master_ClearNodeIntentRequest__Output>
       ClearNodeIntentResponse: MessageTypeDefinition<_quidditch_master_ClearNodeIntentResponse, _quidditch_master_ClearNodeIntentResponse__Output>

@@ -3,6 +3,7 @@ import type { EnumTypeDefinition, MessageTypeDefinition } from '@grpc/proto-load
 
 import type { Timestamp as _google_protobuf_Timestamp, Timestamp__Output as _google_protobuf_Timestamp__Output } from './google/protobuf/Timestamp.js';
 import type { ConnectionProblem as _quidditch_data_ConnectionProblem, ConnectionProblem__Output as _quidditch_data_ConnectionProblem__Output } from './quidditch/data/ConnectionProblem.js';
+import type { CopyLoad as _quidditch_data_CopyLoad, CopyLoad__Output as _quidditch_data_CopyLoad__Output } from './quidditch/data/CopyLoad.js';
 import type { CreateShardRequest as _quidditch_data_CreateShardRequest, CreateShardRequest__Output as _quidditch_data_CreateShardRequest__Output } from './quidditch/data/CreateShardRequest.js';
 import type { CreateShardResponse as _quidditch_data_CreateShardResponse, CreateShardResponse__Output as _quidditch_data_CreateShardResponse__Output } from './quidditch/data/CreateShardResponse.js';
 import type { DataNodeStats as _quidditch_data_DataNodeStats, DataNodeStats__Output as _quidditch_data_DataNodeStats__Output } from './quidditch/data/DataNodeStats.js';
@@ -14,6 +15,7 @@ import type { FlushShardResponse as _quidditch_data_FlushShardResponse, FlushSha
 import type { GetNodeStatsRequest as _quidditch_data_GetNodeStatsRequest, GetNodeStatsRequest__Output as _quidditch_data_GetNodeStatsRequest__Output } from './quidditch/data/GetNodeStatsRequest.js';
 import type { GetShardInfoRequest as _quidditch_data_GetShardInfoRequest, GetShardInfoRequest__Output as _quidditch_data_GetShardInfoRequest__Output } from './quidditch/data/GetShardInfoRequest.js';
 import type { GetShardStatsRequest as _quidditch_data_GetShardStatsRequest, GetShardStatsRequest__Output as _quidditch_data_GetShardStatsRequest__Output } from './quidditch/data/GetShardStatsRequest.js';
+import type { LoadReport as _quidditch_data_LoadReport, LoadReport__Output as _quidditch_data_LoadReport__Output } from './quidditch/data/LoadReport.js';
 import type { PeerCopy as _quidditch_data_PeerCopy, PeerCopy__Output as _quidditch_data_PeerCopy__Output } from './quidditch/data/PeerCopy.js';
 import type { RefreshShardRequest as _quidditch_data_RefreshShardRequest, RefreshShardRequest__Output as _quidditch_data_RefreshShardRequest__Output } from './quidditch/data/RefreshShardRequest.js';
 import type { RefreshShardResponse as _quidditch_data_RefreshShardResponse, RefreshShardResponse__Output as _quidditch_data_RefreshShardResponse__Output } from './quidditch/data/RefreshShardResponse.js';
@@ -40,6 +42,7 @@ export interface ProtoGrpcType {
   quidditch: {
     data: {
       ConnectionProblem: MessageTypeDefinition<_quidditch_data_ConnectionProblem, _quidditch_data_ConnectionProblem__Output>
+      CopyLoad: MessageTypeDefinition<_quidditch_data_CopyLoad, _quidditch_data_CopyLoad__Output>
       CreateShardRequest: MessageTypeDefinition<_quidditch_data_CreateShardRequest, _quidditch_data_CreateShardRequest__Output>
       CreateShardResponse: MessageTypeDefinition<_quidditch_data_CreateShardResponse, _quidditch_data_CreateShardResponse__Output>
       DataNodeStats: MessageTypeDefinition<_quidditch_data_DataNodeStats, _quidditch_data_DataNodeStats__Output>
@@ -51,6 +54,7 @@ export interface ProtoGrpcType {
       GetNodeStatsRequest: MessageTypeDefinition<_quidditch_data_GetNodeStatsRequest, _quidditch_data_GetNodeStatsRequest__Output>
       GetShardInfoRequest: MessageTypeDefinition<_quidditch_data_GetShardInfoRequest, _quidditch_data_GetShardInfoRequest__Output>
       GetShardStatsRequest: MessageTypeDefinition<_quidditch_data_GetShardStatsRequest, _quidditch_data_GetShardStatsRequest__Output>
+      LoadReport: MessageTypeDefinition<_quidditch_data_LoadReport, _quidditch_data_LoadReport__Output>
       PeerCopy: MessageTypeDefinition<_quidditch_data_PeerCopy, _quidditch_data_PeerCopy__Output>
       RecoverySource: EnumTypeDefinition
       RefreshShardRequest: MessageTypeDefinition<_quidditch_data_RefreshShardRequest, _quidditch_data_RefreshShardRequest__Output>

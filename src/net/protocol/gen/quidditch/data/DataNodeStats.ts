@@ -2,6 +2,7 @@
 
 import type { ShardStats as _quidditch_data_ShardStats, ShardStats__Output as _quidditch_data_ShardStats__Output } from '../../quidditch/data/ShardStats.js';
 import type { ConnectionProblem as _quidditch_data_ConnectionProblem, ConnectionProblem__Output as _quidditch_data_ConnectionProblem__Output } from '../../quidditch/data/ConnectionProblem.js';
+import type { LoadReport as _quidditch_data_LoadReport, LoadReport__Output as _quidditch_data_LoadReport__Output } from '../../quidditch/data/LoadReport.js';
 import type { Long } from '@grpc/proto-loader';
 
 export interface DataNodeStats {
@@ -22,6 +23,7 @@ export interface DataNodeStats {
   'indexing_rate_per_sec'?: (number | string);
   'process_uuid'?: (string);
   'connection_problems'?: (_quidditch_data_ConnectionProblem)[];
+  'load'?: (_quidditch_data_LoadReport | null);
   '_cluster_uuid'?: "cluster_uuid";
   '_epoch'?: "epoch";
   '_disk_total_bytes'?: "disk_total_bytes";
@@ -29,6 +31,7 @@ export interface DataNodeStats {
   '_search_queries_per_sec'?: "search_queries_per_sec";
   '_indexing_rate_per_sec'?: "indexing_rate_per_sec";
   '_process_uuid'?: "process_uuid";
+  '_load'?: "load";
 }
 
 export interface DataNodeStats__Output {
@@ -49,6 +52,7 @@ export interface DataNodeStats__Output {
   'indexing_rate_per_sec'?: (number);
   'process_uuid'?: (string);
   'connection_problems': (_quidditch_data_ConnectionProblem__Output)[];
+  'load'?: (_quidditch_data_LoadReport__Output | null);
   '_cluster_uuid'?: "cluster_uuid";
   '_epoch'?: "epoch";
   '_disk_total_bytes'?: "disk_total_bytes";
@@ -56,4 +60,5 @@ export interface DataNodeStats__Output {
   '_search_queries_per_sec'?: "search_queries_per_sec";
   '_indexing_rate_per_sec'?: "indexing_rate_per_sec";
   '_process_uuid'?: "process_uuid";
+  '_load'?: "load";
 }

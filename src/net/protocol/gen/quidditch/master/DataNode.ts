@@ -2,6 +2,7 @@
 
 import type { NodeStatus as _quidditch_master_NodeStatus, NodeStatus__Output as _quidditch_master_NodeStatus__Output } from '../../quidditch/master/NodeStatus.js';
 import type { NodeIntent as _quidditch_master_NodeIntent, NodeIntent__Output as _quidditch_master_NodeIntent__Output } from '../../quidditch/master/NodeIntent.js';
+import type { BusyShard as _quidditch_master_BusyShard, BusyShard__Output as _quidditch_master_BusyShard__Output } from '../../quidditch/master/BusyShard.js';
 import type { Long } from '@grpc/proto-loader';
 
 export interface DataNode {
@@ -30,6 +31,9 @@ export interface DataNode {
   'silent_ms'?: (number | string | Long);
   'suspect_after_ms'?: (number | string | Long);
   'lost_after_ms'?: (number | string | Long);
+  'load_ms_per_sec'?: (number | string);
+  'mean_load_ms_per_sec'?: (number | string);
+  'busy_shards'?: (_quidditch_master_BusyShard)[];
   'process_id'?: (string);
   '_process_id'?: "process_id";
   '_last_seen_ms'?: "last_seen_ms";
@@ -41,6 +45,8 @@ export interface DataNode {
   '_silent_ms'?: "silent_ms";
   '_suspect_after_ms'?: "suspect_after_ms";
   '_lost_after_ms'?: "lost_after_ms";
+  '_load_ms_per_sec'?: "load_ms_per_sec";
+  '_mean_load_ms_per_sec'?: "mean_load_ms_per_sec";
 }
 
 export interface DataNode__Output {
@@ -69,6 +75,9 @@ export interface DataNode__Output {
   'silent_ms'?: (number);
   'suspect_after_ms'?: (number);
   'lost_after_ms'?: (number);
+  'load_ms_per_sec'?: (number);
+  'mean_load_ms_per_sec'?: (number);
+  'busy_shards': (_quidditch_master_BusyShard__Output)[];
   'process_id'?: (string);
   '_process_id'?: "process_id";
   '_last_seen_ms'?: "last_seen_ms";
@@ -80,4 +89,6 @@ export interface DataNode__Output {
   '_silent_ms'?: "silent_ms";
   '_suspect_after_ms'?: "suspect_after_ms";
   '_lost_after_ms'?: "lost_after_ms";
+  '_load_ms_per_sec'?: "load_ms_per_sec";
+  '_mean_load_ms_per_sec'?: "mean_load_ms_per_sec";
 }

@@ -1,0 +1,299 @@
+/**
+ * Averages the workloads that data nodes report for their copies. Only active copies that are not
+ * idle have an entry. A copy that replaces another one, or takes its role, starts with its
+ * workload, so that its node does not look idle until it has measured the copy.
+ */
+import type { ControlPlane } from "../cluster/control-plane.js";
+import { limits as placementLimits } from "../placement/limits.js";
+import { type ClusterView, shardKey } from "../placement/view/cluster-view.js";
+import type {
+  CopyWorkload,
+  NodeWorkload,
+  ShardWorkload,
+  Workloads,
+} from "../placement/view/leader-stats.js";
+import type { Change } from "../state/changes.js";
+import { type CopyRole, type IndexRecord, isActive, type ShardRecord } from "../state/model.js";
+import type { ReportedWorkload } from "./data-node.js";
+import { limits } from "./limits.js";
+
+interface Entry extends CopyWorkload {
+  /** Time that the average covers. */
+  readonly spanMs: number;
+  /** Total at the last change that the planner received. */
+  readonly sentMsPerSec: number;
+}
+
+class NodeEntries implements NodeWorkload {
+  /** By shard key. */
+  readonly entries = new Map<string, Entry>();
+  msPerSec = 0;
+  /** Time that the reports so far cover. */
+  spanMs = 0;
+  reportedAtMs: number;
+
+  constructor(nowMs: number) {
+    this.reportedAtMs = nowMs - limits.reportedWorkloadSpanMs;
+  }
+
+  busiest(): readonly CopyWorkload[] {
+    return [...this.entries.values()].sort((a, b) => totalOf(b) - totalOf(a));
+  }
+}
+
+/** The workloads of one leader. All times are on its monotonic clock. */
+export class WorkloadTracker {
+  readonly #view: ClusterView;
+  readonly #time: Pick<ControlPlane, "nowMs">;
+  readonly #nodes = new Map<string, NodeEntries>();
+  #nodeIds: readonly string[] | undefined;
+  readonly #newCopies = new Map<string, number>();
+  /** Keys of shards whose workloads the planner does not have yet. */
+  readonly #changed = new Set<string>();
+  #entriesCount = 0;
+  /** Sums of the workloads of all entries, and of their squares. */
+  #sum = 0;
+  #squares = 0;
+  #busySinceMs = 0;
+  #busyUntilMs = -Infinity;
+  #isBusy = false;
+  #plannedAtMs = -Infinity;
+  #intervalsCount = 0;
+
+  constructor(view: ClusterView, time: Pick<ControlPlane, "nowMs">) {
+    this.#view = view;
+    this.#time = time;
+  }
+
+  get hasChanges(): boolean {
+    return this.#changed.size > 0;
+  }
+
+  /** Returns undefined unless a node was busy recently. */
+  current(nowMs: number): Workloads | undefined {
+    if (!this.#isBusy) return undefined;
+    const isComplete = this.#changed.size <= limits.sentWorkloadsPerIterationCountMax;
+    this.#nodeIds ??= [...this.#nodes.keys()];
+    return {
+      summary: {
+        timeMs: this.#time.nowMs(),
+        typicalMsPerSec: Math.max(0, this.#squares) / Math.max(limits.idleMsPerSec, this.#sum),
+        isSteady: isComplete && nowMs >= this.#busySinceMs + limits.heatKnownAfterMs,
+        doubt: Math.max(0, 1 - (nowMs - this.#busySinceMs) / limits.heatSpanMs),
+        nodeIds: this.#nodeIds,
+      },
+      ofNode: (nodeId) => this.#nodes.get(nodeId)?.msPerSec,
+      ofShard: (key) => this.ofShard(key),
+      newCopies: (nodeId) => this.#newCopies.get(nodeId) ?? 0,
+    };
+  }
+
+  node(nodeId: string): NodeWorkload | undefined {
+    return this.#nodes.get(nodeId);
+  }
+
+  ofShard(key: string): ShardWorkload | undefined {
+    const shard = this.#view.place(key)?.shard;
+    if (shard === undefined) return undefined;
+    const primary = totalOf(this.#ofRole(key, shard, "primary"));
+    const replica = totalOf(this.#ofRole(key, shard, "replica"));
+    return primary + replica === 0 ? undefined : { primary, replica };
+  }
+
+  /** Returns the keys of some shards whose workloads have changed. */
+  takeChanges(): string[] {
+    const keys: string[] = [];
+    for (const key of this.#changed) {
+      this.#changed.delete(key);
+      if (keys.push(key) >= limits.sentWorkloadsPerIterationCountMax) break;
+    }
+    return keys;
+  }
+
+  /** Returns the time until the next request to a node. It varies, so that requests spread out. */
+  nextIntervalMs(): number {
+    this.#intervalsCount += 1;
+    const leastMs = (this.#entriesCount * 1_000) / limits.workloadsPerSecCountMax;
+    const spread = (this.#intervalsCount * Math.SQRT2) % 1;
+    return Math.max(limits.workloadIntervalMs, leastMs) * (1 + spread);
+  }
+
+  /** Must be called regularly. Returns true if a plan should consider the current workloads. */
+  isPlanDue(nowMs: number): boolean {
+    if (!this.#isBusy || nowMs < this.#plannedAtMs + limits.workloadPlanIntervalMs) return false;
+    const fade = Math.exp((this.#plannedAtMs - nowMs) / limits.newCopyFadeMs);
+    for (const [nodeId, count] of this.#newCopies) this.#newCopies.set(nodeId, count * fade);
+    this.#plannedAtMs = nowMs;
+    this.#isBusy = nowMs < this.#busyUntilMs;
+    return true;
+  }
+
+  /** Applies the answer to a request for workloads. Undefined means that the node measures none. */
+  noteReport(nodeId: string, report: readonly ReportedWorkload[] | undefined, nowMs: number): void {
+    if (report === undefined) {
+      this.#forgetNode(nodeId);
+      return;
+    }
+    const node = this.#nodes.get(nodeId) ?? this.#addNode(nodeId, nowMs);
+    const passedMs = Math.max(1, nowMs - node.reportedAtMs);
+    const samples = this.#samplesOf(nodeId, report);
+    for (const [key, entry] of node.entries) {
+      if (!samples.has(key)) samples.set(key, { ...entry, ...idle });
+    }
+    // While a node is away, other copies do its work. This is no reason to move them later.
+    const isNodeAway = samples.size > 0 && this.#view.awaitsNodes(nowMs);
+    for (const [key, sample] of samples) {
+      const entry = node.entries.get(key);
+      if (entry !== undefined && isNodeAway && this.#view.unassigned.has(key)) continue;
+      const before = entry ?? { ...sample, ...idle, spanMs: node.spanMs, sentMsPerSec: 0 };
+      const after = averaged(before, sample, passedMs);
+      const isIdle = Math.max(totalOf(after), totalOf(sample)) < limits.idleMsPerSec;
+      this.#set(node, key, isIdle ? undefined : after);
+    }
+    node.reportedAtMs = nowMs;
+    node.spanMs = Math.min(limits.heatSpanMs, node.spanMs + passedMs);
+    if (node.msPerSec < placementLimits.busyMsPerSecMin) return;
+    if (!this.#isBusy) [this.#busySinceMs, this.#plannedAtMs] = [nowMs, -Infinity];
+    this.#isBusy = true;
+    this.#busyUntilMs = nowMs + limits.workloadLastsMs;
+  }
+
+  /** Must be called for each change, after the view has applied it. */
+  noteChange(change: Change): void {
+    if (change.kind === "node" && change.after === undefined) {
+      this.#forgetNode(change.nodeId);
+      this.#newCopies.delete(change.nodeId);
+    } else if (change.kind === "index") {
+      const { before, after } = change;
+      if (before !== undefined && after === undefined) this.#forgetIndex(before);
+      if (before !== undefined || !this.#isBusy) return;
+      for (const shard of after?.shards ?? []) this.#countNewCopies(undefined, shard);
+    } else if (change.kind === "shard" && change.before !== undefined) {
+      const { indexName, before, after } = change;
+      if (this.#isBusy && after?.everStarted === false) this.#countNewCopies(before, after);
+      if (this.#entriesCount > 0) this.#handOver(shardKey(indexName, before.number), before, after);
+    }
+  }
+
+  #addNode(nodeId: string, nowMs: number): NodeEntries {
+    const node = new NodeEntries(nowMs);
+    this.#nodes.set(nodeId, node);
+    this.#nodeIds = undefined;
+    return node;
+  }
+
+  /** Omits copies that are not active in the state. */
+  #samplesOf(nodeId: string, report: readonly ReportedWorkload[]): Map<string, CopyWorkload> {
+    const samples = new Map<string, CopyWorkload>();
+    for (const sample of report) {
+      const key = shardKey(sample.indexName, sample.shard);
+      const copies = this.#view.place(key)?.shard.copies;
+      const copy = copies?.find(({ allocationId }) => allocationId === sample.allocationId);
+      if (copy?.nodeId === nodeId && isActive(copy)) samples.set(key, sample);
+    }
+    return samples;
+  }
+
+  /**
+   * Returns the mean of the active copies with this role. Without any on nodes that report
+   * workloads, those with the other role count.
+   */
+  #ofRole(key: string, shard: ShardRecord, role: CopyRole): Entry | undefined {
+    const known = shard.copies.filter((copy) => isActive(copy) && this.#nodes.has(copy.nodeId));
+    const alike = known.filter((copy) => copy.role === role);
+    const copies = alike.length > 0 ? alike : known;
+    let mean: Entry | undefined;
+    for (const { nodeId } of copies) {
+      const entry = this.#nodes.get(nodeId)?.entries.get(key);
+      if (entry === undefined) continue;
+      mean = {
+        ...entry,
+        searchMsPerSec: (mean?.searchMsPerSec ?? 0) + entry.searchMsPerSec / copies.length,
+        writeMsPerSec: (mean?.writeMsPerSec ?? 0) + entry.writeMsPerSec / copies.length,
+      };
+    }
+    return mean;
+  }
+
+  #handOver(key: string, before: ShardRecord, after: ShardRecord | undefined): void {
+    const primary = this.#ofRole(key, before, "primary");
+    const replica = this.#ofRole(key, before, "replica");
+    if (primary === undefined && replica === undefined) return;
+    const [was, is] = [before.copies.filter(isActive), after?.copies.filter(isActive) ?? []];
+    for (const { nodeId } of was) {
+      if (!is.some((copy) => copy.nodeId === nodeId)) this.#setOn(nodeId, key, undefined);
+    }
+    for (const { nodeId, role } of is) {
+      if (was.some((copy) => copy.nodeId === nodeId && copy.role === role)) continue;
+      const workload = role === "primary" ? primary : replica;
+      const entry = workload && { ...workload, sentMsPerSec: 0 };
+      this.#setOn(nodeId, key, entry);
+    }
+  }
+
+  #countNewCopies(before: ShardRecord | undefined, after: ShardRecord): void {
+    for (const { nodeId, state, allocationId } of after.copies) {
+      const isKnown = before?.copies.some((copy) => copy.allocationId === allocationId) === true;
+      if (state === "UNASSIGNED" || isKnown) continue;
+      this.#newCopies.set(nodeId, (this.#newCopies.get(nodeId) ?? 0) + 1);
+    }
+  }
+
+  #forgetIndex({ name, shards }: IndexRecord): void {
+    if (this.#entriesCount === 0) return;
+    for (const { number, copies } of shards) {
+      for (const { nodeId } of copies) this.#setOn(nodeId, shardKey(name, number), undefined);
+    }
+  }
+
+  #forgetNode(nodeId: string): void {
+    const node = this.#nodes.get(nodeId);
+    if (node === undefined) return;
+    for (const key of node.entries.keys()) this.#set(node, key, undefined);
+    this.#nodes.delete(nodeId);
+    this.#nodeIds = undefined;
+  }
+
+  #setOn(nodeId: string, key: string, entry: Entry | undefined): void {
+    const node = this.#nodes.get(nodeId);
+    if (node !== undefined) this.#set(node, key, entry);
+  }
+
+  /** The only method that changes entries, so that the sums match them. */
+  #set(node: NodeEntries, key: string, entry: Entry | undefined): void {
+    const { entries } = node;
+    const [before, after] = [totalOf(entries.get(key)), totalOf(entry)];
+    this.#entriesCount -= entries.size;
+    if (entry === undefined) {
+      if (entries.delete(key)) this.#changed.add(key);
+    } else {
+      const gapMin = Math.max(limits.idleMsPerSec, (after * limits.workloadChangePercent) / 100);
+      const isChanged = Math.abs(after - entry.sentMsPerSec) >= gapMin;
+      entries.set(key, isChanged ? { ...entry, sentMsPerSec: after } : entry);
+      if (isChanged) this.#changed.add(key);
+    }
+    this.#entriesCount += entries.size;
+    // Without entries, the sums are exactly 0, in spite of rounding errors.
+    node.msPerSec = entries.size === 0 ? 0 : node.msPerSec + after - before;
+    this.#sum = this.#entriesCount === 0 ? 0 : this.#sum + after - before;
+    this.#squares = this.#entriesCount === 0 ? 0 : this.#squares + after * after - before * before;
+  }
+}
+
+const idle = { searchMsPerSec: 0, writeMsPerSec: 0 };
+
+function totalOf(workload: CopyWorkload | undefined): number {
+  return workload === undefined ? 0 : workload.searchMsPerSec + workload.writeMsPerSec;
+}
+
+function averaged(entry: Entry, sample: CopyWorkload, passedMs: number): Entry {
+  const weight = passedMs / (entry.spanMs + passedMs);
+  return {
+    indexName: entry.indexName,
+    shard: entry.shard,
+    searchMsPerSec: entry.searchMsPerSec + weight * (sample.searchMsPerSec - entry.searchMsPerSec),
+    writeMsPerSec: entry.writeMsPerSec + weight * (sample.writeMsPerSec - entry.writeMsPerSec),
+    spanMs: Math.min(limits.heatSpanMs, entry.spanMs + passedMs),
+    sentMsPerSec: entry.sentMsPerSec,
+  };
+}

@@ -1,0 +1,334 @@
+/**
+ * The fourth phase of a plan moves busy copies away from nodes with a high workload. A shard moves
+ * only once in a long time, so a move that is best for one node can leave the node of another copy
+ * without any help. Therefore, all moves are chosen together, by simulated annealing. The next
+ * phase evens out the numbers of copies again.
+ */
+import { assertDefined } from "../../base/assert.js";
+import { createRandom, type Random } from "../../base/random.js";
+import { limits } from "../limits.js";
+import { fairWorkload } from "../rules/workload.js";
+import { mayMoveRole, mayMoveShard } from "./balancing.js";
+import { bits, cellWidth, homeAt, int } from "./cells.js";
+import type { IndexColumns } from "./index-columns.js";
+import { arrivalRatio, workloadMoveCost } from "./objective.js";
+import type { PlacementDraft } from "./placement-draft.js";
+import type { WorkloadDraft } from "./workload-draft.js";
+
+export function* planRelieving(draft: PlacementDraft): Generator<undefined, undefined> {
+  const { workloads } = draft;
+  if (workloads === undefined) return undefined;
+  workloads.updateMeans();
+  if (!workloads.summary.isSteady || !draft.mayBalance) return undefined;
+  if (!workloads.nodes.some((node) => workloads.isHigh(node))) return undefined;
+  const cells = yield* busiestCells(draft, (index, at, node) => {
+    const workload = workloads.ofBusyCopy(index, at, node);
+    if (workload === 0 || node < 0) return 0;
+    // Two nodes can have the same busy shards. Then it is not enough to move one copy of each.
+    const toNode = workloads.surplus(node) > 0 ? draft.model.nodes.entry(node).nodeId : undefined;
+    return workloads.rests(index, index.shardOf(at), toNode) ? 0 : workload;
+  });
+  // A search that found nothing is not repeated in the same way.
+  const random = createRandom(Math.floor(workloads.summary.timeMs));
+  for (let tier = 0; tier < draft.rules.tiersCount; tier += 1) {
+    const all = workloads.nodes.filter((node) => int(draft.rules.tierOf, node) === tier);
+    const isSource = (node: number): boolean => workloads.isHigh(node) && cells.has(node);
+    if (!all.some(isSource)) continue;
+    all.sort((a, b) => workloads.ofNode(a) - workloads.ofNode(b));
+    const relief = new Relief(draft, workloads, someNodes(all, isSource, random), random);
+    yield* relief.addCopies(cells);
+    yield* relief.search();
+    relief.commit();
+  }
+  if (workloads.summary.doubt > 0) return undefined;
+  if (workloads.nodes.some((node) => workloads.surplus(node) > 0)) yield* trim(draft, workloads);
+  return undefined;
+}
+
+/** Moves less busy copies from nodes that are still far above the mean. This takes many moves. */
+function* trim(draft: PlacementDraft, workloads: WorkloadDraft): Generator<undefined, undefined> {
+  const { tierOf } = draft.rules;
+  const cells = yield* busiestCells(draft, (index, at, node) =>
+    workloads.ofSurplusCopy(index, at, node),
+  );
+  const end = draft.relocations.length + limits.reliefMovesCountMax;
+  const targets = [...workloads.nodes];
+  for (const source of workloads.nodes) {
+    for (const { index, at, workload } of cells.get(source) ?? []) {
+      if (workloads.surplus(source) <= 0 || draft.relocations.length >= end) break;
+      if (draft.isSettled(index, index.shardOf(at))) continue;
+      draft.enter(index);
+      draft.spent += targets.length;
+      targets.sort((a, b) => int(draft.copies, a) - int(draft.copies, b) || a - b);
+      const to = targets.find(
+        (node) =>
+          int(tierOf, node) === int(tierOf, source) &&
+          workloads.excess(node, workload) === 0 &&
+          mayReceive(draft, at, node),
+      );
+      const rank = workloads.ofNode(source) / workloads.meanAt(source);
+      if (to !== undefined) draft.relocate(at, to, { cause: "load", rank });
+      yield;
+    }
+  }
+  return undefined;
+}
+
+/** Ignores the even share of the current index, because the next phase can restore it. */
+function mayReceive(draft: PlacementDraft, at: number, node: number): boolean {
+  if (bits(draft.indexRules.mayCome, node) === 0) return false;
+  return !draft.lacksCpu(node) && draft.mayCome(at, node);
+}
+
+interface BusyCell {
+  readonly index: IndexColumns;
+  readonly at: number;
+  readonly workload: number;
+}
+
+/** Returns the busiest copies that may move, by node. Omits copies with the workload 0. */
+function* busiestCells(
+  draft: PlacementDraft,
+  workloadOf: (index: IndexColumns, at: number, node: number) => number,
+): Generator<undefined, ReadonlyMap<number, readonly BusyCell[]>> {
+  const byNode = new Map<number, BusyCell[]>();
+  for (const index of draft.model.indices) {
+    draft.spent += 1;
+    if (!index.hasWorkloads) continue;
+    draft.spent += index.cells.length / cellWidth;
+    const rules = draft.rules.of(index);
+    for (let at = 0; at < index.cells.length; at += cellWidth) {
+      const home = int(index.cells, at + homeAt);
+      const workload = workloadOf(index, at, home);
+      if (workload === 0) continue;
+      const cells = byNode.get(home) ?? [];
+      if (workload <= (cells[limits.reliefCopiesCountMax - 1]?.workload ?? 0)) continue;
+      if (!mayMoveRole(rules, index, at) || !mayMoveShard(draft, index, index.shardOf(at)))
+        continue;
+      const position = cells.findLastIndex((other) => other.workload >= workload) + 1;
+      cells.splice(position, 0, { index, at, workload });
+      cells.splice(limits.reliefCopiesCountMax);
+      byNode.set(home, cells);
+    }
+    yield;
+  }
+  return byNode;
+}
+
+/** Limits a search to the busiest sources, the least busy nodes, and some others. */
+function someNodes(
+  sorted: readonly number[],
+  isSource: (node: number) => boolean,
+  random: Random,
+): readonly number[] {
+  const countMax = limits.reliefNodesCountMax;
+  if (sorted.length <= countMax) return sorted;
+  const sources = sorted.filter(isSource).slice(-countMax / 4);
+  const nodes = new Set([...sorted.slice(0, countMax / 4), ...sources]);
+  while (nodes.size < countMax) nodes.add(pick(random, sorted));
+  return [...nodes];
+}
+
+/** Nodes are given by their position in the search, workloads in units of the mean of the tier. */
+interface Copy {
+  readonly cell: BusyCell;
+  readonly home: number;
+  readonly workload: number;
+  readonly moveCost: number;
+  /** 1 for each node that may have the copy, including `home`. */
+  readonly mayCome: Uint8Array;
+  /** Shared by the copies of a shard, because only one of them can move. */
+  readonly move: Move;
+}
+
+interface Move {
+  copy: Copy | undefined;
+  /** The home of `copy` means that the shard stays. */
+  to: number;
+}
+
+/** The search in one tier. It minimizes the costs of the workloads of nodes, and of the moves. */
+class Relief {
+  readonly #draft: PlacementDraft;
+  readonly #random: Random;
+  readonly #nodes: readonly number[];
+  readonly #mean: number;
+  readonly #doubt: number;
+  /** Distances from a fair workload. Each node above it costs the square. */
+  readonly #excesses: Float64Array;
+  readonly #copies: Copy[] = [];
+  readonly #copiesOn: Copy[][] = [];
+  readonly #moves = new Map<string, Move>();
+  /** Change of the costs by the current moves. */
+  #cost = 0;
+
+  constructor(
+    draft: PlacementDraft,
+    workloads: WorkloadDraft,
+    nodes: readonly number[],
+    random: Random,
+  ) {
+    this.#draft = draft;
+    this.#random = random;
+    this.#nodes = nodes;
+    this.#doubt = workloads.summary.doubt;
+    this.#mean = workloads.meanAt(nodes[0] ?? 0);
+    const fair = fairWorkload(this.#mean);
+    this.#excesses = Float64Array.from(
+      nodes,
+      (node) => (workloads.ofNode(node) - fair) / this.#mean,
+    );
+  }
+
+  *addCopies(cells: ReadonlyMap<number, readonly BusyCell[]>): Generator<undefined, undefined> {
+    for (const [home, node] of this.#nodes.entries()) {
+      const copies = (cells.get(node) ?? []).map((cell) => this.#copyOf(cell, home));
+      this.#copiesOn.push(copies);
+      this.#copies.push(...copies);
+      yield;
+    }
+    return undefined;
+  }
+
+  *search(): Generator<undefined, undefined> {
+    const { reliefRoundsCount: rounds, reliefTrialsPerPairCount, reliefTrialsCountMax } = limits;
+    const pairsCount = this.#copies.length * this.#nodes.length;
+    const trials = Math.min(reliefTrialsPerPairCount * pairsCount, reliefTrialsCountMax) / rounds;
+    for (let round = 0; round < rounds; round += 1) {
+      const temperature = firstTemperature * coolingRatio ** (round / rounds);
+      for (let trial = 0; trial < trials; trial += 1) this.#try(temperature);
+      this.#draft.spent += 4 * trials;
+      yield;
+    }
+    // Removes the moves that are only left by chance.
+    for (const move of this.#moves.values()) {
+      const { copy, to } = move;
+      const before = this.#cost;
+      this.#set(move, undefined, 0);
+      if (this.#cost > before) this.#set(move, copy, to);
+    }
+    return undefined;
+  }
+
+  /** Adds the moves to the plan, those that help most first, because few run at the same time. */
+  commit(): void {
+    if (this.#cost >= 0) return;
+    const draft = this.#draft;
+    const steps = [...this.#moves.values()].flatMap(({ copy, to }) =>
+      copy === undefined || copy.home === to ? [] : [{ copy, to, gain: 0 }],
+    );
+    for (const { copy } of steps) this.#set(copy.move, undefined, 0);
+    let isComplete = true;
+    let rank = Infinity;
+    for (let count = 0; count < limits.reliefMovesCountMax; count += 1) {
+      for (const step of steps) step.gain = this.#gainOf(step.copy, step.to);
+      const step = steps.sort((a, b) => a.gain - b.gain).pop();
+      if (step === undefined) return;
+      // A move without a gain only prepares others. Until these end, its target can be very busy.
+      const peak = this.#ratioOf(step.to) + step.copy.workload;
+      rank = Math.min(
+        rank,
+        Math.max(...[step, ...steps].map(({ copy }) => this.#ratioOf(copy.home))),
+      );
+      const isUrgent = rank > limits.urgentWorkloadRatio;
+      const mayPrepare = isComplete && (isUrgent || peak <= limits.trimmedWorkloadRatio);
+      if (step.gain <= 0 && !mayPrepare) return;
+      const { index, at } = step.copy.cell;
+      const node = this.#nodes[step.to] ?? -1;
+      draft.enter(index);
+      // Earlier moves may have used the free space of the node.
+      if (draft.mayCome(at, node)) {
+        this.#set(step.copy.move, step.copy, step.to);
+        draft.relocate(at, node, { cause: "load", rank });
+      } else isComplete = false;
+    }
+  }
+
+  #copyOf(cell: BusyCell, home: number): Copy {
+    const draft = this.#draft;
+    const { index, at } = cell;
+    const shard = index.shardOf(at);
+    const key = `${index.name}/${String(shard)}`;
+    const move = this.#moves.get(key) ?? { copy: undefined, to: 0 };
+    this.#moves.set(key, move);
+    draft.enter(index);
+    const mayCome = Uint8Array.from(this.#nodes, (node, i) =>
+      Number(i === home || mayReceive(draft, at, node)),
+    );
+    const workload = cell.workload / this.#mean;
+    const moveCost = workloadMoveCost(workload, draft.sizeOf(index, shard), {
+      doubt: this.#doubt,
+      isSecond: draft.workloads?.rests(index, shard) === true,
+    });
+    return { cell, home, workload, moveCost, mayCome, move };
+  }
+
+  /** Tries another node for a copy, and often also for a copy of that node. */
+  #try(temperature: number): void {
+    const random = this.#random;
+    const copy = pick(random, this.#copies);
+    const to = random.uint32() % 8 === 0 ? copy.home : random.uint32() % this.#nodes.length;
+    if (copy.mayCome[to] === 0) return;
+    const costMax = this.#cost - temperature * Math.log((1 + random.uint32()) / 2 ** 32);
+    const { copy: movedBefore, to: toBefore } = copy.move;
+    const from = movedBefore === copy ? toBefore : copy.home;
+    this.#set(copy.move, copy, to);
+    if (this.#cost <= costMax || this.#tryToGiveAway(to, from, costMax)) return;
+    this.#set(copy.move, movedBefore, toBefore);
+  }
+
+  #tryToGiveAway(node: number, relieved: number, costMax: number): boolean {
+    const random = this.#random;
+    const copies = this.#copiesOn[node] ?? [];
+    if (copies.length === 0) return false;
+    const copy = pick(random, copies);
+    const to = random.uint32() % 2 === 0 ? relieved : random.uint32() % this.#nodes.length;
+    if (copy.mayCome[to] === 0) return false;
+    const { copy: movedBefore, to: toBefore } = copy.move;
+    this.#set(copy.move, copy, to);
+    if (this.#cost <= costMax) return true;
+    this.#set(copy.move, movedBefore, toBefore);
+    return false;
+  }
+
+  #ratioOf(node: number): number {
+    return limits.fairWorkloadRatio + (this.#excesses[node] ?? 0);
+  }
+
+  #gainOf(copy: Copy, to: number): number {
+    const before = this.#cost;
+    this.#set(copy.move, copy, to);
+    const gain = before - this.#cost + copy.moveCost;
+    this.#set(copy.move, undefined, 0);
+    return gain;
+  }
+
+  /** Replaces the move of a shard. */
+  #set(move: Move, copy: Copy | undefined, to: number): void {
+    this.#count(move, -1);
+    move.copy = copy;
+    move.to = to;
+    this.#count(move, 1);
+  }
+
+  #count({ copy, to }: Move, sign: 1 | -1): void {
+    if (copy === undefined || copy.home === to) return;
+    this.#add(copy.home, -sign * copy.workload);
+    this.#add(to, sign * copy.workload * arrivalRatio);
+    this.#cost += sign * copy.moveCost;
+  }
+
+  #add(node: number, workload: number): void {
+    const excess = this.#excesses[node] ?? 0;
+    this.#excesses[node] = excess + workload;
+    this.#cost += Math.max(0, excess + workload) ** 2 - Math.max(0, excess) ** 2;
+  }
+}
+
+/** At first, the search accepts changes that cost about this much. At the end, far less. */
+const firstTemperature = 0.02;
+const coolingRatio = 0.01;
+
+function pick<T>(random: Random, list: readonly T[]): T {
+  return assertDefined(list[random.uint32() % list.length], "the list is not empty");
+}

@@ -1,0 +1,169 @@
+/** The workloads of the nodes after the steps of a plan so far, and their limits for further steps. */
+import { limits } from "../limits.js";
+import { fairWorkload, highWorkload } from "../rules/workload.js";
+import type { WorkloadSummary } from "../view/leader-stats.js";
+import { cellBits, flagsAt, int, num, wantedAt } from "./cells.js";
+import type { CompiledRules } from "./compiled-rules.js";
+import type { IndexColumns } from "./index-columns.js";
+import type { Model } from "./model.js";
+import { overloadCost } from "./objective.js";
+
+/** Nodes are given by their numbers, copies by their index and the position of their cell. */
+export class WorkloadDraft {
+  readonly summary: WorkloadSummary;
+  /** Nodes that report workloads and take part in balancing. */
+  readonly nodes: readonly number[];
+  /** Indices with copies that may move later without any change. */
+  readonly postponed: Set<IndexColumns> = new Set<IndexColumns>();
+  /**
+   * While true, busy copies do not move for balance, because they would then have to rest when
+   * their node needs relief.
+   */
+  sparesBusyCopies = true;
+  hasSparedCopies = false;
+  readonly #ofNode: Float64Array;
+  readonly #tierOf: Int32Array;
+  readonly #means: Float64Array;
+
+  constructor(model: Model, { tierOf, tiersCount }: CompiledRules, summary: WorkloadSummary) {
+    const { nodes } = model;
+    this.summary = summary;
+    this.nodes = summary.nodeIds
+      .map((nodeId) => nodes.numberOf(nodeId))
+      .filter((node) => node >= 0 && int(tierOf, node) >= 0)
+      .sort((a, b) => a - b);
+    this.#ofNode = nodes.workloads.slice(0, nodes.count);
+    this.#tierOf = tierOf;
+    this.#means = new Float64Array(tiersCount);
+    this.updateMeans();
+  }
+
+  /** Must be called after copies were placed, or have left nodes outside the tiers. */
+  updateMeans(): void {
+    const means = this.#means.fill(0);
+    const counts = new Int32Array(means.length);
+    for (const node of this.nodes) {
+      const tier = int(this.#tierOf, node);
+      counts[tier] = int(counts, tier) + 1;
+      means[tier] = num(means, tier) + (this.ofNode(node) - num(means, tier)) / int(counts, tier);
+    }
+  }
+
+  ofNode(node: number): number {
+    return num(this.#ofNode, node);
+  }
+
+  isHigh(node: number): boolean {
+    return this.ofNode(node) > highWorkload(this.meanAt(node));
+  }
+
+  /** Returns the highest workload that a move from this node may cause on another one. */
+  #ceilingFor(source: number): number {
+    return this.ofNode(source) - limits.workloadGainRatioMin * this.meanAt(source);
+  }
+
+  /** Returns the workload of a copy, or 0 if it is too small to matter in the tier of the node. */
+  ofBusyCopy(index: IndexColumns, at: number, node: number): number {
+    if (!index.hasWorkloads) return 0;
+    const workload = ofCopy(index, at);
+    return workload >= this.#busyCopyMin(node) ? workload : 0;
+  }
+
+  /** Returns the part of the workload of a node that justifies moves of less busy copies. */
+  surplus(node: number): number {
+    const ratio = limits.trimmedWorkloadRatio / limits.highWorkloadRatio;
+    return this.ofNode(node) - ratio * highWorkload(this.meanAt(node));
+  }
+
+  /** Returns the workload of a copy, or 0 if it is no noticeable part of a surplus of its node. */
+  ofSurplusCopy(index: IndexColumns, at: number, node: number): number {
+    const surplus = this.surplus(node);
+    if (surplus <= 0 || this.rests(index, index.shardOf(at))) return 0;
+    const workload = ofCopy(index, at);
+    const least = Math.max(surplus, this.meanAt(node) * limits.trimmedCopyRatioMin);
+    return workload >= least * limits.trimmedCopyRatioMin ? workload : 0;
+  }
+
+  arrivalCost(index: IndexColumns, at: number, node: number): number {
+    return overloadCost * this.excess(node, this.ofBusyCopy(index, at, node));
+  }
+
+  /** Returns true if a move for balance would work against the balance of workloads. */
+  overloads(index: IndexColumns, at: number, node: number): boolean {
+    const workload = this.ofBusyCopy(index, at, node);
+    if (workload > 0 && this.sparesBusyCopies) {
+      this.hasSparedCopies = true;
+      return true;
+    }
+    const isRefill = this.isHigh(node) && ofCopy(index, at) > 0;
+    if (!isRefill && this.excess(node, workload) === 0) return false;
+    if (this.ofNode(node) + workload <= this.#ceilingFor(int(index.cells, at + wantedAt)))
+      return false;
+    this.postponed.add(index);
+    return true;
+  }
+
+  /** Returns true if the primary role of the shard is too much work for the node of a replica. */
+  roleOverloads(index: IndexColumns, shard: number, node: number): boolean {
+    const workload = ofRole(index, shard);
+    if (workload < this.#busyCopyMin(node) || this.excess(node, workload) === 0) return false;
+    this.postponed.add(index);
+    return true;
+  }
+
+  /** Returns true if a copy of the shard has moved recently, to this node or to any. */
+  rests(index: IndexColumns, shard: number, toNode?: string): boolean {
+    return this.#postpones(index, index.movedAtMs(shard, toNode) + limits.movedShardRestMs);
+  }
+
+  /** Returns true if the index is too new for its workload to be known. */
+  isNew(index: IndexColumns): boolean {
+    return this.#postpones(index, index.createdAtMs + limits.newIndexRestMs);
+  }
+
+  /** Must be called before the cell gets its new node. */
+  move(index: IndexColumns, at: number, to: number): void {
+    this.#shift(ofCopy(index, at), int(index.cells, at + wantedAt), to);
+  }
+
+  handOver(index: IndexColumns, shard: number, from: number, to: number): void {
+    this.#shift(ofRole(index, shard), from, to);
+  }
+
+  #shift(workload: number, from: number, to: number): void {
+    if (from >= 0) this.#ofNode[from] = this.ofNode(from) - workload;
+    this.#ofNode[to] = this.ofNode(to) + workload;
+  }
+
+  #postpones(index: IndexColumns, untilMs: number): boolean {
+    if (untilMs <= this.summary.timeMs) return false;
+    this.postponed.add(index);
+    return true;
+  }
+
+  /** Returns the amount by which an added workload brings the node above a fair one. */
+  excess(node: number, added: number): number {
+    if (added === 0) return 0;
+    return Math.max(0, this.ofNode(node) + added - fairWorkload(this.meanAt(node)));
+  }
+
+  #busyCopyMin(node: number): number {
+    return Math.min(
+      limits.busyCopyOfNodeRatio * Math.max(this.meanAt(node), limits.busyMsPerSecMin),
+      limits.busyCopyOfTypicalRatio * this.summary.typicalMsPerSec,
+    );
+  }
+
+  meanAt(node: number): number {
+    return num(this.#means, int(this.#tierOf, node));
+  }
+}
+
+function ofCopy(index: IndexColumns, at: number): number {
+  return index.workloadOf(index.shardOf(at), int(index.cells, at + flagsAt));
+}
+
+/** Workload that the primary has in addition to that of a replica. */
+function ofRole(index: IndexColumns, shard: number): number {
+  return index.workloadOf(shard, cellBits.primary) - index.workloadOf(shard, 0);
+}

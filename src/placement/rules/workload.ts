@@ -1,0 +1,124 @@
+/**
+ * Rules about workloads: the time that copies spend on searches and writes. They apply only to
+ * clusters in which a node was busy recently.
+ */
+import {
+  type ClusterState,
+  moveKey,
+  type NodeRecord,
+  type ShardRecord,
+} from "../../state/model.js";
+import { limits } from "../limits.js";
+import type { CopyWorkload, NodeWorkload, Workloads } from "../view/leader-stats.js";
+import type { Loads } from "../view/loads.js";
+import { yes, type CopyQuestion, type Decision } from "./decision.js";
+import { eligibleNodes, type EligibleNodes } from "./node-selection.js";
+
+/** Returns the workload above which copies leave a node in a tier with this mean. */
+export function highWorkload(mean: number): number {
+  return Math.max(limits.busyMsPerSecMin, limits.highWorkloadRatio * mean);
+}
+
+/** Returns the workload up to which a node can receive busy copies. */
+export function fairWorkload(mean: number): number {
+  return (highWorkload(mean) * limits.fairWorkloadRatio) / limits.highWorkloadRatio;
+}
+
+/** Returns the busiest copies of a node with a high workload, until they have most of it. */
+export function causesOfHighWorkload(node: NodeWorkload, mean: number): CopyWorkload[] {
+  if (node.msPerSec <= highWorkload(mean)) return [];
+  const causes: CopyWorkload[] = [];
+  let left = node.msPerSec * limits.listedWorkloadRatio;
+  for (const copy of node.busiest().slice(0, limits.listedBusyShardsCountMax)) {
+    if (left > 0) causes.push(copy);
+    left -= copy.searchMsPerSec + copy.writeMsPerSec;
+  }
+  return causes;
+}
+
+/**
+ * A shard is not rebalanced soon after a move, because workloads change faster than copies can
+ * follow them. The history is part of the state, so a new leader continues the wait. With
+ * `toNode`, only a move to this node counts.
+ */
+export function decideRest({ view, shard, leaderStats }: CopyQuestion, toNode?: string): Decision {
+  const timeMs = leaderStats.workloads?.summary.timeMs;
+  if (timeMs === undefined) return yes;
+  if (shard.copies.some(({ state }) => state === "RELOCATING")) {
+    return { verdict: "no", code: "moved_recently", text: "another copy of the shard is moving" };
+  }
+  const sinceMs = timeMs - limits.movedShardRestMs;
+  const leftMs = lastMoveMs(view.state, shard, sinceMs, toNode) - sinceMs;
+  if (leftMs <= 0) return yes;
+  const left = `${String(Math.ceil(leftMs / 60_000))} min`;
+  const text = `the shard has moved recently, and can be rebalanced again in ${left}`;
+  return { verdict: "no", code: "moved_recently", text };
+}
+
+/** Returns the end of the last move after `sinceMs`, or else `sinceMs`. */
+function lastMoveMs(
+  { moves }: ClusterState,
+  shard: ShardRecord,
+  sinceMs: number,
+  toNode?: string,
+): number {
+  for (let seq = shard.lastMoveSeq; seq > 0;) {
+    const move = moves.get(moveKey(seq));
+    if (move?.seq !== seq || move.atMs <= sinceMs) break;
+    if (move.event === "moved" && move.toNode === (toNode ?? move.toNode)) return move.atMs;
+    seq = move.previous;
+  }
+  return sinceMs;
+}
+
+/** Returns the amount by which a node exceeds a fair workload, or 0. */
+export type Overload = (node: NodeRecord) => number;
+
+/**
+ * Rates the nodes for a copy of a new shard, or returns undefined if workloads do not count. Each
+ * recent copy of a new shard is expected to become as busy as a typical busy copy. Otherwise, an
+ * empty node would get all new shards before the first of them shows a workload.
+ */
+export function overloadFor(question: CopyQuestion): Overload | undefined {
+  const { shard, loads, leaderStats } = question;
+  const { workloads } = leaderStats;
+  if (workloads === undefined || shard.everStarted) return undefined;
+  const eligible = eligibleNodes(question);
+  const { mean, newCopiesCount } = cachedSums(loads, eligible, workloads);
+  const typical = Math.max(limits.expectedMsPerSecMin, workloads.summary.typicalMsPerSec);
+  const perCopy = limits.newWorkloadWeight * Math.min(typical, fairWorkload(mean));
+  const meanNewCopies = (newCopiesCount + loads.addedCount) / Math.max(1, eligible.nodes.length);
+  const fair = fairWorkload(mean) + limits.fairWorkloadRatio * perCopy * meanNewCopies;
+  return ({ nodeId }) => {
+    const expected = perCopy * (workloads.newCopies(nodeId) + loads.added(nodeId));
+    return Math.max(0, (workloads.ofNode(nodeId) ?? mean) + expected - fair);
+  };
+}
+
+interface Sums {
+  /** Mean workload of the nodes that report one. */
+  readonly mean: number;
+  /** Without the copies in {@link Loads.addedCount}. */
+  readonly newCopiesCount: number;
+}
+
+/** Cached for one plan, because every copy needs the sums. */
+const sums = new WeakMap<Loads, Map<EligibleNodes, Sums>>();
+
+function cachedSums(loads: Loads, eligible: EligibleNodes, workloads: Workloads): Sums {
+  const byNodes = sums.get(loads) ?? new Map<EligibleNodes, Sums>();
+  const known = byNodes.get(eligible);
+  if (known !== undefined) return known;
+  let sum = 0;
+  let count = 0;
+  let newCopiesCount = -loads.addedCount;
+  for (const { nodeId } of eligible.nodes) {
+    const workload = workloads.ofNode(nodeId);
+    sum += workload ?? 0;
+    count += workload === undefined ? 0 : 1;
+    newCopiesCount += workloads.newCopies(nodeId) + loads.added(nodeId);
+  }
+  const found = { mean: sum / Math.max(1, count), newCopiesCount };
+  sums.set(loads, byNodes.set(eligible, found));
+  return found;
+}

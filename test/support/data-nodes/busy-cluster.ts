@@ -1,0 +1,186 @@
+/**
+ * A leader with default settings and data nodes that report noisy workloads, in virtual time. The
+ * true workloads are known here, so that tests do not judge the leader by its own figures.
+ */
+import { createRandom, type Random } from "../../../src/base/random.js";
+import type { ReportedShard } from "../../../src/data-nodes/data-node.js";
+import { shardKey } from "../../../src/placement/view/cluster-view.js";
+import { isActive, type MoveRecord } from "../../../src/state/model.js";
+import { Harness } from "./harness.js";
+
+export const minuteMs = 60_000;
+export const hourMs = 3_600_000;
+const meanBytes = 10 * 2 ** 30;
+
+export class BusyCluster {
+  readonly harness: Harness;
+  readonly random: Random;
+  /** True milliseconds per second of one copy, by shard key. */
+  readonly workloads: Map<string, number> = new Map<string, number>();
+  /** Part of that which a replica has. */
+  replicaRatio = 1;
+  /** Each report is wrong by up to this part. */
+  noiseRatio = 0.4;
+  /** Time to copy a shard of the mean size. */
+  recoveryMs = 50;
+  readonly #bytes = new Map<string, number>();
+  readonly #nodeIds: string[] = [];
+  #sinceSeq = 0;
+
+  private constructor(harness: Harness, seed: number) {
+    this.harness = harness;
+    this.random = createRandom(seed);
+  }
+
+  static async withNodes(count: number, seed = 1): Promise<BusyCluster> {
+    const cluster = new BusyCluster(await Harness.leading({ isUpgraded: true }), seed);
+    const { plane, clock } = cluster.harness;
+    plane.cluster.isThorough = false;
+    plane.useClock(clock);
+    await cluster.addNodes(count);
+    return cluster;
+  }
+
+  /** Adds nodes whose IDs continue n1, n2, ... */
+  async addNodes(
+    count: number,
+    { isMeasuring = true }: { isMeasuring?: boolean } = {},
+  ): Promise<void> {
+    const { harness } = this;
+    for (let added = 0; added < count; added += 1) {
+      const node = harness.addNode(`n${String(this.#nodeIds.length + 1)}`, true);
+      this.#nodeIds.push(node.nodeId);
+      node.bytesOf = (shard) => this.#bytes.get(keyOf(shard)) ?? 0;
+      node.onRecovery = (shard) => {
+        harness.clock.after(Math.ceil((this.recoveryMs * node.bytesOf(shard)) / meanBytes), () => {
+          node.complete(keyOf(shard));
+        });
+      };
+      if (isMeasuring) {
+        node.workloadOf = (shard) =>
+          this.#trueWorkload(keyOf(shard), shard.isPrimary) * this.around(1, this.noiseRatio);
+      }
+      await harness.join(node);
+    }
+    await this.pass(200);
+  }
+
+  /** Creates an index whose shards have 5 to 15 GiB, or no data. Returns their keys. */
+  async createIndex(name: string, shards: number, replicas = 1, hasData = true): Promise<string[]> {
+    const keys = Array.from({ length: shards }, (_, shard) => shardKey(name, shard));
+    for (const key of hasData ? keys : []) {
+      this.#bytes.set(key, Math.round(this.around(meanBytes, 0.5)));
+    }
+    await this.harness.createIndex(name, { numberOfShards: shards, numberOfReplicas: replicas });
+    return keys;
+  }
+
+  /** Lets the first moves end, and makes them and the indices older than an hour. */
+  async age(): Promise<void> {
+    await this.pass(10_000);
+    this.harness.clock.wallAheadMs += 2 * hourMs;
+    this.#sinceSeq = this.harness.plane.cluster.state.lastMoveSeq;
+  }
+
+  /** Gives 80 % of the total to 5 % of the shards. Shards of each kind differ by up to ±50 %. */
+  skew(keys: readonly string[], meanOfNode: number): void {
+    const cold = [...keys];
+    const hot = Array.from({ length: keys.length / 20 }, () =>
+      cold.splice(this.random.below(cold.length), 1),
+    ).flat();
+    const total = (meanOfNode * this.#nodeIds.length) / (1 + this.replicaRatio);
+    for (const [some, part] of [
+      [hot, 0.8],
+      [cold, 0.2],
+    ] as const) {
+      const weights = some.map(() => this.around(1, 0.5));
+      const sum = weights.reduce((one, other) => one + other);
+      some.forEach((key, at) => this.workloads.set(key, (total * part * (weights[at] ?? 0)) / sum));
+    }
+  }
+
+  around(value: number, ratio: number): number {
+    return value * (1 + ratio * (this.random.below(2_001) / 1_000 - 1));
+  }
+
+  pass(ms: number): Promise<void> {
+    return this.harness.clock.advance(ms);
+  }
+
+  async changeLeader(): Promise<void> {
+    this.harness.plane.lead(false);
+    await this.pass(500);
+    this.harness.plane.lead(true);
+  }
+
+  async set(settings: Readonly<Record<string, string | null>>): Promise<void> {
+    const result = await this.harness.propose({ kind: "cluster.settings", changes: settings });
+    if (!result.ok) throw new Error(result.message);
+  }
+
+  /** Returns the true workload of each node. A copy counts on its source until it has moved. */
+  perNode(): number[] {
+    return this.#sums((key, isPrimary) => this.#trueWorkload(key, isPrimary));
+  }
+
+  copiesPerNode(prefix = ""): number[] {
+    return this.#sums((key) => Number(key.startsWith(prefix)));
+  }
+
+  /** Returns the workload of the busiest node, relative to the mean. */
+  peakRatio(): number {
+    const sums = this.perNode();
+    return (Math.max(...sums) * sums.length) / sums.reduce((one, other) => one + other);
+  }
+
+  /** Returns the starts of moves since {@link age}, oldest first. */
+  moves(event: MoveRecord["event"] = "relocating"): MoveRecord[] {
+    return [...this.harness.plane.cluster.state.moves.values()]
+      .filter((move) => move.event === event && move.seq > this.#sinceSeq)
+      .sort((one, other) => one.seq - other.seq);
+  }
+
+  /** Returns the keys of shards of which two moves started within an hour. */
+  movedTwice(): string[] {
+    const lastMs = new Map<string, number>();
+    return this.moves().flatMap((move) => {
+      const key = keyOf(move);
+      const isAgain = move.atMs - (lastMs.get(key) ?? -Infinity) < hourMs;
+      lastMs.set(key, move.atMs);
+      return isAgain ? [key] : [];
+    });
+  }
+
+  /** Returns the keys of shards of which a copy left its node within an hour after it arrived. */
+  copiesMovedTwice(): string[] {
+    const arrivedMs = new Map<string, number>();
+    return this.moves().flatMap((move) => {
+      const key = keyOf(move);
+      arrivedMs.set(`${key}@${move.toNode}`, move.atMs);
+      return move.atMs - (arrivedMs.get(`${key}@${move.fromNode}`) ?? -Infinity) < hourMs
+        ? [key]
+        : [];
+    });
+  }
+
+  #trueWorkload(key: string, isPrimary: boolean): number {
+    return (this.workloads.get(key) ?? 0) * (isPrimary ? 1 : this.replicaRatio);
+  }
+
+  #sums(valueOf: (key: string, isPrimary: boolean) => number): number[] {
+    const sums = new Map(this.#nodeIds.map((nodeId) => [nodeId, 0]));
+    for (const { name, shards } of this.harness.plane.cluster.state.indices.values()) {
+      for (const { number, copies } of shards) {
+        for (const { nodeId, role } of copies.filter(isActive)) {
+          const value = valueOf(shardKey(name, number), role === "primary");
+          sums.set(nodeId, (sums.get(nodeId) ?? 0) + value);
+        }
+      }
+    }
+    return [...sums.values()];
+  }
+}
+
+function keyOf({ indexName, shard }: Pick<ReportedShard, "indexName" | "shard">): string {
+  return shardKey(indexName, shard);
+}

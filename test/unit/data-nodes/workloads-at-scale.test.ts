@@ -1,0 +1,55 @@
+/**
+ * Five nodes join 50 whose 1000 shards have two copies of about 10 GiB. 5 % of the shards have 80 %
+ * of the load, and each report is wrong by up to 40 %. All settings have their defaults.
+ */
+import { describe, expect, it } from "vitest";
+
+import { BusyCluster, minuteMs } from "../../support/data-nodes/busy-cluster.js";
+
+const patienceMs = 600_000;
+
+async function skewedCluster(seed: number, recoveryMs: number): Promise<BusyCluster> {
+  const cluster = await BusyCluster.withNodes(50, seed);
+  const keys: string[] = [];
+  for (let n = 0; n < 100; n += 1)
+    keys.push(...(await cluster.createIndex(`index-${String(n)}`, 10)));
+  await cluster.age();
+  cluster.recoveryMs = recoveryMs;
+  cluster.skew(keys, 4_000);
+  expect(cluster.peakRatio()).toBeGreaterThan(1.8);
+  return cluster;
+}
+
+/** Adds the nodes, and checks the load each minute from the tenth on. The leader changes, too. */
+async function expectBalance(cluster: BusyCluster, minutes: number): Promise<void> {
+  await cluster.addNodes(5);
+  await cluster.pass(10 * minuteMs);
+  for (let minute = 10; minute < minutes; minute += 1) {
+    expect(cluster.peakRatio(), `after ${String(minute)} min`).toBeLessThanOrEqual(1.3);
+    if (minute % 20 === 0) await cluster.changeLeader();
+    await cluster.pass(minuteMs);
+  }
+  expect(cluster.copiesMovedTwice()).toEqual([]);
+}
+
+describe("ten minutes after five nodes have joined, no node is above 1.3 times the mean", () => {
+  it(
+    "and no shard moves twice in an hour, if the load is old and a copy takes a minute",
+    async () => {
+      const cluster = await skewedCluster(2, minuteMs);
+      await cluster.pass(30 * minuteMs);
+      await cluster.age();
+      await expectBalance(cluster, 70);
+      expect(cluster.movedTwice()).toEqual([]);
+    },
+    patienceMs,
+  );
+
+  it(
+    "also if the load begins at the same time, and a copy takes 20 s",
+    async () => {
+      await expectBalance(await skewedCluster(3, 20_000), 15);
+    },
+    patienceMs,
+  );
+});

@@ -1,0 +1,231 @@
+/** Placement by load, with the real leader and a few nodes in virtual time. */
+import { describe, expect, it } from "vitest";
+
+import { assertDefined } from "../../../src/base/assert.js";
+import { Planner } from "../../../src/placement/balancer/planner.js";
+import { surveyShard } from "../../../src/placement/explain/explain.js";
+import { planWhatIf } from "../../../src/placement/explain/what-if.js";
+import { encodePlacement, PlacementDecoder } from "../../../src/placement/threads/messages.js";
+import { BusyCluster, hourMs, minuteMs } from "../../support/data-nodes/busy-cluster.js";
+
+/** Nodes with eight copies each. The first `busyCount` copies on n1 have this workload. */
+async function withBusyNode(
+  msPerSec: number,
+  { nodesCount = 3, busyCount = 3 } = {},
+): Promise<{ readonly cluster: BusyCluster; readonly busy: readonly string[] }> {
+  const cluster = await BusyCluster.withNodes(nodesCount);
+  await cluster.createIndex("logs", 8 * nodesCount, 0, false);
+  await cluster.age();
+  const busy = cluster.harness.node("n1").shards.slice(0, busyCount);
+  for (const key of busy) cluster.workloads.set(key, msPerSec);
+  return { cluster, busy };
+}
+
+function leaderOf({ harness }: BusyCluster) {
+  const leader = harness.controller.leader();
+  return {
+    view: assertDefined(leader.view(), "it leads"),
+    leaderStats: assertDefined(leader.leaderStats(), "it leads"),
+    plan: assertDefined(leader.moves(), "it leads"),
+  };
+}
+
+function nextStepOf(cluster: BusyCluster, key: string): unknown {
+  const { view, leaderStats, plan } = leaderOf(cluster);
+  const query = { indexName: "logs", shard: Number(key.slice("logs/".length)) };
+  const survey = surveyShard(view, leaderStats, query, { plan, nodesMax: 1 });
+  for (let step = survey.next(); ; step = survey.next()) {
+    if (step.done === true) return step.value?.copies[0]?.next;
+  }
+}
+
+function movesForLoad(cluster: BusyCluster): string[] {
+  const moves = cluster.moves().filter(({ reason }) => reason === "load spread evenly");
+  return moves.map(({ indexName, shard }) => `${indexName}/${String(shard)}`);
+}
+
+describe("a node with a high load", () => {
+  it("gives busy copies away with this reason, and gets idle ones back", async () => {
+    const { cluster, busy } = await withBusyNode(1_000);
+    await cluster.pass(3 * minuteMs);
+    expect(cluster.perNode()).toEqual([1_000, 1_000, 1_000]);
+    expect(cluster.copiesPerNode()).toEqual([8, 8, 8]);
+    expect(movesForLoad(cluster)).toHaveLength(2);
+    expect(busy).toEqual(expect.arrayContaining(movesForLoad(cluster)));
+    expect(cluster.moves()).toHaveLength(4);
+  });
+
+  it("names load as the cause of a planned move, and the rest after a move", async () => {
+    const { cluster, busy } = await withBusyNode(1_000);
+    await cluster.set({ "cluster.routing.allocation.cluster_concurrent_rebalance": "0" });
+    await cluster.pass(2 * minuteMs);
+    expect(cluster.moves()).toEqual([]);
+    const steps = busy.map((key) => nextStepOf(cluster, key));
+    expect(steps).toContainEqual(expect.objectContaining({ kind: "move", cause: "load" }));
+    await cluster.set({ "cluster.routing.allocation.cluster_concurrent_rebalance": null });
+    await cluster.pass(10_000);
+    expect(nextStepOf(cluster, movesForLoad(cluster)[0] ?? "")).toMatchObject({
+      kind: "stay",
+      why: { text: "the shard has moved recently, and can be rebalanced again in 60 min" },
+    });
+  });
+
+  it("keeps its copies while rebalancing is off, but a preview shows the moves", async () => {
+    const { cluster } = await withBusyNode(1_000);
+    await cluster.set({ "cluster.routing.rebalance.enable": "none" });
+    await cluster.pass(2 * minuteMs);
+    expect(cluster.moves()).toEqual([]);
+    const { view, leaderStats } = leaderOf(cluster);
+    const decoder = new PlacementDecoder();
+    for (const part of encodePlacement(view.state, leaderStats))
+      decoder.take(structuredClone(part));
+    const settings = { "cluster.routing.rebalance.enable": null };
+    const change = { drain: [], addNodes: [], settings, indexSettings: {}, removeNodes: [] };
+    const answer = planWhatIf(decoder.view(), decoder.leaderStats(), change, () => new Planner());
+    expect(answer).toMatchObject({ ok: true, plan: { stepsCount: 4, isComplete: true } });
+  });
+
+  it("gives none to a node that reports no load", async () => {
+    const cluster = await BusyCluster.withNodes(2);
+    await cluster.addNodes(1, { isMeasuring: false });
+    await cluster.createIndex("logs", 24, 0, false);
+    await cluster.age();
+    for (const key of cluster.harness.node("n1").shards.slice(0, 4))
+      cluster.workloads.set(key, 900);
+    await cluster.pass(3 * minuteMs);
+    expect(cluster.perNode()).toEqual([1_800, 1_800, 0]);
+  });
+
+  it("keeps a single shard that is too busy for any node", async () => {
+    const { cluster } = await withBusyNode(5_000, { busyCount: 1 });
+    for (const key of cluster.harness.node("n1").shards.slice(1)) cluster.workloads.set(key, 5);
+    await cluster.pass(4 * minuteMs);
+    expect(cluster.moves()).toEqual([]);
+  });
+
+  it("spreads its busy copies when it is drained", async () => {
+    const { cluster } = await withBusyNode(1_000, { nodesCount: 5, busyCount: 4 });
+    await cluster.set({ "cluster.routing.rebalance.enable": "none" });
+    await cluster.pass(minuteMs);
+    await cluster.set({ "cluster.routing.allocation.exclude._name": "n1" });
+    await cluster.pass(20_000);
+    expect(cluster.perNode()).toEqual([0, 1_000, 1_000, 1_000, 1_000]);
+  });
+});
+
+describe("a shard that has moved", () => {
+  it("rests for an hour, also under the next leader, and then moves again", async () => {
+    const { cluster } = await withBusyNode(1_000, { nodesCount: 2, busyCount: 4 });
+    await cluster.pass(3 * minuteMs);
+    const moved = movesForLoad(cluster);
+    expect(cluster.perNode()).toEqual([2_000, 2_000]);
+    for (const key of cluster.workloads.keys())
+      if (!moved.includes(key)) cluster.workloads.delete(key);
+    await cluster.changeLeader();
+    cluster.harness.clock.wallAheadMs += hourMs - 6 * minuteMs;
+    await cluster.pass(3 * minuteMs);
+    expect(cluster.perNode()).toEqual([0, 2_000]);
+    await cluster.pass(4 * minuteMs);
+    expect(cluster.perNode()).toEqual([1_000, 1_000]);
+    expect(cluster.movedTwice()).toEqual([]);
+  });
+});
+
+describe("two nodes with the same busy shards", () => {
+  it("both give one of them away, if one copy of each is not enough", async () => {
+    const cluster = await BusyCluster.withNodes(2);
+    const keys = await cluster.createIndex("logs", 3, 1, false);
+    await cluster.set({ "cluster.routing.rebalance.enable": "none" });
+    await cluster.addNodes(4);
+    await cluster.age();
+    for (const key of keys) cluster.workloads.set(key, 1_000);
+    await cluster.pass(minuteMs);
+    await cluster.set({ "cluster.routing.rebalance.enable": null });
+    await cluster.pass(3 * minuteMs);
+    expect(cluster.perNode()).toEqual(new Array(6).fill(1_000));
+    expect(cluster.movedTwice()).toHaveLength(1);
+    expect(cluster.copiesMovedTwice()).toEqual([]);
+  });
+});
+
+describe("no copy moves", () => {
+  it("if the load is light, however uneven", async () => {
+    const { cluster } = await withBusyNode(100);
+    await cluster.pass(6 * minuteMs);
+    expect(
+      cluster.harness.controller.leader().nodeFigures("n1")?.workload?.msPerSec,
+    ).toBeGreaterThan(100);
+    expect(leaderOf(cluster).leaderStats.workloads).toBeUndefined();
+    expect(cluster.moves()).toEqual([]);
+  });
+
+  it("if the load is heavy and even, in spite of noise and a short peak", async () => {
+    const { cluster, busy } = await withBusyNode(0, { busyCount: 8 });
+    for (let shard = 0; shard < 24; shard += 1) cluster.workloads.set(`logs/${String(shard)}`, 500);
+    await cluster.pass(6 * minuteMs);
+    for (const key of busy) cluster.workloads.set(key, 1_000);
+    await cluster.pass(30_000);
+    for (const key of busy) cluster.workloads.set(key, 500);
+    await cluster.pass(2 * minuteMs);
+    expect(leaderOf(cluster).leaderStats.workloads).toBeDefined();
+    expect(cluster.moves()).toEqual([]);
+  });
+});
+
+describe("a node that has just joined", () => {
+  /** Returns its copies of 20 new indices with one shard. It is one of five nodes. */
+  async function todaysCopies(msPerSec: number): Promise<number> {
+    const cluster = await BusyCluster.withNodes(4);
+    const old = await cluster.createIndex("old", 100, 0, false);
+    await cluster.age();
+    for (const node of ["n1", "n2", "n3", "n4"]) {
+      for (const key of cluster.harness.node(node).shards.slice(0, 5))
+        cluster.workloads.set(key, msPerSec);
+    }
+    await cluster.set({ "cluster.routing.rebalance.enable": "none" });
+    await cluster.pass(minuteMs);
+    await cluster.addNodes(1);
+    for (let n = 0; n < 20; n += 1) await cluster.createIndex(`new-${String(n)}`, 1, 0, false);
+    await cluster.pass(1_000);
+    expect(cluster.copiesPerNode().reduce((sum, one) => sum + one)).toBe(old.length + 20);
+    return cluster.copiesPerNode("new")[4] ?? 0;
+  }
+
+  it("gets little more than its share of new shards in a busy cluster", async () => {
+    const count = await todaysCopies(800);
+    expect(count).toBeGreaterThanOrEqual(4);
+    expect(count).toBeLessThanOrEqual(7);
+  });
+
+  it("gets all of them in an idle cluster, which saves moves", async () => {
+    expect(await todaysCopies(0)).toBe(20);
+  });
+});
+
+describe("the load of a copy that moves while the load rises", () => {
+  it("is averaged like that of the copies that stay", async () => {
+    const { cluster, busy } = await withBusyNode(3_000);
+    cluster.noiseRatio = 0;
+    await cluster.pass(2 * minuteMs);
+    expect(movesForLoad(cluster)).toHaveLength(2);
+    for (const key of busy) cluster.workloads.set(key, 9_000);
+    await cluster.pass(2 * minuteMs);
+    const { workloads } = leaderOf(cluster).leaderStats;
+    const figures = busy.map((key) => workloads?.ofShard(key)?.primary ?? 0);
+    expect(Math.min(...figures) / Math.max(...figures)).toBeGreaterThan(0.9);
+  });
+});
+
+describe("the load of a deleted index", () => {
+  it("does not count for a new index of the same name", async () => {
+    const { cluster } = await withBusyNode(1_000);
+    await cluster.pass(30_000);
+    const workloadOf = (): number | undefined =>
+      leaderOf(cluster).leaderStats.workloads?.ofNode("n1");
+    expect(workloadOf()).toBeGreaterThan(0);
+    cluster.workloads.clear();
+    await cluster.harness.propose({ kind: "index.delete", name: "logs" });
+    await cluster.createIndex("logs", 24, 0, false);
+    expect(workloadOf()).toBe(0);
+  });
+});

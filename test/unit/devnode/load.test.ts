@@ -1,0 +1,86 @@
+/** The reference node measures the time that its copies spend on requests. */
+import { describe, expect, it, onTestFinished } from "vitest";
+
+import { TimeMeter } from "../../../src/devnode/node-stats.js";
+import { primaryOf } from "../../../src/state/model.js";
+import { createEmpty, Harness, update } from "../../support/devnode/harness.js";
+import { MemoryFiles } from "../../support/devnode/memory-files.js";
+import { SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
+
+describe("a meter of busy time", () => {
+  it("shows a steady load from its first seconds on, and forgets it", () => {
+    const meter = new TimeMeter();
+    for (let ms = 100; ms <= 300_000; ms += 100) {
+      meter.note(ms - 25, ms);
+      if (ms % 15_000 === 0) expect(meter.msPerSec(ms) / 250).toBeCloseTo(1, 1);
+    }
+    expect(meter.msPerSec(600_000)).toBeLessThan(2);
+  });
+
+  it("counts overlapping times once", () => {
+    const meter = new TimeMeter();
+    meter.note(10, 20);
+    meter.note(12, 20);
+    meter.note(15, 24);
+    expect(meter.totalMs).toBe(14);
+  });
+});
+
+describe("reference nodes", () => {
+  it("report searches and writes of a copy if the leader asks for its load", async () => {
+    const harness = await Harness.open();
+    onTestFinished(() => harness.close());
+    const client = harness.client(await harness.node("n1"));
+    await client.create(createEmpty("a1"));
+    await client.update(update("a1", 1, []));
+    const asked = { include_load: true };
+    expect((await client.stats(asked)).load).toEqual({ copies: [] });
+    await Promise.all(Array.from({ length: 50 }, (_, n) => client.put(`d${String(n)}`, "text")));
+    const [written] = (await client.stats(asked)).load?.copies ?? [];
+    expect(written).toMatchObject({
+      index_name: "books",
+      allocation_id: "a1",
+      search_ms_per_sec: 0,
+    });
+    expect(written?.write_ms_per_sec).toBeGreaterThan(0);
+    await client.list();
+    expect((await client.stats(asked)).load?.copies[0]?.search_ms_per_sec).toBeGreaterThan(0);
+    expect((await client.stats()).load ?? undefined).toBeUndefined();
+  });
+
+  it("get one busy shard each, and lose no document", async () => {
+    const cluster = await SimulatedCluster.withNodes(1, 0);
+    const { clock, random } = cluster;
+    let syncMs = 1;
+    const starts = ["n1", "n2", "n3"].map((nodeId) => {
+      const machine = {
+        maxShards: 0,
+        files: new MemoryFiles({ clock, random, syncMs: () => syncMs }),
+      };
+      return cluster.addNode(nodeId, machine).start();
+    });
+    await clock.pass(2_000);
+    await Promise.all(starts);
+    await cluster.createIndex("books", 9, 0);
+    expect(await cluster.untilComplete("books")).toBe(true);
+    const nodeOf = (shard: number): string =>
+      primaryOf(cluster.shard("books", shard))?.nodeId ?? "";
+    const busy = [0, 1, 2, 3, 4, 5, 6, 7, 8].filter((shard) => nodeOf(shard) === "n1");
+    expect(busy).toHaveLength(3);
+    syncMs = 400;
+    const endMs = cluster.clock.monotonicMs() + 120_000;
+    const writers = busy.map(async (shard) => {
+      for (let n = 0; cluster.clock.monotonicMs() < endMs; n += 1) {
+        await cluster.write("books", shard, { id: `d${String(n % 20)}`, body: String(n) });
+      }
+    });
+    await cluster.clock.pass(140_000);
+    await Promise.all(writers);
+    expect(busy.map(nodeOf).sort()).toEqual(["n1", "n2", "n3"]);
+    const reasons = [...cluster.plane.cluster.state.moves.values()]
+      .filter(({ event }) => event === "relocating")
+      .map(({ reason }) => reason);
+    expect(reasons).toEqual(["load spread evenly", "load spread evenly"]);
+    expect(cluster.losses("books")).toEqual([]);
+  });
+});
