@@ -47,7 +47,7 @@ export class LossChecks {
     return isSelf && this.#term?.epoch === epoch ? this.#term.result : undefined;
   }
 
-  /** Runs a check if one is due. Must be called every few seconds. Never rejects. */
+  /** Runs a check if one is due. Must be called every few seconds. */
   async tick(): Promise<void> {
     const { controlPlane, leaderQueries, clock } = this.#deps;
     const { isSelf, epoch } = controlPlane.leader();

@@ -160,7 +160,7 @@ function addShard(
     if (group.example.indexName === "" || (blocksShard && !group.example.isUnusable)) {
       group.example = { indexName: index.name, shard: shard.number, isUnusable: blocksShard };
     }
-    if (isLeftBehind(copy) && canWaitLonger(index, shard)) group.canWaitCount += 1;
+    group.canWaitCount += Number(canWait(index, shard, copy));
     group.sinceMs = Math.min(group.sinceMs, copy.sinceMs);
     if (copy.state === "UNASSIGNED" && copy.detail !== "") group.detail = copy.detail;
     const failure = failureOf(context.state, index, shard, copy);
@@ -168,6 +168,10 @@ function addShard(
       group.failures.set(`${failure.nodeId} ${failure.primaryNodeId}`, failure);
     }
   }
+}
+
+function canWait(index: IndexRecord, shard: ShardRecord, copy: ShardCopy): boolean {
+  return isLeftBehind(copy) && canWaitLonger(index, shard);
 }
 
 function groupOf({ groups }: Context, cause: Cause, nodeId: string): CauseGroup {

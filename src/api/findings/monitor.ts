@@ -83,14 +83,14 @@ export class FindingsMonitor {
   start(delayMs: number = firstCheckMs): void {
     this.#timer = this.#deps.clock.after(delayMs, () => {
       this.start(checkIntervalMs);
-      void this.losses.tick();
       const { controlPlane, log } = this.#deps;
+      const onError = (error: unknown): void => {
+        log.error({ event: "findings-failed", error }, "cannot compute the findings");
+      };
+      this.losses.tick().catch(onError);
       const { isSelf, nodeId } = controlPlane.leader();
       // Other members ask the leader when they need the findings.
-      if (isSelf || nodeId === "")
-        this.report(false).catch((error: unknown) => {
-          log.error({ event: "findings-failed", error }, "cannot compute the findings");
-        });
+      if (isSelf || nodeId === "") this.report(false).catch(onError);
     });
   }
 
@@ -270,9 +270,9 @@ export class FindingsMonitor {
 
   #massLossEnds(): ReadonlyMap<string, number> {
     const { leaderQueries, clock } = this.#deps;
-    const view = leaderQueries.view();
-    const nodeIds = view?.massLossNodes(clock.monotonicMs()) ?? [];
-    return new Map(nodeIds.map((nodeId) => [nodeId, view?.massLossEnd(nodeId)?.timeMs ?? 0]));
+    const lost = leaderQueries.view()?.lostNodes;
+    const nodeIds = lost?.massLossNodes(clock.monotonicMs()) ?? [];
+    return new Map(nodeIds.map((nodeId) => [nodeId, lost?.massLossEnd(nodeId)?.timeMs ?? 0]));
   }
 
   #dataNodes({ nodes }: ClusterState): ReadonlyMap<string, DataNodeFacts> {

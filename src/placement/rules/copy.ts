@@ -136,7 +136,7 @@ export function decideDelayed(question: CopyQuestion): Decision {
   }
   const { delayedTimeoutMs } = index.settings;
   const atMs = view.unassignedSinceMs(key, copy.slot) + delayedTimeoutMs;
-  const longerMs = view.massLossEnd(nodeId)?.atMs ?? atMs;
+  const longerMs = view.lostNodes.massLossEnd(nodeId)?.atMs ?? atMs;
   if (longerMs <= atMs || !canWaitLonger(index, shard)) {
     return waitFor(question, { atMs, why: "", setting: delayedTimeout, ms: delayedTimeoutMs });
   }

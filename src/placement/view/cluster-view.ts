@@ -6,7 +6,6 @@
 import { assert } from "../../base/assert.js";
 import { compareStrings } from "../../base/sorted.js";
 import type { Change, StateDelta } from "../../state/changes.js";
-import { isLeftBehind } from "../../state/mass-loss.js";
 import {
   type ClusterState,
   type IndexRecord,
@@ -20,9 +19,8 @@ import {
   type Tombstone,
   type UnassignedCopy,
 } from "../../state/model.js";
-import { limits } from "../limits.js";
 import { type LoadOrder, LoadOrders } from "./load-order.js";
-import { LostNodes, type MassLossEnd } from "./lost-nodes.js";
+import { LostNodes } from "./lost-nodes.js";
 import {
   anyRecovery,
   anyRoom,
@@ -113,6 +111,7 @@ export class ClusterView {
   });
   /** Keys of shards with an unassigned copy. */
   readonly unassigned: Set<string> = new Set<string>();
+  readonly lostNodes: LostNodes = new LostNodes(this);
   #state: ClusterState;
   readonly #loads = new Map<string, NodeLoad>();
   readonly #orders = new LoadOrders();
@@ -120,12 +119,7 @@ export class ClusterView {
   /** Nodes whose loads are shared with a fork. They are copied before a change. */
   readonly #shared = new Set<string>();
   #origin: ClusterView | undefined;
-  /** Nodes that left copies behind, and the end of the wait for each node. */
-  readonly #awaitedUntilMs = new Map<string, number>();
-  readonly #lostNodes = new LostNodes();
-  #areLossesChanged = false;
   #dataNodes: readonly NodeRecord[] | undefined;
-  #hasSilentNode: boolean | undefined;
   #intentIndex: IntentIndex | undefined;
   #relocations = 0;
   #initializing = 0;
@@ -139,7 +133,7 @@ export class ClusterView {
     this.#topologyAtMs = nowMs;
     for (const index of state.indices.sortedValues()) this.#addIndex(index, nowMs);
     for (const tombstone of state.tombstones.values()) this.#countTombstone(tombstone, 1);
-    this.#updateLosses(nowMs);
+    this.lostNodes.update(nowMs);
   }
 
   /**
@@ -158,7 +152,7 @@ export class ClusterView {
       view.#addIndex(index, nowMs, timeMs);
       yield;
     }
-    view.#updateLosses(nowMs);
+    view.lostNodes.update(nowMs);
     return view;
   }
 
@@ -246,34 +240,9 @@ export class ClusterView {
     return this.#intents().byReplacement.get(nodeId) ?? none;
   }
 
-  /**
-   * Returns true if a node that left may still return, or has returned but not yet received its
-   * copies. Until then, the loads of nodes are temporary. So they are while a node is silent, but not
-   * lost yet.
-   */
+  /** Returns true while the loads of nodes are temporary; see {@link LostNodes.isAnyAwaited}. */
   awaitsNodes(nowMs: number): boolean {
-    this.#hasSilentNode ??= this.dataNodes.some(isSilent);
-    if (this.#hasSilentNode) return true;
-    for (const [nodeId, untilMs] of this.#awaitedUntilMs) {
-      if (this.load(nodeId).awaited === 0) this.#awaitedUntilMs.delete(nodeId);
-      else if (untilMs > nowMs) return true;
-      else if (this.intentsOf(nodeId).some((intent) => intent.kind === "restart")) return true;
-    }
-    return this.massLossNodes(nowMs).length > 0;
-  }
-
-  /** Returns the nodes of a mass loss that copies may still wait for. */
-  massLossNodes(nowMs: number): string[] {
-    const found: string[] = [];
-    for (const [nodeId, { atMs }] of this.#lostNodes.ends) {
-      if (atMs > nowMs && this.load(nodeId).awaited > 0) found.push(nodeId);
-    }
-    return found;
-  }
-
-  /** Returns undefined if the node was not part of a mass loss. */
-  massLossEnd(nodeId: string): MassLossEnd | undefined {
-    return this.#lostNodes.ends.get(nodeId);
+    return this.lostNodes.isAnyAwaited(nowMs);
   }
 
   /** Returns the copies on a node. Callers must not change them. */
@@ -306,7 +275,7 @@ export class ClusterView {
     assert(delta.before.version === this.#state.version, "versions follow each other");
     this.#state = delta.after;
     for (const change of delta.changes) this.#applyChange(change, nowMs);
-    this.#updateLosses(nowMs);
+    this.lostNodes.update(nowMs);
   }
 
   /** Marks all shards with unassigned copies for another check. */
@@ -354,7 +323,6 @@ export class ClusterView {
         return;
       case "node":
         this.#dataNodes = undefined;
-        this.#hasSilentNode = undefined;
         this.#topologyChanged(nowMs);
         if (isOtherPlace(change.before, change.after)) this.#causeChanged();
         if (change.after === undefined) this.#forgetLoads();
@@ -432,14 +400,8 @@ export class ClusterView {
     }
   }
 
-  #updateLosses(nowMs: number): void {
-    if (!this.#areLossesChanged) return;
-    this.#areLossesChanged = false;
-    this.#lostNodes.update(this.#state, nowMs, (nodeId) => this.load(nodeId).awaited > 0);
-  }
-
   #topologyChanged(nowMs: number): void {
-    this.#areLossesChanged = true;
+    this.lostNodes.noteChange();
     this.#topologyAtMs = nowMs;
     this.touchAllUnassigned();
   }
@@ -497,19 +459,9 @@ export class ClusterView {
       const known = before?.get(copy.slot);
       const isKnown = known?.marker === marker;
       observed.set(copy.slot, isKnown ? known : { marker, atMs: nowMs });
-      if (isKnown || !isLeftBehind(copy)) continue;
-      this.#await(indexName, copy.nodeId, nowMs);
-      const lostAtMs = nowMs - Math.max(0, timeMs - copy.sinceMs);
-      if (this.#lostNodes.note(copy, lostAtMs)) this.#areLossesChanged = true;
+      if (!isKnown) this.lostNodes.note(indexName, copy, nowMs, timeMs);
     }
     this.#observed.set(key, observed);
-  }
-
-  #await(indexName: string, nodeId: string, nowMs: number): void {
-    const delayMs = this.#state.indices.get(indexName)?.settings.delayedTimeoutMs ?? 0;
-    const untilMs = nowMs + Math.min(delayMs, limits.awaitedNodeMsMax);
-    const before = this.#awaitedUntilMs.get(nodeId) ?? 0;
-    this.#awaitedUntilMs.set(nodeId, Math.max(before, untilMs));
   }
 
   /** Removes the reservations of copies that are now assigned. */
@@ -599,10 +551,6 @@ function isOtherPlace(before: NodeRecord | undefined, after: NodeRecord | undefi
     JSON.stringify(before.attributes) !== JSON.stringify(after.attributes) ||
     before.capabilities.join() !== after.capabilities.join()
   );
-}
-
-function isSilent({ status, statusReason }: NodeRecord): boolean {
-  return status === "unhealthy" && statusReason === "silent";
 }
 
 function urgencyOf(shard: ShardRecord): Urgency {

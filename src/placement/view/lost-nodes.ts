@@ -1,6 +1,18 @@
 /** The leader's record of nodes that left copies behind, and of their wait after a mass loss. */
-import { findMassLoss, isGivenUp, massLossDelayMs, type NodeLoss } from "../../state/mass-loss.js";
-import { type ClusterState, intentKey, type UnassignedCopy } from "../../state/model.js";
+import {
+  findMassLoss,
+  isGivenUp,
+  isLeftBehind,
+  massLossDelayMs,
+  type NodeLoss,
+} from "../../state/mass-loss.js";
+import {
+  type ClusterState,
+  intentKey,
+  type NodeRecord,
+  type UnassignedCopy,
+} from "../../state/model.js";
+import { limits } from "../limits.js";
 
 /**
  * Remaining wait for a node after so many others have returned that the rest is no mass loss. Nodes
@@ -17,39 +29,87 @@ interface Entry extends NodeLoss {
   latestMs: number | undefined;
 }
 
-export interface MassLossEnd {
+interface MassLossEnd {
   /** On the leader's monotonic clock. */
   readonly atMs: number;
   /** On the clock of times in the state. */
   readonly timeMs: number;
 }
 
+/** The part of the cluster view that this class reads. */
+interface View {
+  readonly state: ClusterState;
+  readonly dataNodes: readonly NodeRecord[];
+  load(nodeId: string): { readonly awaited: number };
+}
+
 export class LostNodes {
+  readonly #view: View;
   readonly #entries = new Map<string, Entry>();
+  /** End of the longest delay of an index, for each node. */
+  readonly #awaitedUntilMs = new Map<string, number>();
   #ends: ReadonlyMap<string, MassLossEnd> = new Map();
+  #isChanged = false;
+  #hasSilentNode: boolean | undefined;
 
-  /** Ends of the waits by node ID, including past ones. Changes only in {@link update}. */
-  get ends(): ReadonlyMap<string, MassLossEnd> {
-    return this.#ends;
+  constructor(view: View) {
+    this.#view = view;
   }
 
-  /** Records a copy that its node left at `atMs`. Returns true if this is a new loss of the node. */
-  note({ nodeId, sinceMs, detail }: UnassignedCopy, atMs: number): boolean {
-    if (sinceMs <= (this.#entries.get(nodeId)?.sinceMs ?? -1)) return false;
-    this.#entries.set(nodeId, { sinceMs, detail, atMs, isAnnounced: false, latestMs: undefined });
-    return true;
-  }
-
-  /** Must be called after new losses, and after changes of nodes, settings and intents. */
-  update(state: ClusterState, nowMs: number, isAwaited: (nodeId: string) => boolean): void {
-    const unannounced = new Map<string, Entry>();
-    for (const [nodeId, entry] of this.#entries) {
-      // An offline node still counts after its copies were replaced.
-      const isOver = !isAwaited(nodeId) && state.nodes.get(nodeId)?.status !== "offline";
-      entry.isAnnounced ||= state.intents.has(intentKey("restart", nodeId));
-      if (isOver || isGivenUp(state, nodeId, entry)) this.#entries.delete(nodeId);
-      else if (!entry.isAnnounced) unannounced.set(nodeId, entry);
+  /**
+   * Returns true if a node is silent, has left and may still return, or has returned but not yet
+   * received its copies.
+   */
+  isAnyAwaited(nowMs: number): boolean {
+    const view = this.#view;
+    this.#hasSilentNode ??= view.dataNodes.some(isSilent);
+    if (this.#hasSilentNode) return true;
+    for (const [nodeId, untilMs] of this.#awaitedUntilMs) {
+      if (view.load(nodeId).awaited === 0) this.#awaitedUntilMs.delete(nodeId);
+      else if (untilMs > nowMs || view.state.intents.has(intentKey("restart", nodeId))) return true;
     }
+    return this.massLossNodes(nowMs).length > 0;
+  }
+
+  /** Returns the nodes of a mass loss that copies may still wait for. */
+  massLossNodes(nowMs: number): string[] {
+    const found: string[] = [];
+    for (const [nodeId, { atMs }] of this.#ends) {
+      if (atMs > nowMs && this.#view.load(nodeId).awaited > 0) found.push(nodeId);
+    }
+    return found;
+  }
+
+  /** Returns undefined if the node was not part of a mass loss. */
+  massLossEnd(nodeId: string): MassLossEnd | undefined {
+    return this.#ends.get(nodeId);
+  }
+
+  /** Records a newly unassigned copy. `timeMs` is `nowMs` on the clock of the state, or 0. */
+  note(indexName: string, copy: UnassignedCopy, nowMs: number, timeMs: number): void {
+    const { nodeId, sinceMs, detail } = copy;
+    if (!isLeftBehind(copy)) return;
+    const delayMs = this.#view.state.indices.get(indexName)?.settings.delayedTimeoutMs ?? 0;
+    const untilMs = nowMs + Math.min(delayMs, limits.awaitedNodeMsMax);
+    this.#awaitedUntilMs.set(nodeId, Math.max(this.#awaitedUntilMs.get(nodeId) ?? 0, untilMs));
+    if (sinceMs <= (this.#entries.get(nodeId)?.sinceMs ?? -1)) return;
+    const atMs = nowMs - Math.max(0, timeMs - sinceMs);
+    this.#entries.set(nodeId, { sinceMs, detail, atMs, isAnnounced: false, latestMs: undefined });
+    this.#isChanged = true;
+  }
+
+  /** Records a change of nodes, settings or intents. */
+  noteChange(): void {
+    this.#isChanged = true;
+    this.#hasSilentNode = undefined;
+  }
+
+  /** Must be called after all changes of a version. */
+  update(nowMs: number): void {
+    if (!this.#isChanged) return;
+    this.#isChanged = false;
+    const { state } = this.#view;
+    const unannounced = this.#unannounced();
     const lost = findMassLoss(state, unannounced);
     const delayMs = massLossDelayMs(state.settings);
     const ends = new Map<string, MassLossEnd>();
@@ -62,4 +122,23 @@ export class LostNodes {
     }
     this.#ends = ends;
   }
+
+  /** Also removes the entries of nodes that are no longer lost. */
+  #unannounced(): ReadonlyMap<string, Entry> {
+    const { state } = this.#view;
+    const unannounced = new Map<string, Entry>();
+    for (const [nodeId, entry] of this.#entries) {
+      // An offline node still counts after its copies were replaced.
+      const isOffline = state.nodes.get(nodeId)?.status === "offline";
+      const isOver = !isOffline && this.#view.load(nodeId).awaited === 0;
+      entry.isAnnounced ||= state.intents.has(intentKey("restart", nodeId));
+      if (isOver || isGivenUp(state, nodeId, entry)) this.#entries.delete(nodeId);
+      else if (!entry.isAnnounced) unannounced.set(nodeId, entry);
+    }
+    return unannounced;
+  }
+}
+
+function isSilent({ status, statusReason }: NodeRecord): boolean {
+  return status === "unhealthy" && statusReason === "silent";
 }

@@ -27,7 +27,7 @@ export class LossWatch {
     const { plane: controlPlane, clock } = this;
     this.checks = new LossChecks({ controlPlane, clock, log, leaderQueries, whatIf: { losses } });
     this.plane.lead(true);
-    void this.checks.tick();
+    this.checks.tick().catch((error: unknown) => this.errors.push(error));
   }
 
   /** Returns the findings after this time. */

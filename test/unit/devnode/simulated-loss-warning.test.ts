@@ -16,11 +16,13 @@ async function zonedCluster(): Promise<SimulatedCluster> {
     { kind: "cluster.settings", changes },
     { deadlineMs: undefined, origin: "test" },
   );
+  const starts: Promise<void>[] = [];
   for (const nodeId of ["a0", "a1", "b0", "b1", "c0", "c1"]) {
     const machine = { labels: { zone: nodeId.charAt(0) }, equipment: { diskBytes: 100 * gib } };
-    void cluster.addNode(nodeId, machine).start();
+    starts.push(cluster.addNode(nodeId, machine).start());
   }
   await cluster.clock.pass(3_000);
+  await Promise.all(starts);
   await cluster.createIndex("logs", 12, 1);
   expect(await cluster.untilComplete("logs")).toBe(true);
   return cluster;

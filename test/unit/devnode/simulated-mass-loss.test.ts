@@ -25,12 +25,14 @@ async function zonedCluster(nodesCount: number): Promise<SimulatedCluster> {
   cluster.plane.cluster.isThorough = false;
   const changes = { "cluster.routing.allocation.awareness.attributes": "zone" };
   await propose(cluster, { kind: "cluster.settings", changes });
+  const starts: Promise<void>[] = [];
   for (let n = 0; n < nodesCount; n += 1) {
     const zone = "abc".charAt(n % 3);
     const machine = { labels: { zone }, equipment: { copyBytes: 2 ** 30, recoveryMs: 10_000 } };
-    void cluster.addNode(`${zone}${String(Math.floor(n / 3))}`, machine).start();
+    starts.push(cluster.addNode(`${zone}${String(Math.floor(n / 3))}`, machine).start());
   }
   await cluster.clock.pass(3_000);
+  await Promise.all(starts);
   const tiering = { defaultTier: "", tierRules: {} };
   const settings = { numberOfShards: 2 * nodesCount, numberOfReplicas: 2, tiering };
   await propose(cluster, indexCreate("logs", { ...settings, delayedTimeoutMs: minuteMs }));

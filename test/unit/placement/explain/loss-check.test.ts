@@ -217,7 +217,7 @@ describe("the checks of a leader", () => {
     await watch.after(5 * minuteMs);
     const signals: { readonly aborted: boolean }[] = [];
     watch.run = (_, signal) => new Promise(() => signals.push(signal));
-    void watch.after(hourMs);
+    watch.after(hourMs).catch((error: unknown) => watch.errors.push(error));
     expect(await watch.after(hourMs)).toHaveLength(1);
     watch.plane.lead(false);
     expect(await watch.after(0)).toEqual([]);

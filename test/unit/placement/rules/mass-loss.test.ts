@@ -182,9 +182,9 @@ describe("the delay after a mass loss", () => {
     lose(life, 2, 3);
     const { state, nowMs: lostMs } = life.cluster;
     const endOf = (timeMs: number): unknown =>
-      finish(ClusterView.buildInSteps(state, 500, timeMs)).massLossEnd("n3");
+      finish(ClusterView.buildInSteps(state, 500, timeMs)).lostNodes.massLossEnd("n3");
     const timeMs = lostMs + delayMs;
-    expect(life.view.massLossEnd("n3")?.timeMs).toBe(timeMs);
+    expect(life.view.lostNodes.massLossEnd("n3")?.timeMs).toBe(timeMs);
     expect(endOf(lostMs + 10 * minuteMs)).toEqual({ atMs: 500 + 20 * minuteMs, timeMs });
     expect(endOf(lostMs - 1_000)).toEqual({ atMs: 500 + delayMs, timeMs });
   });
@@ -207,6 +207,14 @@ describe("the delay after a mass loss", () => {
       ).length;
     };
     expect([countAt(2 * minuteMs), countAt(delayMs)]).toEqual([2, 0]);
+  });
+
+  it("nothing moves for balance while a node is silent", () => {
+    const life = lifeOf({ nodes: 6 });
+    life.apply(nodeOffline("n2", { status: "unhealthy", reason: "silent" }));
+    expect(life.view.awaitsNodes(life.nowMs)).toBe(true);
+    life.apply(nodeOffline("n2", { status: "healthy", reason: "" }));
+    expect(life.view.awaitsNodes(life.nowMs)).toBe(false);
   });
 
   it("a plan shows the placement after the delay", () => {
