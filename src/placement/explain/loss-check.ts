@@ -203,7 +203,7 @@ class RiskSearch {
       const refusal = trial.repair(damaged);
       if (refusal === undefined) continue;
       this.sawExpected ||= damaged.isExpected;
-      if (damaged.isExpected && !options.isExpected) continue;
+      if (damaged.isExpected && !options.isExpected && !options.isCounting) continue;
       unplacedCount += 1;
       reason ||= refusal;
       if (!options.isCounting) break;
@@ -221,7 +221,7 @@ interface TrialOptions {
   readonly budget: Budget;
   /** True if expected harm counts. */
   readonly isExpected: boolean;
-  /** False to stop at the first harm. */
+  /** True to count all shards without a place, as `plan` does. False to stop at the first harm. */
   readonly isCounting: boolean;
 }
 

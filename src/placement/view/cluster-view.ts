@@ -452,11 +452,10 @@ export class ClusterView {
     this.unassigned.add(key);
     this.pending.touch(key, urgencyOf(shard));
     this.#forgetPlaced(key, waiting);
-    const before = this.#observationsOf(key);
     const observed = new Map<number, Observation>();
     for (const copy of waiting) {
       const marker = markerOf(copy);
-      const known = before?.get(copy.slot);
+      const known = this.#observationsOf(key)?.get(copy.slot);
       const isKnown = known?.marker === marker;
       observed.set(copy.slot, isKnown ? known : { marker, atMs: nowMs });
       if (!isKnown) this.lostNodes.note(indexName, copy, nowMs, timeMs);

@@ -97,6 +97,15 @@ describe("the simulation of losses", () => {
     ]);
   });
 
+  it("counts all shards without a place once there is a warning", () => {
+    const cluster = clusterOf({ percent: 60 });
+    for (const key of cluster.addIndex("wide", 4, 2)) cluster.sizes.set(key, 6 * gib);
+    const count = String(cluster.unassignedAfterLoss(["a0", "a1"]));
+    expect(linesOf(cluster)[0]).toBe(
+      `warning: If zone a is lost, ${count} shards cannot be placed`,
+    );
+  });
+
   it("finds the loss of a node, with full disks and with a limit of shards", () => {
     const layout = { zones: "a", perZone: 4, settings: {} };
     const full = clusterOf({ ...layout, percent: 70 });
