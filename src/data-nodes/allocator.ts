@@ -167,7 +167,8 @@ export class Allocator {
     const { topologyNo, indicesNo } = this.#session.view;
     const basis = { topologyNo, indicesNo };
     const workload = this.#session.workloads.current(nowMs)?.summary;
-    this.#running = this.#planner.request({ nowMs, workload }, (result) => {
+    const massLossNodeIds = this.#session.view.lostNodes.massLossNodes(nowMs);
+    this.#running = this.#planner.request({ nowMs, workload, massLossNodeIds }, (result) => {
       this.#adopt(result, basis);
     });
   }

@@ -101,6 +101,8 @@ export interface PlanRequest {
   readonly nowMs: number;
   /** Without it, the plan ignores workloads and earlier moves. */
   readonly workload?: WorkloadSummary | undefined;
+  /** Nodes for which copies wait longer than their index requires. */
+  readonly massLossNodeIds?: readonly string[];
 }
 
 /** A plan, or the part of it that is complete. */

@@ -65,7 +65,7 @@ export class Planner {
       for (const index of model.indices) index.needsCheck = true;
     }
     this.#draft = new PlacementDraft(model, this.#rules, request);
-    this.#phases = allPhases(this.#draft);
+    this.#phases = allPhases(this.#draft, request);
     this.#planNo += 1;
     this.#isFinal = false;
     this.#version = model.version;
@@ -148,8 +148,8 @@ function resetUnassigned(index: IndexColumns): void {
   }
 }
 
-function* allPhases(draft: PlacementDraft): Generator<undefined, undefined> {
-  yield* planPlacing(draft);
+function* allPhases(draft: PlacementDraft, request: PlanRequest): Generator<undefined, undefined> {
+  yield* planPlacing(draft, request.massLossNodeIds);
   yield* planLeaving(draft);
   yield* planSwapping(draft);
   yield* planRelieving(draft);

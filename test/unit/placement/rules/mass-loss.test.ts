@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { Planner } from "../../../../src/placement/balancer/planner.js";
+import { feedOfState } from "../../../../src/placement/balancer/planner-port.js";
 import { planWhatIf } from "../../../../src/placement/explain/what-if.js";
 import { decideDelayed } from "../../../../src/placement/rules/copy.js";
 import { ClusterView } from "../../../../src/placement/view/cluster-view.js";
@@ -7,6 +8,8 @@ import { noLeaderStats } from "../../../../src/placement/view/leader-stats.js";
 import { lateNodeWaitMs } from "../../../../src/placement/view/lost-nodes.js";
 import { scanMassLoss } from "../../../../src/state/mass-loss.js";
 import { createIndex } from "../../../support/data-nodes/pictures.js";
+import { Harness } from "../../../support/data-nodes/harness.js";
+import { InlinePlanner } from "../../../support/data-nodes/inline-planner.js";
 import { AllocationLife } from "../../../support/data-nodes/allocation-life.js";
 import { askCopy, register, said } from "../../../support/placement/questions.js";
 import { intentSet, nodeOffline } from "../../../support/state/commands.js";
@@ -215,6 +218,44 @@ describe("the delay after a mass loss", () => {
     expect(life.view.awaitsNodes(life.nowMs)).toBe(true);
     life.apply(nodeOffline("n2", { status: "healthy", reason: "" }));
     expect(life.view.awaitsNodes(life.nowMs)).toBe(false);
+  });
+
+  it("the planner places only a second copy", () => {
+    const life = lifeOf({
+      nodes: 6,
+      shards: [
+        [0, 1, 2],
+        [0, 2, 3],
+      ],
+    });
+    lose(life, 2, 3);
+    const placedShards = (massLossNodeIds: readonly string[]): number[] => {
+      const planner = new Planner();
+      planner.feed(feedOfState(life.view.state, 0));
+      planner.feed(
+        life.view.dataNodes.map(({ nodeId }) => ({ kind: "ready", nodeId, isReady: true })),
+      );
+      planner.begin({ nowMs: 2 * minuteMs, massLossNodeIds });
+      while (planner.step(1_000_000) === "more");
+      return planner.result().moves.flatMap(({ kind, shard }) => (kind === "place" ? shard : []));
+    };
+    expect(placedShards([])).toEqual([1, 1, 0]);
+    expect(placedShards(["n2", "n3"])).toEqual([1]);
+  });
+
+  it("the leader names the nodes to its planner", async () => {
+    let named: readonly string[] | undefined;
+    const planner = new InlinePlanner(() => undefined);
+    planner.request = ({ massLossNodeIds }) => {
+      named = massLossNodeIds;
+      return { cancel: () => undefined };
+    };
+    const harness = await Harness.leading({ capable: 4, startPlanner: () => planner });
+    await harness.createIndex("logs", { numberOfReplicas: 3 });
+    await harness.clock.advance(2_000);
+    for (const nodeId of ["n3", "n4"]) await harness.propose({ kind: "node.unregister", nodeId });
+    await harness.clock.advance(5_000);
+    expect(named).toEqual(["n3", "n4"]);
   });
 
   it("a plan shows the placement after the delay", () => {
