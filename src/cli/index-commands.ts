@@ -74,8 +74,8 @@ export const indexCommands: readonly Command[] = [
     flags: ["owner"],
     summary: "Undo one change of cluster settings",
     details: [
-      "VERSION is from 'settings history'. The settings of this change get their old values. If one",
-      "of them was changed again later, the command changes nothing.",
+      "VERSION is from 'settings history'. Restores the values from before this change. If one of",
+      "its settings was changed again later, the command changes nothing.",
     ],
     read: (line) => ({
       version: line.parse("VERSION", line.operand(0), wholeNumber(1, Number.MAX_SAFE_INTEGER)),
@@ -169,8 +169,8 @@ export const indexCommands: readonly Command[] = [
     flagTexts: { yes: "delete without confirmation" },
     summary: "Delete an index and all its documents",
     details: [
-      "In a terminal, the command asks for confirmation. 'index undelete' can restore the index for",
-      "24 hours by default, unless a data node needs the space earlier.",
+      "In a terminal, the command asks for confirmation. 'index undelete' can restore the index",
+      "for 24 hours by default, unless a data node needs the space earlier.",
     ],
     read: (line) => line.operand(0),
     run: async (options, context) => (await import("./indices.js")).deleteIndex(options, context),

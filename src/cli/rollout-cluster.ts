@@ -1,4 +1,4 @@
-/** The calls of a rollout. Each can be repeated, so they continue under the next leader. */
+/** The calls of a rollout. All are idempotent, so they are retried after a change of leader. */
 import { exitCode, FatalError, refusedExit } from "../base/errors.js";
 import { splitAddress } from "../base/host-port.js";
 import { pause } from "../host/pause.js";
@@ -40,7 +40,7 @@ export interface Snapshot {
   readonly nodes: ReadonlyMap<string, RolloutNode>;
   /** Reasons of the announced restarts, by node ID. */
   readonly restarts: ReadonlyMap<string, string>;
-  /** Nodes that are drained or replaced. */
+  /** Nodes that are being drained or replaced. */
   readonly leaving: ReadonlySet<string>;
   /** The settings that contain the record. */
   readonly stored: ReadonlyMap<string, string>;
@@ -48,7 +48,7 @@ export interface Snapshot {
 
 export interface Announcement {
   readonly reason: string;
-  /** Reason of the announcement that may be replaced. Others make the call fail. */
+  /** Expected reason of an existing announcement. With a different reason, the call fails. */
   readonly replaces: string;
   readonly expiresInMs: number;
 }
@@ -65,7 +65,7 @@ export class RolloutCluster {
     this.#context = context;
   }
 
-  /** Time since the first response, or since the last failed call. */
+  /** Time for which calls have succeeded without a retry. */
   get reachableMs(): number {
     const nowMs = this.#context.clock.monotonicMs();
     return nowMs - (this.#reachableSinceMs ?? nowMs);
@@ -107,7 +107,7 @@ export class RolloutCluster {
     }
   }
 
-  /** Counts the inactive copies of the indices that were created until a time. */
+  /** Counts the inactive copies of the indices that were created at or before `untilMs`. */
   async missingCopies(untilMs: number): Promise<{ count: number; newestIndexAtMs: number }> {
     const { client } = this.#context;
     const pages = await this.#pages((token, ms) =>
@@ -172,7 +172,7 @@ export class RolloutCluster {
     return pages;
   }
 
-  /** The first call is not repeated, so that a wrong endpoint fails at once. */
+  /** The first call is not retried, so that a wrong endpoint fails at once. */
   async #call<T>(send: (budgetMs: number) => Promise<T>): Promise<T> {
     const { clock, client, terminal, endMs = Infinity } = this.#context;
     const lastMs = Math.min(endMs, clock.monotonicMs() + rolloutLimits.leaderWaitMs);

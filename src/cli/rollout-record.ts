@@ -1,6 +1,6 @@
 /**
  * The record of a rollout in the cluster settings. It lists the processes that ran at the start, so
- * progress needs no writes: a node is restarted when it runs another process.
+ * progress needs no writes: a node counts as restarted once it runs a different process.
  */
 import { createHash } from "node:crypto";
 
@@ -15,7 +15,7 @@ export const recordPrefix = "cluster.metadata.rollout.";
 export interface Baseline {
   readonly downNodes: readonly string[];
   readonly redShardsCount: number;
-  /** Inactive copies of the indices that were created until `newestIndexAtMs`. */
+  /** Inactive copies of the indices that were created at or before `newestIndexAtMs`. */
   readonly missingCopiesCount: number;
   readonly newestIndexAtMs: number;
 }
@@ -27,12 +27,12 @@ export interface RolloutRecord extends Baseline {
   readonly processes: ReadonlyMap<string, string>;
 }
 
-/** Has 48 bits, to keep the record short. */
+/** Returns a hash of only 48 bits, to keep the record short. */
 export function processMark(processId: string): string {
   return createHash("sha256").update(processId).digest("base64url").slice(0, 8);
 }
 
-/** Returns the changes that replace the stored parts by a record, or that only remove them. */
+/** Returns the setting changes that store the record, or remove it if `record` is undefined. */
 export function recordChanges(
   record: RolloutRecord | undefined,
   stored: ReadonlyMap<string, string>,

@@ -1,4 +1,4 @@
-/** Decides what a rollout does next, while no node of its last set is missing. */
+/** Chooses the next step of a rollout after all nodes of the previous set have returned. */
 import { counted } from "../base/counted.js";
 import type { Clock } from "../base/clock.js";
 import { type ExitCode, refusedExit, unhealthyExit } from "../base/errors.js";
@@ -16,7 +16,7 @@ import type { RolloutRecord } from "./rollout-record.js";
 export interface RestartStep {
   readonly kind: "restart";
   readonly nodes: readonly RolloutNode[];
-  /** True if the only node of the set has the only copy of a shard. */
+  /** True if the set is a single node that has the only copy of a shard. */
   readonly causesDowntime?: true;
 }
 
@@ -25,7 +25,7 @@ export interface WaitStep {
   /** Stays the same while the figures in `text` change. */
   readonly cause: string;
   readonly text: string;
-  /** Ends the command if the cause lasts. */
+  /** Error that ends the command if the cause lasts for `afterMs`. */
   readonly stop?: { readonly afterMs: number; readonly exit: ExitCode; readonly text: string };
 }
 
@@ -41,7 +41,7 @@ export function isPending(node: RolloutNode, record: RolloutRecord): boolean {
   return record.processes.get(node.nodeId) === node.process;
 }
 
-/** Returns a step if a node is down that was up at the start, and no intent explains it. */
+/** Returns a wait step if a node has gone down since the start, and no intent explains it. */
 export function lostNodesStep(snapshot: Snapshot, record: RolloutRecord): WaitStep | undefined {
   const { nodes, restarts, leaving } = snapshot;
   const down = new Set(record.downNodes);
@@ -145,7 +145,7 @@ export class RolloutSteps {
     return { ...recoveries, text: `waiting for ${counted(count, "copy", "copies")} to recover` };
   }
 
-  /** Takes the first zone with a safe node. Waits if recoveries will soon allow a larger set. */
+  /** Picks the first zone with a safe node. Waits if recoveries will soon allow a larger set. */
   async #choose(pending: readonly RolloutNode[], record: RolloutRecord): Promise<Step> {
     const { nodesCountMax } = this.#rules;
     const unsafe: NodeRestart__Output[] = [];
@@ -199,7 +199,7 @@ export class RolloutSteps {
   }
 }
 
-/** A large zone has several parts, because the masters limit the nodes in one request. */
+/** Splits large zones, because the masters limit the number of nodes in one request. */
 function* candidatesByZone(nodes: readonly RolloutNode[]): Generator<RolloutNode[], undefined> {
   for (const zone of sortedStrings(new Set(nodes.map((node) => node.zone)))) {
     const rest = nodes.filter((node) => node.zone === zone);

@@ -1,7 +1,8 @@
 /**
- * The command `node rollout`. Invariant: a node is restarted only while this run holds its
- * announcement, and after a check that started when the whole set was announced. The check does not
- * count copies on announced nodes, so of two runs with conflicting sets, at least one fails it.
+ * The command `node rollout`. Invariant: a run restarts a node only while it holds the node's
+ * announcement, and only after a safety check that started after it announced the whole set. The
+ * check ignores copies on announced nodes, so if two runs have conflicting sets, it fails for at
+ * least one of them.
  */
 import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
@@ -40,17 +41,17 @@ export interface RolloutOptions extends SetRules {
 export interface RolloutDeps {
   /** Distinguishes the announcements of this run. */
   readonly runId: string;
-  /** Resolves with the reason of a failure, or with undefined. The signal ends the program. */
+  /** Resolves with the failure reason, or undefined on success. The signal kills the program. */
   readonly execute: (words: readonly string[], signal: AbortSignal) => Promise<string | undefined>;
 }
 
-/** Starts of the reasons of announcements. Only a run with a command renews its announcements. */
+/** Prefixes of announcement reasons. Only a run with a command renews its announcements. */
 const runPrefix = "rollout, run ";
 const scriptPrefix = "rollout, script ";
 
 export async function rollOut(options: RolloutOptions, context: CommandContext): Promise<ExitCode> {
   const { client } = context;
-  // The master at the given endpoint may fail during the rollout.
+  // Finds the other masters, because the one at the given endpoint may fail during the rollout.
   const views = await client.lookAtEach(
     "ListMembers",
     { local: true },
@@ -94,7 +95,7 @@ export async function runRollout(
   requirePlainNames([...snapshot.nodes.values()]);
   const context = await agreed(options, { snapshot, stored }, given);
   const cluster = new RolloutCluster(context);
-  // The answer can take long.
+  // The cluster may have changed during the confirmation prompt.
   const current = await cluster.snapshot();
   const before = recordOf(current.stored);
   if (stored !== undefined && before === undefined) throw endedElsewhere();
@@ -132,7 +133,7 @@ async function baselineOf(
   };
 }
 
-/** Says what will happen, and asks for confirmation. */
+/** Prints a summary of the rollout, and prompts for confirmation. */
 async function agreed(
   { command, isDryRun }: RolloutOptions,
   { snapshot, stored }: { readonly snapshot: Snapshot; readonly stored: RolloutRecord | undefined },
@@ -180,7 +181,7 @@ function commandFor(command: readonly string[], node: RolloutNode): string[] {
   );
 }
 
-/** Announcements stay if a command may still be restarting their node. */
+/** Keeps the announcements of nodes that a command may still be restarting. */
 async function cancel(
   cluster: RolloutCluster,
   snapshot: Snapshot,
@@ -216,11 +217,11 @@ class Rollout {
   readonly #run: Run;
   readonly #lines: ProgressLines;
   readonly #reason: string;
-  /** Reasons of the announcements at the start of this run. A run that is alive changes them. */
+  /** Announcement reasons at the start of this run. An active run changes one at each renewal. */
   readonly #inherited: ReadonlySet<string>;
   #record: RolloutRecord;
   #snapshot: Snapshot;
-  /** Time before the first announcement of the current set. */
+  /** Monotonic time just before the first announcement of the current set. */
   #announcedAtMs = 0;
 
   constructor(run: Run, record: RolloutRecord, snapshot: Snapshot) {
@@ -292,7 +293,7 @@ class Rollout {
     return lost ?? step;
   }
 
-  /** Returns a step while the run that has announced these nodes may be alive. */
+  /** Returns a wait step while the run that announced these nodes may still be active. */
   #otherRunStep(announced: readonly (readonly [string, string])[]): WaitStep | undefined {
     const { options, cluster } = this.#run;
     const others = announced.filter(
@@ -317,7 +318,7 @@ class Rollout {
     const again: RolloutNode[] = [];
     for (const [nodeId, reason] of announced) {
       const node = this.#snapshot.nodes.get(nodeId);
-      // A script gives no sign of life, so only the operator knows that it has ended.
+      // A script does not renew announcements, so only --take-over shows that it has ended.
       const isFree =
         reason.startsWith(runPrefix) ||
         reason === this.#reason ||
@@ -336,7 +337,7 @@ class Rollout {
       return { kind: "wait", cause: "back", text: "checking the nodes that have returned" };
     const text =
       `the restart of ${nodesText(idle)} was announced, but has not happened. ` +
-      "Restart these nodes, or add --take-over to get them again";
+      "Restart these nodes, or add --take-over to repeat this set";
     return {
       kind: "wait",
       cause: `idle ${String(idle.length)}`,
@@ -345,7 +346,7 @@ class Rollout {
     };
   }
 
-  /** Returns false, and leaves no announcement, if the set is taken or no longer safe. */
+  /** Returns false and releases the set if it is no longer safe or has another announcement. */
   async #announce({ nodes, causesDowntime }: RestartStep): Promise<boolean> {
     const { cluster, options } = this.#run;
     const nodeIds = nodes.map(({ nodeId }) => nodeId);
@@ -440,7 +441,7 @@ class Rollout {
     return "failed";
   }
 
-  /** Shows other runs that this one is alive. The expiry stays the same. */
+  /** Changes one reason as a heartbeat for other runs. The expiry stays the same. */
   async #renew(open: readonly Job[], endMs: number): Promise<void> {
     const nodeId = open.map((job) => job.nodeId).find((one) => this.#holds(one));
     const expiresInMs = endMs - this.#nowMs();

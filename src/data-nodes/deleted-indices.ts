@@ -1,6 +1,6 @@
 /**
- * Purges deleted indices, the oldest first: when their time has passed, when there are too many,
- * or when a data node needs the space or the name.
+ * Purges deleted indices, the oldest first: when their retention ends, when there are too many,
+ * when a data node needs the space, or when a new index reuses the name.
  */
 import { ownValue } from "../base/own-value.js";
 import { decideNode } from "../placement/rules/decider.js";
@@ -28,13 +28,13 @@ interface Freed {
 type Need = (freed: Freed) => string | undefined;
 
 interface Kept {
-  /** Time of the deletion on the monotonic clock, so that a jump of the wall clock purges nothing. */
+  /** Monotonic time of the deletion, so that a jump of the wall clock purges nothing. */
   readonly sinceMs: number;
   readonly name: string;
   readonly shardsCount: number;
 }
 
-/** The indices of one command. Its size is limited, because members hash each changed tombstone. */
+/** The indices of one purge command. Limited, because members hash each changed tombstone. */
 class Purges {
   /** By index UUID. */
   readonly reasons = new Map<string, string>();
@@ -57,8 +57,9 @@ export class DeletedIndices {
   readonly #stuck: StuckCopies;
   /** By index UUID, oldest first. */
   readonly #kept = new Map<string, Kept>();
-  /** UUIDs of kept indices by name, and the names that a new index has taken. */
+  /** UUIDs of kept indices, by name. */
   readonly #uuids = new Map<string, Set<string>>();
+  /** Names of kept indices that a new index reuses. */
   readonly #reused = new Set<string>();
   #shardsCount = 0;
   #pausedUntilMs = -Infinity;
@@ -91,7 +92,7 @@ export class DeletedIndices {
     }
   }
 
-  /** A new index must not wait for the next check. */
+  /** Frees the name immediately, so that the new index does not wait for the next check. */
   noteCreated(name: string): void {
     if (!this.#uuids.has(name)) return;
     this.#reused.add(name);
@@ -133,7 +134,7 @@ export class DeletedIndices {
     );
   }
 
-  /** A node without `peer_recovery` would keep the files anyway. */
+  /** Ignores nodes without `peer_recovery`, because they keep the files even after a purge. */
   #freeName(name: string, purges: Purges): Purges {
     const { indices, nodes, tombstones } = this.#deps.view.state;
     const uuids = indices.has(name) ? this.#uuids.get(name) : undefined;

@@ -10,8 +10,8 @@ export type SettingsExpiryDeps = Pick<
 export class SettingsExpiry {
   readonly #deps: SettingsExpiryDeps;
   /**
-   * Times of expiry with the same on the monotonic clock, so that a jump of the wall clock does not
-   * end a setting early.
+   * Monotonic time for each time of expiry, so that a jump of the wall clock does not expire a
+   * setting early.
    */
   #dueMs = new Map<number, number>();
   #isProposed = false;

@@ -1,4 +1,4 @@
-/** Finds copies that need a node, but that no node can take. Each call continues the search. */
+/** Finds copies that need a node but cannot be allocated. Each call continues the search. */
 import { bestOf } from "../placement/placing/placement.js";
 import { decideCopy, decideRemain } from "../placement/rules/decider.js";
 import type { CopyQuestion } from "../placement/rules/decision.js";

@@ -1,7 +1,7 @@
 /**
  * Averages the workloads that data nodes report for their copies. Only active copies that are not
- * idle have an entry. A copy that replaces another one, or takes its role, starts with its
- * workload, so that its node does not look idle until it has measured the copy.
+ * idle have an entry. A copy that replaces another one, or takes its role, inherits that copy's
+ * workload, so that its node does not appear idle before the first report.
  */
 import type { ControlPlane } from "../cluster/control-plane.js";
 import { limits as placementLimits } from "../placement/limits.js";
@@ -128,7 +128,7 @@ export class WorkloadTracker {
     return true;
   }
 
-  /** Applies the answer to a request for workloads. Undefined means that the node measures none. */
+  /** Applies a node's report. Undefined means that the node does not measure workloads. */
   noteReport(nodeId: string, report: readonly ReportedWorkload[] | undefined, nowMs: number): void {
     if (report === undefined) {
       this.#forgetNode(nodeId);
@@ -140,7 +140,7 @@ export class WorkloadTracker {
     for (const [key, entry] of node.entries) {
       if (!samples.has(key)) samples.set(key, { ...entry, ...idle });
     }
-    // While a node is away, other copies do its work. This is no reason to move them later.
+    // While a node is down, other copies do its work. This extra load must not cause moves later.
     const isNodeAway = samples.size > 0 && this.#view.awaitsNodes(nowMs);
     for (const [key, sample] of samples) {
       const entry = node.entries.get(key);
@@ -195,8 +195,8 @@ export class WorkloadTracker {
   }
 
   /**
-   * Returns the mean of the active copies with this role. Without any on nodes that report
-   * workloads, those with the other role count.
+   * Returns the mean of the active copies with this role. If none is on a node that reports
+   * workloads, it uses the copies with the other role.
    */
   #ofRole(key: string, shard: ShardRecord, role: CopyRole): Entry | undefined {
     const known = shard.copies.filter((copy) => isActive(copy) && this.#nodes.has(copy.nodeId));

@@ -1,6 +1,6 @@
 /**
  * A mass loss is the loss of a fifth of the data nodes, or of a whole zone, within a minute. Its
- * usual cause is a failure of the network or the power, which ends sooner than the copying would.
+ * usual cause is a network or power failure, which ends before the copies could be rebuilt.
  * It is derived from the unassigned copies, so a new leader finds it too. `apply` does not use it.
  */
 import { allocationSettings } from "./allocation-settings.js";
@@ -58,8 +58,8 @@ export function isGivenUp({ nodes }: ClusterState, nodeId: string, loss: NodeLos
 }
 
 /**
- * Returns the nodes that are part of a mass loss. Nodes that have returned, are given up, or
- * restart as announced do not count.
+ * Returns the nodes that are part of a mass loss. It omits nodes that have returned, that an
+ * operator has removed, or that have an announced restart.
  */
 export function findMassLoss(
   state: ClusterState,

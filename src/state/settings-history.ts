@@ -45,7 +45,7 @@ export interface SettingsRecord extends Author {
 }
 
 export interface SettingsHistory {
-  /** Oldest first. Empty only if the settings never changed. */
+  /** Oldest first. Empty until the first change after `upgrade finish`. */
   readonly records: readonly SettingsRecord[];
   readonly expiries: Readonly<Record<string, Expiry>>;
 }

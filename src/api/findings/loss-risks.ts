@@ -1,4 +1,4 @@
-/** Lets a thread of the leader simulate losses once an hour, and words the result as findings. */
+/** Simulates losses once an hour in a thread of the leader, and reports them as findings. */
 import { MasterError } from "../../base/errors.js";
 import type { Finding } from "../../base/finding.js";
 import { historyDaysMax, type Usage } from "../../placement/explain/growth.js";
@@ -13,11 +13,11 @@ const hourMs = 60 * minuteMs;
 const dayMs = 24 * hourMs;
 /** A new leader has more urgent work, and does not know the sizes yet. */
 const firstCheckMs = 5 * minuteMs;
-/** While there is a warning, checks are more frequent, so that it ends soon after its cause. */
+/** Minimum interval of checks during a warning, so that it clears soon after a repair. */
 const recheckMs = 5 * minuteMs;
 /** These additional checks use at most this share of a processor. */
 const recheckShare = 0.01;
-/** Maximum wait for nodes that may return. Their absence would cause a short warning. */
+/** Maximum wait for nodes that may return. A check without them would warn briefly. */
 const unsettledWaitMs = 30 * minuteMs;
 
 export interface LossResult extends LossReport {
@@ -41,7 +41,7 @@ export class LossChecks {
     this.#deps = deps;
   }
 
-  /** Undefined on other members than the leader, and before its first check. */
+  /** Undefined unless this member is the leader and has completed a check. */
   get result(): LossResult | undefined {
     const { isSelf, epoch } = this.#deps.controlPlane.leader();
     return isSelf && this.#term?.epoch === epoch ? this.#term.result : undefined;

@@ -34,7 +34,7 @@ export async function undeleteIndex(
 ): Promise<UndeleteIndexResponse> {
   const [index, ...earlier] = await findDeleted(request.index, context, deps);
   const { index_name: name, index_uuid: uuid } = index;
-  // A later index with this name may have been purged a moment ago.
+  // Data nodes may still be deleting the files of a later, purged index with this name.
   const isFree = (state: ClusterState): true | undefined => {
     const later = laterIndexOf(state, uuid);
     return later === undefined || later.kept !== undefined || undefined;
@@ -77,7 +77,7 @@ export async function purgeIndex(
   return { index, cluster_version: version };
 }
 
-/** Returns the indices that can be restored, the last deleted one first. */
+/** Returns the indices that can be restored, the most recently deleted first. */
 export function deletedIndices({ tombstones, settings }: ClusterState): DeletedIndex[] {
   const keepMs = keepDeletedMs(settings);
   const found = [...tombstones.values()].flatMap(({ kept, deletedAtMs }) =>

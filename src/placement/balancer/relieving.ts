@@ -1,7 +1,7 @@
 /**
- * The fourth phase of a plan moves busy copies away from nodes with a high workload. A shard moves
- * only once in a long time, so a move that is best for one node can leave the node of another copy
- * without any help. Therefore, all moves are chosen together, by simulated annealing. The next
+ * The fourth phase of a plan moves busy copies away from nodes with a high workload. A moved shard
+ * cannot move again for a long time, so the best move for one node can block the relief of another
+ * node with the same shard. Therefore, simulated annealing chooses all moves together. The next
  * phase evens out the numbers of copies again.
  */
 import { assertDefined } from "../../base/assert.js";
@@ -28,7 +28,7 @@ export function* planRelieving(draft: PlacementDraft): Generator<undefined, unde
     const toNode = workloads.surplus(node) > 0 ? draft.model.nodes.entry(node).nodeId : undefined;
     return workloads.rests(index, index.shardOf(at), toNode) ? 0 : workload;
   });
-  // A search that found nothing is not repeated in the same way.
+  // The seed changes with time, so that a failed search is not repeated identically.
   const random = createRandom(Math.floor(workloads.summary.timeMs));
   for (let tier = 0; tier < draft.rules.tiersCount; tier += 1) {
     const all = workloads.nodes.filter((node) => int(draft.rules.tierOf, node) === tier);
@@ -129,7 +129,7 @@ function someNodes(
   return [...nodes];
 }
 
-/** Nodes are given by their position in the search, workloads in units of the mean of the tier. */
+/** Nodes are positions in the search's node list. Workloads are relative to the tier's mean. */
 interface Copy {
   readonly cell: BusyCell;
   readonly home: number;
@@ -143,7 +143,7 @@ interface Copy {
 
 interface Move {
   copy: Copy | undefined;
-  /** The home of `copy` means that the shard stays. */
+  /** Target node. If it equals `copy.home`, the shard does not move. */
   to: number;
 }
 
@@ -154,12 +154,12 @@ class Relief {
   readonly #nodes: readonly number[];
   readonly #mean: number;
   readonly #doubt: number;
-  /** Distances from a fair workload. Each node above it costs the square. */
+  /** Workload of each node minus the fair workload. A positive value costs its square. */
   readonly #excesses: Float64Array;
   readonly #copies: Copy[] = [];
   readonly #copiesOn: Copy[][] = [];
   readonly #moves = new Map<string, Move>();
-  /** Change of the costs by the current moves. */
+  /** Total cost with the current moves, relative to the cost without them. */
   #cost = 0;
 
   constructor(
@@ -200,7 +200,7 @@ class Relief {
       this.#draft.spent += 4 * trials;
       yield;
     }
-    // Removes the moves that are only left by chance.
+    // Removes leftover random moves that do not lower the cost.
     for (const move of this.#moves.values()) {
       const { copy, to } = move;
       const before = this.#cost;
@@ -210,7 +210,7 @@ class Relief {
     return undefined;
   }
 
-  /** Adds the moves to the plan, those that help most first, because few run at the same time. */
+  /** Adds the moves to the plan, the largest gain first, because few run at the same time. */
   commit(): void {
     if (this.#cost >= 0) return;
     const draft = this.#draft;
@@ -224,7 +224,7 @@ class Relief {
       for (const step of steps) step.gain = this.#gainOf(step.copy, step.to);
       const step = steps.sort((a, b) => a.gain - b.gain).pop();
       if (step === undefined) return;
-      // A move without a gain only prepares others. Until these end, its target can be very busy.
+      // A move without a gain only prepares others. Until they end, its target can be very busy.
       const peak = this.#ratioOf(step.to) + step.copy.workload;
       rank = Math.min(
         rank,
@@ -263,7 +263,7 @@ class Relief {
     return { cell, home, workload, moveCost, mayCome, move };
   }
 
-  /** Tries another node for a copy, and often also for a copy of that node. */
+  /** Tries to move a copy. If that costs too much, also tries to move a copy off the target. */
   #try(temperature: number): void {
     const random = this.#random;
     const copy = pick(random, this.#copies);
@@ -325,7 +325,7 @@ class Relief {
   }
 }
 
-/** At first, the search accepts changes that cost about this much. At the end, far less. */
+/** Typical cost increase that the first round accepts. Later rounds accept less. */
 const firstTemperature = 0.02;
 const coolingRatio = 0.01;
 

@@ -1,4 +1,4 @@
-/** The workloads of the nodes after the steps of a plan so far, and their limits for further steps. */
+/** Node workloads after the steps planned so far, and the limits for further steps. */
 import { limits } from "../limits.js";
 import { fairWorkload, highWorkload } from "../rules/workload.js";
 import type { WorkloadSummary } from "../view/leader-stats.js";
@@ -8,16 +8,16 @@ import type { IndexColumns } from "./index-columns.js";
 import type { Model } from "./model.js";
 import { overloadCost } from "./objective.js";
 
-/** Nodes are given by their numbers, copies by their index and the position of their cell. */
+/** Identifies a node by its number, and a copy by its index and the position of its cell. */
 export class WorkloadDraft {
   readonly summary: WorkloadSummary;
   /** Nodes that report workloads and take part in balancing. */
   readonly nodes: readonly number[];
-  /** Indices with copies that may move later without any change. */
+  /** Indices with copies that may become movable later, even if the state does not change. */
   readonly postponed: Set<IndexColumns> = new Set<IndexColumns>();
   /**
-   * While true, busy copies do not move for balance, because they would then have to rest when
-   * their node needs relief.
+   * While true, busy copies do not move for balance, because the wait after such a move would block
+   * a later move for load.
    */
   sparesBusyCopies = true;
   hasSparedCopies = false;
@@ -75,7 +75,7 @@ export class WorkloadDraft {
     return this.ofNode(node) - ratio * highWorkload(this.meanAt(node));
   }
 
-  /** Returns the workload of a copy, or 0 if it is no noticeable part of a surplus of its node. */
+  /** Returns the workload of a copy, or 0 if it adds little to the surplus of its node. */
   ofSurplusCopy(index: IndexColumns, at: number, node: number): number {
     const surplus = this.surplus(node);
     if (surplus <= 0 || this.rests(index, index.shardOf(at))) return 0;
@@ -111,7 +111,7 @@ export class WorkloadDraft {
     return true;
   }
 
-  /** Returns true if a copy of the shard has moved recently, to this node or to any. */
+  /** Returns true if a copy of the shard moved recently. With `toNode`, only moves to it count. */
   rests(index: IndexColumns, shard: number, toNode?: string): boolean {
     return this.#postpones(index, index.movedAtMs(shard, toNode) + limits.movedShardRestMs);
   }
@@ -141,7 +141,7 @@ export class WorkloadDraft {
     return true;
   }
 
-  /** Returns the amount by which an added workload brings the node above a fair one. */
+  /** Returns the amount by which the node would exceed a fair workload after the addition. */
   excess(node: number, added: number): number {
     if (added === 0) return 0;
     return Math.max(0, this.ofNode(node) + added - fairWorkload(this.meanAt(node)));

@@ -1,6 +1,6 @@
 /**
  * Measures the disk usage of each storage tier, and predicts it from hourly samples. It compares
- * only the means of whole days, so daily cycles are no growth.
+ * only the means of whole days, so daily cycles do not count as growth.
  */
 import { allocationSettings } from "../../state/allocation-settings.js";
 import { isRelocationTarget, primaryOf, type ShardRecord } from "../../state/model.js";
@@ -10,7 +10,7 @@ import type { DiskFigures, LeaderStats } from "../view/leader-stats.js";
 
 /** With fewer days, a single import would look like growth. */
 const historyDaysMin = 4;
-/** The first and the last day are the same day of the week. */
+/** With eight days, the first and the last are the same day of the week. */
 export const historyDaysMax = 8;
 /** A day with fewer samples may have missed its peak. */
 const samplesPerDayMin = 18;
@@ -62,7 +62,7 @@ export function trendOf(days: readonly (readonly number[])[], currentBytes: numb
   if (days.length < historyDaysMin) return noTrend;
   const means = days.map((samples) => sum(samples, (bytes) => bytes) / samples.length);
   const steps = means.slice(1).map((mean, day) => (means[day] ?? mean) - mean);
-  // A single import raises two steps, so the two largest ones never decide.
+  // A single import raises two daily steps, so the growth is at most the third largest.
   const third = steps.toSorted((a, b) => b - a)[2] ?? 0;
   // The mean step is zero if old data is deleted once a week.
   const meanStep = sum(steps, (step) => step) / steps.length;

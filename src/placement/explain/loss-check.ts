@@ -57,7 +57,7 @@ export interface Harm {
   readonly isCut: boolean;
 }
 
-/** The loss that does harm first. */
+/** The loss that would cause harm at the earliest date. */
 export interface LossRisk extends Loss, Harm {
   /** Undefined if it does harm now. 0 = at the peak of the daily cycle. */
   readonly days: number | undefined;
@@ -98,7 +98,7 @@ export function checkLosses(
   return { zone, node, usage, forecastDays: forecast?.daysMax, isComplete: search.isComplete };
 }
 
-/** A node that is marked for a restart soon takes copies again. */
+/** Ignores announced restarts, because these nodes will soon accept copies again. */
 function withoutRestarts(view: ClusterView): ClusterView {
   const { state } = view;
   const kept = [...state.intents.entries()].filter(([, { kind }]) => kind !== "restart");
@@ -127,7 +127,7 @@ interface SearchInputs {
   readonly checksCountMax: number;
 }
 
-/** Day of the current sizes. Day 0 has those of the daily peak. */
+/** Day number that stands for the current sizes. Day 0 stands for the daily peak. */
 const now = -1;
 
 class RiskSearch {
@@ -151,7 +151,7 @@ class RiskSearch {
     }
   }
 
-  /** Returns the loss that does harm first. */
+  /** Returns the loss that would cause harm at the earliest date. */
   first(losses: readonly LostNodes[], isExpected: boolean): LossRisk | undefined {
     const budget = { checksCount: this.#inputs.checksCountMax };
     const found: { loss: LostNodes; day: number; destroyedCount: number }[] = [];
@@ -241,7 +241,7 @@ interface Scenario {
   readonly destroyedCount: number;
 }
 
-/** The commands for a loss are not used, because each one would scan all shards. */
+/** Simulates a loss without state commands, because each command would scan all shards. */
 function suppose(base: ClusterView, { label, nodes: lost }: LostNodes): Scenario {
   const view = base.fork();
   let { nodes } = base.state;
@@ -290,7 +290,7 @@ interface TrialInputs {
   readonly budget: Budget;
 }
 
-/** Places lost copies on the nodes in turn. They arrive at once, so no limit delays them. */
+/** Places lost copies round-robin. Recoveries take no time here, so throttling has no effect. */
 class Trial {
   readonly #view: ClusterView;
   readonly #inputs: TrialInputs;
@@ -348,7 +348,7 @@ class Trial {
     return true;
   }
 
-  /** Returns the answer of a node that rejects the copy only for lack of capacity. */
+  /** Returns the rejection reason of a node that only lacks the capacity for the copy. */
   #lackOfCapacity(question: CopyQuestion): string | undefined {
     let reason: string | undefined;
     this.#find(question, (node) => {

@@ -24,7 +24,7 @@ export function fairWorkload(mean: number): number {
   return (highWorkload(mean) * limits.fairWorkloadRatio) / limits.highWorkloadRatio;
 }
 
-/** Returns the busiest copies of a node with a high workload, until they have most of it. */
+/** If a node has a high workload, returns the busiest copies that cause most of it. */
 export function causesOfHighWorkload(node: NodeWorkload, mean: number): CopyWorkload[] {
   if (node.msPerSec <= highWorkload(mean)) return [];
   const causes: CopyWorkload[] = [];
@@ -76,7 +76,7 @@ export type Overload = (node: NodeRecord) => number;
 
 /**
  * Rates the nodes for a copy of a new shard, or returns undefined if workloads do not count. Each
- * recent copy of a new shard is expected to become as busy as a typical busy copy. Otherwise, an
+ * recent copy of a new shard counts with a multiple of a typical busy copy's load. Otherwise, an
  * empty node would get all new shards before the first of them shows a workload.
  */
 export function overloadFor(question: CopyQuestion): Overload | undefined {

@@ -1,4 +1,4 @@
-/** The leader's record of nodes that left copies behind, and of their wait after a mass loss. */
+/** The leader's record of lost nodes with unassigned copies, and the delay after a mass loss. */
 import {
   findMassLoss,
   isGivenUp,
@@ -15,8 +15,8 @@ import {
 import { limits } from "../limits.js";
 
 /**
- * Remaining wait for a node after so many others have returned that the rest is no mass loss. Nodes
- * do not all start at the same speed.
+ * Maximum further wait once the missing nodes no longer count as a mass loss, because others have
+ * returned. Some nodes start more slowly than others.
  */
 export const lateNodeWaitMs = 300_000;
 
@@ -25,14 +25,14 @@ interface Entry extends NodeLoss {
   readonly atMs: number;
   /** Stays true after the intent expires, so that the copies are then replaced. */
   isAnnounced: boolean;
-  /** Limit of the wait: infinite during a mass loss, and undefined for a node that was in none. */
+  /** Latest end of the wait. Infinite during a mass loss, undefined if never part of one. */
   latestMs: number | undefined;
 }
 
 interface MassLossEnd {
   /** On the leader's monotonic clock. */
   readonly atMs: number;
-  /** On the clock of times in the state. */
+  /** On the clock of the state's timestamps. */
   readonly timeMs: number;
 }
 

@@ -1,7 +1,7 @@
 /**
  * Commands that delete, restore and purge an index. The tombstone of a deleted index keeps its
  * record. Data nodes delete its files only after the purge, and a purged index never returns.
- * Nothing changes the copies in between, so the in-sync sets stay correct.
+ * The copies do not change while the index is deleted, so the in-sync sets stay correct.
  */
 import { assertDefined } from "../../base/assert.js";
 import { boolean, list, natural, optional, string } from "../codec.js";
@@ -118,7 +118,7 @@ function conflictOf(draft: Draft, index: IndexRecord): Rejection | undefined {
   if (later !== undefined) {
     const remedy = later.kept
       ? `to delete them permanently: \`quidditch-admin index purge -- ${later.indexUuid}\``
-      : "try again when they have deleted them";
+      : "try again after the nodes have deleted these files";
     const text = `data nodes still have the files of a later index [${name}]; ${remedy}`;
     return rejection("wrong_state", text, { index: name, indexUuid: later.indexUuid });
   }
@@ -128,8 +128,8 @@ function conflictOf(draft: Draft, index: IndexRecord): Rejection | undefined {
 }
 
 /**
- * Returns a later index with the same name whose files share a running node with those of a deleted
- * one. If a client names only the index, the node would use these files.
+ * Returns a later deleted index with the same name that is still kept, or that has files on a
+ * running node of this one. For a request without a UUID, the node would use the later files.
  */
 export function laterIndexOf(
   { tombstones, nodes }: ClusterState,
@@ -147,8 +147,8 @@ export function laterIndexOf(
 }
 
 /**
- * Cancels recoveries, and takes copies from nodes that were lost after the deletion. If all are
- * lost, the last one stays in-sync: one whose node is still registered, and preferably the primary.
+ * Cancels recoveries, and unassigns the copies on nodes that were lost after the deletion. If all
+ * copies are lost, one stays in-sync: preferably one on a registered node, then the primary.
  */
 function onLiveNodes(
   draft: Draft,

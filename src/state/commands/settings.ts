@@ -47,7 +47,7 @@ export interface ClusterSettingsRevert {
 
 export interface ClusterSettingsExpire {
   readonly kind: "cluster.expireSettings";
-  /** Settings expire if their time is neither after this one nor after that of the entry. */
+  /** Expires the settings that are due by this time and by the time of the log entry. */
   readonly untilMs: number;
 }
 
