@@ -164,15 +164,18 @@ export class WorkloadTracker {
       this.#forgetNode(change.nodeId);
       this.#newCopies.delete(change.nodeId);
     } else if (change.kind === "index") {
-      const { before, after } = change;
-      if (before !== undefined && after === undefined) this.#forgetIndex(before);
-      if (before !== undefined || !this.#isBusy) return;
-      for (const shard of after?.shards ?? []) this.#countNewCopies(undefined, shard);
+      this.#noteIndex(change);
     } else if (change.kind === "shard" && change.before !== undefined) {
       const { indexName, before, after } = change;
       if (this.#isBusy && after?.everStarted === false) this.#countNewCopies(before, after);
       if (this.#entriesCount > 0) this.#handOver(shardKey(indexName, before.number), before, after);
     }
+  }
+
+  #noteIndex({ before, after }: Extract<Change, { kind: "index" }>): void {
+    if (before !== undefined && after === undefined) this.#forgetIndex(before);
+    if (before !== undefined || !this.#isBusy) return;
+    for (const shard of after?.shards ?? []) this.#countNewCopies(undefined, shard);
   }
 
   #addNode(nodeId: string, nowMs: number): NodeEntries {

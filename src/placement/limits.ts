@@ -42,6 +42,8 @@ export const limits = {
   listedBusyShardsCountMax: 5,
   /** In a busy cluster: time after a move in which a shard is not rebalanced. */
   movedShardRestMs: 3_600_000,
+  /** Number of moves after which the planner forgets older ones. */
+  movesPerSweepCount: 10_000,
   /** In a busy cluster: time in which a new index moves only for load, which is not known yet. */
   newIndexRestMs: 600_000,
   /** Limits of one search for moves for load: nodes, copies of each, and resulting moves. */

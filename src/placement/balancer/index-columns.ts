@@ -143,6 +143,12 @@ export class IndexColumns {
     this.#moves.set(move.shard, [...recent, move]);
   }
 
+  forgetMovesBefore(sinceMs: number): void {
+    for (const shard of this.#moves?.keys() ?? []) {
+      if (this.movedAtMs(shard) < sinceMs) this.#moves?.delete(shard);
+    }
+  }
+
   /** Copies the figures, waits and rejections of an earlier version of the index. */
   inherit(older: IndexColumns): void {
     if (older.uuid !== this.uuid) return;

@@ -20,6 +20,7 @@ import {
   stateOf,
 } from "./cells.js";
 import { IndexColumns } from "./index-columns.js";
+import { limits } from "../limits.js";
 import type { DiskFigures, NodeHeat } from "../view/leader-stats.js";
 
 /** A copy of the cluster state and of the leader's figures, as far as the planner needs them. */
@@ -36,6 +37,7 @@ export class Model {
   intents: PersistentMap<NodeIntent> = PersistentMap.empty();
   version = 0;
   #nowMs = 0;
+  #movesCount = 0;
   /** Number of changes of nodes, settings and intents. */
   #topologyEra = 0;
   /** Copies and primaries that are not active. A copy that is moving counts as active. */
@@ -99,11 +101,9 @@ export class Model {
       case "workload":
         this.#takeWorkload(item);
         return;
-      case "moved": {
-        const index = this.#indices.get(item.indexName);
-        if (index?.uuid === item.indexUuid) index.noteMove(item);
+      case "moved":
+        this.#takeMove(item);
         return;
-      }
       case "refusal": {
         const index = this.#indices.get(item.indexName);
         index?.setRefused(item.shard, this.nodes.numberOf(item.nodeId), item.isRefused);
@@ -213,6 +213,15 @@ export class Model {
     index.setBytes(shard, bytes);
     this.largestBytes = Math.max(this.largestBytes, bytes);
     this.#countShard(index, shard, 1);
+  }
+
+  #takeMove(move: Extract<PackedItem, { kind: "moved" }>): void {
+    const index = this.#indices.get(move.indexName);
+    if (index?.uuid === move.indexUuid) index.noteMove(move);
+    this.#movesCount += 1;
+    if (this.#movesCount % limits.movesPerSweepCount !== 0) return;
+    const sinceMs = move.atMs - limits.movedShardRestMs;
+    for (const other of this.#indices.values()) other.forgetMovesBefore(sinceMs);
   }
 
   #takeWorkload({ indexName, shard, workload }: Extract<PackedItem, { kind: "workload" }>): void {

@@ -141,12 +141,12 @@ export function* feedOfState(state: ClusterState, nowMs: number): Generator<Feed
     yield { kind: "tombstone", indexUuid: tombstone.indexUuid, tombstone };
   }
   for (const index of state.indices.sortedValues()) yield { kind: "index", index };
-  for (const move of state.moves.values()) if (move.event === "moved") yield movedItem(move);
+  for (const move of state.moves.values()) yield* feedOfMove(move);
   return undefined;
 }
 
-function movedItem({ indexName, indexUuid, shard, toNode, atMs }: MoveRecord): FeedItem {
-  return { kind: "moved", indexName, indexUuid, shard, toNode, atMs };
+function feedOfMove({ event, indexName, indexUuid, shard, toNode, atMs }: MoveRecord): FeedItem[] {
+  return event === "moved" ? [{ kind: "moved", indexName, indexUuid, shard, toNode, atMs }] : [];
 }
 
 export function feedOfDelta(delta: StateDelta, nowMs: number): FeedItem[] {
@@ -159,7 +159,7 @@ export function feedOfDelta(delta: StateDelta, nowMs: number): FeedItem[] {
       case "template":
         break;
       case "move":
-        if (change.after.event === "moved") items.push(movedItem(change.after));
+        items.push(...feedOfMove(change.after));
         break;
       case "settings":
         items.push({ kind: "settings", settings: delta.after.settings });

@@ -110,10 +110,7 @@ export class DesiredMoves {
       if (move?.kind !== "place" || !view.state.nodes.has(move.toNode)) continue;
       const { slot, toNode: nodeId } = move;
       const key = shardKey(move.indexName, move.shard);
-      const shard = view.place(key)?.shard;
-      // The planner does not know the expected workload of new shards.
-      if (shard?.everStarted === false && scope.leaderStats.workloads !== undefined) continue;
-      const copy = shard?.copies.find((one) => one.slot === slot);
+      const copy = copyToReserve(scope, key, slot);
       if (copy?.state !== "UNASSIGNED" || view.reserved.of(key, slot) !== undefined) continue;
       if (loads.holds(nodeId, key) || view.reserved.isMeantFor(key, nodeId)) continue;
       loads.reserve({ key, slot, nodeId });
@@ -303,6 +300,17 @@ function relocate(
       allocationId: newId(),
     },
   };
+}
+
+/** Omits new shards in a busy cluster, because the planner lacks their expected workload. */
+function copyToReserve(
+  { view, leaderStats }: PlanScope,
+  key: string,
+  slot: number,
+): ShardCopy | undefined {
+  const shard = view.place(key)?.shard;
+  if (shard?.everStarted === false && leaderStats.workloads !== undefined) return undefined;
+  return shard?.copies.find((one) => one.slot === slot);
 }
 
 function makeLane(isOf: (move: DesiredMove) => boolean): Lane {

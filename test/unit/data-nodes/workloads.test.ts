@@ -3,9 +3,11 @@ import { describe, expect, it } from "vitest";
 
 import { assertDefined } from "../../../src/base/assert.js";
 import { Planner } from "../../../src/placement/balancer/planner.js";
-import { surveyShard } from "../../../src/placement/explain/explain.js";
+import { surveyShard, type UpcomingMoves } from "../../../src/placement/explain/explain.js";
 import { planWhatIf } from "../../../src/placement/explain/what-if.js";
 import { encodePlacement, PlacementDecoder } from "../../../src/placement/threads/messages.js";
+import type { ClusterView } from "../../../src/placement/view/cluster-view.js";
+import type { LeaderStats } from "../../../src/placement/view/leader-stats.js";
 import { BusyCluster, hourMs, minuteMs } from "../../support/data-nodes/busy-cluster.js";
 
 /** Nodes with eight copies each. The first `busyCount` copies on n1 have this workload. */
@@ -21,7 +23,11 @@ async function withBusyNode(
   return { cluster, busy };
 }
 
-function leaderOf({ harness }: BusyCluster) {
+function leaderOf({ harness }: BusyCluster): {
+  view: ClusterView;
+  leaderStats: LeaderStats;
+  plan: UpcomingMoves;
+} {
   const leader = harness.controller.leader();
   return {
     view: assertDefined(leader.view(), "it leads"),
