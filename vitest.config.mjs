@@ -44,6 +44,7 @@ const slow = [
   "test/unit/cluster/recovery/revival.test.ts",
   "test/unit/cluster/replica/member-attacks.test.ts",
   "test/unit/cluster/replica/members-chaos.test.ts",
+  "test/unit/data-nodes/workloads-at-scale.test.ts",
   "test/unit/devnode/simulated-chaos.test.ts",
   "test/unit/devnode/simulated-loss-warning.test.ts",
   "test/unit/devnode/simulated-mass-loss.test.ts",
