@@ -8,6 +8,7 @@ import { afterEach, describe, expect, it } from "vitest";
 
 import type { ClusterStateResponse__Output } from "../../src/net/protocol/gen/quidditch/master/ClusterStateResponse.js";
 import type { ShardRouting__Output } from "../../src/net/protocol/gen/quidditch/master/ShardRouting.js";
+import { runAdmin } from "../support/admin-program.js";
 import { DocumentClient } from "../support/document-client.js";
 import { MasterClient } from "../support/master-client.js";
 import {
@@ -287,6 +288,7 @@ describe("nodes like the existing Go data node", () => {
     await create();
     await reached(asked, "GREEN");
     await asked.deleteIndex("again");
+    await runAdmin("index", "purge", "again", "--endpoint", made.grpcAddress(0));
     await expect(create()).rejects.toThrow(/no data node can take .* remove the folder again/);
     await node.kill();
     node.start();

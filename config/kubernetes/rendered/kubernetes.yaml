@@ -1,6 +1,6 @@
 # Written by test/packaging/render.sh from the Helm chart. Change the chart, not this file.
 # kubectl apply -f config/kubernetes/crds -f config/kubernetes/rendered/kubernetes.yaml
-# sha256 of the chart: cd744c7e668d41ea08e1c96a16d7c365c179d8a86450696b82db3ef412caa7d8
+# sha256 of the chart: 468da5178154a30cbab88f59001e45cc3d34380dd2e666b7cd29d7e521c6df25
 ---
 # Source: quidditch-master/templates/kubernetes-masters.yaml
 apiVersion: policy/v1

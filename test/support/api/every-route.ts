@@ -165,6 +165,7 @@ const writes: readonly (readonly [route: string, path: string, body?: object])[]
   ["POST /_tasks/_cancel", "/_tasks/_cancel"],
   ["POST /_tasks/{task_id}/_cancel", "/_tasks/n1:1/_cancel"],
   ["DELETE /{index}", "/logs"],
+  ["POST /{index}/_undelete", "/logs/_undelete?without_aliases=true"],
 ];
 
 /** See the file comment. */
