@@ -7,10 +7,10 @@ import { assertNever } from "../base/assert.js";
 import { counted } from "../base/counted.js";
 import { PersistentMap } from "../base/persistent-map.js";
 import { type AccessToken, tokenCodec } from "./access-token.js";
+import { backupsCodec } from "./backup-record.js";
 import type { Change, PastDelta, StateHead } from "./changes.js";
 import { limits } from "./limits.js";
 import {
-  backupsCodec,
   type ClusterMeta,
   clusterMetaCodec,
   clusterSettingsCodec,

@@ -16,7 +16,11 @@ async function admin(cluster: TestCluster, line: string): Promise<string> {
   return code === 0 ? stdout : `status ${String(code)}: ${stderr}`;
 }
 
-async function http(cluster: TestCluster, request: string, body?: object) {
+async function http(
+  cluster: TestCluster,
+  request: string,
+  body?: object,
+): Promise<{ readonly status: number; readonly body: unknown }> {
   const [method = "", path = ""] = request.split(" ");
   const response = await fetch(`http://127.0.0.1:${String(cluster.place(0).httpPort)}${path}`, {
     method,
@@ -26,7 +30,9 @@ async function http(cluster: TestCluster, request: string, body?: object) {
 }
 
 /** Starts three masters and a data node for each list of arguments. */
-async function start(...argsOfNodes: readonly (readonly string[])[]) {
+async function start(
+  ...argsOfNodes: readonly (readonly string[])[]
+): Promise<{ readonly cluster: TestCluster; readonly nodes: readonly DocumentClient[] }> {
   const cluster = await prepare();
   cluster.startAll();
   await leaderOf(cluster);
@@ -39,7 +45,8 @@ async function start(...argsOfNodes: readonly (readonly string[])[]) {
     });
     return documents;
   });
-  const isJoined = async () => (await client(0).state()).nodes.length === nodes.length || undefined;
+  const isJoined = async (): Promise<true | undefined> =>
+    (await client(0).state()).nodes.length === nodes.length || undefined;
   await eventually("all nodes have registered", isJoined);
   return { cluster, nodes };
 }
@@ -93,7 +100,7 @@ describe("a deleted index", () => {
     await admin(cluster, "index create logs --replicas 0");
     await put(nodes, 0, "a");
     await admin(cluster, "index delete logs");
-    const isFree = async () => {
+    const isFree = async (): Promise<true | undefined> => {
       const { body } = await http(cluster, "GET /_cat/allocation?format=json&h=disk.percent");
       return JSON.stringify(body).includes('"70"') || undefined;
     };
@@ -107,7 +114,7 @@ describe("a setting", () => {
     const { cluster } = await start();
     const enable = "cluster.routing.allocation.enable";
     await admin(cluster, `settings set ${enable}=primaries`);
-    const settings = async () => admin(cluster, "settings get");
+    const settings = (): Promise<string> => admin(cluster, "settings get");
     const before = await settings();
     const set = await admin(cluster, `settings set ${enable}=none --expires 5s --owner ann`);
     expect(set).toMatch(/EXPIRES\n.* none /);

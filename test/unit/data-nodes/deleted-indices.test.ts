@@ -7,18 +7,27 @@ import { featureVersionMax } from "../../../src/state/versions.js";
 import { casesCount } from "../../support/cases.js";
 import { Harness } from "../../support/data-nodes/harness.js";
 import { SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
-import type { SimulatedMachine } from "../../support/devnode/simulated-node.js";
+import type { SimulatedMachine, SimulatedNode } from "../../support/devnode/simulated-node.js";
 
 const keepFor = "cluster.indices.keep_deleted_for";
 
-async function clusterOf(count: number, machine: SimulatedMachine = {}, seed = 1) {
+async function clusterOf(
+  count: number,
+  machine: SimulatedMachine = {},
+  seed = 1,
+): Promise<SimulatedCluster> {
   const cluster = await SimulatedCluster.withNodes(seed, 0);
   cluster.plane.useClock(cluster.clock);
   cluster.plane.cluster.isThorough = false;
   await propose(cluster, { kind: "cluster.upgrade", featureVersion: featureVersionMax });
-  for (let n = 1; n <= count; n += 1) void cluster.addNode(`n${String(n)}`, machine).start();
+  for (let n = 1; n <= count; n += 1) startLater(cluster.addNode(`n${String(n)}`, machine));
   await cluster.clock.pass(2_000);
   return cluster;
+}
+
+/** The start needs virtual time to pass. A crash meanwhile may interrupt it. */
+function startLater(node: SimulatedNode): void {
+  node.start().catch(() => undefined);
 }
 
 /** Returns the UUID of the index that the command has changed. */
@@ -34,7 +43,11 @@ async function write(cluster: SimulatedCluster, name: string, id: string): Promi
   return written;
 }
 
-async function createAndDelete(cluster: SimulatedCluster, name: string, shards = 1) {
+async function createAndDelete(
+  cluster: SimulatedCluster,
+  name: string,
+  shards = 1,
+): Promise<string> {
   await cluster.createIndex(name, shards, Math.min(1, cluster.nodes.size - 1));
   expect(await cluster.untilComplete(name)).toBe(true);
   expect(await write(cluster, name, "first")).toBe(true);
@@ -116,7 +129,7 @@ describe("a deleted index", () => {
     const equipment = { diskBytes: 1_000_000, copyBytes: 440_000 };
     const cluster = await clusterOf(1, { equipment });
     await createAndDelete(cluster, "old");
-    void cluster.addNode("n2", { equipment }).start();
+    startLater(cluster.addNode("n2", { equipment }));
     await propose(cluster, { kind: "cluster.settings", changes: { [excluded]: "n1" } });
     await cluster.clock.pass(3_000);
     await cluster.createIndex("new", 1, what === "a replica" ? 1 : 0);
@@ -176,15 +189,16 @@ describe("a deleted index", () => {
     const { random, clock, plane } = cluster;
     await cluster.createIndex("logs", 1, 1);
     expect(await cluster.untilComplete("logs")).toBe(true);
+    const writes: Promise<boolean>[] = [];
     let deleted: string | undefined;
     for (let step = 0; step < 40; step += 1) {
-      void cluster.write("logs", 0, { id: `d${String(step)}`, body: "text" });
+      writes.push(cluster.write("logs", 0, { id: `d${String(step)}`, body: "text" }));
       await clock.pass(random.below(8));
       const node = cluster.node(`n${String(1 + random.below(3))}`);
       const choice = random.below(6);
       if (choice === 0) plane.lead(true);
       else if (choice === 1 && node.isUp) node.crash("power");
-      else if (choice <= 3 && !node.isUp && !node.isStarting) void node.start();
+      else if (choice <= 3 && !node.isUp && !node.isStarting) startLater(node);
       else if (choice > 3 && deleted === undefined) {
         deleted = await propose(cluster, { kind: "index.delete", name: "logs" });
       } else if (deleted !== undefined) {
@@ -195,9 +209,9 @@ describe("a deleted index", () => {
       expect(cluster.rivals()).toEqual([]);
     }
     if (deleted !== undefined) await undelete(cluster, deleted);
-    for (const node of cluster.nodes.values())
-      if (!node.isUp && !node.isStarting) void node.start();
+    for (const node of cluster.nodes.values()) if (!node.isUp && !node.isStarting) startLater(node);
     await clock.pass(20_000);
+    await Promise.all(writes);
     expect(await cluster.untilComplete("logs")).toBe(true);
     expect(await write(cluster, "logs", "last")).toBe(true);
     expect(cluster.losses("logs")).toEqual([]);

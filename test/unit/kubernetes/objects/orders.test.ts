@@ -237,7 +237,7 @@ describe("an index whose object somebody deletes", () => {
     await kubectl.leader.propose({ kind: "cluster.upgrade", featureVersion: 10 });
     kubectl.create("products", { shards: 1 });
     await kubectl.pass(3_000);
-    const block = (value: string | null) => {
+    const block = (value: string | null): Promise<unknown> => {
       const patch = { custom: { "index.blocks.delete": value } };
       return kubectl.leader.propose({ kind: "index.settings", name: "products", patch });
     };
