@@ -99,12 +99,13 @@ describe("a deleted index", () => {
     const { cluster, nodes } = await start(disk);
     await admin(cluster, "index create logs --replicas 0");
     await put(nodes, 0, "a");
-    await admin(cluster, "index delete logs");
-    const isFree = async (): Promise<true | undefined> => {
+    const uses = (percent: number) => async (): Promise<true | undefined> => {
       const { body } = await http(cluster, "GET /_cat/allocation?format=json&h=disk.percent");
-      return JSON.stringify(body).includes('"70"') || undefined;
+      return JSON.stringify(body).includes(`"${String(percent)}"`) || undefined;
     };
-    await eventually("the space is free", isFree, 60_000);
+    await eventually("the disk is nearly full", uses(88));
+    await admin(cluster, "index delete logs");
+    await eventually("the space is free", uses(70), 60_000);
     expect(await admin(cluster, "index undelete logs")).toMatch(/^status 1: .*it was purged/);
   }, 90_000);
 });
