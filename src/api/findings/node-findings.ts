@@ -88,7 +88,7 @@ function endOfDelay(state: ClusterState): Pick<Finding, "advice" | "commands"> {
     const later = `When the copies are built, restore it with 'quidditch-admin settings unset ${key}'`;
     return { advice: `${advice}. ${later}`, commands: [`settings set ${key}=0`] };
   }
-  // The current delay is over when the setting returns.
+  // The current delay ends before the old value returns.
   const minutes = Math.ceil(massLossDelayMs(state.settings) / 60_000);
   return { advice, commands: [`settings set ${key}=0 --expires ${String(minutes)}m`] };
 }
