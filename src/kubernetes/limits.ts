@@ -43,7 +43,7 @@ export const patientRetryMs = 1000;
 export const idleReadMs = 5000;
 /** Time after which failing requests are reported. */
 export const troubleMs = 3000;
-/** Other masters wait this long for the first snapshot of a rewritten log. */
+/** Time for which other masters wait for the first snapshot of a rewritten log. */
 export const snapshotPatienceMs = 120_000;
 /** Maximum number of positions that a slow member reads at the same time. */
 export const positionsFetchedMax = 16;
@@ -52,8 +52,8 @@ export const positionsFetchedMax = 16;
 export const busyBatchesCount = 8;
 export const busyMs = 500;
 /**
- * On a busy log, a proposal is left to the leader after other masters took this many positions from
- * it.
+ * Number of positions that a proposal can lose to other masters on a busy log. After that, it is
+ * left to the leader.
  */
 export const lossesMax = 2;
 /** Time after that during which new proposals are left to the leader immediately. */
@@ -67,9 +67,9 @@ export const yieldWindowMs = 250;
 
 /** Interval between renewals of the Lease, and between checks by the other masters. */
 export const leaseRetryMs = 1000;
-/** The leader stops leading this long after its last renewal ... */
+/** Time after its last renewal at which the leader stops leading. */
 export const leaseRenewMs = 7500;
-/** ... and the others take the Lease after this time. */
+/** Time without a renewal after which other masters take the Lease. */
 export const leaseDurationMs = 9000;
 /** `Retry-After` of an API server that shuts down. */
 const shutdownRetryAfterMs = 5000;
@@ -135,7 +135,7 @@ export const tailEntriesMax = 200;
 
 /** Interval at which token and certificate files are read again, because they rotate. */
 export const credentialsRereadMs = 60_000;
-/** For single requests. Each watch has a separate connection. */
+/** Connections for single requests. Each watch has a separate one. */
 export const connectionsMax = 8;
 /** Connections that only urgent requests use, so that these never wait for a free one. */
 export const urgentConnectionsMax = 2;

@@ -145,7 +145,7 @@ export class KubeClient implements KubeApi {
       },
     };
     if (!this.#isSecure) return plainRequest(options);
-    // The cluster's CA file may have an intermediate CA without its root CA.
+    // The cluster's CA file may contain an intermediate CA without its root CA.
     const trust = ca !== undefined && { ca, allowPartialTrustChain: true };
     return request({ ...options, ...trust });
   }
@@ -184,7 +184,7 @@ function collect(
   });
 }
 
-/** Errors may come from a proxy before the server, as plain text. Objects must be JSON. */
+/** Errors may come as plain text from a proxy in front of the server. Objects must be JSON. */
 function answerOf(
   { statusCode = 0, headers }: IncomingMessage,
   text: string,
@@ -209,7 +209,7 @@ function watchQuery(path: string, resourceVersion: string): string {
   return `${path}${mark}${options}&resourceVersion=${encodeURIComponent(resourceVersion)}`;
 }
 
-/** One watch: a response without an end, with one event per line. */
+/** One watch: a streaming response with one event per line. */
 class WatchStream {
   readonly #clock: Clock;
   readonly #sink: KubeWatchSink;
@@ -236,7 +236,6 @@ class WatchStream {
     sent.end();
   }
 
-  /** Only the first call reports its reason. */
   end(why: number | string, retryAfterMs = 0): void {
     if (this.#hasEnded) return;
     this.#hasEnded = true;

@@ -1,6 +1,6 @@
 /**
- * Address of the Kubernetes API, and the certificate and token for it. A pod reads them from the
- * files of its service account; other processes from configured files.
+ * Address of the Kubernetes API, with its CA certificate and token. A pod reads them from the files
+ * of its service account. Other processes read them from configured files.
  */
 import { readFailure } from "../../base/files.js";
 import { readFileSync } from "node:fs";
@@ -11,7 +11,7 @@ import { credentialsRereadMs } from "../limits.js";
 export interface KubeAccess {
   /** URL as in a kubeconfig, for example `https://10.0.0.1:443`. It may include a path. */
   readonly server: string;
-  /** CA certificates for the server. Empty = the ones of Node.js. */
+  /** CA certificates for the server. Empty = the default CAs of Node.js. */
   readonly caFile: string;
   /** File with the bearer token. Empty = none. The token is never sent without TLS. */
   readonly tokenFile: string;

@@ -18,7 +18,6 @@ export function parseRetryAfter(header: string | undefined, nowMs: number): numb
   return delayMs > 0 ? Math.min(delayMs, retryAfterMaxMs) : 0;
 }
 
-/** 0 if the server has set no `Retry-After`. */
 export function retryAfterMsOf(thrown: unknown): number {
   const { retryAfterMs } = MasterError.from(thrown).details;
   return typeof retryAfterMs === "number" ? retryAfterMs : 0;
@@ -104,7 +103,7 @@ class Rejections<Answer> {
   }
 }
 
-/** Ends the watch after this call has returned, like a connection does. */
+/** Ends the watch asynchronously, as a real connection does. */
 function rejectWatch({ answer, retryAfterMs }: Rejection<number>, sink: KubeWatchSink): () => void {
   let hasEnded = false;
   const end = (why: number | string): void => {

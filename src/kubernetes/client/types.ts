@@ -27,7 +27,6 @@ export interface KubeMetadata {
   readonly continue?: string;
 }
 
-/** Response of the server, with any status. */
 export interface KubeResponse {
   readonly status: number;
   readonly body: KubeBody;

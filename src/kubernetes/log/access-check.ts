@@ -59,7 +59,7 @@ export async function checkAccess(kube: KubeApi, place: ObjectPlace): Promise<vo
   if (missing.length > 0) throw notAllowed(missing, namespace);
 }
 
-/** If the server does not say, the permission counts as granted. */
+/** If the server gives no answer about a permission, it counts as granted. */
 async function isAllowed(
   kube: KubeApi,
   { namespace, cluster }: ObjectPlace,

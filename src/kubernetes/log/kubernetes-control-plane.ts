@@ -1,7 +1,6 @@
 /**
- * The control plane on the Kubernetes API. The state machine is the same as in Raft mode, and its
- * log is a ring of objects (log-ring.ts). This file connects the parts and implements
- * {@link ControlPlane}.
+ * Implements {@link ControlPlane} on the Kubernetes API. The state machine is the same as in Raft
+ * mode, and its log is a ring of objects (log-ring.ts).
  */
 import type { Clock } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
@@ -268,7 +267,7 @@ export class KubernetesControlPlane implements ControlPlane {
     const budget = new Budget(options, this.#deps.clock);
     this.#reads.add(budget);
     const isRead = await budget.wait<true>((resolve) => {
-      // Before that, an empty log could be a damaged one.
+      // Waits for the start, because until then a damaged log can look like an empty one.
       const reading = this.#begun.then(() => this.follower.sync());
       reading.then(() => {
         // A damaged log never confirms the state.
@@ -357,7 +356,6 @@ export function identityOf({ nodeId, memberId }: Omit<WriterIdentity, "grpcAddre
   return `${nodeId}_${String(memberId)}`;
 }
 
-/** @throws MasterError `limit_exceeded` if the command does not fit into an object. */
 function refuseLarge(payload: Uint8Array): void {
   const { length } = payload;
   if (length > commandBytesMax) {

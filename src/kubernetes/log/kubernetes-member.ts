@@ -1,7 +1,7 @@
 /**
  * A master in Kubernetes mode. It has no data directory and no vote. When it starts, it checks its
- * permissions, reads the log and takes part. When it stops, it hands over the Lease and removes its
- * entry from the list of masters.
+ * permissions, reads the log and joins the election. When it stops, it hands over the Lease and
+ * removes its entry from the list of masters.
  */
 import type {
   BackupAdmin,

@@ -1,4 +1,4 @@
-/** Elects the leader: a Lease selects a master, and the log decides. */
+/** Elects the leader. A Kubernetes Lease selects a master, and an entry in the log confirms it. */
 import type { Clock, TimerHandle } from "../../base/clock.js";
 import { type Machine, mayWrite, movedTo } from "../../cluster/machine/machine.js";
 import {

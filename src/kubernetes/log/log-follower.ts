@@ -51,9 +51,9 @@ const missingText = "the log continues after a snapshot that does not exist yet"
 
 /**
  * Applies the log to the state machine of this member. A watch reports new positions. To be sure
- * that none is missing, the follower also reads the next position, for which the API server asks
- * etcd itself. If the log differs from what this member has applied, because objects were deleted
- * or etcd was restored from a backup, the follower stops and keeps its state.
+ * that none is missing, the follower also reads the next position, which the API server reads
+ * directly from etcd. If the log differs from what this member has applied, because objects were
+ * deleted or etcd was restored from a backup, the follower stops and keeps its state.
  */
 export class LogFollower {
   readonly #deps: FollowerDeps;
@@ -70,7 +70,7 @@ export class LogFollower {
   #trouble: { readonly text: string; readonly sinceMs: number } | undefined;
   /** Position of the last snapshot that was unusable. */
   #triedPosition = 0;
-  /** Time since when the log continues after a missing snapshot. */
+  /** Start of the wait for a missing snapshot. */
   #missingSinceMs: number | undefined;
   #isStopped = false;
   #timer: TimerHandle | undefined;
@@ -97,7 +97,6 @@ export class LogFollower {
     return this.#base;
   }
 
-  /** Undefined while the log is followed. */
   get damage(): Damage | undefined {
     return this.#damage;
   }
@@ -127,7 +126,6 @@ export class LogFollower {
     return { position, over: this.#versions.get(this.#deps.ring.placeOf(position)) };
   }
 
-  /** True if the version of the next object is known, or if there may be no object yet. */
   #isNextKnown(): boolean {
     const { ring } = this.#deps;
     const position = this.#position + 1;
@@ -168,7 +166,7 @@ export class LogFollower {
     if (slot.position > this.#position) this.#apply(slot, envelopes);
   }
 
-  /** Other masters had reached `position` before this one started. */
+  /** Reports damage if the log ends before `position`, which other masters had already reached. */
   mustReach(position: number): void {
     if (this.#position < position) this.#fail(damage.lost(this.#position, position));
   }
@@ -307,7 +305,6 @@ export class LogFollower {
     }
   }
 
-  /** Checks that the log still has the last position that was applied here. */
   async #compareEnd(): Promise<void> {
     const { ring } = this.#deps;
     const position = this.#position;
@@ -508,7 +505,7 @@ const damage = {
     const text = `${what}, and the snapshot that covers it was deleted`;
     return { ...found("snapshot-deleted", text), isOfSnapshot: true };
   },
-  /** Not a damage: a cluster is moving to this log, and its state will follow. */
+  /** Not real damage: a cluster is moving to this log, and its state will follow. */
   takenOver: ({ nodeId, grpcAddress }: EpochLeader): Damage => ({
     event: "log-taken-over",
     text:

@@ -27,7 +27,7 @@ export interface LogStore {
 }
 
 /**
- * Starts a log with `state`, after everything that may have been written behind position `after`.
+ * Starts a log with `state`, beyond everything that may have been written after position `after`.
  * `found` is the content of the next object.
  *
  * @throws MasterError `version_conflict` if another master writes there now; `no_leader` if the API

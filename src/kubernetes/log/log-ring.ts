@@ -29,7 +29,6 @@ export interface Slot {
   readonly resourceVersion: string;
 }
 
-/** Only `written` took effect. */
 export type WriteResult =
   | { readonly kind: "written"; readonly resourceVersion: string }
   /** The object has another version now, or already exists. */
@@ -180,7 +179,6 @@ export function encodeBatch(envelopes: readonly Uint8Array[]): string {
   return gzipSync(Buffer.concat(parts), { level: 1 }).toString("base64");
 }
 
-/** Undefined if the text is invalid. */
 export function decodeBatch(text: string): readonly Uint8Array[] | undefined {
   let bytes: Buffer;
   try {

@@ -45,9 +45,7 @@ import {
 import type { Damage, LogFollower, NextPlace } from "./log-follower.js";
 import type { WriteLimits } from "./write-limits.js";
 
-/**
- * "unknown" means that there was no response, or one that does not tell if the write took effect.
- */
+/** "unknown" means that no response shows whether the write took effect. */
 type Failure =
   | Exclude<WriteResult, { readonly kind: "written" }>
   | { readonly kind: "unknown"; readonly retryAfterMs: number };
@@ -166,7 +164,6 @@ export class LogWriter {
     this.#writeAll().catch(this.#deps.onFatal);
   }
 
-  /** Resolves the proposal of an applied entry. */
   onEntry({ tag, result }: AppliedEntry): void {
     const { self, machine } = this.#deps;
     const waiting = tag?.member === self.memberId ? this.#waiting.get(tag.sequence) : undefined;
@@ -203,7 +200,6 @@ export class LogWriter {
     );
   }
 
-  /** @throws MasterError if this member cannot write the proposal now. */
   #rejectIfImpossible({ kind, epoch }: LogProposal): void {
     const { follower, limits, others } = this.#deps;
     if (follower.damage !== undefined) throw new MasterError("no_leader", follower.damage.text);
@@ -267,8 +263,7 @@ export class LogWriter {
         continue;
       }
       if (!mayWrite(machine.state, "kubernetes", one.kind)) {
-        // Before the first leader, commands wait. If the cluster has moved away for good, they
-        // fail.
+        // Commands wait for the first leader. They fail if the cluster has moved away permanently.
         const home = movedForGood(machine.state, "kubernetes");
         if (home !== undefined && !this.#mayTakeEffect(one)) this.#end(one, movedError(home));
         continue;
@@ -353,10 +348,6 @@ export class LogWriter {
     await follower.sync();
   }
 
-  /**
-   * Another member has taken the position. On a busy log, proposals that keep losing are left to
-   * the leader.
-   */
   #onTaken(batch: readonly Waiting[]): void {
     for (const one of batch) one.lossesCount += 1;
     const { others } = this.#deps;
@@ -408,11 +399,10 @@ export class LogWriter {
     const { follower } = this.#deps;
     const why = follower.trouble ?? "there is no leader, or the log did not respond";
     const nothing = new MasterError("no_leader", `${why}; nothing was proposed`);
-    // Undefined if the time was over before the call started to wait.
+    // `waiting` is undefined if the deadline passed before the call started to wait.
     return waiting === undefined ? nothing : this.#endedError(waiting, nothing);
   }
 
-  /** Returns `nothing` if the proposal was certainly not written. */
   #endedError(one: Waiting, nothing: MasterError): MasterError {
     if (!this.#mayTakeEffect(one)) return nothing;
     const text = "the outcome was not known in time; read the state before you repeat the request";

@@ -74,7 +74,6 @@ export class MasterList {
     return this.#known;
   }
 
-  /** Adds this master to the list and reads the others, now and every 10 s. */
   async start(): Promise<void> {
     await this.#renew();
     await this.refresh();

@@ -62,7 +62,6 @@ export class MoveToRaft implements MoveAdmin {
     return this.#deps.machine.state;
   }
 
-  /** True once a Raft master leads the cluster. */
   get #isTaken(): boolean {
     return homeOf(this.#state.leader) === "raft";
   }

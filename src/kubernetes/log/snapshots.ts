@@ -1,4 +1,4 @@
-/** Snapshots on the Kubernetes API: when they are written, and how. */
+/** Writes and reads snapshots on the Kubernetes API, and decides when the next one is due. */
 import { gunzipSync, gzipSync } from "node:zlib";
 
 import type { Clock } from "../../base/clock.js";
@@ -71,10 +71,10 @@ export interface SnapshotsDeps {
 }
 
 /**
- * Snapshots of the state on the Kubernetes API: immutable chunks, and one object that names the
- * newest snapshot. That object is updated by compare-and-swap and only to newer positions. Chunks
- * are deleted only after a newer snapshot is named. So a writer that has lost its leadership can do
- * no harm. Positions up to the newest snapshot may be overwritten in the log.
+ * A snapshot consists of immutable chunks. One more object names the newest snapshot, and is
+ * updated by compare-and-swap and only to newer positions. Chunks are deleted only after a newer
+ * snapshot is named. So a writer that has lost its leadership can do no harm. Positions up to the
+ * newest snapshot may be overwritten in the log.
  */
 export class Snapshots {
   readonly #deps: SnapshotsDeps;
@@ -161,7 +161,7 @@ export class Snapshots {
     }
   }
 
-  /** Names this snapshot as the newest. Returns the one that is named afterwards. */
+  /** Names this snapshot as the newest, unless a newer one exists. Returns the newest one. */
   async #name(named: Named): Promise<Named> {
     for (;;) {
       const before = await this.#named();
@@ -197,9 +197,6 @@ export class Snapshots {
     }
   }
 
-  /**
-   * True for a chunk of this cluster that does not belong to the newest snapshot and is not newer.
-   */
   #isOutdated(name: string, { position, writer }: Named): boolean {
     if (!name.startsWith(`${this.#cluster}-`)) return false;
     const parts = /^(\d+)-(\d+)-\d+$/.exec(name.slice(this.#cluster.length + 1));
@@ -351,7 +348,6 @@ interface SnapshotKeeperDeps {
   readonly snapshots: Pick<Snapshots, "newest" | "save">;
   readonly machine: Machine;
   readonly ringSize: number;
-  /** Log position and base of the machine's state. */
   readonly place: () => { readonly position: number; readonly base: number };
   readonly leads: () => boolean;
   /** Called when everything up to `floor` is covered by a snapshot. */

@@ -20,7 +20,6 @@ export class WriteLimits {
     this.#bytes = new RateBudget(clock, { perSecond: bytesPerSecond, burst: burstBytesMax });
   }
 
-  /** Time until the next batch may be written to the log. */
   get waitMs(): number {
     return Math.max(this.#batches.waitMs(), this.#bytes.waitMs());
   }
@@ -79,7 +78,7 @@ export class RateBudget {
     this.#left -= amount;
   }
 
-  /** Time until more than `amount` is available. 0 if it is now. */
+  /** Time until more than `amount` is available. */
   waitMs(amount = 0): number {
     this.#refill();
     const lacking = amount - this.#left;

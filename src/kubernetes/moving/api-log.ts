@@ -1,9 +1,9 @@
 /**
- * Lets Raft members read the log on the Kubernetes API and write a copy of their own log there. A
+ * Lets Raft members read the log on the Kubernetes API and write a copy of the Raft log there. A
  * copy starts one round of the ring after everything written before, in the object for the next
  * position. So a master that still writes to the old log loses that position, and a reader finds a
  * snapshot instead. The first entry of a copy names the leader that writes it. A leader with an
- * earlier epoch stops then.
+ * earlier epoch stops when it reads that entry.
  */
 import type { Clock } from "../../base/clock.js";
 import { pause } from "../../host/pause.js";
@@ -249,7 +249,6 @@ export class LogCopy {
   }
 }
 
-/** Raft leader that has taken over a position. */
 function claimOf(slot: Slot): ReturnType<typeof takeoverLeader> {
   const [first] = decodeBatch(slot.data) ?? [];
   return first && takeoverLeader(first);

@@ -248,7 +248,6 @@ export class MoveToKubernetes implements MoveAdmin {
     }
   }
 
-  /** Copies applied entries until masters in Kubernetes mode have nearly all of them. */
   async #followUntilReady(
     log: ApiLog,
     copy: LogCopy,
@@ -269,7 +268,6 @@ export class MoveToKubernetes implements MoveAdmin {
     return false;
   }
 
-  /** Waits until another process writes after `position`, then evaluates the situation again. */
   async #awaitBegin(log: ApiLog, position: number, epoch: number): Promise<void> {
     this.#report("waiting for a master in Kubernetes mode to lead the cluster");
     while (this.#mayContinue(epoch)) {

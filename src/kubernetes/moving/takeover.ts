@@ -81,7 +81,7 @@ export async function takeOver(self: TakeoverMember, deps: TakeoverDeps): Promis
         wake = resolve;
       });
       if (signal.aborted) throw new MasterError("stopping", "stopped before the cluster moved");
-      // The applied state may be old: a log that started in Raft looks the same.
+      // An old state can also look like a takeover if the log started in Raft, so catch up first.
       if (isLedInRaft(machine.state)) await follower.sync();
       const { leader, cluster } = machine.state;
       const isTaken = isLedInRaft(machine.state);
@@ -154,7 +154,7 @@ async function claim(
       follower.onWritten({ position, data, resourceVersion: answer.resourceVersion }, [entry]);
       return true;
     }
-    // The log contains the result.
+    // The next read of the log shows the result.
     if (answer?.kind !== "taken") {
       follower.onUnknownResult();
       const delayMs = backoff.nextMs(answer?.kind === "refused" ? answer.retryAfterMs : 0);

@@ -23,7 +23,6 @@ import type { Audit } from "../../security/audit/audit-log.js";
 import type { Logger } from "../../base/log.js";
 import type { KubeApi } from "../client/types.js";
 
-/** Follows the leadership until `close` is called. */
 export function startCustomResources(given: CustomResourcesDeps): { readonly close: () => void } {
   // Shared by all sessions: a new leadership does not allow an earlier retry.
   const deps = { ...given, kube: new RetryAfterApi(given.kube, given.clock) };
@@ -60,8 +59,8 @@ class ResourceController {
   readonly #timers = new Map<Subject, TimerHandle>();
   readonly #failures = new Map<Subject, number>();
   /**
-   * The subject that is reconciled now. After an update, a subject waits until `#restsUntilMs`, so
-   * that the others get their turn.
+   * Subject that is being reconciled. After an update, a subject waits until `#restsUntilMs`, so
+   * that it does not delay the others.
    */
   #subject: Subject = "cluster";
   readonly #restsUntilMs = new Map<Subject, number>();
@@ -250,7 +249,10 @@ class ResourceController {
     this.#process();
   }
 
-  /** Queues a subject after the delay, only once. A change queues it earlier. */
+  /**
+   * Queues a subject after the delay, with at most one timer per subject. A change queues it
+   * earlier.
+   */
   #retryLater(subject: Subject, delayMs: number): void {
     if (delayMs === 0) this.#add(subject);
     if (delayMs === 0 || this.#timers.has(subject)) return;
@@ -289,7 +291,6 @@ class ResourceController {
     return false;
   }
 
-  /** Temporary failures are repeated with an increasing delay. */
   async #reconcile(subject: Subject): Promise<void> {
     if (this.#rests(subject)) return;
     this.#subject = subject;
@@ -377,7 +378,7 @@ const voidCountMax = 1_000;
 
 /**
  * Each subject is queued once, however often it changes. Changes by users come first, in order. All
- * others are handled newest first, so that a user who watches a change sees it while others wait.
+ * others are handled newest first, so that a recent change shows quickly even during a backlog.
  */
 class WorkQueue<Key extends string> {
   readonly #orders = new Set<Key>();
@@ -428,7 +429,6 @@ interface CustomResourcesDeps {
   readonly namespace: string;
   /** Name of the cluster's object, from {@link clusterObjectName}. */
   readonly clusterName: string;
-  /** Node ID of this member, for people. */
   readonly nodeId: string;
   /** Number of copies on a node, or undefined if this member does not know it. */
   readonly copiesOn: (nodeId: string) => number | undefined;

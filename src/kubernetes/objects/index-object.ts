@@ -66,7 +66,7 @@ export interface IndexStatus {
   readonly message?: string;
   /** Version of the cluster state that the status is based on. */
   readonly version?: number;
-  /** Applied names in `spec.settings`. */
+  /** Names in `spec.settings` that were applied. */
   readonly givenSettings?: readonly string[];
   readonly conditions?: readonly Condition[];
   readonly shardAllocations?: readonly ListedCopy[];
@@ -75,14 +75,12 @@ export interface IndexStatus {
 
 export type IndexObject = KubeObject<IndexSpec, IndexStatus>;
 
-/** Finalizer that keeps an object until the masters have handled its deletion. */
 export const indexFinalizer = "quidditch.io/index-protection";
 
 export function indexNameOf({ name, spec }: IndexObject): string {
   return spec.index ?? name;
 }
 
-/** True if the leader has created the object and no user has changed its spec. */
 export function isView(object: IndexObject): boolean {
   return object.metadata.labels?.[viewLabel] === "true" && !hasForeignSpec(object);
 }

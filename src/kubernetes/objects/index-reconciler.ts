@@ -171,7 +171,6 @@ export class IndexReconciler {
     }
   }
 
-  /** Returns the missing labels and finalizers of an object, or undefined if it has all. */
   #missingMarks({ metadata }: IndexObject): Fields | undefined {
     const { labels = {}, finalizers = [] } = metadata;
     const marks = { [clusterLabel]: this.#deps.clusterName };
@@ -233,7 +232,6 @@ export class IndexReconciler {
     return result.ok ? undefined : result.message;
   }
 
-  /** Problems are also recorded as events. */
   async #reportSpec(pair: Pair, outcome: SpecResult): Promise<void> {
     const { writer } = this.#deps;
     const { object, indexName } = pair;

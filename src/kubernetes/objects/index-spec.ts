@@ -130,7 +130,6 @@ function wrongSetting(setting: string, text: string): MasterError {
   return new MasterError("invalid_argument", text, { setting });
 }
 
-/** @throws MasterError if OpenSearch would reject the mappings. */
 function newMappingsOf(given: unknown): Mappings {
   const fields = toMappings(given);
   if (!isJsonObject(given)) return fields;
@@ -193,7 +192,6 @@ function toMappings(mappings: unknown): FieldMapping["properties"] {
 
 interface Place {
   readonly where: string;
-  /** Number of levels above it. */
   readonly depth: number;
 }
 

@@ -22,7 +22,6 @@ export interface StatusSources {
   readonly wallMs: number;
 }
 
-/** Returns the new status, without the version. */
 export function indexStatusOf(object: IndexObject, sources: StatusSources): IndexStatus {
   const { indexName, index, outcome, wallMs } = sources;
   const generation = object.metadata.generation ?? 0;

@@ -25,9 +25,8 @@ export interface KubeObject<Spec = unknown, Status = unknown> {
 /** Name under which the API server records the writes of masters. */
 export const fieldManager = "quidditch-master";
 
-/** Label with the cluster of an object. Two clusters may share a namespace. */
+/** Two clusters may share a namespace. */
 export const clusterLabel = "quidditch.io/cluster";
-/** Label of objects that the leader has created, and whose `spec` follows the cluster. */
 export const viewLabel = "quidditch.io/view";
 
 /** The schema in the API server guarantees the types of `spec` and `status`. */
@@ -52,13 +51,9 @@ export function hasForeignSpec({ metadata }: KubeObject): boolean {
 export interface Condition {
   readonly type: string;
   readonly status: "True" | "False" | "Unknown";
-  /** One word for programs. */
   readonly reason: string;
-  /** One sentence for people. */
   readonly message: string;
-  /** Time of the last change of `status`. */
   readonly lastTransitionTime: string;
-  /** Generation of the object that was evaluated. */
   readonly observedGeneration: number;
 }
 
@@ -128,7 +123,6 @@ function remedyOf(status: number): string {
   return "";
 }
 
-/** 0 without a failure. */
 export function retryDelayMs(failures: number): number {
   if (failures === 0) return 0;
   return Math.min(limits.retryBaseMs * 2 ** Math.min(failures - 1, 10), limits.retryMaxMs);

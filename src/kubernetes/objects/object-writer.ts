@@ -22,7 +22,6 @@ export interface WriterDeps {
   readonly clock: Clock;
   readonly signal: AbortSignal;
   readonly namespace: string;
-  /** Node ID of this member, for people. */
   readonly nodeId: string;
 }
 
@@ -107,12 +106,11 @@ interface KindWriterDeps {
   readonly onStatusWritten: () => void;
 }
 
-/** Until the watch reports a written object, {@link ObjectMirror.isCurrent} is false for it. */
 export class KindWriter {
   readonly #kind: string;
   readonly #path: string;
   readonly #deps: KindWriterDeps;
-  /** Patches without an effect, by object. The definition of the kind may be an older one. */
+  /** Patches that had no effect, by object. An older definition of the kind can cause this. */
   readonly #futile = new Map<string, string>();
 
   constructor(kind: string, path: string, deps: KindWriterDeps) {

@@ -19,7 +19,7 @@ export interface ViewContent {
   readonly spec: Fields;
   /** Version of the cluster state that the content is based on. */
   readonly version: number;
-  /** Returns the status without the version, which is no reason to write. */
+  /** Returns the status without the version, because a new version alone needs no write. */
   readonly statusOf: (object: KubeObject) => Fields;
 }
 
@@ -33,7 +33,6 @@ export class ViewReconciler {
     this.#writer = writer;
   }
 
-  /** If `content` is undefined, deletes the object. */
   async reconcile(name: string, content: ViewContent | undefined): Promise<void> {
     if (!this.#mirror.isCurrent(name)) return;
     const object = this.#mirror.get(name);
@@ -143,7 +142,7 @@ export function nodeStatusOf(
   };
 }
 
-/** Most lasting intent of the administrator for the node. */
+/** Returns the most permanent intent of the administrator for the node. */
 function intentOf(nodeId: string, { intents }: ClusterState): string {
   const kinds = ["replace", "drain", "restart", "exclude"] as const;
   return kinds.find((kind) => intents.has(intentKey(kind, nodeId))) ?? "";
