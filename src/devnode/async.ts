@@ -17,7 +17,6 @@ export class Mutex {
     return result;
   }
 
-  /** Resolves when all steps so far have ended. */
   idle(): Promise<void> {
     return this.#last;
   }

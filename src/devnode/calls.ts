@@ -1,8 +1,7 @@
 /**
  * The gRPC calls of a data node as interfaces. Each node answers the calls of `DataCalls` and
- * `DocumentCalls`, and makes those of `MasterCalls` and `PeerLinks`. A process uses gRPC for them,
- * tests use a simulated network. A failed call throws an error with a gRPC status; see
- * call-error.ts.
+ * `DocumentCalls`, and makes those of `MasterCalls` and `PeerLinks`. Tests replace gRPC with a
+ * simulated network. A failed call throws an error with a gRPC status (call-error.ts).
  */
 import type { CreateShardRequest__Output } from "../net/protocol/gen/quidditch/data/CreateShardRequest.js";
 import type { CreateShardResponse } from "../net/protocol/gen/quidditch/data/CreateShardResponse.js";
@@ -103,10 +102,8 @@ export interface PeerLinks {
   close(): void;
 }
 
-/** Errors become the gRPC status of the response. */
 export type UnaryCall<Req, Res> = (request: Req) => Res | Promise<Res>;
 
-/** The response is a stream. The reader can stop at any message. */
 export type StreamCall<Req, Res> = (request: Req) => Iterable<Res>;
 
 /** DataService: the calls of the masters, and of clients that search. */

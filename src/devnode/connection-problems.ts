@@ -23,7 +23,6 @@ interface RecordedProblem extends Omit<ConnectionProblem, "lastsMs"> {
   readonly seenMs: number;
 }
 
-/** At most one problem for each address. */
 export class ConnectionProblems {
   readonly #clock: Pick<Clock, "monotonicMs">;
   readonly #problems = new Map<string, RecordedProblem>();

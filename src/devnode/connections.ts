@@ -25,7 +25,6 @@ import { Masters } from "./masters.js";
 import type { NodeSecurity } from "./node-tls.js";
 import type { DevNodeOptions } from "./options.js";
 
-/** Explains the failure of a call, and records whether the other end can be reached. */
 async function observed<T>(
   target: Target,
   problems: ConnectionProblems,
@@ -56,7 +55,6 @@ export class GrpcMasterLink implements MasterLink {
   readonly #problems: ConnectionProblems;
   readonly #connection: FreshConnection<MasterServiceClient>;
 
-  /** Uses plain text if `security` is undefined. */
   constructor(
     target: Pick<Target, "address" | "callerId">,
     security: OutgoingSecurity | undefined,
@@ -86,7 +84,6 @@ export class GrpcMasterLink implements MasterLink {
     return observed(this.#target, this.#problems, () => this.#connection.call(deadlineMs, send));
   }
 
-  /** Returns true if a connection is established in time. */
   async reachable(deadlineMs: number, signal: AbortSignal): Promise<boolean> {
     const client = await this.#connection.ready(deadlineMs);
     return new Promise((resolve) => {
@@ -207,7 +204,6 @@ export interface NodeLinks {
   readonly onPlainTextRule: (acceptsPlainText: boolean) => void;
 }
 
-/** Creates connections that open with the first call. */
 export function createLinks(
   { nodeId: callerId, masters }: Pick<DevNodeOptions, "nodeId" | "masters">,
   security: NodeSecurity | undefined,

@@ -27,10 +27,7 @@ const crashSteps = [
   "delete-ordered",
 ] as const;
 
-/**
- * Described in quidditch.devnode.SetFaultsRequest. Undefined stands for the option at the start of
- * the node.
- */
+/** See quidditch.devnode.SetFaultsRequest. Undefined fields keep the node's startup option. */
 export interface Faults {
   readonly delayMs: number;
   readonly failCreate: boolean;
@@ -101,7 +98,6 @@ export class FaultGate {
     if (delayMs > 0) await pause(this.#clock, delayMs);
   }
 
-  /** @throws CallError if CreateShard must fail. */
   passCreate(): void {
     const { failCreate, failCreatesCount, failText } = this.#faults;
     const isCounted = this.#failedCreates < failCreatesCount;
@@ -117,7 +113,6 @@ export class FaultGate {
     if (this.#faults.crashAt === step) await this.#crash();
   }
 
-  /** True if the copy is omitted from reports. */
   omits(copy: { readonly indexName: string; readonly shard: number }): boolean {
     const { deniedShards } = this.#faults;
     if (deniedShards.length === 0) return false;

@@ -63,8 +63,8 @@ export interface MembershipDeps<Link extends MasterLink = MasterLink> {
 /**
  * Registers a reference node and sends heartbeats until the signal is aborted.
  *
- * @throws FatalError if the node was never registered, and every configured address belongs to
- * something else than a master. All other failures can be temporary, so the node tries again.
+ * @throws FatalError if the node was never registered, and no configured address belongs to a
+ *   master. All other failures can be temporary, so the node tries again.
  */
 export async function keepMembership(deps: MembershipDeps, signal: AbortSignal): Promise<void> {
   const logged = new Set<string>();
@@ -111,7 +111,6 @@ async function registerOnce(
   );
 }
 
-/** Returns when a heartbeat failed, or when the masters do not know the node. */
 async function heartbeatUntilLost(deps: MembershipDeps, signal: AbortSignal): Promise<void> {
   const { clock, masters } = deps;
   const sender = senderOf(deps.request());
@@ -146,7 +145,6 @@ function senderOf(registered: RegisterNodeRequest): UnregisterNodeRequest {
   };
 }
 
-/** A connection that can be opened before the first call. */
 interface DialedLink extends MasterLink {
   reachable(deadlineMs: number, signal: AbortSignal): Promise<boolean>;
 }
@@ -184,7 +182,6 @@ async function dialLikeGo(deps: MembershipDeps<DialedLink>, signal: AbortSignal)
   return false;
 }
 
-/** @throws the last error if no master has accepted the call in time. */
 export async function unregister(
   masters: Masters,
   registered: RegisterNodeRequest,

@@ -240,8 +240,8 @@ function stateOf(
 }
 
 /**
- * Measures events per second. An event counts fully at first, and then less and less. So the meter
- * needs no timer and stores only one number. All times must be monotonic.
+ * Measures events per second. The weight of an event decays exponentially, so the meter needs no
+ * timer and stores only one number. All times must be monotonic.
  */
 export class RateMeter {
   #weight = 0;
@@ -268,7 +268,7 @@ interface CopyTimes {
 
 const idleMsPerSec = 0.01;
 
-/** Measures busy time, which fades like the events of a {@link RateMeter}. */
+/** Measures busy time, which decays like the events of a {@link RateMeter}. */
 export class TimeMeter {
   totalMs = 0;
   #weightMs = 0;

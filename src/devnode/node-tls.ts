@@ -52,8 +52,8 @@ export class PlainTextRule {
 }
 
 /**
- * Reads the files. A certificate is valid for one node. So the nodes of a fleet, where `nodeId` is
- * undefined, use it only for calls to masters, and serve plain text.
+ * A certificate is valid for one node. So the nodes of a fleet, where `nodeId` is undefined, use it
+ * only for calls to masters, and serve plain text.
  *
  * @throws FatalError with exit status 78 if a file cannot be used.
  */

@@ -1,6 +1,4 @@
-/**
- * The gRPC server of a data node. It needs a third of the processor time of a server with grpc-js.
- */
+/** The gRPC server of a data node. It needs a third of the CPU time of a grpc-js server. */
 import type {
   handleServerStreamingCall,
   handleUnaryCall,
@@ -73,7 +71,7 @@ export interface NodePort {
 }
 
 /**
- * Opens the port. Call it before anything else, so that a wrong port has no side effects.
+ * Call this before anything else, so that a wrong port has no side effects.
  *
  * @throws FatalError with exit status 78 if the port cannot be opened.
  */
@@ -99,7 +97,6 @@ export async function openPort(
   }
 }
 
-/** Called before each call is processed. Can delay or reject it. */
 interface Gate {
   pass(): Promise<void>;
 }
@@ -109,10 +106,7 @@ interface ShardName {
   readonly shard_id: number;
 }
 
-/**
- * Adds DataService and DocumentService to a server, and logs each order of a master. An error of a
- * handler becomes the status of the call.
- */
+/** Adds DataService and DocumentService to a server, and logs each order of a master. */
 export function addNodeServices(
   server: Server,
   { gate, logger }: { readonly gate: Gate; readonly logger: Logger },
