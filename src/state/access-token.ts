@@ -1,4 +1,4 @@
-/** Access tokens as stored in the state. It contains only the SHA-256 of each secret. */
+/** Access tokens as stored in the state, which contains only the SHA-256 of each secret. */
 import { accessRoles, type AccessRole } from "../base/access-role.js";
 import {
   natural,

@@ -112,7 +112,6 @@ export function bestTemplate(name: string, { templates }: ClusterState): Templat
   return best;
 }
 
-/** Later ones override earlier ones. */
 function legacyTemplates(name: string, { templates }: ClusterState): readonly Template[] {
   const all = [...templates.values()].filter((one) => one.kind === "legacy" && isFor(one, name));
   const orderOf = (template: Template): number => Number(bodyOf(template)["order"] ?? 0);
@@ -160,7 +159,6 @@ const namesOfFields: Readonly<Record<keyof RequestedSettings["fields"], readonly
   delayedTimeoutMs: [indexSettings.delayedTimeout.key],
 };
 
-/** Settings in the request override those of templates, whether they are fields or named. */
 function withSettings(
   { fields, named }: RequestedSettings,
   below: ReadonlyMap<string, string>,

@@ -29,8 +29,8 @@ export type Change =
     }
   | {
       /**
-       * The index is new, deleted, or has other metadata. Shards of an existing index have their
-       * own changes.
+       * The index is new, deleted, or has other metadata. Shards of an existing index have separate
+       * changes.
        */
       readonly kind: "index";
       readonly name: string;
@@ -81,14 +81,12 @@ export type Change =
       readonly after: MoveRecord;
     };
 
-/** One step from a version of the state to the next. */
 export interface StateDelta {
   readonly before: ClusterState;
   readonly after: ClusterState;
   readonly changes: readonly Change[];
 }
 
-/** A state without its records. */
 export type StateHead = Omit<
   ClusterState,
   "nodes" | "indices" | "tombstones" | "intents" | "tokens" | "templates" | "moves"

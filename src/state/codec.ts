@@ -162,7 +162,6 @@ export function union<T extends object, K extends keyof T & string>(
   };
 }
 
-/** A codec that is declared later, for recursive types. */
 export function lazily<T>(codec: () => Codec<T>): Codec<T> {
   return {
     encode: (value) => codec().encode(value),

@@ -78,7 +78,6 @@ function unknownIn(name: string, key: string): MasterError {
   return mappingError(`unknown parameter [${key}] on mapper [${name}] of type [null]`);
 }
 
-/** Omits flags that have their default. */
 function flagsOf(
   defaults: Readonly<Record<string, boolean>>,
 ): (value: unknown, name: string) => JsonObject {

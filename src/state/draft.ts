@@ -1,7 +1,7 @@
 /**
  * The state while a command is applied. The draft collects the new records, and turns them into the
- * next state and its changes at the end. A command checks everything before it changes the draft.
- * In a batch, each item does.
+ * next state and its changes at the end. A command, or each item of a batch, checks everything
+ * before it changes the draft.
  */
 import { assert, assertDefined } from "../base/assert.js";
 import { counted } from "../base/counted.js";
@@ -54,7 +54,6 @@ export interface ApplyContext extends Housed {
 }
 
 export interface Applied {
-  /** The same object as before if nothing changed. */
   readonly state: ClusterState;
   /** Empty only if nothing changed. In a fixed order, at most one for each record. */
   readonly changes: readonly Change[];
@@ -70,7 +69,7 @@ interface EditedIndex {
 type Meta = Pick<ClusterState, "clusterUuid" | "clusterName" | "featureVersion" | "home">;
 type Metadata = Pick<IndexRecord, "settings" | "state" | "mappings" | "aliases" | "aliasOptions">;
 
-/** The next state, while one command is applied. Each command needs a new draft. */
+/** Each command needs a new draft. */
 export class Draft {
   readonly before: ClusterState;
   readonly context: ApplyContext;
@@ -147,10 +146,7 @@ export class Draft {
     this.#changes.set(`node/${nodeId}`, { kind: "node", nodeId, before, after });
   }
 
-  /**
-   * A new tombstone can replace the oldest one (`limits.tombstonesCountMax`). The files that the
-   * forgotten tombstone allowed to delete become dangling, and an operator can delete them.
-   */
+  /** A new tombstone can evict the oldest one (`limits.tombstonesCountMax`). */
   setTombstone(indexUuid: string, after: Tombstone | undefined): void {
     if (after !== undefined && !this.#tombstones.has(indexUuid)) this.#forgetOldestTombstone();
     const before = this.before.tombstones.get(indexUuid);
@@ -177,8 +173,8 @@ export class Draft {
   }
 
   /**
-   * Adds an index. The index and its shards get the new version. `histories` contains the steps of
-   * copies that are assigned immediately, by shard.
+   * The index and its shards get the new version. `histories` contains the steps of copies that are
+   * assigned immediately, by shard.
    */
   createIndex(record: IndexRecord, histories?: ReadonlyMap<number, History>): void {
     assert(this.index(record.name) === undefined, "an index is created once");
@@ -200,8 +196,8 @@ export class Draft {
   }
 
   /**
-   * Deletes an index and its shards. A tombstone lists the nodes that have, or may have, files of
-   * it, until they have confirmed the deletion.
+   * A tombstone lists the nodes that have, or may have, files of the index, until they have
+   * confirmed the deletion.
    */
   deleteIndex(index: IndexRecord): void {
     const { name, uuid } = index;
@@ -241,7 +237,6 @@ export class Draft {
     for (const move of moves) this.#setMove(move);
   }
 
-  /** A rejected command must not have changed the draft. */
   finish(result: CommandResult): Applied {
     assert(result.ok || this.#changes.size === 0, "a rejected command changes nothing");
     if (this.#changes.size === 0) return { state: this.before, changes: [], result };
@@ -290,7 +285,6 @@ export class Draft {
     }));
   }
 
-  /** Overwrites the oldest record if the ring is full. */
   #setMove(after: MoveRecord): void {
     const slot = moveKey(after.seq);
     const before = this.before.moves.get(slot);
@@ -374,7 +368,6 @@ export type Found<T> =
 
 /** Version of the index that the caller has read (optimistic locking). */
 export interface IndexPrecondition {
-  /** `IndexRecord.version` */
   readonly expectedVersion?: number;
   readonly expectedUuid?: string;
 }
@@ -427,7 +420,6 @@ export function findShard(
     : { found: true, index, shard };
 }
 
-/** For a shard number that is too high. */
 export function noShard(index: IndexRecord, shard: number): Rejection {
   const count = counted(index.shards.length, "shard");
   return shardNotFound(index, shard, `the index has ${count}, counted from 0`);
@@ -473,13 +465,12 @@ export function versionConflict(
   );
 }
 
-/** Epoch 0 means that any leader is right. */
+/** Epoch 0 is valid under any leader. */
 export function staleEpoch(draft: Draft, epoch: number): Rejection | undefined {
   const current = draft.context.epoch;
   return epoch === 0 || epoch === current ? undefined : epochMismatch(epoch, current);
 }
 
-/** For a command that the current state of a shard does not allow. */
 export function shardRejection(index: IndexRecord, shard: ShardRecord, problem: string): Rejection {
   const text = `shard [${index.name}][${String(shard.number)}]: ${problem}`;
   return rejection("wrong_state", text, { index: index.name, shard: shard.number });

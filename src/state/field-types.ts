@@ -157,7 +157,6 @@ function requireStrict({ name, type }: Place, field: JsonObject): void {
   if (unknown !== undefined) throw unsupported(`Mapping definition for [${name}]`, [unknown]);
 }
 
-/** Adds the analyzers that OpenSearch derives from the given ones. */
 function withAnalyzers(field: JsonObject): JsonObject {
   const { analyzer, search_analyzer: search, search_quote_analyzer: quote } = field;
   if (search === undefined && quote === undefined) return field;

@@ -50,7 +50,6 @@ export interface ClusterHealth extends ShardTotals {
   readonly numberOfDataNodes: number;
 }
 
-/** Sums that can be updated by adding and subtracting. */
 interface Totals {
   readonly redShards: number;
   readonly yellowShards: number;
@@ -197,7 +196,6 @@ function addIndex(
   return { ...totals, aliases, shards: sum(totals.shards, indexTotals(index), sign) };
 }
 
-/** The shards of an existing index have their own changes. */
 function changeIndex(
   totals: ClusterTotals,
   before: IndexRecord | undefined,

@@ -114,7 +114,6 @@ export class Holdings {
 
 const prepared = new WeakMap<ClusterState, Holdings>();
 
-/** True if all copies are on the same nodes as before, as after most changes. */
 function areInPlace(before: ShardRecord, after: ShardRecord): boolean {
   if (before.copies.length !== after.copies.length) return false;
   return before.copies.every((copy, at) => {

@@ -53,7 +53,6 @@ export function outlookOf(state: ClusterState, index: NewIndex): string[] {
   return [...warnings, ...replicaOutlook(state, index)];
 }
 
-/** True if a data node of the tier can copy shards, or if the cluster has no such nodes yet. */
 function canCopyShards(nodes: ClusterState["nodes"], tier: string): boolean {
   const { nodes: suitable, withoutRecovery } = nodesOfTier(nodes, tier);
   return suitable.length === 0 || withoutRecovery.length < suitable.length;
@@ -181,7 +180,6 @@ export function replicaOutlook(
   return [`${what} ${neverAllocated}, because ${because}${advice(Math.floor(room / shards) - 1)}`];
 }
 
-/** True if a setting or an intent can keep copies from some data nodes. */
 function isRestricted(state: ClusterState, ofIndex: IndexSettings): boolean {
   const cluster = allocationSettings(state.settings);
   const own = indexAllocationSettings(ofIndex);

@@ -39,7 +39,6 @@ import { featureVersionProblem } from "./versions.js";
 /** The key is `meta` or `node/n1`, for example. Node IDs and index names contain no slash. */
 export type Item = readonly [key: string, value: string];
 
-/** Encodes the value of an item. Called only if the value is needed. */
 type ValueText = () => string;
 type Draft = readonly [key: string, text: ValueText];
 
@@ -59,7 +58,6 @@ const settingsKey = "settings";
 const historyKey = "settings-history";
 const backupsKey = "backups";
 
-/** Returns all items, in any order. */
 export function* itemsOf(state: ClusterState): Generator<Item, undefined> {
   for (const [key, text] of draftsOf(state)) yield [key, text()];
   return undefined;
@@ -120,7 +118,6 @@ function written(drafts: ReadonlyMap<string, ValueText | undefined>): readonly I
   return items;
 }
 
-/** Builds a state from all its items, in any order. */
 export function stateFromItems(items: Iterable<Item>): DecodedState {
   const parts = new StateParts();
   for (const [key, value] of items) {
@@ -167,9 +164,6 @@ function draftIf<T>(record: T | undefined, draftOf: (record: T) => Draft): reado
   return record === undefined ? [] : [draftOf(record)];
 }
 
-/**
- * A new or deleted index includes its shards. Shards of an existing index have separate changes.
- */
 function indexDrafts(
   change: Extract<Change, { kind: "index" }>,
   index: IndexRecord | undefined,
@@ -239,7 +233,6 @@ function moveDraft(move: MoveRecord): Draft {
   return [`move/${moveKey(move.seq)}`, () => moveCodec.text(move)];
 }
 
-/** Collects items in any order, and builds the state. */
 export class StateParts {
   #meta: ClusterMeta | undefined;
   #settings: ClusterState["settings"] | undefined;
@@ -391,7 +384,6 @@ function keyOfTemplate({ kind, name }: Template): string {
   return templateKey(kind, name);
 }
 
-/** Adds a record. Returns false if it is invalid or has another name, or if the name exists. */
 function keep<T>(
   into: Map<string, T>,
   name: string,

@@ -63,7 +63,6 @@ export const limits = {
    * dangling.
    */
   tombstonesCountMax: 10_000,
-  /** Newer records overwrite older ones. */
   moveRecordsCountMax: 16_384,
   /** Longer reasons are cut. */
   moveReasonLengthMax: 256,

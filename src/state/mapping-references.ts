@@ -26,7 +26,6 @@ interface NamedField {
   readonly field: JsonObject;
 }
 
-/** Yields objects, fields and multi-fields. */
 function* allFields(holder: JsonObject, path = ""): Generator<NamedField, undefined> {
   const { fields = {} } = holder as { readonly fields?: unknown };
   const below = { ...propertiesOf(holder), ...propertiesOf({ properties: fields }) };

@@ -35,7 +35,6 @@ export function typeOf(field: JsonObject): string {
   return typeof type === "string" ? type : "object";
 }
 
-/** True if the field only contains other fields. */
 export function isGroup(field: JsonObject): boolean {
   return ["object", "nested"].includes(typeOf(field));
 }
@@ -108,7 +107,6 @@ export function mergeMappings(existing: MappingTree, added: MappingTree): Merged
   return mergeGroup(existing, added, "");
 }
 
-/** Values in `added` replace those in `existing`. */
 function mergeGroup(existing: JsonObject, added: JsonObject, path: string): Merged<JsonObject> {
   const was = propertiesOf(existing);
   const fields = new Map(Object.entries(was));
@@ -137,7 +135,6 @@ function mergeField(old: JsonObject, field: JsonObject, path: string): Merged<Js
   return { merged: Object.keys(fields).length === 0 ? field : { ...field, fields } };
 }
 
-/** Returns the multi-fields of a field in the same form as the fields of an object. */
 function multiFieldsOf({ fields = {} }: { readonly fields?: unknown }): JsonObject {
   return { properties: fields };
 }

@@ -43,8 +43,8 @@ export function isLeftBehind(copy: ShardCopy): copy is UnassignedCopy {
 }
 
 /**
- * Returns true if the replicas of a shard may wait for the end of a mass loss. A copy that is being
- * built counts, so a shard with one copy left gets a second one, and the others wait.
+ * Returns true if the replicas of a shard may wait for the end of a mass loss. Initializing copies
+ * count, so a shard with one copy left gets a second one before the others wait.
  */
 export function canWaitLonger({ settings }: IndexRecord, { copies }: ShardRecord): boolean {
   let count = 0;
@@ -118,7 +118,6 @@ function lostTogether(lost: readonly LostNode[], countMin: number): string[] {
   return found;
 }
 
-/** Returns true if the copy waits for the end of a mass loss. */
 export type MassLossWait = (index: IndexRecord, shard: ShardRecord, copy: ShardCopy) => boolean;
 
 /**

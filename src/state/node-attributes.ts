@@ -88,7 +88,6 @@ export function labelOf(node: NodeRecord, name: string): string | undefined {
   return Object.hasOwn(labels, name) ? labels[name] : undefined;
 }
 
-/** Returns the value for a filter: a special attribute such as `_name`, or a label. */
 export function attributeOf(node: NodeRecord, attribute: string): string | undefined {
   switch (attribute) {
     case "_name":

@@ -56,7 +56,6 @@ export function indexUuidNotFound(name: string, uuid: string): Rejection {
   );
 }
 
-/** For a shard number, slot or allocation ID that the index does not have. */
 export function shardNotFound(index: IndexRecord, shard: number, what: string): Rejection {
   const text = `shard [${index.name}][${String(shard)}]: ${what}`;
   return rejection("shard_not_found", text, { index: index.name, shard });
@@ -67,7 +66,6 @@ export function nodeNotFound(nodeId: string): Rejection {
   return rejection("node_not_found", text, { nodeId });
 }
 
-/** For requests to masters whose cluster has moved to other masters. */
 export function livesElsewhere(home: Home): Rejection {
   const where = home === "raft" ? "masters in Raft mode" : "masters in Kubernetes mode";
   return rejection("wrong_state", `the cluster has moved to ${where}: ask one of those`, { home });

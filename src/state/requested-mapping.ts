@@ -47,7 +47,6 @@ export function mappingOfTemplate(given: unknown): MappingTree {
   }
 }
 
-/** Converts field names with dots to nested fields, without other checks. */
 function withoutDots(holder: JsonObject): JsonObject {
   const fields = new Map<string, JsonObject>();
   for (const [name, given] of Object.entries(propertiesOf(holder))) {
@@ -179,8 +178,8 @@ function checkedMultiFields(name: string, given: unknown): JsonObject {
 }
 
 /**
- * Returns a message if an alias field in `added` refers to something else than a field in `all`,
- * which contains `added`.
+ * Returns a message if an alias field in `added` does not refer to a field in `all`, which contains
+ * `added`.
  */
 export function aliasProblem(added: MappingTree, all: MappingTree): string | undefined {
   for (const [name, field] of aliasesIn(added, "")) {
@@ -207,7 +206,6 @@ function* aliasesIn(
   return undefined;
 }
 
-/** Finds a field, an object or a multi-field by the parts of its name. */
 export function fieldAt(
   holder: JsonObject,
   [name = "", ...rest]: readonly string[],
@@ -272,7 +270,6 @@ function nameOf(named: unknown): string | undefined {
   return isJsonObject(named) ? Object.keys(named)[0] : undefined;
 }
 
-/** Adds the defaults that `value` lacks, at every level, and combines lists. */
 function withDefaults(value: unknown, defaults: unknown): unknown {
   if (isJsonObject(value) && isJsonObject(defaults)) {
     const both = Object.entries(defaults).map(([key, fallback]) => {

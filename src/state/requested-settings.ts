@@ -1,8 +1,8 @@
 /**
- * Checks settings in requests before they are proposed, whichever API they come from. A setting is
- * accepted if it has an effect, or if its name cannot be mistaken for one that has. In the second
- * case the client gets a warning. `apply` accepts more, because it must accept what older releases
- * stored. Clients can always remove such settings.
+ * Checks settings in requests before they are proposed, whichever API they come from. A setting
+ * without effect is accepted with a warning, unless its name can be mistaken for one that has an
+ * effect. `apply` accepts more, because it must accept what older releases stored. Clients can
+ * always remove such settings.
  */
 import { assertDefined } from "../base/assert.js";
 import { nearestWord, type NearestWord } from "../base/edit-distance.js";
@@ -41,7 +41,6 @@ interface CheckedSetting {
   readonly value: string | null;
   /** Undefined for a name that is not in the table. */
   readonly row: OwnedSetting | undefined;
-  /** False if the masters do not use the setting. */
   readonly hasEffect: boolean;
 }
 
@@ -110,7 +109,6 @@ function checkValue(row: OwnedSetting, given: string | null): CheckedSetting | s
   return { key, value, row, hasEffect: row.isForNodes !== true };
 }
 
-/** Rejects settings of the other scope, misspellings, and unknown names with an owned prefix. */
 function nameProblem(scope: SettingScope, key: string): string | undefined {
   const other = scope === "cluster" ? "index" : "cluster";
   if (rows[other].has(key) || isOfFamily(other, key)) {
@@ -134,8 +132,8 @@ function nearestName(spellings: readonly string[]): NearestWord {
 }
 
 /**
- * Yields all known names. Some contain a node attribute, such as `zone` in
- * `cluster.routing.allocation.exclude.zone`. These get the attribute in `key`.
+ * Yields all known names. Names that contain a node attribute, such as `zone` in
+ * `cluster.routing.allocation.exclude.zone`, use the attribute from `key`.
  */
 function* namesLike(key: string): Generator<string, undefined> {
   for (const scope of ["cluster", "index"] as const) {
@@ -228,7 +226,6 @@ export function checkClusterSettings(
 
 type IndexBasis = Pick<ClusterState, "featureVersion"> & ReplicasBasis;
 
-/** Index settings that have separate fields in commands. */
 export type RequestedFields = Omit<IndexSettingsPatch, "custom"> & {
   readonly numberOfShards?: number;
 };
@@ -262,7 +259,6 @@ export function checkIndexSettings(
   state: IndexBasis,
 ): {
   readonly patch: IndexSettingsPatch;
-  /** Undefined if the request does not contain it. */
   readonly numberOfShards: number | undefined;
   readonly warnings: readonly string[];
 } {
@@ -375,7 +371,6 @@ export function checkSupposedSettings(
   return Object.fromEntries(supposed);
 }
 
-/** @throws MasterError `invalid_argument` if the request would change the number of shards. */
 export function requireShardCount({ name, settings }: IndexRecord, requested: number): void {
   const { numberOfShards } = settings;
   if (numberOfShards === requested) return;
@@ -385,7 +380,6 @@ export function requireShardCount({ name, settings }: IndexRecord, requested: nu
   throw new MasterError("invalid_argument", text, { index: name });
 }
 
-/** A request can contain a setting as a field and by name, but not with different values. */
 function requireAgreement(fields: RequestedFields, named: RequestedFields): void {
   for (const key of ["numberOfShards", "numberOfReplicas", "delayedTimeoutMs"] as const) {
     const [field, other] = [fields[key], named[key]];
@@ -401,7 +395,6 @@ function olderNames(key: string, stored: Stored): string[] {
   return names.filter((name) => Object.hasOwn(stored, name));
 }
 
-/** Returns removals of the {@link olderNames} of all fields that the patch changes. */
 function leftoversOf(patch: IndexSettingsPatch, stored: Stored): Record<string, null> {
   const { numberOfReplicas, refreshInterval, delayedTimeoutMs } = patch;
   const given = [
@@ -420,7 +413,6 @@ function isField(row: OwnedSetting | undefined): boolean {
   return Object.values(fieldRows).some((field) => field === row);
 }
 
-/** The other parts of compression and tiering stay unchanged. */
 function withField(
   before: RequestedFields,
   { row, value }: CheckedSetting,

@@ -150,7 +150,6 @@ export function delayForm(maxMs: number): SettingForm<number> {
   };
 }
 
-/** Empty words are ignored. */
 export function listOf(text: string): readonly string[] {
   const words = text.split(",").map((word) => word.trim());
   return words.filter((word) => word !== "");
@@ -192,7 +191,6 @@ export function indexSettingsOf(given: unknown, where: string): FlatSettings {
   return uniqueNames(named, where);
 }
 
-/** Returns the settings with an empty text instead of null. */
 export function customOf(flat: FlatSettings): Record<string, string> {
   return Object.fromEntries([...flat].map(([name, value]) => [name, value ?? ""]));
 }

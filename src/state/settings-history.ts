@@ -81,7 +81,6 @@ export function nextExpiryMs({ expiries }: SettingsHistory): number {
   return Math.min(...Object.values(expiries).map(({ atMs }) => atMs));
 }
 
-/** Returns the settings as they will be after all expiries. */
 export function permanentSettings(state: {
   readonly settings: Readonly<Record<string, string>>;
   readonly settingsHistory: SettingsHistory;

@@ -395,7 +395,6 @@ export const ownedNamespaces: readonly string[] = [
   "index.unassigned.",
 ];
 
-/** Effect of a filter on the nodes that it matches. */
 export type FilterAction = "include" | "require" | "exclude";
 
 /** In the order of the manual. */
@@ -412,7 +411,6 @@ export const filterPrefixes: Readonly<Record<"cluster" | "index", string>> = {
   index: indexAllocation,
 };
 
-/** Prefix of the forced values of an awareness label. */
 export const forcePrefix: string = `${allocation}.awareness.force.`;
 
 /** Settings whose names contain a node attribute: `PREFIX<attribute>SUFFIX`. */

@@ -134,7 +134,6 @@ export function isLegal(copy: ShardCopy, event: CopyEvent): boolean {
 
 export type Cause = Pick<MoveRecord, "reason" | "plan" | "origin">;
 
-/** An event of one copy, for the history of the shard. */
 export type Step = Pick<MoveRecord, "event" | "slot" | "allocationId" | "fromNode" | "toNode">;
 
 export interface History {
@@ -201,7 +200,6 @@ export function activeReplicas(shard: ShardRecord): readonly ShardCopy[] {
   return shard.copies.filter((copy) => copy.role === "replica" && isActive(copy));
 }
 
-/** Returns the initializing replicas, without relocation targets. */
 export function initializingReplicas(shard: ShardRecord): readonly InitializingCopy[] {
   return shard.copies.filter(
     (copy): copy is InitializingCopy =>
@@ -248,7 +246,6 @@ export function newReplica(slot: number, nowMs: number): UnassignedCopy {
   };
 }
 
-/** Adds a copy, or replaces the one in its slot. */
 export function withCopy(shard: ShardRecord, copy: ShardCopy): ShardRecord {
   const others = shard.copies.filter((other) => other.slot !== copy.slot);
   // `toSorted` returns an array without spare capacity. An array that grew has space for 16 more.
@@ -262,10 +259,7 @@ export function withoutCopy(shard: ShardRecord, copy: ShardCopy): ShardRecord {
   return withSuperseded({ ...dropped, copies }, copy);
 }
 
-/**
- * Allows the node of a replaced copy to delete its files. If there are too many, forgets the
- * oldest.
- */
+/** Allows the node of a replaced copy to delete its files. */
 export function withSuperseded(shard: ShardRecord, copy: SupersededCopy): ShardRecord {
   const { nodeId, allocationId } = copy;
   if (nodeId === "" || allocationId === "") return shard;
@@ -450,7 +444,6 @@ export function loseCopy(shard: ShardRecord, copy: ShardCopy, loss: Loss): Shard
   }
 }
 
-/** The source of the move stays. */
 function loseTarget(shard: ShardRecord, target: InitializingCopy): ShardRecord {
   const source = assertDefined(copyInSlot(shard, target.relocatesSlot), "a target has a source");
   return withoutCopy(withCopy(shard, startedFrom(source, source.role)), target);
@@ -475,7 +468,6 @@ function loseActive(shard: ShardRecord, copy: ShardCopy, loss: Loss): ShardRecor
   return promoteIfNeeded(dropInSync(lost, copy.allocationId));
 }
 
-/** If the primary is not active, promotes the active in-sync copy with the lowest slot. */
 function promoteIfNeeded(shard: ShardRecord): ShardRecord {
   if (activePrimary(shard) !== undefined) return shard;
   const next = shard.copies.find(

@@ -8,7 +8,6 @@ type Changes = Readonly<Record<string, string | null>>;
 
 export interface SettingLayers {
   readonly persistent: Settings;
-  /** They override the persistent ones. */
   readonly transient: Settings;
 }
 

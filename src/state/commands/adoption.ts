@@ -183,7 +183,6 @@ function adopted(shard: ShardRecord, place: AdoptedShard): ShardRecord {
   return { ...withCopy(shard, primary), primaryTerm, inSync: [allocationId], everStarted: true };
 }
 
-/** A deleted index cannot return, and UUIDs are unique. */
 function uuidProblem(draft: Draft, { name, uuid }: IndexAdopt): Rejection | undefined {
   const details = { index: name, indexUuid: uuid };
   if (draft.tombstones.get(uuid) !== undefined) {
@@ -209,7 +208,7 @@ function adoptedHoldersProblem(draft: Draft, { name, shards }: IndexAdopt): Reje
       const text = `${where}: node [${nodeId}] is a ${node.nodeType} node and holds no shards`;
       return rejection("wrong_state", text, details);
     }
-    // Such a node identifies shards only by name, and keeps the files of deleted ones.
+    // A node without `peer_recovery` identifies shards only by name, and keeps deleted files.
     const isDeleted =
       !hasCapability(node, "peer_recovery") && isNamed(tombstones, { nodeId, shard: number });
     if (!isDeleted) continue;
@@ -263,7 +262,9 @@ function conflictOf(
   return undefined;
 }
 
-/** A node that knows only names would stop any index of this name, and keep the files. */
+/**
+ * A node that identifies shards only by name would stop any index of this name, and keep the files.
+ */
 function strayHolderProblem(
   draft: Draft,
   name: string,
@@ -278,7 +279,6 @@ function strayHolderProblem(
   return rejection("wrong_state", text, { index: name, shard, nodeId });
 }
 
-/** Rejects the deletion of a copy that the index uses or waits for. */
 function usedCopyProblem(
   index: IndexRecord,
   { nodeId, shard: number, allocationId }: StrayShard,
@@ -296,7 +296,6 @@ function usedCopyProblem(
   );
 }
 
-/** Adds the nodes to the tombstone of the index, or creates one. */
 function bury(draft: Draft, { name, uuid, shards }: IndexDiscard): void {
   const known = draft.tombstones.get(uuid);
   if (known !== undefined && shards.every((stray) => isNamed([known], stray))) return;

@@ -44,7 +44,7 @@ export type AliasAction =
   /** Deletes an index, so that its name can become an alias in the same command. */
   | { readonly action: "removeIndex"; readonly indexName: string };
 
-/** Indices are deleted first, in whatever order the actions are. */
+/** Deletions of indices run first, regardless of the order of the actions. */
 export interface IndexAliases {
   readonly kind: "index.aliases";
   readonly actions: readonly AliasAction[];

@@ -18,7 +18,7 @@ export interface CommandDefinition<C extends AnyCommand> {
    * again. The result must be the same on all members with this feature version.
    */
   readonly validate?: (command: C, featureVersion: number) => Rejection | undefined;
-  /** Changes the state. All members must write exactly the same, whatever release they run. */
+  /** All members must change the state in exactly the same way, whatever release they run. */
   readonly apply: (draft: Draft, command: C) => CommandResult;
   /**
    * Rejects a command that some members may not know yet. Omitted if all releases know it. Most

@@ -424,9 +424,6 @@ function replicasOf(shard: ShardRecord): ShardCopy[] {
   return shard.copies.filter((copy) => copy.role === "replica" && !isRelocationTarget(copy));
 }
 
-/**
- * Unassigned copies are removed first, then initializing ones, then those with the highest slot.
- */
 function compareByLoss(a: ShardCopy, b: ShardCopy): number {
   return lossRanks[a.state] - lossRanks[b.state] || b.slot - a.slot;
 }

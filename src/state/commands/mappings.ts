@@ -98,7 +98,6 @@ function fieldsProblem(
   return undefined;
 }
 
-/** Checks fields in OpenSearch's format. */
 function groupProblem(fields: unknown, depth: number, budget: Budget): Rejection | undefined {
   if (fields === undefined) return undefined;
   if (!isJsonObject(fields)) return invalid("mappings", "must have fields by name, in an object");

@@ -164,7 +164,7 @@ function attributesProblem(attributes: NodeAttributes): Rejection | undefined {
   );
 }
 
-/** A list that is too long is cut later. */
+/** Does not check the length of the list, which is truncated later. */
 function danglingProblem({ nodeId, epoch, dangling }: NodeDangling): Rejection | undefined {
   const problem = nodeIdProblem(nodeId) ?? naturalProblem("epoch", epoch);
   if (problem !== undefined) return problem;
@@ -207,7 +207,6 @@ function register(draft: Draft, command: NodeRegister): CommandResult {
   return done();
 }
 
-/** Changes nothing if the node is unknown, or if another process has replaced this one. */
 function unregister(draft: Draft, command: NodeUnregister): CommandResult {
   const { nodeId } = command;
   const node = draft.node(nodeId);

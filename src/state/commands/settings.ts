@@ -99,7 +99,6 @@ function authorProblem({ owner, origin }: Author): Rejection | undefined {
   );
 }
 
-/** A value with its expiry. */
 interface Setting {
   readonly value: string | null;
   readonly expiry: Expiry | undefined;
@@ -242,7 +241,6 @@ function isWatermark(key: string): boolean {
   return key.startsWith("cluster.routing.allocation.disk.watermark.");
 }
 
-/** Drops the oldest records that exceed the limits. The newest one always stays. */
 function newestOf(records: readonly SettingsRecord[]): readonly SettingsRecord[] {
   const newest = records.slice(-limits.settingsRecordsCountMax);
   let length = 0;

@@ -125,7 +125,7 @@ export type Assignment =
   /** Like `stalePrimary`, but without any documents. */
   | (ForceDecision & { readonly action: "emptyPrimary" });
 
-/** A batch of decisions. Each one is accepted or rejected on its own. */
+/** A batch of decisions. Each one is accepted or rejected separately. */
 export interface ShardAssign {
   readonly kind: "shard.assign";
   /** Epoch of the leader that decided. 0 = from an operator, valid under any leader. */
@@ -452,7 +452,6 @@ function consentMissing({ index, shard }: Subject): Rejection {
   return rejection("invalid_argument", text, { index: index.name, shard: shard.number });
 }
 
-/** Only an unassigned primary can be forced, and only if no copy is active. */
 function forceProblem({ index, shard }: Subject, copy: ShardCopy): Rejection | undefined {
   const slot = String(copy.slot);
   const active = shard.copies.find(isActive);
@@ -491,7 +490,6 @@ function staleProblem({ draft, index, shard }: Subject, nodeId: string): Rejecti
   return shardRejection(index, shard, `node [${nodeId}] cannot open files under another copy's id`);
 }
 
-/** The node must accept copies and have none of this shard, and the allocation ID must be new. */
 function placeProblem(
   { draft, index, shard }: Subject,
   { nodeId, allocationId }: { readonly nodeId: string; readonly allocationId?: string },

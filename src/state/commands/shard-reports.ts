@@ -124,7 +124,10 @@ export interface ShardCleaned {
   readonly tombstones: readonly string[];
 }
 
-/** True if the rules allow a node for the unassigned primary of a shard that never started. */
+/**
+ * `hasPlace` is true if the rules allow a node for the unassigned primary of a shard that never
+ * started.
+ */
 export interface NoPlaceItem extends ShardRef {
   readonly expectedShardVersion: number;
   readonly hasPlace: boolean;
@@ -258,7 +261,6 @@ function processProblem(process: ReportingProcess | undefined): Rejection | unde
   );
 }
 
-/** If several processes use a node ID, only the one that registered last may report. */
 function reporterProblem(
   draft: Draft,
   process: ReportingProcess | undefined,
@@ -402,7 +404,6 @@ function failureCause(copy: ShardCopy, { reason, detail }: ShardFailedItem): Cau
   return { reason: detail === "" ? text : `${text}: ${detail}`, plan: "", origin };
 }
 
-/** Changes the reason of an in-sync copy whose node has returned without it. */
 function missingOnReturn(
   shard: ShardRecord,
   copy: UnassignedCopy,

@@ -133,7 +133,6 @@ function roleProblem({ name, role }: AccessToken, newRole: string): Rejection {
   return rejection("wrong_state", text, { token: name, role });
 }
 
-/** If there are too many tokens, removes the one that expired first. */
 function removeExpired(draft: Draft): Rejection | undefined {
   const { tokens } = draft.before;
   if (tokens.size < limits.tokensCountMax) return undefined;

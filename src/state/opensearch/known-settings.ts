@@ -25,7 +25,6 @@ export interface KnownSetting {
 
 interface KnownSettings {
   readonly byKey: ReadonlyMap<string, KnownSetting>;
-  /** Settings with `*` in their names. */
   readonly families: readonly KnownSetting[];
 }
 

@@ -22,7 +22,6 @@ interface ErrorCause {
 interface Given {
   readonly key: string;
   readonly text: string;
-  /** The part of the kind after the colon. */
   readonly range: string;
 }
 
@@ -181,7 +180,7 @@ function timeProblem(given: Given): ValueProblem | undefined {
   return rangeProblem(given, (bound) => compare(nanosOf(text), nanosOf(bound)));
 }
 
-/** Units are caseless, except for minutes. */
+/** Units are case-insensitive, except that `M` does not mean minutes. */
 function plainTime(text: string): string {
   const trimmed = text.trim();
   return trimmed.endsWith("M") ? trimmed : trimmed.toLowerCase();
