@@ -30,7 +30,7 @@ export function getUint64(view: DataView, offset: number): number {
   return high * wordRange + view.getUint32(offset, true);
 }
 
-/** CRC-32. Different seeds never give the same sum. */
+/** CRC-32. For the same bytes, different seeds never give the same sum. */
 export function checksum(bytes: Uint8Array | string, seed: number): number {
   return crc32(bytes, seed);
 }

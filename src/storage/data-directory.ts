@@ -170,7 +170,6 @@ export function readIdentity(disk: Disk, directory: string): Identity | undefine
   return value;
 }
 
-/** `identity.memberId` must be random. */
 export function writeIdentity(disk: Disk, directory: string, identity: Identity): void {
   assert(isIdentity(identity), "an identity has a positive member id and a node id");
   const paths = dataPaths(directory);
@@ -182,7 +181,7 @@ export function writeIdentity(disk: Disk, directory: string, identity: Identity)
 
 /**
  * Records that the data of the previous identity was restored or is not needed. From now on, the
- * directory is used as the one of `nodeId`.
+ * directory belongs to `nodeId`.
  */
 export function forgetRevival(disk: Disk, directory: string, nodeId: string): void {
   const { revives, ...identity } = assertDefined(readIdentity(disk, directory), "it is formatted");
@@ -206,7 +205,6 @@ export function isFormed(disk: Disk, directory: string): boolean {
   return disk.stat(formation) !== undefined;
 }
 
-/** The next copy starts from the beginning. */
 export async function removeUnfinishedCopy(disk: Disk, directory: string): Promise<void> {
   const paths = dataPaths(directory);
   assert(disk.stat(paths.formation) === undefined, "the copy is no member's data");

@@ -61,7 +61,6 @@ export interface Disk {
   list(path: string): string[];
   /** Creates a directory and its parents with mode 0700, if it does not exist. */
   makeDirectory(path: string): void;
-  /** Returns undefined if the path does not exist. */
   stat(path: string): FileStat | undefined;
   /** Returns the free bytes for an unprivileged process. */
   freeBytes(path: string): number;
@@ -150,7 +149,7 @@ export function discardFile(disk: Disk, file: FileId, path: string): void {
     disk.close(file);
     disk.unlink(path);
   } catch {
-    // The original error counts. A remaining file does not affect the next attempt.
+    // The caller reports the original error. A leftover file does not affect the next attempt.
   }
 }
 

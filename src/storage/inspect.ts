@@ -1,6 +1,6 @@
 /**
  * Inspects a log or a snapshot for operators: its contents, the damage, and the decision that
- * recovery would make. Unlike recovery, it continues after a problem, because the data behind the
+ * recovery would make. Unlike recovery, it continues after a problem, because the data after the
  * damage shows how much is missing. It never writes.
  */
 import { basename, join } from "node:path";
@@ -111,7 +111,7 @@ interface Judged {
   readonly segments: readonly InspectedSegment[];
 }
 
-/** Recovery stops at the first problem, so the later ones are added. */
+/** Recovery stops at the first problem, so this adds the later ones. */
 function judged(disk: Disk, { directory, claims, segments }: Judged): WalVerdict {
   const scan = scanLog({ disk, directory, ...claims });
   const { decision, name } = decideRecovery(scan.facts);
@@ -153,7 +153,7 @@ function segmentNames(disk: Disk, directory: string): string[] {
   return disk.list(directory).filter((name) => parseSegmentName(name) !== undefined);
 }
 
-/** Adds the positions between the last entry before the damage and the first one behind it. */
+/** Adds the positions between the last entry before the damage and the first one after it. */
 function located(problem: LogProblem, segments: readonly InspectedSegment[]): Finding {
   const order = segments.findIndex(({ file }) => file === problem.file);
   if (order === -1) return problem;
@@ -326,7 +326,6 @@ class SegmentInspector {
     return undefined;
   }
 
-  /** The sector is reported unless it is zero. */
   #skip(offset: number): number {
     assertAligned(offset);
     const reading = readSector(this.#reader.sector(offset), { sequence: this.#sequence, offset });
@@ -344,7 +343,6 @@ class SegmentInspector {
     return behind;
   }
 
-  /** Reports only the first of consecutive damaged sectors. */
   #report(fact: LogProblem["fact"], offset: number, expected: string, actual: string): void {
     const isNew = this.#problems.every(
       (known) => known.offset < (this.#batches.at(-1)?.offset ?? 0) || known.fact !== fact,

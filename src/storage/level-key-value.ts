@@ -1,6 +1,4 @@
-/**
- * The key-value store on this machine's disk: LevelDB, which is a native library.
- */
+/** Implements the key-value store with LevelDB, a native library. */
 import { setImmediate } from "node:timers/promises";
 import { ClassicLevel } from "classic-level";
 

@@ -133,7 +133,7 @@ export class StateStore {
   #applied: AppliedState = nothingApplied;
   /** The reason not to use the contents, if any. */
   #doubt: string | undefined = "the store was not loaded yet";
-  /** Position that was applied according to other files. Damage can restore an older batch. */
+  /** Applied position according to other files. Damage can revert the store to an older batch. */
   #knownLogIndex = 0;
   #isBusy = false;
 
@@ -310,7 +310,6 @@ export class StateStore {
     }
   }
 
-  /** Returns the reason if the current generation cannot be trusted. */
   #findCurrent(): string | undefined {
     const { disk, directory } = this.#options;
     assert(this.#content === undefined, "a store is opened once");
@@ -467,7 +466,6 @@ async function countPresent(content: KeyValueStore, keys: Iterable<string>): Pro
   return count;
 }
 
-/** Encodes each item only when it is written. */
 function* sealedChange({ puts, applied }: StateChange, count: number): Generator<KeyValuePair> {
   for (const item of puts) yield sealedItem(item);
   yield [appliedKey, sealedApplied(applied, count)];

@@ -110,7 +110,6 @@ function decodeBatch(
   return { kind: "batch", chain, lastLogIndex, recordCount, records };
 }
 
-/** Returns the chain value of the previous batch, as stored in `content`, without any check. */
 function storedChain(content: Uint8Array): number {
   assert(content.byteLength >= batchHeaderBytes, "a sector has room for a batch's header");
   const chain = viewOf(content).getUint32(at.prevChain, true);

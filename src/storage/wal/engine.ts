@@ -1,6 +1,7 @@
 /**
  * Group commit: all appends that arrive during a sync become the next batch. Between batches,
- * chores delete old segments and prepare the next one. The owner decides when this work runs.
+ * maintenance steps (chores) delete old segments and prepare the next one. The caller decides when
+ * this work runs.
  */
 import { assert } from "../../base/assert.js";
 import { assertWalState } from "../invariants.js";
@@ -34,7 +35,6 @@ export class WalEngine {
   #isWriting = false;
   #deletedUpTo = 0;
 
-  /** A batch with several records has at most `mergedBytesMax` bytes. */
   constructor(
     writer: WalWriter,
     monotonicMs: () => number,

@@ -154,7 +154,6 @@ function encodeRecord(parts: RecordParts): Uint8Array {
   return bytes;
 }
 
-/** Returns the flags of the optional fields that are present. */
 function encodeFields(view: DataView, parts: RecordParts): number {
   const { voteFrom, commit, snapshot, floorLogIndex } = parts;
   assert(view.byteLength >= recordHeaderBytes, "a record has a header");
@@ -188,7 +187,6 @@ function encodeFields(view: DataView, parts: RecordParts): number {
   return flags;
 }
 
-/** Undefined if the record at the start of `bytes` is invalid. */
 export function recordLength(bytes: Uint8Array): number | undefined {
   assertSize(bytes, walBatchBytesMax);
   if (bytes.byteLength < recordHeaderBytes) return undefined;
@@ -304,7 +302,6 @@ function advancedPositions(
   return { floorLogIndex, lastLogIndex };
 }
 
-/** True if a number is not a safe integer, which no release writes. */
 function hasImpossibleNumber(record: WalRecord): boolean {
   const { vote, snapshot, commit = 0, floorLogIndex = 0, firstLogIndex } = record;
   const votes = vote === undefined ? 0 : vote.term + vote.vote;

@@ -220,7 +220,6 @@ function removeOldCopies(disk: Disk, directory: string, newest: string): void {
   assert(disk.stat(newest) !== undefined, "the newest copy stays");
 }
 
-/** Returns segment, offset and number of a copy, by which copies are sorted. */
 function tornOrder(name: string): readonly number[] | undefined {
   const match = /^(.*\.wal)-([0-9]{1,12})-([0-9]{1,6})\.torn$/.exec(name);
   const segment = match === null ? undefined : parseSegmentName(match[1] ?? "");
@@ -240,7 +239,6 @@ function tornName(last: ScannedSegment, attempt: number): string {
   return `${last.name}-${last.end}-${attempt}.torn`;
 }
 
-/** Copies the valid part of the last segment to a new file with the same name. */
 function renewSegment(disk: Disk, directory: string, last: ScannedSegment): NamedSegment {
   assertSegmentHeader(last.header);
   assertAligned(last.end);

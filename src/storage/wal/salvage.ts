@@ -1,8 +1,8 @@
 /**
- * Reads all valid parts of a damaged log, for a cluster that is restarted from it. Recovery stops
- * at the first damage, because a member must not forget its votes and acknowledgements. Here, each
- * acknowledged entry counts. Parts are combined only if the rules of Raft prove that one follows
- * the other. No file is changed.
+ * Reads all valid parts of a damaged log, for a cluster that is restarted from it. Normal recovery
+ * stops at the first damage, because a member must not forget its votes and acknowledgements.
+ * Salvage instead saves as many acknowledged entries as it can. Parts are combined only if the
+ * rules of Raft prove that one follows the other. No file is changed.
  */
 import { join } from "node:path";
 import { assert } from "../../base/assert.js";
@@ -52,8 +52,8 @@ export function salvageLog(options: SalvageOptions, base: LogMarker): Salvage {
 }
 
 /**
- * Entries after a committed position. Stretches are added in the order in which they were written,
- * because later entries replace earlier ones at the same position.
+ * Entries after a committed position. Stretches (see {@link StretchReader}) are added in the order
+ * in which they were written, because later entries replace earlier ones at the same position.
  */
 class History {
   readonly #base: LogMarker;
@@ -101,9 +101,9 @@ class History {
   }
 
   /**
-   * In one term, a position has only one entry, and a log that has it also has all entries before
-   * it. So equal terms are a proof, at one position or at two consecutive ones. Otherwise, both
-   * parts must know the position before the stretch as committed.
+   * By the Log Matching property of Raft, equal terms at one position or at two consecutive ones
+   * prove that the stretch continues this history. Otherwise, both parts must know the position
+   * before the stretch as committed.
    */
   #isContinuedBy(held: readonly Entry[], first: Entry, committed: number): boolean {
     const shared = Math.max(first.logIndex, this.#base.logIndex);
@@ -115,7 +115,6 @@ class History {
     return first.term === term || Math.min(this.#committed, committed) >= before;
   }
 
-  /** Removes entries that the log itself has replaced later. */
   #dropReplaced(held: readonly Entry[], first: Entry): void {
     assert(held[0] === first, "a stretch begins with its first entry");
     const at = this.#entries.findIndex(({ logIndex, term }) => {

@@ -52,7 +52,6 @@ export interface ScannedSegment {
 
 export interface LogScan {
   readonly facts: RecoveryFacts;
-  /** The first problem for each fact. */
   readonly problems: readonly LogProblem[];
   readonly segments: readonly ScannedSegment[];
   readonly state: WalState;
@@ -337,7 +336,6 @@ interface TailProblem {
 
 interface TailScan {
   readonly problems: readonly TailProblem[];
-  /** End of the last sector that is not zero. */
   readonly writtenEnd: number;
 }
 

@@ -141,7 +141,7 @@ export function decodeHeader(bytes: Uint8Array, sequence: number): SegmentHeader
   return damagedHeader(at.byteLength, "the numbers of a segment", "invalid numbers");
 }
 
-/** True if the header can be from a writer. A valid checksum does not prove that. */
+/** True if a writer can have produced the header. A valid checksum does not prove that. */
 function isPossible({ sequence, byteLength, memberId, batchNo, state }: SegmentHeader): boolean {
   const { hardState, marker, floorLogIndex, lastLogIndex } = state;
   // If one of them is NaN, the sum is NaN.
@@ -203,8 +203,8 @@ export class PreparedSegment {
   }
 
   /**
-   * Writes the header, and renames the file. The rest of the file is also filled and synced, while
-   * a batch waits for it. If that fails, the file is removed.
+   * Fills the rest of the file, writes the header, syncs and renames the file, while a batch waits.
+   * If a write or the sync fails, the file is removed.
    */
   *finish(header: SegmentHeader): DiskWork<NamedSegment> {
     assertSegmentHeader(header);
@@ -254,7 +254,7 @@ export class PreparedSegment {
       yield* this.close();
       yield (disk) => disk.unlink(this.#path);
     } catch {
-      // The original error counts. The next start removes the file.
+      // The caller reports the original error. The next start removes the file.
     }
   }
 }

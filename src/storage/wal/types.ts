@@ -13,7 +13,6 @@ export interface LogMarker {
   readonly term: number;
 }
 
-/** An append is completely durable before its `seq` is reported. */
 export interface WalBatch {
   /**
    * Increasing number from the caller. It is reported when this append and all earlier ones are
@@ -30,7 +29,6 @@ export interface WalBatch {
   readonly snapshot?: LogMarker | undefined;
 }
 
-/** The state of the log, without its entries. */
 export interface WalState {
   readonly hardState: HardState;
   /** The last installed snapshot, or position 0. */

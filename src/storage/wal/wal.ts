@@ -14,7 +14,7 @@ import type { RecoveredLog, WalBatch } from "./types.js";
 import { WalWriter } from "./writer.js";
 
 export interface Wal {
-  /** Queues an append. After a failure, it does nothing, because the process is about to exit. */
+  /** After a failure, this does nothing, because the process is about to exit. */
   append(batch: WalBatch): void;
   /**
    * Allows the deletion of all entries up to `logIndex`. There must be a durable snapshot at this
@@ -59,10 +59,7 @@ export interface InlineOptions extends OpenLogOptions {
   /** Runs the work later, such as when a simulated disk would be done. */
   readonly schedule: (work: () => void) => void;
   readonly monotonicMs: () => number;
-  /**
-   * Maximum size of a record with several entries, and of a batch with several records. The default
-   * is {@link walMergedBytesMax}.
-   */
+  /** Overrides {@link walMergedBytesMax}. */
   readonly mergedBytesMax?: number;
 }
 
@@ -185,7 +182,6 @@ export class LedgeredWal implements Wal {
     this.#durableCallback?.(report.seq);
   }
 
-  /** Only the first failure counts. */
   fail(error: unknown): void {
     if (this.#failure !== undefined) return;
     const text = `the write-ahead log stopped: ${String(error)}`;
