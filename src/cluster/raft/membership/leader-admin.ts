@@ -1,4 +1,4 @@
-/** Operations on members on the leader, and the automatic promotion of learners. */
+/** The leader's side of membership changes, both requested and automatic. */
 import type { Clock, TimerHandle } from "../../../base/clock.js";
 import { MasterError } from "../../../base/errors.js";
 import type { Logger } from "../../../base/log.js";
@@ -62,10 +62,9 @@ export interface LeaderAdminDeps {
 }
 
 /**
- * Runs operations on members while this member leads: plans them with membership-rules.ts, proposes
- * the change to the Raft core, and waits until it is applied and durable. It runs one operation at
- * a time. It also changes members automatically, so that a new leader continues where the last one
- * stopped.
+ * Runs one operation at a time: plans it with membership-rules.ts, proposes the change to the Raft
+ * core, and waits until it is applied and durable. Promotions run from a timer, so that a new
+ * leader continues where the last one stopped.
  */
 export class LeaderAdmin {
   readonly #deps: LeaderAdminDeps;
@@ -96,7 +95,7 @@ export class LeaderAdmin {
     return this.#isBusy;
   }
 
-  /** Runs one operation. Fails with `not_leader` if this member is not the leader. */
+  /** Fails with `not_leader` if this member is not the leader. */
   async execute(request: MemberRequest, deadlineMs: number): Promise<AdministerResult> {
     const budget = new Budget({ deadlineMs }, this.#deps.clock);
     try {
@@ -110,7 +109,6 @@ export class LeaderAdmin {
     }
   }
 
-  /** The members as this member sees them. */
   describe(): MembersDescription {
     const { replica, clusterUuid } = this.#deps;
     const { directory } = replica;
@@ -148,13 +146,11 @@ export class LeaderAdmin {
     };
   }
 
-  /** True if all voters are reachable. */
   get #isComplete(): boolean {
     const { voters } = this.#deps.replica.directory.membership;
     return voters.every((voter) => this.#isReachable(voter));
   }
 
-  /** Describes the last and the next automatic change. */
   #automaticChanges(): string[] {
     const { clock } = this.#deps;
     const texts: string[] = [];
@@ -248,7 +244,6 @@ export class LeaderAdmin {
     }
   }
 
-  /** Proposes a change to the Raft core, if a quorum remains reachable. */
   #propose(plan: ChangePlan): { readonly logIndex: number; readonly term: number } {
     const { replica, logger } = this.#deps;
     if (replica.directory.membership.votersOutgoing.length > 0) throw busy();
@@ -311,7 +306,6 @@ export class LeaderAdmin {
     throw new MasterError("wrong_state", `${other} became the leader instead of ${label}`);
   }
 
-  /** Transfers leadership to `to`, or to the voter with the longest log. */
   async #handOver(budget: Budget, to: MemberId = noMember): Promise<void> {
     const { replica, clock } = this.#deps;
     const target = to === noMember ? this.successor() : to;
@@ -391,7 +385,7 @@ export class LeaderAdmin {
       });
   }
 
-  /** Learners that an operator has added become voters first. */
+  /** Promotions of joining learners take priority over other automatic changes. */
   #nextPlan(sight: Sight): Plan | undefined {
     const { members } = this.#deps.replica.directory;
     const joined = members.find(({ memberId }) => {
@@ -462,7 +456,7 @@ export class LeaderAdmin {
     }
   }
 
-  /** Returns false if the time ended first. */
+  /** Returns false on timeout. */
   async #until(condition: () => boolean, budget: Budget): Promise<boolean> {
     const waited = await budget.wait<true>((resolve) => {
       const check = (): void => {
@@ -493,10 +487,7 @@ export class LeaderAdmin {
     return { isReachable: this.#isReachable(memberId), lagEntriesCount: this.#lagOf(progress) };
   }
 
-  /**
-   * A new leader initially knows only the last report of a member, whose log may have changed
-   * since.
-   */
+  /** Uses the position that the member last reported until this leader knows its match index. */
   #lagOf(progress: ProgressView | undefined, reported = { lastLogIndex: 0 }): number {
     const { lastLogIndex } = this.#deps.replica.view();
     if (progress === undefined) return 0;

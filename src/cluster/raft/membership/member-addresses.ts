@@ -29,7 +29,6 @@ export interface MemberFinderDeps {
   readonly selfId: MemberId;
   readonly clusterUuid: string;
   readonly peers: readonly string[];
-  /** Members in the log. */
   readonly known: () => PeerSet;
   readonly transport: Pick<Transport, "connectedAt" | "onFound">;
   readonly probe: Pick<AddressProbe, "probe">;
@@ -38,12 +37,12 @@ export interface MemberFinderDeps {
 }
 
 /**
- * Searches for members without a connection. They may have moved, even to the previous address of
- * another member. So it probes all configured addresses and those in the log, and identifies each
- * member by its ID and the cluster UUID.
+ * Searches for disconnected members by probing all configured and recorded addresses. It identifies
+ * a member by its ID and the cluster UUID, because the member may have moved to the previous
+ * address of another one.
  *
- * The probes also show this cluster to members with an empty disk. So they continue while all
- * members are connected, at addresses where no member has responded.
+ * The probes also announce this cluster to members with an empty disk. So even while all members
+ * are connected, it probes the addresses where none has responded.
  */
 export class MemberFinder {
   readonly #deps: MemberFinderDeps;
@@ -91,7 +90,7 @@ export class MemberFinder {
     if (this.#isClosed) return;
     const own = found.filter(({ answer }) => answer.formation?.clusterUuid === clusterUuid);
     for (const one of own) this.#onMember(one);
-    // A name can also lead to a host that has no cluster.
+    // A name can also resolve to a host that has no cluster.
     if (own.length === 0 || own.length < found.length) return;
     this.#found.set(
       searched,
@@ -116,18 +115,17 @@ interface AddressUpdaterDeps {
   readonly clock: Clock;
   /** Undefined unless this member is the leader. */
   readonly led: () => Directory | undefined;
-  /** Runs an operation like an administrator. */
   readonly change: (request: MemberRequest) => Promise<AdministerResult>;
   readonly onFatal: (error: unknown) => void;
 }
 
 /**
- * Updates the addresses in the log while this member leads. It searches for members that are
- * connected at another address, and records the new one. A recorded address that still works stays.
+ * Records the new address of a member that has moved, while this member leads. A recorded address
+ * that still works is kept.
  */
 export class AddressUpdater {
   readonly #deps: AddressUpdaterDeps;
-  /** Last comparison of each member whose recorded address is right. */
+  /** Result of `#comparisonOf` when the recorded address of a member was last confirmed. */
   readonly #confirmed = new Map<MemberId, string>();
   #timer: TimerHandle | undefined;
   #isClosed = false;
@@ -169,7 +167,7 @@ export class AddressUpdater {
     }
   }
 
-  /** Compares the address of the connection with the one in the log. Undefined if they match. */
+  /** Describes how the connected address differs from the recorded one, if it does. */
   #comparisonOf({ memberId, address }: MemberRecord): string | undefined {
     const { selfId, transport } = this.#deps;
     const reported = transport.factsOf(memberId)?.peerAddress ?? "";
@@ -179,7 +177,6 @@ export class AddressUpdater {
     return isSame ? undefined : `${address} ${reached} ${reported}`;
   }
 
-  /** Address that replaces the recorded one, or undefined if that one still works. */
   async #newAddressOf({ memberId, address }: MemberRecord): Promise<string | undefined> {
     const { peers, transport } = this.#deps;
     const reported = transport.factsOf(memberId)?.peerAddress ?? "";
@@ -190,7 +187,7 @@ export class AddressUpdater {
       if (isLocal && isLoopback(peer)) continue;
       if (await this.#isMemberAt(peer, memberId)) return peer;
     }
-    // The name server may be unavailable for now. A name is better than an IP address then.
+    // Keep an unresolved name instead of recording an IP address: DNS may be down only briefly.
     if (isThere === undefined || reported === "") return undefined;
     return (await this.#isMemberAt(reported, memberId)) ? reported : undefined;
   }
@@ -208,24 +205,21 @@ export class AddressUpdater {
 interface AddressProbeDeps {
   readonly transport: Pick<Transport, "probe">;
   readonly clock: Clock;
-  /** Resolves a host name. If absent, the transport resolves names. */
+  /** If absent, the transport resolves names. */
   readonly resolveHost?: ((name: string) => Promise<readonly string[]>) | undefined;
 }
 
-/** A member that responded, with its exact address. */
 interface Found {
   readonly address: string;
   readonly answer: ProbeAnswer;
 }
 
 /**
- * Finds out which members respond at an address. A name may resolve to several hosts or to a wrong
- * one, and the name server may be unavailable. So the probe contacts every resolved host, and uses
- * the last known addresses until there are newer ones.
+ * Probes every host that a name resolves to, because some of them may be wrong. While DNS is
+ * unavailable, it uses the last resolved addresses.
  */
 export class AddressProbe {
   readonly #deps: AddressProbeDeps;
-  /** Results of the last successful resolution, by name. */
   readonly #known = new Map<string, readonly string[]>();
   readonly #resolving = new Map<string, Promise<void>>();
 

@@ -1,7 +1,7 @@
 /**
- * Runs operations on members from any member: sends them to the leader, and repeats them if the
- * leader changes. A request describes the intended result, so after a lost response the list of
- * members shows whether it was executed.
+ * Forwards membership operations to the leader, and retries them if the leader changes. A request
+ * describes the intended result, so after a lost response the list of members shows whether it was
+ * executed.
  */
 import type { Clock } from "../../../base/clock.js";
 import { MasterError, type ErrorCode } from "../../../base/errors.js";
@@ -33,12 +33,10 @@ export interface AdminParts {
 type Refused = Extract<AdministerResult, { accepted: false }>;
 type Accepted = Extract<AdministerResult, { accepted: true }>;
 
-/** Errors after which the request is repeated with the next leader. */
 const transient: ReadonlySet<string> = new Set<ErrorCode>(["not_leader", "no_leader"]);
 
 export class RaftMemberAdmin implements MemberAdmin {
   readonly #clock: Clock;
-  /** Undefined while this member has no cluster. */
   readonly #parts: () => AdminParts | undefined;
   /** Reason why this member has no cluster, if known. */
   readonly #waitsBecause: () => string | undefined;
@@ -125,17 +123,13 @@ export class RaftMemberAdmin implements MemberAdmin {
     throw this.#outOfTime(request.kind === "list" ? noMember : firstLeader, lastError);
   }
 
-  /**
-   * Without a cluster there is no leader until the administrator acts.
-   *
-   * @throws MasterError `no_leader` with the reason and a remedy.
-   */
+  /** Fails early, because a member without a cluster has no leader until an administrator acts. */
   #refuseIfWaiting(): void {
     const why = this.#parts() === undefined ? this.#waitsBecause() : undefined;
     if (why !== undefined) throw new MasterError("no_leader", why);
   }
 
-  /** An operation is certainly not executed only if no leader has received it. */
+  /** The outcome is unknown if any leader may have received the operation. */
   #outOfTime(firstLeader: MemberId, lastError: string): MasterError {
     if (firstLeader !== noMember) {
       return new MasterError("deadline", "the result is unknown: list the members");

@@ -3,7 +3,6 @@ import type { MemberId } from "../../../raft/types.js";
 import { promoteLagEntriesMax } from "../../limits.js";
 import type { MemberSight } from "./replacement.js";
 
-/** A member at the time of a check. */
 export interface Observation {
   readonly memberId: MemberId;
   readonly isReachable: boolean;
@@ -16,7 +15,7 @@ type Counts = Omit<MemberSight, "isDiskLow" | "release">;
 /**
  * A member keeps up if it is reachable, has a small lag, and has all entries that the leader had at
  * the previous check. The last condition matters for short logs, where a learner without any entry
- * has a small lag too. Each leader starts all counts again.
+ * has a small lag too. A new leader starts all counts at zero.
  */
 export class MemberWatch {
   #members = new Map<MemberId, Counts>();
@@ -25,7 +24,6 @@ export class MemberWatch {
   #voters: string | undefined;
   #checksSinceChange = 0;
 
-  /** Number of checks since the voters last changed, or since the term began. */
   get checksSinceChange(): number {
     return this.#checksSinceChange;
   }
@@ -34,14 +32,12 @@ export class MemberWatch {
     return this.#members;
   }
 
-  /** Records all members once. A late check counts as one. */
+  /** A late check counts as one, however much time has passed. */
   check(
     observed: readonly Observation[],
     cluster: {
-      /** Position of the leader. */
       readonly lastLogIndex: number;
       readonly voters: readonly MemberId[];
-      /** Number of checks after which an absent member is lost. */
       readonly lostAfterChecks: number;
     },
   ): void {
@@ -60,13 +56,12 @@ export class MemberWatch {
         one.isReachable && one.lagEntriesCount <= promoteLagEntriesMax && match >= previousLogIndex;
       const now = { isAway: !one.isReachable, keepsUp, match, isJoining };
       const counts = nextCounts(now, before, lostAfterChecks);
-      // At most one change of the voters follows from an absence.
+      // Reset, so that one absence causes at most one change of the voters.
       return [one.memberId, isChanged ? { ...counts, awayChecks: 0 } : counts];
     });
     this.#members = new Map(members);
   }
 
-  /** Resets everything, because this member is not the leader. */
   forget(): void {
     this.#members.clear();
     this.#lastLogIndex = undefined;

@@ -1,7 +1,6 @@
 /**
- * Rules for changes of the members: who can join, who can leave, and whether the remaining voters
- * have a quorum. These functions are pure. Each rejection contains the numbers it is based on.
- * leader-admin.ts runs the changes.
+ * Pure functions that validate a membership operation and turn it into a Raft configuration change.
+ * Each rejection contains the numbers that it is based on.
  */
 import { counted } from "../../../base/counted.js";
 import type { ErrorCode } from "../../../base/errors.js";
@@ -26,7 +25,6 @@ import {
 import { isEnabled, upgradeNeeded } from "../../../state/versions.js";
 import { clusterMembersMax } from "../../limits.js";
 
-/** Result of the rules for one operation. */
 export type Plan =
   | {
       readonly kind: "change";
@@ -38,10 +36,7 @@ export type Plan =
     }
   /** The members are already as requested. */
   | { readonly kind: "done"; readonly memberId: MemberId }
-  /**
-   * The leader itself must leave. It first transfers leadership; the new leader then runs the
-   * operation.
-   */
+  /** The change removes the leader, so another member must become the leader and run it. */
   | { readonly kind: "handOver" }
   | { readonly kind: "refuse"; readonly code: ErrorCode; readonly message: string };
 
@@ -52,11 +47,11 @@ export interface PlanView {
   /** ID of the leader, which makes the plan. */
   readonly selfId: MemberId;
   readonly clusterUuid: string;
-  /** Feature version of the cluster. Absent = 1. */
+  /** Feature version of the cluster (default: 1). */
   readonly featureVersion?: number;
-  /** Feature version that new members must support. Absent = `featureVersion`. */
+  /** Feature version that new members must support (default: `featureVersion`). */
   readonly requiredVersion?: number;
-  /** Requester for the log. Absent = the leader itself. */
+  /** Requester to record in the log (default: the leader). */
   readonly origin?: string;
 }
 
@@ -65,7 +60,7 @@ export interface LearnerProgress {
   readonly lagEntriesCount: number;
 }
 
-/** Name of a member in messages. Includes the ID if two members have the same name. */
+/** Name of a member in messages, with its ID if two members have the same name. */
 export function labelOf({ members }: Directory, memberId: MemberId): string {
   const record = members.find((member) => member.memberId === memberId);
   if (record === undefined) return `member ${String(memberId)}`;
@@ -73,7 +68,6 @@ export function labelOf({ members }: Directory, memberId: MemberId): string {
   return isUnique ? record.nodeId : `${record.nodeId} (id ${String(memberId)})`;
 }
 
-/** Adds the member that waits at an address. */
 export function planAdd(
   view: PlanView,
   newcomer: ProbeAnswer,
@@ -104,7 +98,6 @@ function recordFor(
   return { memberId, nodeId, address, ...(hasZone && { zone }) };
 }
 
-/** Replaces a member with the one that waits at an address. */
 export function planReplace(
   view: PlanView,
   newcomer: ProbeAnswer,
@@ -124,9 +117,9 @@ export function planReplace(
 }
 
 /**
- * Replaces a member's previous identity after its disk was found damaged. Only at the same address:
- * anything else is for an operator to decide. `isOldRunning` is true if the leader hears from the
- * previous identity, so that the new one must come from a copy of its data directory.
+ * Replaces a member's previous identity after its disk was found damaged. The address must be the
+ * same: otherwise, an operator must decide. If the previous identity still runs (`isOldRunning`),
+ * the new one must come from a copy of its data directory.
  */
 export function planRejoin(
   view: PlanView,
@@ -163,7 +156,7 @@ export function planRejoin(
   return { kind: "refuse", code: "wrong_state", message };
 }
 
-/** Allows a learner to become a voter. It must be reachable and nearly up to date. */
+/** Marks a learner for promotion, which {@link planPromotion} carries out later. */
 export function planPromote(
   view: PlanView,
   memberId: MemberId,
@@ -268,7 +261,7 @@ export function planPromotion(view: PlanView, record: MemberRecord): Plan {
   };
 }
 
-/** A learner takes the plans of another one, which is removed. */
+/** Removes the learner `old` and passes its promotion settings to its replacement. */
 function takePlace(view: PlanView, { memberId }: MemberRecord, old: MemberRecord): Plan {
   const { promotes, replaces, spare = false } = old;
   const [from, to] = [old.memberId, memberId].map((id) => labelOf(view.directory, id));
@@ -279,8 +272,8 @@ function takePlace(view: PlanView, { memberId }: MemberRecord, old: MemberRecord
 }
 
 /**
- * Returns the problem if the remaining voters would have no reachable quorum, else undefined. In a
- * joint configuration, both halves need a quorum.
+ * Returns an error message if the change would leave no reachable quorum. In a joint configuration,
+ * both halves need a quorum.
  */
 export function quorumProblem(
   directory: Directory,
@@ -319,11 +312,11 @@ function halfProblem(
 
 export interface StateBefore {
   readonly firstLeader: MemberId;
-  /** Members that the operation has not added. */
+  /** IDs of the members before the operation. */
   readonly before: ReadonlySet<MemberId>;
 }
 
-/** Returns true if the members are as requested. Used after the response was lost. */
+/** True if the members are as requested, which shows the outcome after a lost response. */
 export function isGoalReached(
   request: MemberRequest,
   after: MembersDescription,
@@ -355,7 +348,6 @@ export function isGoalReached(
   }
 }
 
-/** True if the new member exists, and the old one is removed or will be. */
 function isReplaced(
   { memberId, peerAddress }: Extract<MemberRequest, { kind: "replace" }>,
   after: MembersDescription,
@@ -395,10 +387,7 @@ export function subjectOf(
   }
 }
 
-/**
- * Rejects a member whose release does not support the feature version of the cluster. It would stop
- * at the first new entry.
- */
+/** A member that lacks the cluster's feature version would stop at the first new entry. */
 function refuseOutdated(
   { featureVersion = 1, requiredVersion = featureVersion }: PlanView,
   { nodeId, featureVersion: knows = 1 }: ProbeAnswer,
@@ -531,8 +520,8 @@ function removedNewcomer(memberId: MemberId, address: string): Extract<Plan, { k
 /**
  * Returns true if this removed member can stop. `refusers` are the members that have rejected its
  * connection; they have durably recorded the removal. If the other voters could form a quorum
- * without knowing of the removal, they may need this member's vote to elect a leader. Learners do
- * not vote, so their knowledge does not count. An unknown member has joined after the removal.
+ * without knowing of the removal, they may need this member's vote to elect a leader. A refuser
+ * that is not in the directory has joined after the removal.
  */
 export function canStop(
   { directory, selfId }: Pick<PlanView, "directory" | "selfId">,

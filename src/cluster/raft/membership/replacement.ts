@@ -1,17 +1,18 @@
 /**
- * Decides which members change automatically: a spare takes the vote of a lost member, and returned
- * members get their votes back. The leader calls {@link nextChange} once a second.
+ * Decides on automatic membership changes: a spare (a standby learner) takes the vote of a lost
+ * member, and members that return get their votes back. The leader calls {@link nextChange} once a
+ * second.
  *
  * Rules 1 to 3 can prevent every change. Of rules 4 to 8, the first that applies decides:
  *
  * 1. No change during another one, or before all members support spares. A joining member that does
- *    not keep up prevents changes only for the time after which an absent member is lost.
+ *    not keep up blocks changes for at most `lostAfterChecks`.
  * 2. No change during a rolling upgrade, because the masters then stop one after the other.
  * 3. The members that keep up are a majority of the voters before and after the change.
- * 4. Swap: a steady spare takes the vote of a lost member.
+ * 4. Swap: a steady spare (one that has kept up long enough) takes the vote of a lost member.
  * 5. Shrink: without a steady spare, lost members lose their votes if the others then survive one
  *    more loss.
- * 6. Pass on: a steady spare takes the right to vote later from a lost member.
+ * 6. Pass on: a steady spare inherits the suspended vote or pending promotion of a lost member.
  * 7. Grow: members that have lost their votes get them back once they are steady.
  * 8. Spread: a steady spare in a zone without a vote takes one from a zone with several.
  *
@@ -34,8 +35,8 @@ export interface MemberSight {
   /** True if the leader has received no message within the election timeout. */
   readonly isAway: boolean;
   /**
-   * Rises by one at each check while the member is away, and falls by one while it keeps up. A long
-   * absence then counts like one that was just long enough to be lost.
+   * Rises by one at each check while the member is away, and falls by one while it keeps up. Capped
+   * at `lostAfterChecks` once the member keeps up again.
    */
   readonly awayChecks: number;
   /** True if the member has every entry that the leader had at the previous check. */
@@ -44,7 +45,7 @@ export interface MemberSight {
   readonly steadyChecks: number;
   /** Number of times that it has stopped keeping up. */
   readonly interruptionsCount: number;
-  /** True for a learner that becomes a voter once it keeps up. Spares are not joining. */
+  /** True for a learner, other than a spare, that becomes a voter once it keeps up. */
   readonly isJoining: boolean;
   /** Number of checks since it was first seen as joining. */
   readonly joiningChecks: number;
@@ -55,12 +56,10 @@ export interface MemberSight {
   readonly release: string | undefined;
 }
 
-/** Information for the next decision. */
 export interface Sight {
   readonly view: PlanView;
-  /** Number of checks after which an absent member is lost. 0 disables all rules but 7. */
+  /** Number of checks after which an absent member is lost. With 0, only rule 7 makes changes. */
   readonly lostAfterChecks: number;
-  /** True during an operation on members. */
   readonly isBusy: boolean;
   /** Number of checks since the voters last changed, or since the term began. */
   readonly checksSinceChange: number;
@@ -68,17 +67,15 @@ export interface Sight {
   readonly members: ReadonlyMap<MemberId, MemberSight>;
 }
 
-/** Reason of a decision during a rolling upgrade. */
 export const mixedReleasesReason = "the masters run different releases";
 
 export type Decision =
   | { readonly kind: "change"; readonly rule: number; readonly plan: ChangePlan }
-  /** `reason` is for people. Absent if all members respond. */
+  /** `reason` is a message for operators, absent if all members respond. */
   | { readonly kind: "none"; readonly reason?: string; readonly earliestInChecks?: number };
 
 type Found = Extract<Decision, { kind: "change" }>;
 
-/** A member with its record. */
 interface Member extends MemberSight {
   readonly record: MemberRecord;
   readonly memberId: MemberId;
@@ -128,7 +125,6 @@ function isSteady(
   return keepsUp && steadyChecks >= Math.min(steadyChecksMin * 2 ** interruptionsCount, checksMax);
 }
 
-/** Lost members, the one with the longest absence first. */
 function lostOf({ lostAfterChecks }: Sight, members: readonly Member[]): Member[] {
   return members
     .filter(({ isAway, awayChecks }) => isAway && awayChecks >= lostAfterChecks)
@@ -199,8 +195,8 @@ function shrink(sight: Sight, members: readonly Member[]): Found | undefined {
 }
 
 /**
- * Rule 6. No vote changes. The lost member may also be a joining one: after a restart from the data
- * of one member or from a backup, all former voters are.
+ * Rule 6. The lost member may be a joining one: after a restart from one member's data or from a
+ * backup, all former voters are joining.
  */
 function passOn(sight: Sight, members: readonly Member[]): Found | undefined {
   const lost = lostOf(sight, members).find(
@@ -211,7 +207,7 @@ function passOn(sight: Sight, members: readonly Member[]): Found | undefined {
   return { kind: "change", rule: 6, plan: planPassOn(sight.view, lost.record, spare.record) };
 }
 
-/** Rule 7. An even number of voters survives no more losses than one fewer. */
+/** Rule 7. Avoids an even number of voters, which tolerates no additional failure. */
 function grow(sight: Sight, members: readonly Member[]): Found | undefined {
   const steady = steadySpares(sight, members).filter(({ record }) => record.promotes);
   const votersCount = members.filter(({ isVoter }) => isVoter).length;
@@ -234,7 +230,7 @@ function intendedVotersCount({ members, membership }: Directory): number {
   return membership.voters.length + later.length;
 }
 
-/** Rule 8. The member that loses its vote is never the leader, because its zone has several. */
+/** Rule 8. The leader keeps its vote. */
 function spread(sight: Sight, members: readonly Member[]): Found | undefined {
   const { lostAfterChecks, checksSinceChange, view } = sight;
   const voters = members.filter(({ isVoter }) => isVoter);

@@ -15,8 +15,8 @@ import { clusterMembersMax, memberCheckIntervalMs } from "../../limits.js";
 import { type ChangePlan, labelOf, noteFor, type PlanView } from "./membership-rules.js";
 
 /**
- * A spare takes the vote of a member, which becomes a spare and keeps its data. If the spare was a
- * voter before, the other member can get a vote back in its place.
+ * Moves the vote of `from` to the spare `to`, and makes `from` a spare that keeps its data. If `to`
+ * had a suspended vote, `from` inherits it.
  */
 export function planSwap(view: PlanView, from: MemberRecord, to: MemberRecord): ChangePlan {
   const labels = [from, to].map(({ memberId }) => labelOf(view.directory, memberId));
@@ -29,10 +29,7 @@ export function planSwap(view: PlanView, from: MemberRecord, to: MemberRecord): 
   return planOf(view, { what, steps, set, subject: to });
 }
 
-/**
- * Returns the spare that a new one replaces: the one that is lost longest, if the cluster has as
- * many members as possible.
- */
+/** If the cluster is full, returns the spare that has been lost longest, to be replaced. */
 export function lostSpareToReplace(
   { members }: Directory,
   absences: ReadonlyMap<MemberId, { readonly isAway: boolean; readonly awayChecks: number }>,
@@ -49,7 +46,7 @@ export function lostSpareToReplace(
   return longest;
 }
 
-/** Members lose their votes until they return. */
+/** Suspends the votes of lost members until they return. */
 export function planDemotion(view: PlanView, lost: readonly MemberRecord[]): ChangePlan {
   const what = `suspending the votes of ${namesOf(view, lost)}`;
   const steps = lost.map(({ memberId }) => ({ kind: "addLearner", member: memberId }) as const);
@@ -57,7 +54,7 @@ export function planDemotion(view: PlanView, lost: readonly MemberRecord[]): Cha
   return planOf(view, { what, steps, set, subject: lost[0] });
 }
 
-/** A spare gets the vote that a lost member would have got. The lost member becomes a spare. */
+/** Moves the suspended vote of a lost member to a spare. */
 export function planPassOn(view: PlanView, lost: MemberRecord, spare: MemberRecord): ChangePlan {
   const what = `moving the suspended vote of ${namesOf(view, [lost])} to ${namesOf(view, [spare])}`;
   const steps = [{ kind: "update", member: spare.memberId }] as const;
@@ -68,14 +65,12 @@ export function planPassOn(view: PlanView, lost: MemberRecord, spare: MemberReco
   return planOf(view, { what, steps, set, subject: spare });
 }
 
-/** Members get their votes back. */
 export function planReturn(view: PlanView, returned: readonly MemberRecord[]): ChangePlan {
   const what = `restoring the votes of ${namesOf(view, returned)}`;
   const steps = returned.map(({ memberId }) => ({ kind: "addVoter", member: memberId }) as const);
   return planOf(view, { what, steps, set: [], subject: returned[0] });
 }
 
-/** Records the zones that members have reported. Undefined if all are recorded. */
 export function planZones(
   view: PlanView,
   zoneOf: (memberId: MemberId) => string | undefined,
@@ -122,7 +117,7 @@ export function emptyDiskProblem(
   );
 }
 
-/** Time of a number of checks, for people. */
+/** Formats a number of checks as a duration. */
 export function timeText(checks: number): string {
   const seconds = (checks * memberCheckIntervalMs) / 1000;
   return seconds < 60 ? "less than a minute" : counted(Math.ceil(seconds / 60), "minute");

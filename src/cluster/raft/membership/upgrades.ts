@@ -1,7 +1,7 @@
 /**
- * Upgrades of the feature version. Members exchange the newest version that they support when they
- * connect. The leader checks all members before it appends the command, because a member that does
- * not support an entry must stop. It also rejects new members with an older release.
+ * Activates new feature versions, which enable new kinds of log entries. Members exchange the
+ * newest version that they support when they connect. The leader checks all members before it
+ * appends the command, because a member that does not support an entry must stop.
  */
 import { MasterError, type ErrorCode } from "../../../base/errors.js";
 import type { Logger } from "../../../base/log.js";
@@ -20,7 +20,6 @@ import { labelOf } from "./membership-rules.js";
 export interface UpgradesDeps {
   readonly replica: () => Replica;
   readonly transport: Pick<Transport, "factsOf">;
-  /** True while this member changes the membership. */
   readonly isChanging: () => boolean;
   readonly logger: Logger;
 }
@@ -29,7 +28,7 @@ export class Upgrades {
   readonly #deps: UpgradesDeps;
   /** Newest version that this member has appended as the leader, and the term. */
   #appended = { term: 0, featureVersion: 1 };
-  /** Process that was rejected last for each member, so that each is logged once. */
+  /** Nonce of the last rejected process of each member, so that each is logged once. */
   readonly #refused = new Map<MemberId, number | undefined>();
 
   constructor(deps: UpgradesDeps) {
@@ -58,7 +57,6 @@ export class Upgrades {
     return false;
   }
 
-  /** See {@link UpgradeAdmin.upgrade}. */
   view(): UpgradeView {
     const { clusterUuid, featureVersion } = this.#replica.local(true).state;
     // The first command of a new cluster sets its version.
@@ -114,9 +112,7 @@ function cannotActivate(featureVersion: number, waitsFor: UpgradeView["waitsFor"
   return `${upgradeProblem(featureVersion, waitsFor)}. ${remedy}`;
 }
 
-/** {@link UpgradeAdmin} on Raft. Works on any member. */
 export class RaftUpgradeAdmin implements UpgradeAdmin {
-  /** Undefined while this member has no cluster. */
   readonly #upgrades: () => Upgrades | undefined;
   readonly #controlPlane: Pick<ControlPlane, "propose">;
 
