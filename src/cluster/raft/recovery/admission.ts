@@ -1,4 +1,4 @@
-/** Requests of a member without a cluster to the leader of an existing one. */
+/** Lets a member without a cluster request admission from the leader of an existing one. */
 import { pause } from "../../../host/pause.js";
 import type { Clock } from "../../../base/clock.js";
 import { MasterError } from "../../../base/errors.js";
@@ -9,11 +9,9 @@ import type { MemberRequest, ProbeAnswer, Transport } from "../../../net/peers/t
 import { healingProbeIntervalMs, rejoinBudgetMs } from "../../limits.js";
 import { probeAll, type ProbedAddress } from "./probe-peers.js";
 
-/** A member, and the cluster that it asks for a place. */
 export interface Applicant {
   readonly memberId: MemberId;
   readonly clusterUuid: string;
-  /** Known addresses of members. */
   readonly addresses: readonly string[];
 }
 
@@ -27,8 +25,7 @@ export interface AdmissionDeps {
 
 /**
  * Sends a request to the current leader until the signal is aborted, unless this member is already
- * listed. Each rejection is logged once. It may be temporary, for example during another change of
- * members.
+ * listed. A rejection is logged once and retried, because its cause may be temporary.
  */
 export async function requestPlace(
   { memberId: selfId, clusterUuid, addresses }: Applicant,
@@ -62,7 +59,6 @@ export async function requestPlace(
   }
 }
 
-/** Asks the leader to add this member as a spare. */
 export async function requestSparePlace(
   self: Applicant & { readonly nodeId: string; readonly peerAddress: string },
   deps: AdmissionDeps,

@@ -1,10 +1,13 @@
 /**
- * Detects members that run on an old copy of their disk. Each member counts the starts of its data
- * directory and lists the previous ones, and remembers the last start of each peer. A peer with a
- * lower count, or with a different start in its list, has lost votes and acknowledged entries. It
- * is rejected on every attempt, because it must not use its ID again. The message of an ended
- * process may arrive late and is rejected too, which has no effect on the next process. Peers that
- * do not count their starts are accepted.
+ * Detects members that run on an old copy of their disk.
+ *
+ * Each member counts the starts of its data directory and gives each start a random nonce. It sends
+ * the count and the recent nonces to its peers, which remember the last start. A peer with a lower
+ * count, or with another nonce for the remembered start, has lost votes and acknowledged entries.
+ * It is always rejected, because it must not use its ID again.
+ *
+ * A late message of an ended process is rejected too, which does not affect the next process. Peers
+ * that do not count their starts are accepted.
  */
 import { assert } from "../../../base/assert.js";
 import { exitCode, FatalError } from "../../../base/errors.js";
@@ -64,8 +67,7 @@ export class BootLedger {
   }
 
   /**
-   * Counts this start and writes it to disk. Call it before the first message to a peer. `nonce` is
-   * random per process.
+   * Counts this start and writes it to disk. Call it before the first message to a peer.
    *
    * @throws FatalError 79 if the file is damaged, because the count is lost.
    */
@@ -97,8 +99,8 @@ export class BootLedger {
   }
 
   /**
-   * Checks the start of a connecting peer. Returns false if it runs on an old copy of its disk. New
-   * starts are written in the background; a crash right afterwards loses them.
+   * Returns false if a connecting peer runs on an old copy of its disk. New starts are written in
+   * the background; a crash right afterwards loses them.
    */
   admits(memberId: MemberId, boot: PeerBoot): boolean {
     const known = this.#peers.get(memberId);
@@ -111,7 +113,6 @@ export class BootLedger {
     return true;
   }
 
-  /** Waits for the last write. */
   async close(): Promise<void> {
     await this.#saving;
   }

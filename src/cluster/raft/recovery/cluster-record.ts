@@ -1,6 +1,6 @@
 /**
- * The record in the data directory of the cluster that this member belongs to. If the configuration
- * differs from it, the record counts.
+ * Reads and writes the record of which cluster a data directory belongs to. The record takes
+ * precedence over the configuration.
  */
 import { exitCode, FatalError } from "../../../base/errors.js";
 import { areSameAddresses } from "../../../base/host-port.js";
@@ -11,11 +11,10 @@ import type { FormationRecord } from "../../../net/peers/types.js";
 import { recordOf, type Directory } from "../../machine/member-directory.js";
 import type { MemberOptions } from "../member-options.js";
 
-/** Remedy for a member that has founded a cluster alone. */
 export const addMembersHint: string =
   "start others with --join and add them (`quidditch-admin member add`)";
 
-/** Reads the founding members of the cluster. Undefined if the directory has no cluster yet. */
+/** Returns undefined if the directory has no cluster yet. */
 export function recordedCluster(disk: Disk, dataDir: string): FormationRecord | undefined {
   const recorded = readFormation(disk, dataDir);
   if (recorded === undefined) return undefined;
@@ -44,7 +43,7 @@ export function refuseOtherCluster(wanted: string | undefined, actual: string): 
 }
 
 /**
- * Compares the configuration with the applied list of members. Logs harmless differences.
+ * Logs harmless differences between the configuration and the applied list of members.
  *
  * @throws FatalError 78 if another member has the configured node ID.
  */
@@ -55,7 +54,7 @@ export function compareWithDirectory(
   const { identity, options, logger } = self;
   const { nodeId, peers, dataDir } = options;
   const { memberId, nodeId: recordedId } = identity;
-  // A removed member may still be needed for a vote. It runs until a peer rejects it.
+  // A removed member runs until a peer rejects it, because its vote may still be needed.
   if (directory.removed.includes(memberId)) return;
   if (recordedId !== nodeId) {
     logger.warn(

@@ -35,7 +35,7 @@ import { comparableAddress } from "../../../base/host-port.js";
 import { copyText } from "../../machine/member-directory.js";
 import { handOverWaitMs, stepDownCheckMs } from "../../limits.js";
 
-/** `suspicion` is set if the data is damaged. */
+/** `suspicion` says why the data is not trusted, and is undefined for intact data. */
 export interface OpenedDirectory {
   readonly identity: Identity;
   readonly boot: PeerBoot;
@@ -55,7 +55,7 @@ export interface TakingDeps {
 
 /**
  * Opens the locked directory: finishes an interrupted replacement of the identity, reads or creates
- * the identity, and counts this start. `nonce` is random per process.
+ * the identity, and counts this start.
  *
  * @throws FatalError 79 if the data is damaged and no peers are known.
  */
@@ -162,9 +162,7 @@ function format(options: MemberOptions, { disk, clock, logger, newId }: TakingDe
   return identity;
 }
 
-/**
- * ID under which the cluster knows this member. That is the old ID until the new one has joined.
- */
+/** ID under which the cluster knows this member: the old one until the new one has joined. */
 function memberOf(identity: Identity, disk: Disk, dataDir: string): MemberId {
   const isIn = readFormation(disk, dataDir) !== undefined;
   return isIn ? identity.memberId : (identity.replaces?.memberId ?? identity.memberId);
@@ -204,8 +202,8 @@ interface Holder {
 
 /**
  * Checks that this directory is not a copy whose original still runs at another address: two
- * processes with the same member ID could both vote. `members` are the recorded ones. If they have
- * this member at its current address, no request is sent.
+ * processes with the same member ID could both vote. Sends no probe if the recorded `members` list
+ * this member at its current address.
  *
  * @throws FatalError 79 if the member runs elsewhere.
  */
@@ -250,7 +248,6 @@ function isSame(address: string, other: string): boolean {
 
 export interface QuarantinedMember {
   view(): RaftView;
-  /** Voter that can become the leader, or undefined. */
   successor(): number | undefined;
   transferTo(memberId: number): void;
   /** Stops the driver, so that no message is sent. */
@@ -262,7 +259,7 @@ interface QuarantineDeps {
   readonly disk: Disk;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Called first. Must reject all waiting and new calls. */
+  /** Must reject all waiting and new calls. */
   readonly onBegin: (suspicion: Suspicion) => void;
   /** Ends the process with the exit code of the error. */
   readonly onFatal: (error: FatalError) => void;
@@ -274,9 +271,9 @@ export function distrustText({ reason }: Suspicion): string {
 
 /**
  * Stops a running member whose data turns out to be damaged. It rejects all calls immediately,
- * marks the data directory, transfers leadership and ends the process. The next start recovers,
- * because of the mark. If only the applied state is wrong, the log is still valid, so the member
- * can transfer its leadership. Otherwise it sends no more messages.
+ * marks the data directory, transfers leadership and ends the process. The mark makes the next
+ * start run the recovery. Leadership is transferred only if the log is valid and just the applied
+ * state is wrong. Otherwise, the member sends no more messages.
  */
 export class Quarantine {
   readonly #deps: QuarantineDeps;
@@ -286,12 +283,11 @@ export class Quarantine {
     this.#deps = deps;
   }
 
-  /** Reason for the stop, or undefined while the data is trusted. */
   get suspicion(): Suspicion | undefined {
     return this.#suspicion;
   }
 
-  /** Only the first call has an effect. `member` is undefined before it takes part. */
+  /** Only the first call has an effect. `member` is undefined until Raft runs. */
   begin(suspicion: Suspicion, member: QuarantinedMember | undefined): void {
     if (this.#suspicion !== undefined) return;
     this.#suspicion = suspicion;

@@ -1,9 +1,9 @@
 /**
- * Prevents a second cluster beside an existing one. If all founders were replaced, and their
- * machines then start with empty disks, these agree on their list of peers and know no other
- * member. So the members of a cluster regularly probe all addresses without a connection, and name
- * their cluster. They start this before they restore their data. A founder waits for such a probe
- * before it founds a new cluster.
+ * Prevents a second cluster beside an existing one. Suppose that all founders (the initial members)
+ * were replaced, and their machines restart with empty disks. They would agree on their peers and
+ * found a new cluster. To prevent this, members regularly announce their cluster by probing all
+ * unconnected addresses, even before they have restored their data. Founders wait for such a probe
+ * first.
  */
 import type { Clock, TimerHandle } from "../../../base/clock.js";
 import type { KnownCluster, Transport } from "../../../net/peers/types.js";
@@ -17,10 +17,9 @@ import {
 } from "../../limits.js";
 import type { MemberOptions } from "../member-options.js";
 
-/** The last probe from a member of an existing cluster, to a member that has none. */
+/** Remembers which cluster last probed this member, while this member has none. */
 export class ExistingCluster {
   readonly #clock: Clock;
-  /** The only cluster that this member may belong to, if configured. */
   readonly #clusterUuid: string | undefined;
   #last: { readonly cluster: KnownCluster; readonly atMs: number } | undefined;
 
@@ -34,7 +33,6 @@ export class ExistingCluster {
     this.#last = { cluster, atMs: this.#clock.monotonicMs() };
   };
 
-  /** Undefined if there was no recent probe. */
   get known(): KnownCluster | undefined {
     if (this.#last === undefined) return undefined;
     const isFresh = this.#clock.monotonicMs() - this.#last.atMs <= clusterProbeFreshMs;
@@ -64,7 +62,6 @@ export class FoundingDelay {
   }
 }
 
-/** A member of a cluster that does not take part yet. */
 interface StartingMember {
   readonly identity: Pick<Identity, "replaces">;
   readonly options: Pick<MemberOptions, "dataDir" | "peerAddress" | "peers">;
@@ -77,8 +74,8 @@ interface AnnouncementDeps {
 }
 
 /**
- * Names the cluster of this member to all known addresses while `work` runs. Once the member takes
- * part, its search for other members does this.
+ * Announces this member's cluster to all known addresses while `work` runs. Once Raft runs,
+ * `MemberFinder` does this.
  */
 export async function announceCluster<T>(
   member: StartingMember,
@@ -104,10 +101,7 @@ export async function announceCluster<T>(
   }
 }
 
-/**
- * Returns undefined if there is no cluster. The same for a cluster of one, because its member may
- * leave it to join others.
- */
+/** Ignores a cluster of one, because its member may leave it to join others. */
 function recordedMembers(
   { identity: { replaces }, options }: StartingMember,
   disk: Disk,

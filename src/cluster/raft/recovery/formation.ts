@@ -9,7 +9,7 @@
  * If the cluster does not include this member, the start fails, because its disk may have been
  * replaced. It waits to be added instead if --join is set, or if that cluster never had a second
  * member. An empty cluster of one does not count; its member is invited to form a new cluster (see
- * {@link FounderInvitations}). existing-cluster.ts prevents a second cluster.
+ * {@link FounderInvitations}).
  */
 import { pause } from "../../../host/pause.js";
 import { assertDefined } from "../../../base/assert.js";
@@ -41,7 +41,7 @@ import { requestRejoin } from "./healing.js";
 type Founding = Required<Pick<FormationRecord, "members" | "featureVersion">>;
 
 export type FormationStep =
-  /** Probe again. `why` is for people. */
+  /** Probe again, and show `why` to the operator. */
   | {
       readonly kind: "wait";
       readonly why: string;
@@ -49,28 +49,25 @@ export type FormationStep =
       readonly invites?: readonly string[];
       /** True to wait until the cluster adds this member. */
       readonly joins?: boolean;
-      /** Place that a cluster keeps for this member. Request it. */
+      /** Existing member record that this member must request to replace. */
       readonly keptPlace?: FormerSelf;
-      /** Existing cluster that has not added this member. A spare requests it. */
+      /** Existing cluster to which a spare must request admission. */
       readonly cluster?: KnownCluster;
     }
   /** Record these members as founders of a new cluster. */
   | ({ readonly kind: "found" } & Founding)
   | { readonly kind: "adopt"; readonly formation: FormationRecord }
-  /** Exit with this code and message. */
   | { readonly kind: "refuse"; readonly exit: ExitCode; readonly text: string };
 
-/** The member that looks for its cluster. */
 export interface FormingMember {
   readonly nonce: number;
   readonly memberId: number;
   readonly nodeId: string;
-  /** Address at which other members reach it. */
   readonly address: string;
   readonly peers: readonly string[];
   /** True if it waits until an existing cluster adds it. */
   readonly joining: boolean;
-  /** True if no peers are configured. Then `peers` are members of a cluster that has probed it. */
+  /** True if no peers are configured, so that `peers` come from a cluster that has probed it. */
   readonly isAlone?: boolean;
   /** The only cluster that it may belong to, if known. */
   readonly clusterUuid: string | undefined;
@@ -84,8 +81,8 @@ interface Meeting {
 }
 
 /**
- * Evaluates one round of probes, without side effects. `existing` are the members of a cluster that
- * has probed this member. They count only if no configured peer has a cluster.
+ * Evaluates one round of probes. `existing` are the members of a cluster that has probed this
+ * member. They count only if no configured peer has a cluster.
  */
 export function decideFormation(
   probed: readonly ProbedAddress[],
@@ -101,7 +98,6 @@ export function decideFormation(
   return isProbed ? metByProbe(existing, known) : decideWithoutCluster(probed, self);
 }
 
-/** With all known addresses of this member. */
 interface KnownMember extends FormingMember {
   readonly addresses: readonly string[];
 }
@@ -114,7 +110,6 @@ function meetingsOf(probed: readonly ProbedAddress[], self: KnownMember): Meetin
   });
 }
 
-/** Evaluates the cluster that has probed this member. */
 function metByProbe(existing: readonly ProbedAddress[], self: KnownMember): FormationStep {
   const met = meetingsOf(existing, self);
   if (met.length === 0) {
@@ -131,9 +126,8 @@ function metByProbe(existing: readonly ProbedAddress[], self: KnownMember): Form
 }
 
 /**
- * A slow member may not know this one yet, so one positive response is enough. For the same reason,
- * the start fails only if all responding members reject this one. But all must belong to the same
- * cluster.
+ * One positive response is enough, because a slow member may not know this one yet. The start fails
+ * only if all responding members reject it. All of them must belong to the same cluster.
  */
 function decideBetween(met: readonly Meeting[], self: FormingMember): FormationStep {
   const own = met.findLast(({ step }) => step.kind === "adopt");
@@ -170,8 +164,8 @@ function severalClusters(met: readonly Meeting[]): FormationStep {
 }
 
 /**
- * Evaluates the response of a member with a cluster. If the cluster knows this member as a voter
- * that is not a founder, its record was lost, and with it votes and acknowledged entries.
+ * If the cluster lists this member as a voter but not as a founder, this member has lost its
+ * cluster record, and with it votes and acknowledged entries.
  */
 function metCluster(
   address: string,
@@ -235,7 +229,7 @@ function metForeignCluster(
   return { kind: "refuse", exit: exitCode.dataRefused, text };
 }
 
-/** The place that a restored cluster keeps for this member. */
+/** Finds the placeholder that a cluster restored from a backup keeps for this member. */
 function restoredPlace(
   { formation, members }: ProbeAnswer & { readonly formation: FormationRecord },
   { nodeId }: KnownMember,
@@ -249,7 +243,7 @@ function restoredPlace(
   return { kind: "wait", why, keptPlace };
 }
 
-/** The place of a member with the same name and address, whose disk was probably erased. */
+/** Finds a member with the same name and address, whose disk was probably erased. */
 function formerPlace(
   answer: ProbeAnswer & { readonly formation: FormationRecord },
   { nodeId, addresses: own }: KnownMember,
@@ -284,10 +278,7 @@ function metClusterOfOne(address: string, answer: ProbeAnswer, self: FormingMemb
   return { kind: "wait", why, joins: true };
 }
 
-/**
- * True if a cluster never had a second member. Unknown, and false, until the member has applied the
- * list of members.
- */
+/** True if a cluster never had a second member, as far as the responding member knows. */
 function isOfOne({ formation, members, removed }: ProbeAnswer): boolean {
   return formation?.members.length === 1 && members.length <= 1 && removed.length === 0;
 }
@@ -343,7 +334,6 @@ function decideFounding(probed: readonly ProbedAddress[], self: FormingMember): 
   return { kind: "found", members, featureVersion: knownToAll(probed) };
 }
 
-/** Newest feature version that all responding members support. */
 function knownToAll(probed: readonly ProbedAddress[]): number {
   return Math.min(...probed.map(({ answer }) => answer?.featureVersion ?? 1));
 }
@@ -377,7 +367,6 @@ function inviteLoneMembers(alone: readonly ProbedAddress[]): FormationStep {
   return { kind: "wait", why, invites: alone.map(({ address }) => address) };
 }
 
-/** Message about two processes with the same member ID. */
 function findCopy(probed: readonly ProbedAddress[]): string | undefined {
   for (const [i, { address, answer }] of probed.entries()) {
     const twin = probed.slice(0, i).find((other) => other.answer?.memberId === answer?.memberId);
@@ -414,7 +403,6 @@ export interface FormationDeps {
   readonly log: Logger;
   readonly newClusterUuid: () => string;
   readonly existing: Pick<ExistingCluster, "known">;
-  /** Called after each round that has not found the cluster. */
   readonly onWait: (step: Extract<FormationStep, { kind: "wait" }>) => void;
   /** Aborted when the process stops. */
   readonly signal: AbortSignal;
@@ -491,7 +479,6 @@ interface FindingDeps {
   readonly logger: Logger;
   readonly newClusterUuid: () => string;
   readonly transport: Pick<Transport, "probe" | "administer">;
-  /** Random per process. */
   readonly nonce: number;
   readonly featureVersion: number;
   readonly existing: FormationDeps["existing"];
@@ -500,15 +487,13 @@ interface FindingDeps {
   readonly signal: AbortSignal;
 }
 
-/** True if a member waits until an existing cluster adds it. */
 export function waitsToBeAdded({ join }: MemberOptions, { replaces }: Identity): boolean {
   return join || replaces !== undefined;
 }
 
 /**
  * Finds the cluster of a member and records it. Without peers, the member founds one alone, unless
- * an existing cluster probes it. After its identity was replaced, it requests the place of the
- * previous one. Otherwise it probes its peers.
+ * an existing cluster probes it. A member with a new identity requests to replace its previous one.
  *
  * @throws the errors of {@link awaitFormation}.
  */
@@ -572,10 +557,7 @@ export async function findCluster(
   }
 }
 
-/**
- * Returns undefined if no existing cluster has probed this member in the time that it needs for
- * that.
- */
+/** Returns undefined if no cluster probes this member within the founding delay. */
 async function awaitExistingCluster(
   { memberId }: Identity,
   { existing, clock, signal, onWait }: FindingDeps,

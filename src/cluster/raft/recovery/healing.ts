@@ -1,8 +1,8 @@
 /**
  * Recovery of a member with damaged data. It waits for a leader with a majority, moves all data
- * aside, creates a new identity, and requests that the new one replaces the old one. It never
- * communicates with its old ID again, because it may have lost votes and acknowledged entries.
- * Until there is such a leader, it changes nothing.
+ * aside, creates a new identity, and requests to replace the old one. It never communicates with
+ * its old ID again, because it may have lost votes and acknowledged entries. Until there is such a
+ * leader, it changes nothing.
  */
 import { pause } from "../../../host/pause.js";
 import type { Clock } from "../../../base/clock.js";
@@ -29,13 +29,12 @@ export type HealingStep =
       readonly kind: "heal";
       readonly leader: string;
       readonly addresses: readonly string[];
-      /** Random numbers of the processes that are the majority. */
+      /** Nonces of the processes that form the majority. */
       readonly processes: readonly number[];
     }
   | { readonly kind: "removed"; readonly leader: string }
   | { readonly kind: "wait"; readonly why: string };
 
-/** Evaluates one round of probes, without side effects. */
 export function decideHealing(probed: readonly ProbedAddress[], old: DependentMember): HealingStep {
   const answering: string[] = [];
   let unsupported: string | undefined;
@@ -70,14 +69,14 @@ export interface HealingDeps {
   readonly log: Logger;
   /** Aborted when the process stops, or when the member has joined. */
   readonly signal: AbortSignal;
-  /** Optional. Called after each round without a leader. `why` is for people. */
+  /** Called with a message for operators after each round without a leader. */
   readonly onWait?: (why: string) => void;
 }
 
 /**
- * Waits until the cluster of a damaged member has a leader with a majority. Returns the addresses
- * of the members. The same processes must be the majority in two consecutive rounds, because a
- * member that has just started may not know yet that its own data is an old copy.
+ * Returns the addresses of the members once the cluster has a leader with a majority. The same
+ * processes must be the majority in two consecutive rounds, because a member that has just started
+ * may not know yet that its own data is an old copy.
  *
  * @throws FatalError 79 if the cluster has removed this member.
  * @throws MasterError `stopping` if the signal is aborted.
@@ -125,10 +124,7 @@ export interface RejoiningMember {
   readonly replaces: FormerSelf;
 }
 
-/**
- * Asks the current leader to replace the previous identity with this one, until the signal is
- * aborted because this member has joined.
- */
+/** Requests the replacement of the previous identity until the signal is aborted. */
 export async function requestRejoin(self: RejoiningMember, deps: HealingDeps): Promise<void> {
   const { memberId: formerId, reason } = self.replaces;
   const { memberId: newMemberId, nodeId } = self;
@@ -143,8 +139,8 @@ export async function requestRejoin(self: RejoiningMember, deps: HealingDeps): P
 }
 
 /**
- * Address for the leader. Other members may know this one by a name, and it itself by an IP
- * address. So it keeps the recorded address, unless another member responds there.
+ * Keeps the recorded address unless another member responds there: the others may know this member
+ * by a name, while it knows only its IP address.
  */
 function ownAddress(
   self: RejoiningMember,

@@ -1,14 +1,13 @@
 /**
  * Checks that a leader still has a majority, for a member that is about to give up its data.
  *
- * Invariant: a member sets its data aside only after a majority of the voters has responded to it,
- * without the member itself and with intact data. Otherwise, no quorum could be left.
+ * Invariant: a member sets its data aside only after other voters with intact data have responded
+ * and form a majority. Otherwise, the cluster could lose its last quorum.
  *
- * The response of the leader alone does not prove this. After a leader has lost its followers, it
- * still reports itself as the leader for up to an election timeout. If two of three members with
- * damaged data restart in that time, both receive this response. So each voter must respond itself.
- * That also works with members of older releases. A member with damaged data does not respond, or
- * it lists no members.
+ * The leader's response is not enough: after losing its followers, it still reports itself as the
+ * leader for up to an election timeout. If two of three members with damaged data restart in that
+ * time, both receive this response. So each voter must respond itself. That also works with members
+ * of older releases. A member with damaged data does not respond, or it lists no members.
  */
 import { counted } from "../../../base/counted.js";
 import { compareNumbers } from "../../../base/sorted.js";
@@ -17,14 +16,13 @@ import type { MemberId } from "../../../raft/types.js";
 import type { ProbeAnswer } from "../../../net/peers/types.js";
 import type { ProbedAddress } from "./probe-peers.js";
 
-/** A member whose data may be set aside. */
 export interface DependentMember {
   readonly memberId: MemberId;
   readonly clusterUuid: string;
 }
 
 export interface LeaderSupport {
-  /** Random numbers of the voters' processes, in ascending order. */
+  /** Nonces of the voters' processes, in ascending order. */
   readonly processes: readonly number[];
   /** Number of voters that are missing for a majority. */
   readonly missingCount: number;
@@ -53,7 +51,6 @@ export function supportOf(
   };
 }
 
-/** Describes a leader without a majority. */
 export function missingSupportText(address: string, { missingCount }: LeaderSupport): string {
   const missing = counted(missingCount, "more voter");
   return `${address} is the leader, but ${missing} with intact data must respond to this member`;
@@ -69,7 +66,6 @@ export function knownAddresses(
   );
 }
 
-/** Responses of other members of the same cluster. */
 function membersOf(
   probed: readonly ProbedAddress[],
   { memberId, clusterUuid }: DependentMember,

@@ -3,15 +3,13 @@ import { MasterError } from "../../../base/errors.js";
 import type { ProbeAnswer, ProbeNotice, Transport } from "../../../net/peers/types.js";
 import { formationProbeTimeoutMs } from "../../limits.js";
 
-/** Response from one address. `answer` is undefined if there was none. */
 export interface ProbedAddress {
   readonly address: string;
   readonly answer: ProbeAnswer | undefined;
-  /** Another service that uses the address, or undefined if none is known. */
+  /** Name of the service that responded instead of a Raft port, if known. */
   readonly service?: string | undefined;
 }
 
-/** Probes several addresses at the same time. */
 export async function probeAll(
   addresses: readonly string[],
   { transport }: { readonly transport: Pick<Transport, "probe"> },
@@ -29,10 +27,6 @@ export async function probeAll(
   return Promise.all(addresses.map(probe));
 }
 
-/**
- * Describes configured addresses without a response: first those with a wrong port, then those that
- * may still respond.
- */
 export function noResponseText(probed: readonly ProbedAddress[]): string {
   const silent = probed.filter((one) => one.answer === undefined && one.service === undefined);
   const silence = `no response from ${silent.map(({ address }) => address).join(", ")}`;

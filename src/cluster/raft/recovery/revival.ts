@@ -1,10 +1,12 @@
 /**
- * Restarts a cluster from the data of one member, by order of an administrator, after most voters
- * have lost theirs (see storage/revival.ts). The member reads the state that its previous identity
- * left and continues as the only voter, with much higher terms, log positions and versions than any
- * member can know. First it compares the state with the copies on the data nodes, which may have
- * accepted later primaries. The other members receive the state as a snapshot and become voters
- * again. If the cluster turns out to have a leader, this member rejoins it instead.
+ * Implements `cluster revive`, which restarts a cluster from the data of one member after most
+ * voters have lost theirs (see storage/revival.ts).
+ *
+ * The member reads the state that its previous identity left and continues as the only voter, with
+ * much higher terms, log positions and versions than any member can know. First it compares the
+ * state with the copies on the data nodes, which may have accepted later primaries. The other
+ * members receive the state as a snapshot and become voters again. If the cluster turns out to have
+ * a leader, this member rejoins it instead.
  */
 import { join } from "node:path";
 
@@ -67,11 +69,9 @@ export interface RevivalDeps {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly openKeyValue: OpenKeyValue;
-  /** Runs the callback in the next iteration of the event loop. */
   readonly soon: (callback: () => void) => void;
   readonly transport: Pick<Transport, "probe">;
   readonly compareWithDataNodes?: OpenDeps["compareWithDataNodes"];
-  /** Called after each round in which the cluster cannot restart yet. `why` is for people. */
   readonly onWait: (why: string) => void;
   /** Aborted when the process stops. */
   readonly signal: AbortSignal;
@@ -93,10 +93,7 @@ export type RevivalStep =
   | { readonly kind: "rejoin"; readonly leader: string }
   | { readonly kind: "wait"; readonly why: string };
 
-/**
- * Evaluates one round of probes, without the response of this member itself and without side
- * effects.
- */
+/** Evaluates one round of probes, ignoring this member's own response. */
 export function decideRevival(
   probed: readonly ProbedAddress[],
   former: Former,
@@ -137,8 +134,8 @@ function besideLeader(leader: string, support: LeaderSupport): RevivalStep {
 }
 
 /**
- * Restarts the cluster. Returns its founding record, or undefined if the cluster has a leader,
- * which this member must then rejoin.
+ * Returns the founding record, or undefined if the cluster has a leader and this member must rejoin
+ * it.
  *
  * @throws FatalError 79 if the data contains no state.
  * @throws MasterError `stopping` if the signal is aborted.
@@ -207,9 +204,7 @@ function broughtHere(state: Unhashed): Unhashed {
   };
 }
 
-/**
- * Data nodes may know primaries that were selected later, with documents that only these accepted.
- */
+/** Data nodes may know newer primaries, which hold documents that no other copy has. */
 async function compared(
   state: Unhashed,
   { compareWithDataNodes, onWait, signal }: RevivalDeps,
@@ -244,10 +239,7 @@ export function reportOverwritten(own: MachineState, next: MachineState, logger:
   );
 }
 
-/**
- * An earlier start was interrupted while it wrote. That part must never count as the cluster's
- * state.
- */
+/** The partial state that an interrupted start wrote must never become the cluster's state. */
 function cutOff(dataDir: string): FatalError {
   const text =
     `restarting the cluster from ${dataDir} was interrupted, and another member is its leader now: ` +
@@ -282,7 +274,7 @@ async function awaitSilence(
     const step = decideRevival(probed, former, memberId);
     const nowMs = clock.monotonicMs();
     if (step.kind === "rejoin") return false;
-    // A test copy has no other members.
+    // A backup that was restored as a test copy has no other members.
     const hasOthers = former.isBackup !== true || addresses.size > 0 || former.hasNodes === true;
     const isSilent = !hasOthers || nowMs - silentSinceMs >= revivalPatienceMs;
     if (step.kind === "begin" && isSilent) return true;
@@ -308,7 +300,6 @@ function continued(state: Unhashed, term: number, directory: Directory): Unhashe
   };
 }
 
-/** An interrupted start may have written everything already. */
 async function writeRevived(
   what: InitialLog & { readonly formation: FormationRecord },
   options: MemberOptions,
@@ -362,7 +353,6 @@ function noStateError(directory: string, why: string): FatalError {
   return new FatalError(exitCode.dataRefused, text, { directory });
 }
 
-/** A log that starts with a state instead of being empty, and its owner. */
 interface InitialLog {
   readonly paths: DataPaths;
   readonly state: MachineState;

@@ -1,6 +1,5 @@
 /**
- * Regular checks of a running member: its disk, its lag, and its state hash compared with the
- * peers.
+ * Monitors a running member: its disk, its lag, and whether its state matches that of its peers.
  */
 import { type Suspicion } from "../../../storage/set-aside.js";
 import type { Clock, TimerHandle } from "../../../base/clock.js";
@@ -31,7 +30,7 @@ export interface SelfCheckDeps {
   readonly transport: Pick<Transport, "sendReport">;
   readonly bootCount: number;
   readonly view: () => RaftView;
-  /** The state of this member differs from the one of most voters. Called once. */
+  /** Called once if the state of this member differs from that of most voters. */
   readonly onSuspicion: (suspicion: Suspicion) => void;
 }
 
@@ -49,7 +48,7 @@ export class SelfCheck {
   /** Applied positions at the last checks, oldest first. */
   readonly #applied: number[] = [];
   #timer: TimerHandle | undefined;
-  /** Position that the leader selected. All members report their hash at this position. */
+  /** Log position, selected by the leader, at which all members report their hash. */
   #reportedPosition = 0;
   /** Members with a different state at the last comparison. */
   readonly #differing = new Set<MemberId>();
@@ -77,9 +76,6 @@ export class SelfCheck {
     this.#timer?.cancel();
   }
 
-  /**
-   * Adds the position after an entry that changed this many records, or the position of a snapshot.
-   */
   onApplied({ logIndex, readHash }: ComparablePosition, changesCount = 0): void {
     this.#hashes.onApplied(logIndex, { changesCount, read: readHash });
   }
@@ -156,7 +152,6 @@ export class SelfCheck {
     if (this.#applied.length > comparedChecksCount) {
       this.#hashes.forgetBefore(this.#applied.shift() ?? 0);
     }
-    // The leader selects the position.
     const leads = view.role === "leader";
     const { logIndex, hash } = this.#hashes.toReport(leads ? applied : this.#reportedPosition);
     transport.sendReport({
@@ -219,7 +214,7 @@ export class SelfCheck {
   }
 
   /**
-   * Logs different states without a majority, once, if they persist. The next report often decides.
+   * Logs diverged states without a majority only if they persist: the next report often decides.
    */
   #sayUndecided(): void {
     const open = [...this.#differing].filter((member) => !this.#outvoted.has(member));
@@ -235,7 +230,6 @@ export class SelfCheck {
   }
 }
 
-/** Hashes of the members at one log position. */
 interface Comparison {
   readonly self: MemberId;
   readonly membership: Pick<Membership, "voters" | "votersOutgoing">;
@@ -253,7 +247,6 @@ type ComparisonVerdict =
   /** These members differ from this one, and no hash has a known majority. */
   | { readonly kind: "undecided"; readonly members: readonly MemberId[] };
 
-/** Evaluates one position, without side effects. */
 export function compareStates({ self, membership, hashes }: Comparison): ComparisonVerdict {
   const own = hashes.get(self);
   assert(own !== undefined, "a member compares with itself");
@@ -269,7 +262,6 @@ export function compareStates({ self, membership, hashes }: Comparison): Compari
   return { kind: "undecided", members: differing };
 }
 
-/** True if these are a majority of the voters, in both halves of a joint configuration. */
 function isMajority(
   members: readonly MemberId[],
   { voters, votersOutgoing }: Comparison["membership"],
@@ -304,17 +296,12 @@ class OwnHash implements PositionHash {
   }
 }
 
-/** Function that computes a hash, and the memory that it needs. */
 interface HashSource {
   readonly changesCount: number;
   readonly read: () => string;
 }
 
-/**
- * State hashes of this member and its peers at recent log positions. Each member regularly reports
- * one hash. All of them report it for the position that the leader selected last, so that hashes
- * can be compared.
- */
+/** State hashes of this member and its peers at recent log positions. */
 export class StateHashes {
   readonly #self: MemberId;
   /** By position, ascending. */
@@ -328,7 +315,7 @@ export class StateHashes {
     this.#self = self;
   }
 
-  /** Adds the hash of a new position. Skipped positions are not compared. */
+  /** Positions that are skipped are never compared. */
   onApplied(logIndex: number, source: HashSource): void {
     assert(logIndex >= this.#last.logIndex, "what is applied only grows");
     const at = new OwnHash(logIndex, source);
@@ -350,7 +337,6 @@ export class StateHashes {
     }
   }
 
-  /** Hash to report: at the requested position if it is known, otherwise at the last position. */
   toReport(requestedLogIndex: number): PositionHash {
     const known = requestedLogIndex === 0 ? undefined : this.#own.get(requestedLogIndex);
     const { logIndex, hash } = known ?? this.#last;
@@ -374,7 +360,6 @@ export class StateHashes {
     this.#changesCount -= changesCount;
   }
 
-  /** Hashes at a position, or undefined if this member has no hash there. */
   compare(logIndex: number, membership: Comparison["membership"]): Comparison | undefined {
     const own = this.#own.get(logIndex);
     if (own === undefined || logIndex === 0) return undefined;

@@ -1,13 +1,13 @@
 /**
- * Lets a member leave a cluster of one to form a cluster with others. It does so if it has founded
- * the cluster only because no peers were configured, and nothing was ever stored in it. Either it
- * restarts with configured peers, or other masters that list it invite it. It moves all data aside,
- * takes a new ID and continues like a member with an empty directory.
+ * Lets a member leave a cluster of one to form a cluster with others. The member must have founded
+ * the cluster only because no peers were configured, and the cluster must never have stored
+ * anything. It leaves when it restarts with peers, or when masters that list it invite it. It moves
+ * all data aside, takes a new ID and continues like a member with an empty directory.
  *
- * The decision is made when the process starts, before it serves requests, and covers the whole
- * log. An invitation only restarts the process, so a write that is acknowledged until then keeps
- * the cluster. The new identity stores the addresses of the other founders, so that the member does
- * not found a cluster alone again.
+ * The member checks its whole log at startup, before it serves requests. An invitation only
+ * triggers a restart, so the cluster stays if it has acknowledged a write in the meantime. The new
+ * identity stores the addresses of the other founders, so that the member does not found a cluster
+ * alone again.
  */
 import type { Clock } from "../../../base/clock.js";
 import type { Logger } from "../../../base/log.js";
@@ -57,7 +57,6 @@ export function withFounders(options: MemberOptions, { founders }: Identity): Me
   return Object.defineProperties({ ...options }, { ...own, peers: { value: founders } });
 }
 
-/** True if the options say that this member is one of several. */
 export function seeksOthers({ join, peers }: Pick<MemberOptions, "join" | "peers">): boolean {
   return join || peers.length > 1;
 }
@@ -72,9 +71,6 @@ export interface FounderInvitationsDeps {
   readonly onFatal: (error: unknown) => void;
 }
 
-/**
- * Handles invitations of other founders. The member follows one if it can form a cluster with them.
- */
 export class FounderInvitations {
   readonly #deps: FounderInvitationsDeps;
   #isBusy = false;
@@ -90,10 +86,7 @@ export class FounderInvitations {
     this.#check(founders, self).catch(this.#deps.onFatal);
   }
 
-  /**
-   * Probes the founders itself, because it must not leave its cluster for a list that cannot form
-   * one.
-   */
+  /** Probes the founders first: the member must not leave unless they can form a cluster. */
   async #check(
     founders: readonly string[],
     self: Omit<FormingMember, "peers" | "joining">,
