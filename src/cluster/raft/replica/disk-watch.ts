@@ -28,28 +28,24 @@ export interface DiskWatchDeps {
   readonly logger: Logger;
   readonly view: () => RaftView;
   readonly handOver: (to: MemberId) => void;
-  /**
-   * Called when this member starts to reject log entries. Its watchers must move to another member.
-   */
+  /** Called when this member starts to reject log entries, so that its watchers can move. */
   readonly onFallingBehind: () => void;
 }
 
 type DiskReport = Pick<StateReport, "diskLow" | "diskCritical">;
 
-/** The error may reach a client of another member, so it does not name the directory only. */
+/** The error may reach a client of another member, so naming the directory is not enough. */
 const advice = "'quidditch-admin status' shows where to free disk space";
 
 /**
- * Protects the cluster from full disks. It checks the free space of the data directory and collects
- * the reports of the peers. A leader with a nearly full disk transfers its leadership to a member
- * with enough space. If there is none, or if the members with enough space are not a quorum, it
- * rejects writes. A follower rejects log entries while the others have a quorum without it. Votes,
- * heartbeats and reads continue. Nothing is deleted: space becomes free when a snapshot allows the
- * log to be shortened, or when an administrator frees it.
+ * Protects the cluster from full disks. A leader with a nearly full disk transfers its leadership
+ * to a member with enough space. If there is none, or if the members with enough space are not a
+ * quorum, it rejects writes. A follower rejects log entries while the others have a quorum without
+ * it. Votes, heartbeats and reads continue. Nothing is deleted: space becomes free when a snapshot
+ * allows the log to be shortened, or when an administrator frees it.
  */
 export class DiskWatch {
   readonly #deps: DiskWatchDeps;
-  /** Last report of each peer, and its time. */
   readonly #reports = new Map<MemberId, DiskReport & { readonly atMs: number }>();
   #level: DiskLevel = "room";
   #freeBytes: number | undefined;
@@ -70,12 +66,10 @@ export class DiskWatch {
     return this.#level === "critical";
   }
 
-  /** Undefined before the first check. */
   get freeBytes(): number | undefined {
     return this.#freeBytes;
   }
 
-  /** Number of appends that were dropped because of the disk. */
   get droppedCount(): number {
     return this.#droppedCount;
   }
@@ -109,16 +103,15 @@ export class DiskWatch {
   }
 
   /**
-   * Reacts to a new leader. A member that becomes the leader has the newest state, and immediately
-   * rejects writes that could not be committed. It can transfer leadership only after the other
-   * members have responded.
+   * A member that becomes the leader has the newest state, and immediately rejects writes that
+   * could not be committed. It can transfer leadership only after the other members have responded.
    */
   onLeaderChange(): void {
     if (this.#freeBytes === undefined) return;
     const view = this.#deps.view();
     if (view.role === "leader") this.#drops = false;
     if (view.role === "leader" && hasQuorumWithSpace(this.#disksOf(view))) {
-      // The reason was that this follower rejects log entries, which a leader does not.
+      // Writes were rejected only because this member dropped log entries as a follower.
       this.#refusal = undefined;
       return;
     }
@@ -135,7 +128,6 @@ export class DiskWatch {
     this.#reports.set(member, { diskLow, diskCritical, atMs: this.#deps.clock.monotonicMs() });
   }
 
-  /** Returns true if a message must be dropped because the disk has no space for its entries. */
   drops(message: Message): boolean {
     if (!this.#drops) return false;
     const fills = message.kind === "append" && message.entries.length > 0;
@@ -240,10 +232,7 @@ export class DiskWatch {
 /** "critical" includes "low". */
 type DiskLevel = "room" | "low" | "critical";
 
-/**
- * Returns the new level. A disk leaves the level "low" only well above the mark at which it
- * entered.
- */
+/** Has hysteresis: a disk leaves the level "low" only well above `lowBytes`. */
 export function diskLevel(before: DiskLevel, freeBytes: number, lowBytes: number): DiskLevel {
   assert(lowBytes > 0, "the low mark is positive");
   if (freeBytes < (lowBytes * diskCriticalPercent) / 100) return "critical";
@@ -255,32 +244,27 @@ function enoughSpaceBytes(lowBytes: number): number {
   return Math.ceil((lowBytes * diskEnoughPercent) / 100);
 }
 
-/** The disks of all members, as this member knows them. */
 export interface DisksView {
   readonly self: MemberId;
   readonly level: DiskLevel;
   readonly membership: Pick<Membership, "voters" | "votersOutgoing">;
-  /** Other members that report a nearly full disk. */
   readonly lowPeers: ReadonlySet<MemberId>;
   /** Other members that accept no log entries. */
   readonly criticalPeers: ReadonlySet<MemberId>;
-  /** Other members that report enough space. Lost members are not included. */
+  /** Connected members that report enough space. */
   readonly peersWithSpace: ReadonlySet<MemberId>;
 }
 
-/** Voters with a nearly full disk, in the order of the configuration. */
 function lowVoters(view: DisksView): readonly MemberId[] {
   const { voters, votersOutgoing } = view.membership;
   return [...new Set([...voters, ...votersOutgoing])].filter((voter) => isLow(view, voter));
 }
 
-/** True if the voters with enough space are a quorum, in both halves of a joint configuration. */
 export function hasQuorumWithSpace(view: DisksView): boolean {
   const { voters, votersOutgoing } = view.membership;
   return voteResult(voters, votersOutgoing, (voter) => !isLow(view, voter)) === "won";
 }
 
-/** True if a follower rejects log entries. */
 export function dropsEntries(view: DisksView): boolean {
   if (view.level !== "low") return view.level === "critical";
   // If the connected members with enough space need this one for a quorum, nothing could be
@@ -294,7 +278,6 @@ type LeaderAction =
   | { readonly kind: "handOver"; readonly to: MemberId }
   | { readonly kind: "refuse" };
 
-/** `lastLogIndex` is that of the leader. */
 export function selectLeaderAction(
   view: DisksView,
   progress: readonly ProgressView[],
@@ -334,13 +317,8 @@ function isLow(view: DisksView, member: MemberId): boolean {
 }
 
 export interface WatchedMember {
-  /** Undefined before the member takes part. */
   status():
     { readonly role: string; readonly wal: { readonly oldestQueuedMs: number } } | undefined;
-  /**
-   * If this member is the leader, transfers leadership and waits for the new leader, at most
-   * `waitMs`.
-   */
   handOver(waitMs: number): Promise<void>;
 }
 
@@ -356,7 +334,6 @@ export class WalWatchdog {
     readonly clock: Clock;
     readonly log: Logger;
     readonly electionTimeoutMs: number;
-    /** Data directory, for the error message. */
     readonly dataDir: string;
     readonly onFatal: (error: FatalError) => void;
   };
@@ -413,7 +390,6 @@ export class WalWatchdog {
     onFatal(new FatalError(exitCode.temporary, text, { waitedMs, directory: dataDir }));
   }
 
-  /** Waiting time of the oldest append, without pauses of the process. */
   #waitedMs(): number {
     const nowMs = this.#deps.clock.monotonicMs();
     if (nowMs - this.#lastCheckMs >= syncWatchGapMs) this.#resumedMs = nowMs;

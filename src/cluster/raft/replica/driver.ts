@@ -100,7 +100,7 @@ interface PendingBatch {
 const readysPerIterationMax = 16;
 /** Number of changed records after which the remaining entries wait for the next iteration. */
 const changesPerIterationCount = 100;
-/** Number of uncommitted entries from which new ones are combined. */
+/** With at least this many uncommitted entries, new proposals are batched. */
 const combineEntriesMin = 8;
 /** Maximum time that an entry waits for others, to share messages and disk syncs with them. */
 const combineDelayMs = 1;
@@ -167,7 +167,6 @@ export class Driver {
     return this.#softState;
   }
 
-  /** Current leader, or {@link noMember}. */
   get leader(): MemberId {
     return this.#softState.leader;
   }
@@ -194,7 +193,6 @@ export class Driver {
     this.#commitNotices.close();
   }
 
-  /** Schedules the loop for the next iteration of the event loop. */
   wake(): void {
     if (this.#isScheduled || this.#isStopped) return;
     this.#isScheduled = true;
@@ -216,7 +214,7 @@ export class Driver {
 
   /**
    * Appends an entry to the log of this member, which must be the leader. While many entries are
-   * uncommitted, it is sent together with the next ones, at most 1 ms later.
+   * uncommitted, sending is delayed by up to `combineDelayMs`.
    */
   propose(data: Uint8Array): ProposeResult {
     const { lastLogIndex, commit } = this.#deps.node.standing();
@@ -368,7 +366,7 @@ export class Driver {
     writeTimer.onCommitted(ready.committed.at(-1)?.logIndex ?? 0);
     this.#applyEntries();
     for (const answer of ready.readStates) events.onReadState(answer);
-    // There is time for this until the disk or the other members respond.
+    // Precomputes the next entry's result while waiting for the disk and the other members.
     const next = ready.entries[0];
     if (next !== undefined) machine.prepare(next);
   }
@@ -459,7 +457,6 @@ export class Driver {
     this.#reportMembership();
   }
 
-  /** Applies entries until they have changed enough records for one iteration. */
   #applyEntries(): void {
     if (this.#unapplied.length === 0) return;
     const { events, machine, node, writeTimer } = this.#deps;
@@ -479,7 +476,6 @@ export class Driver {
     this.#reportMembership();
   }
 
-  /** Reports a membership change once it is both durably committed and applied. */
   #reportMembership(): void {
     const logIndex = this.#durableMembershipLogIndex;
     if (logIndex === 0 || logIndex > this.appliedLogIndex) return;
@@ -540,17 +536,12 @@ type WriteStage = "log" | "commit" | "apply";
 
 export type OnWriteStage = (stage: WriteStage, seconds: number) => void;
 
-/** Minimum time between two measured writes. */
 const pauseMs = 20;
 
-/**
- * Measures the duration of writes on this member. It measures one write at a time, with pauses, so
- * that the cost is negligible.
- */
+/** Samples the duration of one write at a time, at least `pauseMs` apart, to keep the cost low. */
 export class WriteTimer {
   readonly #clock: Pick<Clock, "monotonicMs">;
   readonly #onStage: OnWriteStage;
-  /** Undefined if no write is measured. */
   #stage: WriteStage | undefined;
   #mark = 0;
   #logIndex = 0;
@@ -580,7 +571,7 @@ export class WriteTimer {
     if (this.#stage === "commit" && logIndex >= this.#logIndex) this.#end("commit", "apply");
   }
 
-  /** A snapshot may also reach this position. Then the measurement is dropped. */
+  /** Drops the measurement if a snapshot has reached this position first. */
   onApplied(logIndex: number): void {
     if (this.#stage === undefined || logIndex < this.#logIndex) return;
     if (this.#stage === "apply") this.#end("apply", undefined);
@@ -615,14 +606,14 @@ export class CommitNotices {
     this.#send = send;
   }
 
-  /** `member` needs the commit of the entry at this position without delay. */
+  /** Exempts the commit of `logIndex` from the delay, because `member` waits for it. */
   noteAwaited(member: MemberId, logIndex: number): void {
     const { first, last } = this.#awaited.get(member) ?? { first: logIndex, last: logIndex };
     const range = { first: Math.min(first, logIndex), last: Math.max(last, logIndex) };
     this.#awaited.set(member, range);
   }
 
-  /** The leader changed, so that no other member waits for this one. */
+  /** Call this when the leader changes: no member waits for this one any more. */
   forgetAwaited(): void {
     this.#awaited.clear();
   }
@@ -646,13 +637,11 @@ export class CommitNotices {
     return going;
   }
 
-  /** Drops all delayed messages. */
   close(): void {
     this.#timer?.cancel();
     this.#held.clear();
   }
 
-  /** True if the receiver waits for an entry that this append reports as committed. */
   #isAwaited({ to, commit }: AppendMessage): boolean {
     const awaited = this.#awaited.get(to);
     if (awaited === undefined || commit < awaited.first) return false;

@@ -10,9 +10,8 @@
  * 5. {@link Proposals.onApplied} runs on the member with the caller, finds the call by its tag and
  *    returns the result.
  *
- * If the leader changes, the proposal may be lost. It certainly is if the first entry of a newer
- * leader is applied before the proposal. Then it is sent again, so that a change of leader causes a
- * delay instead of an error.
+ * A proposal is lost if the first entry of a newer epoch (Raft term) is applied before it. It is
+ * then sent again, so that a change of leader causes a delay instead of an error.
  */
 import { type CommandResult } from "../../../state/outcome.js";
 import { type Command, earlyProblem } from "../../../state/commands.js";
@@ -47,7 +46,6 @@ import {
 import type { DiskWatch } from "./disk-watch.js";
 import type { Driver } from "./driver.js";
 
-/** Reason for errors of calls while this member has no cluster. */
 export const notInCluster = "this member is not in a cluster yet";
 
 export interface KnownLeader {
@@ -55,7 +53,6 @@ export interface KnownLeader {
   readonly isSelf: boolean;
 }
 
-/** An encoded command on its way to the leader. */
 export interface TaggedProposal {
   /** Epoch of the leader that receives it. */
   readonly epoch: number;
@@ -69,7 +66,7 @@ export type ProposalRoute = Pick<LeaderRoute, "leader" | "tagOf" | "append" | "f
 
 type Rejection = Extract<ForwardResult, { accepted: false }>;
 
-/** Result of sending a proposal once. "unknown" = the leader may have appended it. */
+/** "unknown" means that the leader may have appended the proposal. */
 type SendResult = "accepted" | "unknown" | Rejection;
 
 /**
@@ -87,11 +84,9 @@ interface WaitingCall {
   /** Epoch of the leader that may have appended the proposal, or 0. */
   epoch: number;
   outcome: Outcome | undefined;
-  /** Called once with the outcome. */
   notify: ((outcome: Outcome) => void) | undefined;
 }
 
-/** Rejections after which the proposal is sent again, perhaps to another leader. */
 const transientCodes: ReadonlySet<string> = new Set<ErrorCode>(["not_leader", "no_leader"]);
 
 /** The proposals of this member that wait for their result. */
@@ -101,7 +96,7 @@ export class Proposals {
   readonly #calls = new Map<number, WaitingCall>();
   readonly #leaderListeners = new Set<() => void>();
   #sequence = 0;
-  /** Undefined until this member takes part in a cluster. Proposals wait until then. */
+  /** Proposals wait until {@link open} sets this. */
   #route: ProposalRoute | undefined;
   #isStopped = false;
 
@@ -109,7 +104,6 @@ export class Proposals {
     this.#clock = clock;
   }
 
-  /** Starts to send proposals, because this member takes part in its cluster. */
   open(route: ProposalRoute): void {
     this.#route = route;
     this.onLeaderChange();
@@ -119,7 +113,7 @@ export class Proposals {
     return this.#calls.size;
   }
 
-  /** See `ControlPlane.propose`. `command` is encoded. */
+  /** Implements `ControlPlane.propose` for an encoded command. */
   async propose(command: Uint8Array, options: ProposeOptions): Promise<Proposed> {
     if (this.#calls.size >= waitingProposalsMax) {
       throw new MasterError("overloaded", "too many proposals are waiting; try again later");
@@ -175,7 +169,7 @@ export class Proposals {
     }
   }
 
-  /** Waits for a leader. Returns undefined if the time ended first. */
+  /** Returns undefined on timeout. */
   async #findLeader(options: ProposeOptions, budget: Budget): Promise<KnownLeader | undefined> {
     const known = this.#route?.leader();
     if (options.epoch !== undefined) {
@@ -196,9 +190,7 @@ export class Proposals {
     return isExpired(found) ? undefined : found;
   }
 
-  /**
-   * Sends a proposal once. A leader may hang, so an outcome also ends the wait for its response.
-   */
+  /** Stops waiting for the response once the outcome is known, because the leader may hang. */
   async #send(
     proposal: TaggedProposal,
     { isSelf }: KnownLeader,
@@ -226,8 +218,7 @@ export class Proposals {
   }
 
   /**
-   * Waits for the outcome. If the leader has not confirmed the proposal, waits only for 20 ms, so
-   * that it can be sent again.
+   * Waits only `proposalRetryMs` for an unconfirmed proposal, so that it can be sent again.
    *
    * @throws MasterError `leader_lost` if the outcome cannot be known here in time.
    */
@@ -253,7 +244,6 @@ export class Proposals {
     return outcome;
   }
 
-  /** Error of a call whose time ended before the proposal was sent. */
   #notProposed(): MasterError {
     if (this.#isStopped) {
       return new MasterError("stopping", "this member is stopping; nothing was proposed");
@@ -266,20 +256,20 @@ export class Proposals {
     for (const listener of [...this.#leaderListeners]) listener();
   }
 
-  /** This member has applied a proposal that it had sent. */
   onApplied(tag: ProposalTag, version: number, result: CommandResult): void {
     const call = this.#calls.get(tag.sequence);
     if (call !== undefined) finish(call, { kind: "applied", proposed: { version, result } });
   }
 
-  /** The first entry of a leader was applied. Unapplied proposals of earlier epochs are lost. */
+  /**
+   * Once the first entry of an epoch is applied, unapplied proposals of earlier epochs are lost.
+   */
   onEpochApplied(epoch: number): void {
     for (const call of this.#calls.values()) {
       if (call.epoch !== 0 && call.epoch < epoch) finish(call, { kind: "lost" });
     }
   }
 
-  /** A snapshot was installed. It may contain proposals of this member. */
   onSnapshotInstalled(): void {
     for (const call of this.#calls.values()) {
       if (call.epoch !== 0) finish(call, { kind: "hidden" });
@@ -292,7 +282,6 @@ export class Proposals {
     this.endWaiting();
   }
 
-  /** Ends all waiting calls, because this member applies no more entries for now. */
   endWaiting(): void {
     for (const { budget } of this.#calls.values()) budget.expire();
   }
@@ -308,13 +297,12 @@ function finish(call: WaitingCall, outcome: Outcome): void {
   call.notify?.(outcome);
 }
 
-/** Prepares a call for another attempt. The previous one can never be committed. */
+/** Call this only if the previous attempt can never be committed. */
 function reset(call: WaitingCall): void {
   call.epoch = 0;
   call.outcome = undefined;
 }
 
-/** Ends the call unless the rejected proposal may be sent again, perhaps to another leader. */
 function throwUnlessTransient({ code, message }: Rejection, { epoch }: ProposeOptions): void {
   if (!transientCodes.has(code)) throw new MasterError(code as ErrorCode, message);
   if (epoch !== undefined) throw notLeading(epoch);
@@ -329,7 +317,6 @@ function unknownOutcome(): MasterError {
   return new MasterError("leader_lost", text);
 }
 
-/** Identity of a member for its peers and clients. */
 export interface MemberIdentity {
   readonly memberId: number;
   readonly nodeId: string;
@@ -346,13 +333,10 @@ export interface RouteDeps {
   readonly driver: Driver;
   readonly machine: Machine;
   readonly transport: Pick<Transport, "forward">;
-  /** `refusal` is set while the disks have no space for writes. */
   readonly disk: Pick<DiskWatch, "refusal">;
-  /** Returns a rejection if the members do not support this feature version. */
   readonly refuseUpgrade: (featureVersion: number) => Rejection | undefined;
   readonly time: Pick<ClusterTime, "nowMs" | "aheadMs">;
   readonly logger: Logger;
-  /** Returns 22 characters of base64url. */
   readonly newUuid: () => string;
 }
 
@@ -362,7 +346,6 @@ export class LeaderRoute {
   readonly #deps: RouteDeps;
   /** Adds details that only the leader has to a command before it enters the log. */
   complete: (command: Command) => Command = (command) => command;
-  /** Tags of the current epoch, so that a proposal which is sent again is appended once. */
   #appendedTags = new AppendedTags(rememberedTagsMax);
 
   constructor(identity: MemberIdentity, deps: RouteDeps) {
@@ -432,7 +415,6 @@ export class LeaderRoute {
     return { accepted: true };
   }
 
-  /** Rejects upgrades and commands that some members do not support. */
   #versionProblem(command: Command): Rejection | undefined {
     const { machine, refuseUpgrade } = this.#deps;
     const refused =
@@ -448,7 +430,7 @@ export class LeaderRoute {
     return this.#deps.machine.state.directory.members.map(({ memberId }) => memberId);
   }
 
-  /** The role, leader or term changed. Tags are valid in one epoch only. */
+  /** Forgets the tags, because they are valid in one epoch only. */
   onSoftState({ role, term }: SoftState): void {
     this.#appendedTags = new AppendedTags(rememberedTagsMax);
     if (role === "leader") this.#startEpoch(term);

@@ -1,6 +1,6 @@
 /**
- * {@link ControlPlane} on Raft. It exists before the member has found its cluster. Calls wait until
- * then, within their time limit.
+ * Implements {@link ControlPlane} on Raft. Calls that arrive before the member has found its
+ * cluster wait within their time limit.
  */
 import type { Clock } from "../../../base/clock.js";
 import { MasterError } from "../../../base/errors.js";
@@ -29,10 +29,9 @@ import { notInCluster, Proposals } from "./proposals.js";
 import { Reads } from "./reads.js";
 import type { Replica } from "./replica.js";
 
-/** Reason for errors of calls while a member stops. */
 export const stoppingText = "this member is stopping; use another one";
 
-/** Parts that exist once the member takes part in its cluster. */
+/** Parts that exist once the member has joined its cluster. */
 interface Joined {
   readonly replica: Replica;
   readonly disk: Pick<DiskWatch, "refusal" | "fallsBehind">;
@@ -58,7 +57,7 @@ export class RaftControlPlane implements ControlPlane {
   #lastLeader: LeaderView = unknownLeader;
   #stopping = false;
   #stoppingReason = stoppingText;
-  /** Reason why this member's data is not trusted. Undefined while it is. */
+  /** Set once this member's data is no longer trusted. */
   #distrustReason: string | undefined;
 
   constructor(initial: ClusterState, deps: ControlPlaneDeps) {

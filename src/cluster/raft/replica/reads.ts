@@ -1,7 +1,7 @@
 /**
- * Linearizable reads. All reads that arrive before a round starts share it. A round requests a read
- * index from the leader; its reads continue once this member has applied the log up to that
- * position. If there is no response, the request is repeated with the same ID. The first response
+ * Implements linearizable reads with Raft's read index. Waiting reads share one request to the
+ * leader, called a round. They continue once this member has applied the log up to the returned
+ * index. If there is no response, the request is repeated with the same ID. The first response
  * counts, because every request was sent after the reads had arrived.
  */
 import type { Clock, TimerHandle } from "../../../base/clock.js";
@@ -26,7 +26,7 @@ interface Round {
 }
 
 export interface ReadDriver {
-  /** Requests a read index from the Raft core. Returns false if there is no leader. */
+  /** Returns false if there is no leader. */
   requestReadIndex(requestId: number): boolean;
   readonly appliedLogIndex: number;
   /** Runs the driver's loop, which starts a round. */
@@ -35,12 +35,12 @@ export interface ReadDriver {
 
 export class Reads {
   readonly #clock: Clock;
-  /** Undefined until this member takes part in a cluster. Reads wait until then. */
+  /** Reads wait until {@link open} sets this. */
   #driver: ReadDriver | undefined;
   #nextId = 0;
   readonly #budgets = new Set<Budget>();
   #retryTimer: TimerHandle | undefined;
-  /** Start of the last round, and the timer for the next one. */
+  /** Start of the last round. */
   #startedMs = Number.NEGATIVE_INFINITY;
   #pauseTimer: TimerHandle | undefined;
   #stopped = false;
@@ -55,8 +55,8 @@ export class Reads {
   }
 
   /**
-   * Starts to process reads, because this member takes part in its cluster. `firstId` differs
-   * between processes, so that a late response for an earlier process is not used.
+   * `firstId` must differ between processes, so that a late response for an earlier process is not
+   * used.
    */
   open(driver: ReadDriver, firstId: number): void {
     this.#driver = driver;
@@ -72,14 +72,12 @@ export class Reads {
     this.endWaiting();
   }
 
-  /** Ends all waiting reads, because this member applies no more entries for now. */
   endWaiting(): void {
     for (const budget of [...this.#budgets]) budget.expire();
   }
 
   /**
-   * Waits until the applied state includes all earlier writes. Returns false if the time ended
-   * first.
+   * Waits until the applied state includes all earlier writes. Returns false on timeout.
    *
    * @throws MasterError `overloaded` if too many reads are waiting.
    */
@@ -124,7 +122,6 @@ export class Reads {
     };
   }
 
-  /** Starts a round for all queued reads, if the limits allow one and there is a leader. */
   startRound(): void {
     if (this.#driver === undefined || this.#queued.size === 0) return;
     if (this.#rounds.size >= readRoundsMax) return;
@@ -163,10 +160,7 @@ export class Reads {
     }
   }
 
-  /**
-   * Repeats the requests of rounds without a response: all of them, for example after a change of
-   * leader, or those that are overdue.
-   */
+  /** Repeats the requests of rounds without a response. */
   retry(which: "all" | "overdue"): void {
     const now = this.#clock.monotonicMs();
     for (const [requestId, round] of this.#rounds) {

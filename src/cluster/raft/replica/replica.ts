@@ -1,6 +1,6 @@
 /**
- * The replicated state on this member: its parts, the reaction to events of the driver, and
- * elections after the loss of the leader.
+ * Connects the driver to the rest of this member, tracks the peers, and starts elections when the
+ * leader is lost.
  */
 import type { Clock, TimerHandle } from "../../../base/clock.js";
 import type { Logger } from "../../../base/log.js";
@@ -58,7 +58,7 @@ export interface ReplicaEvents {
   onInstalled(state: MachineState): void;
   onInstallDurable(): void;
   onSnapshotOffered(message: SnapshotMessage): void;
-  /** The members changed, and the log has durably recorded it. */
+  /** Called once the log has durably recorded a membership change. */
   onMembersChanged(directory: Directory): void;
   onFatal(error: unknown): void;
 }
@@ -81,10 +81,8 @@ export interface ReplicaDeps {
   readonly random: Random;
   readonly soon: (callback: () => void) => void;
   readonly logger: Logger;
-  /** Returns 22 characters of base64url. */
   readonly newUuid: () => string;
   readonly tickMs: number;
-  /** Rejects log entries and writes while the disks have no space for them. */
   readonly disk: Pick<DiskWatch, "drops" | "refusal" | "fallsBehind">;
   readonly refuseUpgrade: RouteDeps["refuseUpgrade"];
   readonly onWriteStage: OnWriteStage;
@@ -92,9 +90,8 @@ export interface ReplicaDeps {
 }
 
 /**
- * The replicated state on this member. It owns the driver and handles its events: it delivers each
- * applied entry to watchers and to the waiting proposal, and reports new leaders, snapshots and
- * members. running-member.ts opens the files.
+ * Owns the driver and handles its events: delivers each applied entry to watchers and to the
+ * waiting proposal, and reports new leaders, snapshots and members.
  */
 export class Replica implements DriverEvents {
   readonly identity: MemberIdentity;
@@ -107,8 +104,8 @@ export class Replica implements DriverEvents {
   #lastGrantMs = Number.NEGATIVE_INFINITY;
   readonly #progressListeners = new Set<() => void>();
   readonly #entryListeners = new Set<(entry: Entry) => void>();
-  /** Members that the log has durably recorded, and those applied since then. */
   #settled: SettledDirectory;
+  /** Member lists that are applied but not durably recorded yet. */
   #unsettled: SettledDirectory[] = [];
   #ledSinceMs = 0;
   #lastView:
@@ -149,7 +146,7 @@ export class Replica implements DriverEvents {
     this.#failover = this.#createFailover();
   }
 
-  /** Starts the driver. A single voter starts an election immediately. */
+  /** A single voter starts an election immediately. */
   start(): void {
     this.driver.start();
     const { voters, votersOutgoing } = this.directory.membership;
@@ -184,7 +181,7 @@ export class Replica implements DriverEvents {
     return { memberId, role, term, commitLogIndex, appliedLogIndex, lastLogIndex, stateHash };
   }
 
-  /** Leader of the cluster. If the cluster has moved to Kubernetes, there is none here. */
+  /** Like {@link leader}, but reports no leader if the cluster has moved to Kubernetes. */
   leaderOfCluster(): LeaderView {
     const home = movedTo(this.#deps.machine.state, "raft");
     if (home === undefined) return this.leader();
@@ -192,7 +189,6 @@ export class Replica implements DriverEvents {
     return { ...unknownLeader, epoch, movedTo: home };
   }
 
-  /** Leader of the Raft members. */
   leader(): LeaderView {
     const { leader: memberId, term } = this.driver.softState;
     const known = this.#deps.machine.state.leader;
@@ -247,7 +243,6 @@ export class Replica implements DriverEvents {
     return () => this.#progressListeners.delete(listener);
   }
 
-  /** Returns a function that removes the listener. */
   onEntry(listener: (entry: Entry) => void): () => void {
     this.#entryListeners.add(listener);
     return () => this.#entryListeners.delete(listener);
@@ -427,8 +422,8 @@ interface FailoverHost {
 /**
  * Starts an election soon after the connection to the leader was lost, instead of after a whole
  * election timeout. The delay differs between members. If the leader is still alive, the other
- * members reject the pre-vote, and its next heartbeat ends the attempt. A split vote is repeated a
- * few times.
+ * members reject the pre-vote, and its next heartbeat ends the attempt. After a split vote, it
+ * retries a few times.
  */
 export class Failover {
   readonly #host: FailoverHost;
@@ -443,9 +438,9 @@ export class Failover {
   }
 
   /**
-   * The connection to the leader was lost, or a new cluster has no leader yet. `rank` is the number of members that start before this
-   * one. Members that start at the same time split the vote, and the repetition takes longest. A
-   * random delay alone does not separate two members often enough.
+   * Schedules an election, also the first one of a new cluster. `rank` is the number of members
+   * that campaign before this one. A random delay alone would too often let two members split the
+   * vote, and the retry is slow.
    */
   onLeaderLost(rank: number): void {
     this.#host.forgetLeader();
@@ -494,7 +489,6 @@ class Roster {
     this.#deps = deps;
   }
 
-  /** Members to communicate with, and removed ones. */
   peers(): PeerSet {
     const { members, removed } = this.#directory;
     const addresses = members.map(({ memberId, nodeId, address }) => ({
@@ -524,10 +518,6 @@ class Roster {
     this.#lost.add(member);
   }
 
-  /**
-   * True if the last message of a member is at most `withinMs` old, and its connection was not lost
-   * since.
-   */
   isReachable(member: MemberId, withinMs: number): boolean {
     const lastMessageMs = this.#heardMs.get(member);
     if (lastMessageMs === undefined || this.#lost.has(member)) return false;
@@ -547,7 +537,6 @@ class Roster {
     return this.#reports.get(member);
   }
 
-  /** Node ID of a member, or empty. */
   nodeIdOf(member: MemberId): string {
     if (member === noMember) return "";
     return recordOf(this.#directory, member)?.nodeId ?? "";
@@ -557,9 +546,6 @@ class Roster {
     return recordOf(this.#directory, member)?.address;
   }
 
-  /**
-   * Number of voters that start their candidacy before this member when the leader `lost` is gone.
-   */
   candidacyRank(lost: MemberId): number {
     const { voters, votersOutgoing } = this.#directory.membership;
     const others = new Set([...voters, ...votersOutgoing]);
