@@ -27,11 +27,8 @@ export interface PersistenceDeps {
   readonly clock: Clock;
   readonly log: Logger;
   readonly machine: Pick<Machine, "state" | "onItems">;
-  /**
-   * A durable snapshot covers the log up to `compactTo`, so that the core can drop these entries.
-   */
+  /** Called once a durable snapshot allows the core to drop the entries up to `compactTo`. */
   readonly onCompacted: (snapshot: SnapshotMeta, compactTo: number) => void;
-  /** The store or the snapshots cannot be written. */
   readonly onError: (error: unknown) => void;
 }
 
@@ -41,10 +38,9 @@ interface SnapshotSize {
 }
 
 /**
- * A snapshot is due after enough log entries. It is written in the background: the state is
- * immutable, so new entries can be applied meanwhile. The state store follows with a short delay.
- * The log can be shortened even if the store is older than the snapshot, because a restart then
- * uses the snapshot.
+ * After enough log entries, a snapshot is written in the background: the state is immutable, so new
+ * entries can be applied meanwhile. The state store follows with a short delay. The log can be
+ * shortened even if the store is older than the snapshot, because a restart then uses the snapshot.
  */
 export class Persistence {
   readonly #deps: PersistenceDeps;
@@ -53,17 +49,13 @@ export class Persistence {
   #bytesSince = 0;
   #lastSnapshot: SnapshotSize;
   #isLastDamaged = false;
-  /**
-   * Time before which no snapshot is started, after one that did not fit on the disk. Infinity once
-   * this is closed.
-   */
+  /** Earliest time for the next snapshot: delayed after a full disk, infinite after `close`. */
   #nextTryMs = Number.NEGATIVE_INFINITY;
   #taking: Promise<void> | undefined;
   #installed: { readonly state: MachineState; readonly mark: AppliedMark } | undefined;
 
   /**
-   * `applied` are the log entries that were applied before this start. Entries after the last
-   * snapshot count towards the next one.
+   * Entries that were `applied` between the last snapshot and this start count towards the next.
    */
   constructor(deps: PersistenceDeps, lastSnapshot: SnapshotSize, applied: readonly Entry[]) {
     this.#deps = deps;
@@ -98,8 +90,7 @@ export class Persistence {
   }
 
   /**
-   * Returns the file of a snapshot for a peer, or undefined if it does not exist. A damaged
-   * snapshot is replaced instead of sent, because the peer would reject it every time.
+   * A damaged snapshot is replaced instead of sent, because the peer would reject it every time.
    */
   openForPeer(id: SnapshotId): AsyncIterable<Uint8Array> | undefined {
     return openSnapshotFile(this.#deps.snapshots, id, (thrown) => {
@@ -189,10 +180,7 @@ export class Persistence {
     this.#deps.onCompacted({ logIndex, term, membership }, compactTo);
   }
 
-  /**
-   * Returns the size, or undefined if the disk is full, which may be temporary. The log keeps
-   * growing until then.
-   */
+  /** Returns the size, or undefined if the disk is full, which may be temporary. */
   async #write(state: MachineState): Promise<number | undefined> {
     const { snapshots, clusterUuid, log, clock } = this.#deps;
     const { logIndex, term } = state;
@@ -255,13 +243,9 @@ export class StoreWriter {
   #deletes = new Set<string>();
   #dirty = false;
   #timer: TimerHandle | undefined;
-  /** Settles when all queued writes have finished. */
   #writing: Promise<void> = Promise.resolve();
   #paused = false;
-  /**
-   * Number of calls of {@link suspend}. {@link replaceAll} resumes writing only if it is the last
-   * of them.
-   */
+  /** Lets {@link replaceAll} detect a later {@link suspend}, after which it must not resume. */
   #suspensionsCount = 0;
   #closed = false;
 
@@ -280,7 +264,6 @@ export class StoreWriter {
     this.#onError = deps.onError;
   }
 
-  /** Changed items must arrive before the applied position is read. */
   onItems(items: ItemDelta): void {
     for (const [key, value] of items.puts) {
       this.#puts.set(key, value);

@@ -44,7 +44,7 @@ import { readingYoungMegabytesMax } from "../../limits.js";
 export interface SavedStates {
   /** State of the state store, if it is intact. */
   readonly stored: MachineState | undefined;
-  /** Newest valid snapshot. It includes the state if the state store is older. */
+  /** Newest valid snapshot, with its decoded state only if the state store is older. */
   readonly snapshot: (SavedSnapshot & Partial<RestoredSnapshot>) | undefined;
   /** Reason why nothing newer is usable, for the error message. */
   readonly lacking: string;
@@ -75,7 +75,7 @@ export class Stores {
     return this.#newest;
   }
 
-  /** Reads and verifies everything. Logs damage instead of throwing it. */
+  /** Logs damaged data instead of throwing. */
   async load(): Promise<SavedStates> {
     const doubts: string[] = [];
     const stored = await this.#loadStore(doubts);

@@ -1,7 +1,7 @@
 /**
- * Snapshots of the state: writing them, reading them back, and exchanging them with peers. The body
- * holds each item of the state as a line of JSON. A snapshot is used only after its content matches
- * the recorded hash.
+ * Writes and reads snapshots of the state, and exchanges them with peers. The body holds each item
+ * of the state as a line of JSON. A snapshot is used only after its content matches the recorded
+ * hash.
  */
 import { exitCode, FatalError, MasterError } from "../../../base/errors.js";
 import type { ClusterState } from "../../../state/model.js";
@@ -202,9 +202,8 @@ interface ReceiverDeps extends SnapshotReader {
 }
 
 /**
- * Receives the snapshots that a leader offers: downloads and verifies one, makes it durable and
- * passes it to the Raft core. It handles one at a time. The leader repeats its offer after a
- * failure.
+ * Downloads the snapshots that a leader offers, one at a time, and passes them to the Raft core.
+ * The leader repeats its offer after a failure.
  */
 export class SnapshotReceiver {
   readonly #deps: ReceiverDeps;
