@@ -16,13 +16,13 @@ import type { MachineState } from "../machine/machine.js";
 export interface SnapshotPolicy {
   readonly entriesCount: number;
   readonly logBytes: number;
-  /** Entries kept in memory before a snapshot. Absent = {@link compactionTrailingEntries}. */
+  /** Entries before a snapshot that stay in memory (default: `compactionTrailingEntries`). */
   readonly trailingEntries?: number;
 }
 
 /**
- * Settings of a member. Addresses are host:port. `diskLowBytes` and `snapshot` may change while the
- * member runs, so they are read at each use.
+ * Addresses are host:port. `diskLowBytes` and `snapshot` may change while the member runs, so they
+ * are read at each use.
  */
 export interface MemberOptions {
   readonly nodeId: string;
@@ -47,7 +47,7 @@ export interface MemberOptions {
   readonly diskLowBytes: number;
   readonly zone?: string | undefined;
   readonly release?: string;
-  /** Newest feature version that this member reports. Absent = the one of this release. */
+  /** Overrides the newest feature version that this member reports. */
   readonly featureVersion?: number;
 }
 
@@ -56,6 +56,7 @@ export interface OpenDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
+  /** Runs the callback in the next iteration of the event loop. */
   readonly soon: (callback: () => void) => void;
   /** Returns a random positive safe integer. */
   readonly newId: () => number;
@@ -67,11 +68,10 @@ export interface OpenDeps {
   /** Stops routing requests to this member; {@link onFatal} follows. */
   readonly onQuarantine?: () => void;
   /**
-   * Other masters invite this member to form a cluster with them: close it and open it again with
-   * these peers. If absent, it stays in its cluster of one.
+   * Called if other masters invite this member to form a cluster. The callback must reopen the
+   * member with these peers. If absent, the member stays in its cluster of one.
    */
   readonly onCalled?: (founders: readonly string[]) => void;
-  /** Receives the duration of one stage of a write. */
   readonly onWriteStage?: (stage: "log" | "commit" | "apply", seconds: number) => void;
   /**
    * Follows a cluster on the Kubernetes API and takes it over when it moves. If absent, the member
@@ -83,25 +83,25 @@ export interface OpenDeps {
   ) => Promise<TakenOver>;
   /**
    * Compares the state from which a cluster restarts with the copies on the data nodes. Returns the
-   * corrected state and the epoch, which is higher if the data nodes have obeyed a leader that this
-   * state does not know. If absent, the state is used unchanged.
+   * corrected state and the epoch, which is higher if the data nodes have followed a leader that
+   * this state does not know. If absent, the state is used unchanged.
    */
   readonly compareWithDataNodes?: (
     cluster: ClusterState,
     leader: { readonly clusterUuid: string; readonly epoch: number },
     waiting: Waiting,
   ) => Promise<{ readonly cluster: ClusterState; readonly epoch: number }>;
-  /** Resolves a host name. If absent, the transport resolves names. */
+  /** If absent, the transport resolves names. */
   readonly resolveHost?: (name: string) => Promise<readonly string[]>;
-  /** Absent = the log on the local disk. */
+  /** Defaults to the log on the local disk. */
   readonly openWal?: (options: WalOptions) => Promise<OpenedWal>;
-  /** Absent = LevelDB. */
+  /** Defaults to LevelDB. */
   readonly openKeyValue?: OpenKeyValue;
-  /** Absent = a lock in its own LevelDB directory. */
+  /** Defaults to a lock in a separate LevelDB directory. */
   readonly acquireLock?: (lockDirectory: string) => Promise<ProcessLock>;
-  /** Security of the connections between members. Absent = plain text. */
+  /** If absent, connections between members use plain text. */
   readonly security?: GrpcTransportDeps["security"];
-  /** Absent = gRPC. */
+  /** Defaults to gRPC. */
   readonly createTransport?: (options: GrpcTransportOptions, handlers: PeerHandlers) => Transport;
 }
 
@@ -125,7 +125,7 @@ export interface TakenOver {
   readonly sinceMs: number;
 }
 
-/** Reading these fields is fast. */
+/** The part of {@link MemberStatus} that is fast to read. */
 export interface MemberStanding {
   readonly memberId: number;
   readonly role: string;

@@ -1,8 +1,6 @@
 /**
- * A member of a Raft cluster, from its data directory to the end of the process. It opens its parts
- * in this order and closes them in reverse: lock, identity, listener, cluster, log, snapshots,
- * state store, Raft core, driver. The control plane accepts calls from the start; they wait until
- * the member has found its cluster.
+ * Manages the life cycle of a Raft member. It opens its parts in this order and closes them in
+ * reverse: lock, identity, listener, cluster, log, snapshots, state store, Raft core, driver.
  */
 import { StateBackups } from "../backup/state-backups.js";
 import { initialState } from "../../state/model.js";
@@ -182,7 +180,7 @@ export class RaftMember implements ClusterMember {
   }
 
   /**
-   * Finds the cluster, restores the applied state and takes part once `listening` has resolved. A
+   * Finds the cluster, restores the applied state and starts Raft once `listening` has resolved. A
    * member with damaged data first waits for the leader of its cluster, then joins with a new
    * identity.
    *
@@ -202,7 +200,6 @@ export class RaftMember implements ClusterMember {
     }
   }
 
-  /** Replaces the identity and moves all data aside. */
   async #heal(suspicion: Suspicion): Promise<void> {
     this.#opened = { ...this.#opened, suspicion };
     await this.#transport.close();
@@ -522,10 +519,7 @@ export class RaftMember implements ClusterMember {
     };
   }
 
-  /**
-   * True if this member has founded a cluster alone, without configured peers, and nothing was
-   * stored in it.
-   */
+  /** True if this member would leave its empty cluster of one when invited. */
   get #givesWay(): boolean {
     const state = this.#running?.machine.state;
     if (this.#options.peers.length > 0 || state === undefined) return false;

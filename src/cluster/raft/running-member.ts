@@ -1,6 +1,6 @@
 /**
  * Opens the files of a member whose cluster is known, restores its state, and connects the Raft
- * core and driver with the parts around them. raft-member.ts decides when.
+ * core and driver with the parts around them.
  */
 import { defaultRaftConfig } from "../../raft/limits.js";
 import { RaftNode } from "../../raft/node.js";
@@ -77,7 +77,6 @@ export interface RunningParts {
   readonly isCopy: boolean;
   readonly onLeaderChange: () => void;
   readonly onSuspicion: (suspicion: Suspicion) => void;
-  /** The members changed, and the log has durably recorded it. */
   readonly onMembersChanged: (directory: Directory) => void;
 }
 
@@ -90,7 +89,7 @@ interface Part {
   close(): void;
 }
 
-/** Parts in the order in which they start. They are closed in reverse. */
+/** Parts in start order, to be closed in reverse. */
 export function partsOf({
   replica,
   selfCheck,
@@ -137,7 +136,7 @@ export function statusOf(
   };
 }
 
-/** Closes all files. No part may run any more. */
+/** All parts must be stopped first. */
 export async function closeFiles({ persistence, wal, stores }: RunningMember): Promise<void> {
   for (const one of [persistence, wal, stores]) await one.close();
 }

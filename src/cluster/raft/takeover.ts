@@ -41,8 +41,7 @@ export interface TakenCluster {
 }
 
 /**
- * Waits for a cluster that moves to this member. Resolves when this member can lead it as the only
- * voter.
+ * Resolves when the cluster has moved and this member can lead it as the only voter.
  *
  * @throws FatalError 79 if another member took it over.
  * @throws MasterError `stopping`.
@@ -78,8 +77,8 @@ export async function takeOverCluster(
 }
 
 /**
- * Reads the cluster of this member from its data directory. Undefined if there is none. If there is
- * one, --from-kubernetes has no effect, like --join, so that it can stay in the configuration.
+ * Reads the cluster record of the data directory, if any. With a record, --from-kubernetes has no
+ * effect, like --join, so that it can stay in the configuration.
  *
  * @throws FatalError 79 if this member may have taken over a cluster, but is started without
  *   --from-kubernetes.
