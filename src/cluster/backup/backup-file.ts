@@ -1,4 +1,4 @@
-/** The files of backups in a folder: writing one, naming it, and deleting old ones. */
+/** Writes, names and prunes the backup files in a folder. */
 import { join } from "node:path";
 
 import { type Disk, type FileId, systemCode } from "../../storage/disk.js";
@@ -120,7 +120,7 @@ export function backupName(of: {
   return `${cluster}-${time}-v${String(of.version)}.backup`;
 }
 
-/** Returns an unused path. Two clusters may have the same name. */
+/** Adds a number if the path exists, because two clusters may have the same name. */
 export function freePlace(disk: Disk, folder: string, name: string): string {
   let path = join(folder, name);
   for (let next = 2; disk.stat(path) !== undefined; next += 1) {
@@ -137,9 +137,9 @@ interface Removals {
 }
 
 /**
- * Deletes the oldest backups of a cluster, except for `keepCount`. Only files whose content belongs
- * to this cluster count. Other masters may use the same folder, so missing files are no error.
- * Failures are only reported, because the new backup is already complete.
+ * Deletes the oldest backups of a cluster, keeping the newest `keepCount`. Only files whose content
+ * belongs to this cluster count. Other masters may use the same folder, so missing files are no
+ * error. Failures are only reported, because the new backup is already complete.
  */
 export async function removeOldBackups(
   disk: Disk,
@@ -196,10 +196,7 @@ const reasons: Readonly<Record<string, readonly [exit: ExitCode, text: string]>>
   EISDIR: [exitCode.bug, "it is a directory: add a file name"],
 };
 
-/**
- * Converts an error of the operating system to a message with a remedy. Returns other errors
- * unchanged.
- */
+/** Adds a remedy to errors of the operating system, and returns other errors unchanged. */
 export function writeError(path: string, thrown: unknown): unknown {
   const code = systemCode(thrown);
   if (thrown instanceof FatalError || code === "") return thrown;

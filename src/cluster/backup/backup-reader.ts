@@ -21,8 +21,8 @@ export interface BackupHead {
 export interface BackupReading {
   readonly head: BackupHead;
   /**
-   * All records of the state. Throws MasterError `corrupt` on damage. The content is verified only
-   * at the end, so use the records after the last page.
+   * Throws MasterError `corrupt` on damage. The hash is verified at the end, so do not use any
+   * record before the last page has been read.
    */
   readonly pages: AsyncGenerator<readonly Item[], undefined>;
 }

@@ -1,8 +1,9 @@
 /**
- * Writes a verified backup into an empty data directory, in the form that a replaced identity
- * leaves. The next start of the member restarts the cluster from it (raft/recovery/revival.ts). The
- * identity is written first, so that a start after an interruption fails instead of treating the
- * directory as empty. A test copy has another UUID, no other masters and no data nodes.
+ * Writes a verified backup into an empty data directory, as if it were the set-aside data of a
+ * previous identity. The next start of the member restarts the cluster from it
+ * (raft/recovery/revival.ts). The identity is written first, so that a start after an interruption
+ * fails instead of treating the directory as empty. A test copy has another UUID, no other masters
+ * and no data nodes.
  */
 import { newShard } from "../../state/shard-copies.js";
 import { join } from "node:path";
@@ -95,7 +96,7 @@ async function copyFile(disk: Disk, file: string, writer: SnapshotWriter): Promi
 
 /**
  * Returns the same indices and settings with another UUID and without data nodes, so that the copy
- * sends no orders.
+ * never contacts the real ones.
  */
 async function copyOf(
   { disk, file, nowMs }: { disk: Disk; readonly file: string; readonly nowMs: number },

@@ -1,7 +1,7 @@
 /**
  * Creates backups of the state that this member has applied. A backup is a snapshot file
  * (storage/snapshot/format.ts), which is encoded while it is sent. The state is immutable, so a
- * backup has one version while the cluster continues.
+ * backup is consistent while writes continue.
  */
 import { SnapshotEncoder } from "../../storage/snapshot/format.js";
 import { assertDefined } from "../../base/assert.js";
@@ -22,7 +22,6 @@ import { addFacts, type BackupMaster } from "./backup-reader.js";
 export interface BackupSources {
   readonly controlPlane: Pick<ControlPlane, "read" | "nowMs">;
   readonly admin: Pick<MemberAdmin, "members" | "known">;
-  /** The applied state, or undefined before this member takes part. */
   readonly state: () => MachineState | undefined;
 }
 
