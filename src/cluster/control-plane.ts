@@ -11,8 +11,8 @@ import type { ClusterState, Home } from "../state/model.js";
 
 export interface CallOptions {
   /**
-   * Deadline on the monotonic clock of this process. Every part that serves the call uses this
-   * value. Undefined = no limit except `signal`.
+   * Deadline of the whole call, on the monotonic clock of this process. If undefined, only `signal`
+   * limits the call.
    */
   readonly deadlineMs: number | undefined;
   /** Ends the call when its caller disconnects. */
@@ -20,7 +20,7 @@ export interface CallOptions {
 }
 
 export interface ProposeOptions extends CallOptions {
-  /** Requester for the log: the address of a caller, or "controller". */
+  /** Requester to record in the log: the address of a caller, or "controller". */
   readonly origin: string;
   /**
    * If set, the proposal succeeds only on this member and only while it leads in this epoch;
@@ -85,7 +85,7 @@ export type Consistency = "linearizable" | "local";
 
 /** Events for a watcher, in log order. */
 export interface WatchSink {
-  /** The next version. The first one follows `fromVersion`. */
+  /** The first delta follows `fromVersion`. */
   onDelta(delta: StateDelta): void;
   /**
    * Replaces all earlier events. Sent if the history is too short or a snapshot has replaced the
@@ -116,8 +116,6 @@ export interface ControlPlane {
    */
   propose(command: Command, options: ProposeOptions): Promise<Proposed>;
   /**
-   * Reads the state.
-   *
    * @throws MasterError `no_leader`, `deadline`, `stopping`; `falling_behind` if this member cannot
    *   receive new versions and another one must be used; `wrong_state` if the cluster has moved
    *   away.
@@ -139,16 +137,13 @@ export interface ControlPlane {
    * or compared with it.
    */
   nowMs(): number;
-  /**
-   * Passes each command through `complete` before it enters the log, while this member leads.
-   * Absent if the control plane does not support this.
-   */
+  /** Passes each command through `complete` before it enters the log, while this member leads. */
   completeCommands?(complete: (command: Command) => Command): Subscription;
   leader(): LeaderView;
   onLeaderChange(listener: (leader: LeaderView) => void): Subscription;
   /**
    * Confirms with a quorum that this member still leads in `epoch`. Returns false if it does not,
-   * or if no quorum responds in time. Call this before an order that cannot be reverted.
+   * or if no quorum responds in time. Call this before an action that cannot be reverted.
    */
   confirmLeadership(epoch: number, options: CallOptions): Promise<boolean>;
 }

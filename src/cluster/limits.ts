@@ -32,7 +32,7 @@ export const compactionTrailingEntries = 2000;
 /** Maximum number of pages that the thread which reads a large store may be ahead. */
 export const pagesAheadCountMax = 8;
 /**
- * Heap for new objects of that thread. Its texts live until the main thread has received their
+ * Young generation size of that thread. Its strings live until the main thread has received their
  * page. With a smaller heap, each garbage collection would copy them again.
  */
 export const readingYoungMegabytesMax = 32;
@@ -42,17 +42,16 @@ export const snapshotRetryMs: number = 60_000;
 export const failoverTurnMs: number = 25;
 /** All members after this many others start their candidacy at the same time. */
 export const failoverTurnsMax = 4;
-/** Random part of that delay. */
+/** Maximum random time added to the delay of a candidacy. */
 export const failoverJitterMs: number = 10;
-/** Random part of the delay before a split vote is repeated. */
+/** Maximum random time added to `failoverRetryMs`. */
 export const failoverSpreadMs = 50;
-/** Delay before a split vote is repeated after a lost connection. */
+/** Delay before the next candidacy after a split vote. */
 export const failoverRetryMs = 150;
 /**
  * Maximum number of candidacies after a lost connection. Then the normal election timeout applies.
  */
 export const failoverAttemptsMax = 4;
-/** Interval at which a founder checks whether all others are connected. */
 export const foundersCheckIntervalMs = 50;
 export const formationProbeIntervalMs = 250;
 export const formationReminderMs = 30_000;
@@ -66,7 +65,6 @@ export const foundingPatienceMs: number = 1000;
 export const clusterProbeFreshMs = 5000;
 /** Maximum time that a stopping leader waits for its successor. */
 export const handOverWaitMs = 700;
-/** Interval at which a leader that steps down checks whether it still leads. */
 export const stepDownCheckMs = 20;
 /** A log sync that takes longer causes a warning. */
 export const syncSlowMs: number = 1000;
@@ -82,7 +80,6 @@ export const bootPeersMax = 64;
  * detect an older copy.
  */
 export const bootNoncesMax = 64;
-/** Interval at which a member checks itself and reports to its peers. */
 export const selfCheckIntervalMs = 1000;
 /**
  * Number of self-checks after which the state hash of a position is dropped. The leader selects a
@@ -94,7 +91,6 @@ export const comparedChecksCount = 20;
 export const comparedPositionsCount: number = 16_384;
 /** Number of changed records that stay in memory for these hashes. The oldest are dropped first. */
 export const comparedChangesMax = 131_072;
-/** Number of reports kept per peer. */
 export const rememberedReportsCount = 8;
 /**
  * Number of consecutive self-checks with different states, but no majority, before an error is
@@ -113,9 +109,7 @@ export const successorLagEntriesMax = 1000;
  * Number of past log positions that a leader remembers, to report the lag of members in seconds.
  */
 export const lagSamplesCount = 600;
-/** Interval between probes while a member with damaged data waits for a leader. */
 export const healingProbeIntervalMs = 1000;
-/** Interval between log messages while a member with damaged data waits. */
 export const healingReminderMs = 10_000;
 /** Time without a response of other members before one member restarts the cluster alone. */
 export const revivalPatienceMs = 10_000;
@@ -131,19 +125,17 @@ export const clusterMembersMax = 9;
 export const promoteLagEntriesMax: number = 1000;
 /** Number of checks for which a learner must keep up before it becomes a voter. */
 export const steadyChecksMin: number = 5;
-/** Maximum of that number for a member that often stops keeping up. */
+/** Upper limit to which interruptions raise `steadyChecksMin`. */
 export const steadyChecksMax: number = 600;
 export const memberCheckIntervalMs: number = 1000;
 /** Automatic changes never leave fewer voters. */
 export const automaticVotersMin = 3;
-/** Time limit for the response of a member that is being added. */
 export const newcomerProbeTimeoutMs = 2000;
 /** Interval between probes of known addresses without a connection. */
 export const memberSearchIntervalMs: number = 500;
 export const memberProbeTimeoutMs = 1000;
 /** Time after which the last known addresses are used if the name server does not respond. */
 export const nameLookupPatienceMs = 1000;
-/** Interval at which a leader compares the addresses of members with the log. */
 export const addressCheckIntervalMs = 1000;
 /** Time limit of an operation on members if the caller sets none. */
 export const administerBudgetMs: number = 30_000;
@@ -157,9 +149,7 @@ export const successorWaitMs = 3000;
 export const historyVersionsMax = 20_000;
 /** Estimated size of the history kept for watchers that resume. */
 export const historyBytesMax: number = 64 * 1024 * 1024;
-/**
- * Number of changed records after which they are hashed and stored. This takes a few milliseconds.
- */
+/** Number of changed records that are hashed and stored together, in a few milliseconds. */
 export const unfoldedChangesMax = 500;
 /** Number of stored items that are decoded before other work continues. */
 export const collectedItemsPerIterationCount = 500;
@@ -170,9 +160,8 @@ export const paceAheadPercent = 96;
 /** Maximum size of an entry whose result is computed before the commit. */
 export const preparedBytesMax: number = 64 * 1024;
 
-/** Number of bytes after which the file is synced, so that the last sync is short. */
+/** A backup file is synced after this many bytes, so that the last sync is short. */
 export const backupSyncEveryBytes: number = 8 * 1024 * 1024;
-/** Size of the buffer for copying a file. */
 export const copiedBytesMax: number = 1024 * 1024;
 
 assert(failoverJitterMs < failoverTurnMs, "the random part does not reorder members");

@@ -7,21 +7,21 @@ import type { CallOptions, ControlPlane } from "./control-plane.js";
 
 export type Suffrage = "voter" | "learner";
 
-/** Lowest ID of a kept place. IDs of members are random and lower. */
+/** Lowest ID of a placeholder (see {@link isKeptPlace}). Real members have lower, random IDs. */
 export const keptPlaceIdMin: number = 2 ** 48;
 
-/** Prefix of `waitsBecause` while a master has no cluster. The reason follows. */
+/** Prefix of `waitsBecause` while a master has no cluster. */
 export const noClusterYetPrefix = "this member is in no cluster yet: ";
 
 /**
- * True for the place that a restored backup keeps for a former member. A process with its name and
- * an empty disk takes it.
+ * True for the placeholder that a restored cluster keeps for a former member. A process with the
+ * same name and an empty disk replaces it.
  */
 export function isKeptPlace(memberId: number): boolean {
   return memberId >= keptPlaceIdMin;
 }
 
-/** Reason for a replacement: the member starts with an empty disk, under its old name and address. */
+/** Reason for replacing a member that starts with an empty disk under its old name and address. */
 export const emptyDiskReason = "empty-disk";
 
 export interface MemberView {
@@ -42,9 +42,8 @@ export interface MemberView {
    * gets its vote back after it has caught up.
    */
   readonly spare?: boolean;
-  /** Configured zone. Absent if there is none. */
   readonly zone?: string | undefined;
-  /** Log positions from the last report of the member, or 0. */
+  /** The term and the log positions come from the member's last report, or are 0. */
   readonly term: number;
   readonly lastLogIndex: number;
   readonly commitLogIndex: number;
@@ -84,7 +83,6 @@ export interface MembersView {
   readonly home?: Home;
 }
 
-/** Members are named by ID. */
 export type MemberOperation =
   | {
       readonly kind: "add";
@@ -95,13 +93,12 @@ export type MemberOperation =
   | { readonly kind: "promote"; readonly memberId: number }
   | { readonly kind: "remove"; readonly memberId: number }
   | { readonly kind: "replace"; readonly memberId: number; readonly peerAddress: string }
-  /** Changes the address at which other members reach this one. */
   | { readonly kind: "update"; readonly memberId: number; readonly peerAddress: string }
   /** Makes this member the leader. 0 selects the voter with the longest log. */
   | { readonly kind: "transfer"; readonly memberId: number };
 
 export interface AdministerOptions extends CallOptions {
-  /** Requester for the log, usually the address of the caller. */
+  /** Requester to record in the log, usually the address of the caller. */
   readonly origin?: string;
 }
 
@@ -195,7 +192,6 @@ export interface MoveView {
   readonly home: Home;
   /** True once the cluster has a leader in its new store. */
   readonly isDone: boolean;
-  /** Current step, for people. */
   readonly text: string;
 }
 
@@ -228,7 +224,7 @@ export interface RunningBackup {
   readonly takenAtMs: number;
   /** Approximate number of records. */
   readonly itemsCount: number;
-  /** The file, from its first byte to its last. Each piece is encoded on demand, in about 2 ms. */
+  /** Pieces of the file, each encoded on demand in about 2 ms. */
   readonly pieces: Iterable<BackupPiece>;
 }
 
@@ -261,7 +257,7 @@ export interface ClusterMember {
   /** Opens the Raft port, if there is one. */
   listen(): Promise<void>;
   /**
-   * Finds the cluster, restores the applied state and starts to take part.
+   * Finds the cluster, restores the applied state and starts to serve.
    *
    * @throws FatalError with the exit code for wrong configuration or data.
    */
@@ -289,7 +285,6 @@ export interface CareFigures {
   /** Free space of the data directory, or undefined if unknown. */
   readonly diskFreeBytes: number | undefined;
   readonly diskLow: boolean;
-  /** True if the disk is so full that the member writes no log entries at all. */
   readonly diskCritical: boolean;
   /**
    * True if the member cannot apply new entries because its disk is full. It serves only local
@@ -302,6 +297,7 @@ export interface CareFigures {
   readonly lags: readonly MemberLag[];
 }
 
+/** Outcomes of writes to the log in the Kubernetes API. */
 export interface WriteFigures {
   readonly writtenCount: number;
   /** Another master had already written the position. */
