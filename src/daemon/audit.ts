@@ -18,7 +18,7 @@ export function openAudit(
     { ...options, path, nodeId, release },
     { clock: systemClock, log: log.child({ component: "audit" }) },
   );
-  // Programs that rotate logs send this signal.
+  // Log rotation tools send the reload signal.
   listenForReload(() => {
     audit.reopen();
   });

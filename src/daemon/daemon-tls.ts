@@ -26,7 +26,7 @@ type TlsConfig = Pick<MasterConfig, "tls" | "clusterName" | "nodeId">;
 export class DaemonTls {
   readonly #config: TlsConfig;
   readonly #deps: FilesDeps;
-  /** By their paths. Ports with the same files share them. */
+  /** Keyed by path, so that ports with the same files share an entry. */
   readonly #files = new Map<string, CertificateFiles>();
   readonly #filesOf = new Map<Listener, CertificateFiles>();
   /** Accepts connections from other masters. */
@@ -69,9 +69,8 @@ export class DaemonTls {
   }
 
   /**
-   * Security of connections to a data node. Its certificate must contain the name. Undefined for
-   * plain text: the node registered without a name, or this gRPC port has no TLS. A node with TLS
-   * then does not respond.
+   * The certificate of the data node must contain `name`. Undefined for plain text: the node
+   * registered without a name, or this gRPC port has no TLS. A node with TLS then does not respond.
    */
   toNode(name: string | undefined): OutgoingSecurity | undefined {
     const files = this.#filesOf.get("grpc");
@@ -82,10 +81,7 @@ export class DaemonTls {
     return new Dialer(options, () => files.material);
   }
 
-  /**
-   * True if the master at this address has no TLS yet. While TLS is being enabled, masters can
-   * still use plain text.
-   */
+  /** True if the master at this address still uses plain text, as allowed during a TLS rollout. */
   isUnsecuredMember(address: string): boolean {
     return this.#members?.hasPlainFrom(address) === true;
   }
@@ -190,13 +186,12 @@ export class DaemonTls {
   }
 }
 
-/** Checks the certificate files in the same way as the start of a master. */
-
 export interface FileFindings {
   readonly mistakes: readonly string[];
   readonly warnings: readonly string[];
 }
 
+/** Checks the certificate files in the same way as the start of a master. */
 export async function checkTlsFiles(
   config: Pick<MasterConfig, "tls" | "clusterName" | "nodeId">,
   nowMs: number,

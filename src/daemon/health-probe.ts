@@ -1,4 +1,4 @@
-/** The command `health`. */
+/** Implements the command `health`, which queries the `/ready` endpoint of a master. */
 import { once } from "node:events";
 import { get, type ClientRequest, type IncomingMessage } from "node:http";
 import { get as getSecured } from "node:https";

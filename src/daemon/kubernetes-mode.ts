@@ -95,9 +95,7 @@ interface KubectlDeps {
   readonly onBug: (thrown: unknown) => void;
 }
 
-/**
- * Shows the cluster as custom resources, if the Kubernetes API is known. Has its own connections.
- */
+/** Publishes the cluster as custom resources over separate connections, if the API is known. */
 export function openKubectl(
   config: MasterConfig,
   deps: KubectlDeps,

@@ -26,10 +26,9 @@ import type { ServerDeps } from "../api/deps.js";
 
 export interface ModeFacts {
   readonly asked: ControlPlaneMode;
-  /** A flag, a variable, a line of the file, or `default`. */
+  /** Origin of the setting: a flag, a variable, a line of the file, or `default`. */
   readonly askedAt: string;
   readonly dataDir: string;
-  /** True if the data directory belongs to a Raft cluster. */
   readonly holdsCluster: boolean;
   readonly peersCount: number;
   readonly join: boolean;
@@ -217,7 +216,7 @@ function factsOf(config: MasterConfig, settings: readonly EffectiveSetting[], po
   };
 }
 
-/** Only on machines with other users, not in a pod. */
+/** Checks the file permissions, which matter only outside a pod. */
 function tokenExposure(path: string): string | undefined {
   const facts = path === "" ? undefined : statSync(path, { throwIfNoEntry: false });
   return facts && exposureOf(path, { mode: facts.mode, secret: "token" });
@@ -242,7 +241,6 @@ function podNamespace(folder: string): string {
 
 export interface OpenedMember {
   readonly member: ClusterMember;
-  /** The figures of the other mode are omitted. */
   readonly figures: Pick<ServerDeps, "memberStatus" | "raftStatus" | "kubernetesFigures">;
   readonly moveAdmin: MoveAdmin;
   /** A leader that was paused for longer can have lost its leadership. */
@@ -266,7 +264,7 @@ export interface ModeDeps {
   readonly advertiseHost: string;
   /** Compares a restored state with the data nodes. */
   readonly takeStock: OpenDeps["compareWithDataNodes"];
-  /** Called if the member cannot continue. The process must exit. */
+  /** Must end the process, because the member cannot continue. */
   readonly onFatal: (error: unknown) => void;
   /** Called if clients must use other masters. `onFatal` follows. */
   readonly onUnserving: () => void;

@@ -22,10 +22,7 @@ import { KubeClient } from "../kubernetes/client/client.js";
 export interface RaftModeDeps extends ModeDeps {
   /** Founders: from the configuration, or from the masters that invited this one. */
   readonly peers: readonly string[];
-  /**
-   * Called if initial members list this master, which has already formed its own cluster. The
-   * member must then be opened again with them.
-   */
+  /** Must reopen the member with the masters that have invited it to form a cluster. */
   readonly onCalled: (founders: readonly string[]) => void;
   readonly tls: DaemonTls;
 }

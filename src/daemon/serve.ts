@@ -65,7 +65,6 @@ import { descriptorSetFile } from "../net/protocol/load.js";
 
 /** Time after which the process ends even if the stop has not finished. */
 const stopBudgetMs = 1900;
-/** Maximum time to transfer the leadership. */
 const handOverMs = 700;
 /** Maximum time for running calls after the servers have stopped accepting new ones. */
 const drainMs = 500;
@@ -86,7 +85,7 @@ export async function serve(invocation: ServeInvocation): Promise<void> {
   });
   let stopping = false;
   const fail = (thrown: unknown): void => {
-    // Rejects calls that wait for the cluster to form, then continues the shutdown.
+    // A shutdown interrupts the wait for the cluster, which is not a failure.
     if (stopping && thrown instanceof MasterError && thrown.code === "stopping") return;
     die(log, thrown);
   };
@@ -140,12 +139,12 @@ async function chosenMode(invocation: ServeInvocation, log: ProcessLogger): Prom
 }
 type Mode = "raft" | "kubernetes";
 
-/** The first function that removes the master stops it. */
+/** Only the code that removes `daemon` from this object may stop it, so that it stops once. */
 interface Started {
   daemon?: Daemon;
 }
 
-/** Starts again with other members if they list this one, which has formed its own cluster. */
+/** Restarts the master with new peers if other masters invite it to form a cluster. */
 async function run(
   peers: readonly string[],
   started: Started,
@@ -192,7 +191,6 @@ function listenForOthers(running: RunningConfig, log: ProcessLogger): void {
   });
 }
 
-/** If the new configuration is wrong, the current one remains. */
 function reload(running: RunningConfig, log: ProcessLogger): void {
   try {
     const { changed, needRestart, warnings } = running.reload();
