@@ -1,10 +1,13 @@
 /**
- * The last phase of a plan evens out the copies of the nodes in each tier. The stages keep the
- * number of moves low. First, copies move only from nodes above the average to nodes below it, so
- * that a new node is filled and nothing else moves. Then, the rest above or below the average
- * moves. Finally, any move counts that lowers the sum in objective.ts, which evens out sizes, CPU
- * load and crowded indices. Each move must have a minimum gain. Copies that the plan has placed
- * anyway come first, because another place for them costs nothing.
+ * The last phase of a plan evens out the copies of the nodes in each tier. Three stages, in this
+ * order, keep the number of moves low:
+ *
+ * - `to_average` moves copies only from nodes above the average to nodes below it, so that a new
+ *   node is filled and nothing else moves.
+ * - `fill` evens out the nodes that are still above or below the average.
+ * - `any` allows any move that lowers the sum in objective.ts.
+ *
+ * Copies that the plan has placed anyway come first, because another node for them costs nothing.
  */
 import {
   bits,
@@ -23,10 +26,6 @@ import { limits } from "../limits.js";
 import { crowding, gainMin } from "./objective.js";
 import type { PlacementDraft } from "./placement-draft.js";
 
-/**
- * Selects the sending and receiving nodes of a stage by their distance from the average of their
- * tier.
- */
 type Stage = "to_average" | "fill" | "any";
 
 export function* planBalancing(draft: PlacementDraft): Generator<undefined, undefined> {
@@ -60,7 +59,6 @@ interface Run {
   readonly isThrifty: boolean;
 }
 
-/** Runs one pass over all indices per stage. */
 class Balancer {
   movesCount = 0;
   /**
@@ -114,7 +112,6 @@ class Balancer {
     return undefined;
   }
 
-  /** Returns true if a move of a copy of the index could have the minimum gain. */
   #mayImprove(index: IndexColumns, which: Run["which"], reach: number): boolean {
     const isPlaced = index.unassignedCount > 0 || index.hasLeavers;
     if (!isPlaced && (which === "placed" || !this.#mayMoveAny(index))) return false;
@@ -125,7 +122,7 @@ class Balancer {
     return reach + crowding(index.mostHere - 1, share) - crowding(0, share) >= gainMin;
   }
 
-  /** Upper bound of the gain of any move, without the part of its index. */
+  /** Upper bound of the gain of any move, excluding `crowding`, which depends on the index. */
   #reach(): number {
     const draft = this.#draft;
     const { tierOf, tiersCount } = draft.rules;
@@ -187,12 +184,10 @@ class Balancer {
     this.#isFilling ||= int(this.#draft.copies, target) < (this.#low[tier] ?? 0);
     this.#draft.relocate(at, target, { cause: "balance", rank: gain });
     const shard = index.shardOf(at);
-    // A shard takes only one step per plan.
     const rest = cells.filter((cell) => index.shardOf(cell) !== shard);
     cells.splice(0, cells.length, ...rest);
   }
 
-  /** Returns the nodes that may receive copies of the index in this stage. */
   #targets(index: IndexColumns, stage: Stage): number[] {
     const { mayCome } = this.#draft.rules.of(index);
     this.#draft.spent += this.#nodes.length;
@@ -206,7 +201,6 @@ class Balancer {
     return int(this.#draft.copies, node) < (bounds[tier] ?? 0);
   }
 
-  /** Returns true if a node may send a copy to the target in this stage. */
   #isSource(node: number, target: number, stage: Stage): boolean {
     const { tierOf } = this.#draft.rules;
     const { copies } = this.#draft;
@@ -304,14 +298,12 @@ export function mayMoveShard(draft: PlacementDraft, index: IndexColumns, shard: 
   return true;
 }
 
-/** Returns true if the cell has a copy that the settings allow to rebalance. */
 export function mayMoveRole(rules: IndexRules, { cells }: IndexColumns, at: number): boolean {
   const flags = int(cells, at + flagsAt);
   if (stateOf(flags) === cellStates.none) return false;
   return (flags & cellBits.primary) !== 0 ? rules.balancesPrimaries : rules.balancesReplicas;
 }
 
-/** Returns true if the plan has chosen the node of the copy, so that another node costs nothing. */
 function isPlacedByPlan(cells: Int32Array, at: number): boolean {
   const wanted = int(cells, at + wantedAt);
   if (wanted < 0 || wanted === int(cells, at + homeAt)) return false;

@@ -1,7 +1,7 @@
 /**
- * The compact form of copies. Each copy is a cell of four integers, so that a million copies take
- * only a few megabytes, and whole indices can be handed to another thread without copying. A copy
- * that is moving has one cell, at its target. Its source is an {@link Extra}.
+ * The planner stores each shard copy as a cell of four integers, so that a million copies take only
+ * a few megabytes, and whole indices can be handed to another thread without copying. A copy that
+ * is moving has one cell, at its target. Its source is an {@link Extra}.
  */
 import { assert } from "../../base/assert.js";
 import {
@@ -13,7 +13,7 @@ import {
 } from "../../state/model.js";
 import type { FeedItem } from "./planner-port.js";
 
-/** Integers per cell, followed by their positions. */
+/** Integers per cell. The constants that end in `At` are their offsets. */
 export const cellWidth = 4;
 /** Number of the node that the copy is on, is moving to, or will return to. -1 means none. */
 export const homeAt = 0;
@@ -54,20 +54,15 @@ export interface Extra {
   readonly node: number;
 }
 
-/** The numbers of node IDs never change. */
 export type NumberOf = (nodeId: string) => number;
 
-/** A copy that is moving counts once. */
 function cellsCount(shard: ShardRecord): number {
   let count = 0;
   for (const copy of shard.copies) if (copy.state !== "RELOCATING") count += 1;
   return count;
 }
 
-/**
- * Writes the cells of a shard, starting at `at`, and fills up to `width` cells with empty ones.
- * Reports the extras.
- */
+/** Writes the cells of a shard, starting at `at`, and fills up to `width` cells with empty ones. */
 function writeShard(
   shard: ShardRecord,
   into: { readonly cells: Int32Array; readonly at: number; readonly width: number },
@@ -185,15 +180,15 @@ export type PackedItem =
 
 /**
  * Converts changes into cells, and node IDs into numbers. It runs in the thread that sends the
- * changes, because packed indices are much smaller. Each planner needs its own packer, which keeps
- * the numbers.
+ * changes, because packed indices are much smaller. Each planner needs its own packer, because the
+ * number of a node must never change.
  */
 export class Packer {
   readonly #numbers = new Map<string, number>();
   readonly #numbered: string[] = [];
   #extras: Extra[] = [];
 
-  /** Returns the items for a change. They must be applied in this order. */
+  /** The returned items must be applied in order. */
   *pack(item: FeedItem): Generator<PackedItem, undefined> {
     const packed = this.#pack(item);
     for (const nodeId of this.#numbered) yield { kind: "nodeNumbered", nodeId };
@@ -210,7 +205,7 @@ export class Packer {
       if (item.tombstone === undefined) return item;
       const { indexUuid, indexName, deletedAtMs, holders } = item.tombstone;
       for (const nodeId of Object.keys(holders)) this.#numberOf(nodeId);
-      // The planner does not need the kept index.
+      // The planner does not need the index record that a tombstone keeps for a restore.
       return { ...item, tombstone: { indexUuid, indexName, deletedAtMs, holders } };
     }
     return item;

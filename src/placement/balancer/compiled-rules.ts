@@ -1,7 +1,8 @@
 /**
- * The placement rules about nodes, compiled for the balancer. Indices with the same settings form a
- * class. For each class, the rules are checked once per node, and the results are kept until nodes,
- * settings or intents change. {@link PlacementDraft} checks the rules that depend on other copies.
+ * Caches the results of the placement rules that depend only on a node and an index. Indices with
+ * the same settings form a class. For each class, the rules are checked once per node, and the
+ * results are kept until nodes, settings or intents change. {@link PlacementDraft} checks the rules
+ * that depend on other copies.
  */
 import { assert } from "../../base/assert.js";
 import {
@@ -49,7 +50,6 @@ export interface IndexRules {
   readonly mayCome: Uint8Array;
   /** 1 for nodes that copies must leave. */
   readonly mustLeave: Uint8Array;
-  /** True if copies must leave any node. */
   readonly isLeaving: boolean;
   /** Nodes that the copies are spread over. */
   readonly eligible: Int32Array;
@@ -63,7 +63,6 @@ export interface IndexRules {
   readonly balancesReplicas: boolean;
 }
 
-/** The rules for one version of nodes, settings and intents. */
 export class CompiledRules {
   readonly settings: AllocationSettings;
   readonly nodesCount: number;
@@ -120,7 +119,6 @@ export class CompiledRules {
     );
   }
 
-  /** Returns true if the node has reported its shards, and no intent excludes new copies. */
   #isOpen({ nodeId }: NodeRecord): boolean {
     const isReady = this.#model.nodes.find(nodeId)?.ready === true;
     return isReady && this.view.intentsOf(nodeId).length === 0;
@@ -203,7 +201,6 @@ export class CompiledRules {
   }
 }
 
-/** The fields of an index that the rules about nodes use. */
 function recordOf({ name, uuid, settings }: IndexColumns): IndexRecord {
   assert(name !== "", "an index has a name");
   return {
@@ -227,12 +224,11 @@ function numberIn(numbers: Map<string, number>, key: string): number {
 
 /** Disk space before the plan, per node number. */
 export interface DiskBounds {
-  /** True if the watermarks apply to any node. */
   readonly areChecked: boolean;
   /** Bytes that may arrive; see {@link diskRoom}. Infinite for a node that is not checked. */
   readonly belowLowBytes: Float64Array;
   readonly belowHighBytes: Float64Array;
-  /** Bytes that must leave, in addition to those that are already leaving. 0 for most nodes. */
+  /** Bytes that must leave, in addition to those that are already leaving. */
   readonly excessBytes: Float64Array;
   readonly hasExcess: boolean;
 }

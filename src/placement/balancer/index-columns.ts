@@ -1,4 +1,4 @@
-/** An index in the planner: its cells, and its copies per node. */
+/** The planner's data about one index: its cells (see cells.ts) and its copies per node. */
 import { assert } from "../../base/assert.js";
 import type { IndexSettings, MoveRecord } from "../../state/model.js";
 import { limits } from "../limits.js";
@@ -20,7 +20,6 @@ import {
 
 type RecentMove = Pick<MoveRecord, "shard" | "toNode" | "atMs">;
 
-/** An index as cells. {@link Model} counts them. */
 export class IndexColumns {
   readonly name: string;
   readonly uuid: string;
@@ -31,7 +30,7 @@ export class IndexColumns {
   #width: number;
   #cells: Int32Array;
   #sizes: Float64Array | undefined;
-  /** Two per shard: of a replica, then of the primary. */
+  /** Two values per shard: the workload of a replica, then that of the primary. */
   #workloads: Float64Array | undefined;
   #moves: Map<number, readonly RecentMove[]> | undefined;
   readonly #extras = new Map<number, readonly Extra[]>();
@@ -39,7 +38,6 @@ export class IndexColumns {
   readonly #waitingSinceMs = new Map<number, number>();
   readonly #refusals = new Set<number>();
   unassignedCount = 0;
-  /** 1 for each shard with unassigned copies. */
   readonly #hasUnassigned: Uint8Array;
   /** Copies per node in the current plan, or undefined until they are counted. */
   spread: Spread | undefined;
@@ -90,7 +88,6 @@ export class IndexColumns {
     return this.#extras.size === 0 ? none : (this.#extras.get(shard) ?? none);
   }
 
-  /** Returns the sources of all copies that are moving. */
   *leavingExtras(): Generator<Extra, undefined> {
     for (const extras of this.#extras.values()) {
       for (const extra of extras) if (extra.kind !== "failed") yield extra;
@@ -113,7 +110,6 @@ export class IndexColumns {
     return this.#workloads !== undefined;
   }
 
-  /** Returns the workload of a copy with these flags. */
   workloadOf(shard: number, flags: number): number {
     if (this.#workloads === undefined) return 0;
     return num(this.#workloads, 2 * shard + ((flags & cellBits.primary) === 0 ? 0 : 1));
@@ -149,7 +145,6 @@ export class IndexColumns {
     }
   }
 
-  /** Copies the figures, waits and rejections of an earlier version of the index. */
   inherit(older: IndexColumns): void {
     if (older.uuid !== this.uuid) return;
     this.#sizes = older.#sizes;
@@ -192,7 +187,6 @@ export class IndexColumns {
     if (home >= 0) this.spread?.add(home, 1, isPrimary);
   }
 
-  /** Returns the time since which a copy waits for its node, or undefined. */
   waitingSinceMs(shard: number, slot: number): number | undefined {
     return this.#waitingSinceMs.get(waitKey(shard, slot));
   }
@@ -222,7 +216,6 @@ export class IndexColumns {
   }
 }
 
-/** Combines the number of a shard with a slot or a node. */
 function waitKey(shard: number, part: number): number {
   return shard * 2 ** 32 + part;
 }
@@ -294,7 +287,7 @@ export class Spread {
     }
   }
 
-  /** Removes these cells, wherever the plan has placed them since. */
+  /** Resets the counts of both the current and the planned nodes of these cells. */
   clear(cells: Int32Array): void {
     const nodes = new Set<number>();
     for (let at = 0; at < cells.length; at += cellWidth) {
@@ -376,9 +369,7 @@ export function sourceOf(index: IndexColumns, shard: number): number {
   return -1;
 }
 
-/**
- * Returns true if the copy is an unassigned primary. The planner only places those that are new.
- */
+/** Any unassigned primary counts as new, because the planner places no others. */
 export function isNewPrimary(flags: number): boolean {
   return stateOf(flags) === cellStates.unassigned && (flags & cellBits.primary) !== 0;
 }

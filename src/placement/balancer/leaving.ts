@@ -1,7 +1,7 @@
 /**
  * The second phase of a plan moves copies that may not stay on their node, for example because of a
  * drain, a filter, a limit, a zone with too many copies, or a full disk. Replicas move before
- * primaries if one of them is enough. Of a full disk, the largest copies move, so that few moves
+ * primaries if one of them is enough. The largest copies leave a full disk first, so that few moves
  * are needed. A copy without another place stays.
  */
 import { assert } from "../../base/assert.js";
@@ -44,17 +44,13 @@ export function* planLeaving(draft: PlacementDraft): Generator<undefined, undefi
   return undefined;
 }
 
-/**
- * Returns true if a rule may require copies of the index to leave. Faster than a check of each
- * copy.
- */
+/** Faster than a check of each copy. */
 function mayHaveLeavers(draft: PlacementDraft, index: IndexColumns): boolean {
   const { isLeaving, labels, copiesPerNodeMax } = draft.rules.of(index);
   const { totalShardsPerNode } = draft.rules.settings;
   return isLeaving || labels.length > 0 || copiesPerNodeMax > 0 || totalShardsPerNode > 0;
 }
 
-/** Returns the cells of copies that must leave, replicas first. */
 function* leavers(
   draft: PlacementDraft,
   index: IndexColumns,
@@ -72,7 +68,6 @@ function* leavers(
   return undefined;
 }
 
-/** Returns true if the copy is started, and the plan has not moved it. */
 function isMovable(cells: Int32Array, at: number): boolean {
   const flags = int(cells, at + flagsAt);
   return (
@@ -97,14 +92,12 @@ function mustLeave(draft: PlacementDraft, index: IndexColumns, at: number): bool
   return false;
 }
 
-/** Counts the copies of the index that are on the node, or moving to it, and stay there. */
 function stayingHere({ cells }: IndexColumns, node: number): number {
   let count = 0;
   for (let at = 0; at < cells.length; at += cellWidth) if (staysOn(cells, at) === node) count += 1;
   return count;
 }
 
-/** Counts the other copies of the shard that stay on nodes with this value. */
 function othersWith(index: IndexColumns, at: number, valueOf: Int32Array, value: number): number {
   const begin = index.begin(index.shardOf(at));
   let count = 0;
@@ -115,7 +108,6 @@ function othersWith(index: IndexColumns, at: number, valueOf: Int32Array, value:
   return count;
 }
 
-/** Returns the node of the copy if it stays there, or -1. */
 function staysOn(cells: Int32Array, at: number): number {
   const state = stateOf(int(cells, at + flagsAt));
   if (state !== cellStates.started && state !== cellStates.underWay) return -1;
@@ -123,10 +115,7 @@ function staysOn(cells: Int32Array, at: number): number {
   return int(cells, at + wantedAt) === home ? home : -1;
 }
 
-/**
- * Moves a copy to the best node. Returns false if there is none, or if no active copy can send the
- * data.
- */
+/** Returns false if no node may take the copy, or if no active copy can send the data. */
 function moveAway(draft: PlacementDraft, index: IndexColumns, at: number): boolean {
   const { cells, stride } = index;
   const flags = int(cells, at + flagsAt);

@@ -1,6 +1,6 @@
 /**
- * The data of the planner: indices as cells, and nodes with sums over their copies. Each change
- * updates only the sums that it affects.
+ * The planner's copy of the cluster state and of the leader's statistics: indices as cells, and
+ * nodes with sums over their copies. Each change updates only the sums that it affects.
  */
 import { assert, assertDefined } from "../../base/assert.js";
 import { PersistentMap } from "../../base/persistent-map.js";
@@ -23,7 +23,6 @@ import { IndexColumns } from "./index-columns.js";
 import { limits } from "../limits.js";
 import type { DiskFigures, NodeHeat } from "../view/leader-stats.js";
 
-/** A copy of the cluster state and of the leader's figures, as far as the planner needs them. */
 export class Model {
   readonly nodes: NodeColumns = new NodeColumns();
   readonly #indices = new Map<string, IndexColumns>();
@@ -57,7 +56,7 @@ export class Model {
     return this.#sorted;
   }
 
-  /** Returns the nodes on which files of a deleted index with this name are in the way. */
+  /** Returns the nodes on which files of a deleted index with this name block new copies. */
   *holdersOf(indexName: string): Generator<string, undefined> {
     for (const tombstone of this.#tombstonesByName.get(indexName) ?? []) {
       for (const nodeId of Object.keys(tombstone.holders)) {
@@ -68,7 +67,6 @@ export class Model {
     return undefined;
   }
 
-  /** Returns the nodes with dangling shards of an index with this name. */
   danglingOn(indexName: string): readonly string[] {
     return this.#dangling.get(indexName) ?? none;
   }
@@ -304,7 +302,6 @@ export class Model {
     assert(int(copies, home) >= 0, "only counted copies are subtracted");
   }
 
-  /** A copy waits for its node from the first version in which it does. */
   #noteWaits(index: IndexColumns, shard: number): void {
     const { cells, stride } = index;
     const begin = index.begin(shard);
@@ -326,7 +323,7 @@ function danglingNames(record: NodeRecord | undefined): ReadonlySet<string> {
 
 const none: readonly string[] = [];
 
-/** A known node. Without a record, it is not registered. */
+/** A node without a record is not registered. */
 interface NodeEntry {
   readonly nodeId: string;
   record: NodeRecord | undefined;
@@ -335,7 +332,6 @@ interface NodeEntry {
   heat: NodeHeat | undefined;
 }
 
-/** The nodes by number, and sums over their copies. */
 class NodeColumns {
   readonly entries: NodeEntry[] = [];
   readonly #numbers = new Map<string, number>();
@@ -351,7 +347,6 @@ class NodeColumns {
   bytes: Float64Array<ArrayBuffer> = new Float64Array(firstCapacity);
   /** Workload of `copies`. */
   workloads: Float64Array<ArrayBuffer> = new Float64Array(firstCapacity);
-  /** Bytes of copies that are arriving, and of those that are leaving. */
   arrivingBytes: Float64Array<ArrayBuffer> = new Float64Array(firstCapacity);
   leavingBytes: Float64Array<ArrayBuffer> = new Float64Array(firstCapacity);
 
@@ -368,7 +363,6 @@ class NodeColumns {
     return assertDefined(this.entries[node], "the number was given to a node");
   }
 
-  /** Returns undefined if the node ID has no number. */
   find(nodeId: string): NodeEntry | undefined {
     return this.entries[this.numberOf(nodeId)];
   }

@@ -28,29 +28,29 @@ const heatStepMax = 8;
  */
 export const gainMin = 1.5;
 
-/**
- * Cost of a node that is used only if there is no other. Higher than the sum of all other costs.
- */
+/** Exceeds the sum of all other costs, so that such a node is used only if there is no other. */
 export const notPreferredCost = 1e15;
 
-/** Cost per ms/s that a busy copy brings a node above a fair workload. Outweighs the sum. */
+/**
+ * Cost per ms/s by which a busy copy raises a node above a fair workload. Outweighs the imbalance.
+ */
 export const overloadCost = 1e6;
 
 /**
- * A copy counts this much on its new node. Otherwise, a shard that is too busy for any node would
- * move again and again to the one with the lowest other workload.
+ * Factor for the workload of a copy on its new node. Otherwise, a shard that is too busy for any
+ * node would move again and again to the one with the lowest other workload.
  */
 export const arrivalRatio = 1.05;
 
-/** Excess over a fair workload from which a move for load is worth its cost, and its increase for new figures. */
+/** Excess over a fair workload that justifies a move, and a surcharge while the data is recent. */
 const worthwhileExcess = 0.09;
 const doubtfulExcess = 0.3;
-/** The same if another copy of the shard has moved recently. */
+/** Replaces `worthwhileExcess` if another copy of the shard has moved recently. */
 const secondExcess = 0.17;
 
 /**
  * Cost of a move for load, in the separate sum of relieving.ts. Its unit is the mean workload of a
- * tier. A large copy costs more.
+ * tier.
  */
 export function workloadMoveCost(
   workload: number,

@@ -1,7 +1,6 @@
 /**
- * The plan while it is being made: the steps so far, and the cluster as these steps leave it. The
- * phases of the plan (placing.ts, leaving.ts, swapping.ts, relieving.ts, balancing.ts) decide which
- * copies move.
+ * Holds a plan under construction: the steps so far, and the cluster after these steps. The phases
+ * (placing.ts, leaving.ts, swapping.ts, relieving.ts, balancing.ts) add the steps.
  */
 import { assert } from "../../base/assert.js";
 import { limits } from "../limits.js";
@@ -63,13 +62,12 @@ export interface Relocation {
   readonly rank: number;
 }
 
-/** An unassigned copy for which the plan has found a node. */
 export interface Placed {
   readonly index: IndexColumns;
   readonly at: number;
 }
 
-/** A replica that becomes the primary. No data is copied. */
+/** A replica that becomes the primary. */
 export interface Swap {
   readonly index: IndexColumns;
   readonly shard: number;
@@ -78,7 +76,10 @@ export interface Swap {
   readonly to: number;
 }
 
-/** Nodes are given by their numbers, copies by the position of their cell in the current index. */
+/**
+ * Nodes are given by their numbers. A copy is given by `at`, the position of its cell in the
+ * current index, which {@link enter} selects.
+ */
 export class PlacementDraft {
   readonly model: Model;
   readonly rules: CompiledRules;
@@ -86,7 +87,6 @@ export class PlacementDraft {
   /** Work so far, in visits of a cell or a node. */
   spent = 0;
   readonly relocations: Relocation[] = [];
-  /** Number of copies that must leave their node, but for which there is no other node. */
   strandedCount = 0;
   readonly swaps: Swap[] = [];
   /** Placed copies, up to the number that a result lists. */
@@ -114,7 +114,6 @@ export class PlacementDraft {
   readonly #hereHeld: Int32Array;
   #isHeldCounted = false;
   #spread: Spread;
-  /** Used for small indices, which do not keep their counts. */
   readonly #sharedSpread: Spread;
   #index: IndexColumns | undefined;
   #indexRules: IndexRules | undefined;
@@ -169,7 +168,6 @@ export class PlacementDraft {
     return this.#indexRules;
   }
 
-  /** Copies of an index per node if they are spread evenly. */
   shareOf(index: IndexColumns): number {
     return evenShare(index.settings, this.rules.of(index).eligible.length);
   }
@@ -178,12 +176,10 @@ export class PlacementDraft {
     return this.#share;
   }
 
-  /** Highest number of primaries of the current index on a node. */
   get mostPrimariesHere(): number {
     return this.#spread.primaries.most;
   }
 
-  /** True if the state of the cluster allows rebalancing. */
   get mayBalance(): boolean {
     const { model } = this;
     return isRebalanceAllowed(this.rules.settings.allowRebalance, {
@@ -204,12 +200,11 @@ export class PlacementDraft {
     this.#stale = this.#staleNodes(index);
   }
 
-  /** Size of a copy of the shard, in units of about the mean copy. */
   sizeOf(index: IndexColumns, shard: number): number {
     return index.bytesOf(shard) * this.#sizeUnit;
   }
 
-  /** Upper bound of the gain of a move between these nodes, without the part of its index. */
+  /** Upper bound of the gain of a move between these nodes, excluding `crowding`. */
   reachAmong(nodes: readonly number[]): number {
     const copies = nodes.map((node) => int(this.copies, node));
     const load = nodes.map((node) => num(this.load, node));
@@ -226,31 +221,27 @@ export class PlacementDraft {
     );
   }
 
-  /** Cost of one more copy on a node, without the part of its index; see objective.ts. */
+  /** Cost of one more copy on a node, excluding `crowding`; see objective.ts. */
   nodeCost(node: number, size: number): number {
     return (
       arrivalCost(int(this.copies, node), num(this.load, node), size) + num(this.#heatCost, node)
     );
   }
 
-  /** Gain of one copy less on a node, without the part of its index. */
   nodeGain(node: number, size: number): number {
     return (
       departureGain(int(this.copies, node), num(this.load, node), size) + num(this.#heatGain, node)
     );
   }
 
-  /** Cost of one more copy of the current index on a node. */
   cost(node: number, size: number): number {
     return this.nodeCost(node, size) + crowding(int(this.here, node), this.#share);
   }
 
-  /** Gain of one copy of the current index less on a node. */
   gain(node: number, size: number): number {
     return this.nodeGain(node, size) + crowding(int(this.here, node) - 1, this.#share);
   }
 
-  /** Returns true if the plan already has a step for the shard. */
   isSettled(index: IndexColumns, shard: number): boolean {
     return this.#settled.get(index)?.has(shard) === true;
   }
@@ -296,14 +287,13 @@ export class PlacementDraft {
     return found;
   }
 
-  /** Returns true if one of the index's `targets` may have the copy, and no rule advises against it. */
+  /** Like {@link mayCome}, but also rejects nodes that are allowed and not preferred. */
   isGoodTarget(at: number, node: number): boolean {
-    // Copies that are leaving the node still count.
     if (int(this.#countHeld(), node) >= this.#share) return false;
     return !this.#isNotPreferred(this.index.shardOf(at), node) && this.mayCome(at, node);
   }
 
-  /** Returns true if one of the index's `targets` may have the copy. */
+  /** Checks the rules that depend on other copies. `node` must be one of the index's `targets`. */
   mayCome(at: number, node: number): boolean {
     this.spent += 4;
     return (
@@ -318,7 +308,6 @@ export class PlacementDraft {
     );
   }
 
-  /** Returns true if a copy may return to the node that it left. */
   mayReturn(at: number, node: number): boolean {
     return (
       this.#hasSlot(node) &&
@@ -373,7 +362,6 @@ export class PlacementDraft {
     this.swaps.push({ index, shard, slot: int(index.cells, at + slotAt), from: giver, to });
   }
 
-  /** Counts a primary of the current index on another node. */
   movePrimary(from: number, to: number): void {
     this.primaries[from] = int(this.primaries, from) - 1;
     this.primaries[to] = int(this.primaries, to) + 1;

@@ -1,9 +1,9 @@
 /**
  * The first phase of a plan finds places for unassigned copies, so that they come first if capacity
- * is scarce. A copy whose node left waits for this node as long as its index requires, and returns
- * to it if possible. Until then, it counts as a copy on this node, so that no other copy takes its
- * place. A primary that was started before is not placed here: it can only return to a node with
- * its documents.
+ * is scarce. A copy whose node left waits for this node for the `delayed_timeout` of its index, and
+ * returns to it if possible. Until then, it counts as a copy on this node, so that no other copy
+ * takes its place. A primary that was started before is not placed here: it can only return to a
+ * node with its documents.
  */
 import {
   bits,
@@ -21,7 +21,7 @@ import type { IndexColumns } from "./index-columns.js";
 import { limits } from "../limits.js";
 import type { Placed, PlacementDraft } from "./placement-draft.js";
 
-/** `massLossNodeIds` are the nodes for which copies wait longer than their index requires. */
+/** `massLossNodeIds` are the nodes for which copies wait longer than `delayed_timeout`. */
 export function* planPlacing(
   draft: PlacementDraft,
   massLossNodeIds: readonly string[] = [],
@@ -40,7 +40,6 @@ export function* planPlacing(
   return undefined;
 }
 
-/** Numbers of the nodes of a mass loss. */
 type AwaitedNodes = ReadonlySet<number>;
 
 function placeShard(
@@ -129,7 +128,6 @@ function canWaitLonger(index: IndexColumns, at: number): boolean {
   return count >= 2 && index.settings.delayedTimeoutMs > 0;
 }
 
-/** Returns true if the copy can be placed on the node that it left. */
 function isPlacedAtHome(draft: PlacementDraft, index: IndexColumns, at: number): boolean {
   const home = int(index.cells, at + homeAt);
   if (home < 0 || int(index.cells, at + wantedAt) !== home) return false;

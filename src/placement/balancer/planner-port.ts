@@ -1,8 +1,8 @@
 /**
  * The interface between the allocator and the planner. In the daemon, the planner has its own
  * thread; see placement/threads/. In simulations, it runs between other work. The planner has its
- * own copy of the state, which the allocator updates. Changes contain the records of the state, so
- * that creating them is fast.
+ * own copy of the state, which the allocator updates. Updates refer to the existing state records,
+ * so they are fast to create.
  */
 import type { StateDelta } from "../../state/changes.js";
 import type {
@@ -101,13 +101,12 @@ export interface PlanRequest {
   readonly nowMs: number;
   /** Without it, the plan ignores workloads and earlier moves. */
   readonly workload?: WorkloadSummary | undefined;
-  /** Nodes for which copies wait longer than their index requires. */
+  /** Nodes for which copies wait longer than `delayed_timeout`. */
   readonly massLossNodeIds?: readonly string[];
 }
 
-/** A plan, or the part of it that is complete. */
 export interface PlanResult {
-  /** Number of the request. All results of a request share it. */
+  /** Shared by all results of a request. */
   readonly planNo: number;
   /** Newest version that the planner had when the search started. */
   readonly version: number;
@@ -191,11 +190,10 @@ export function feedOfDelta(delta: StateDelta, nowMs: number): FeedItem[] {
 }
 
 export interface PlanHandle {
-  /** Ends the request. No further result arrives. Has no effect after the final result. */
+  /** No result arrives after this call. Has no effect after the final result. */
   cancel(): void;
 }
 
-/** The planner of one leader. */
 export interface PlannerPort {
   /** Adds changes, in the order in which they happened. Returns immediately. */
   feed(items: Iterable<FeedItem>): void;
@@ -205,6 +203,6 @@ export interface PlannerPort {
    * previous one.
    */
   request(asked: PlanRequest, onResult: (result: PlanResult) => void): PlanHandle;
-  /** Ends the planner. No callback follows. */
+  /** No callback follows this call. */
   close(): void;
 }

@@ -43,7 +43,7 @@ export class Planner {
   #version = 0;
   #imbalanceBefore = 0;
 
-  /** Applies changes, in the order in which they happened. Ends a running search. */
+  /** Ends a running search. */
   feed(items: Iterable<FeedItem>): void {
     for (const item of items) {
       for (const packed of this.#packer.pack(item)) this.take(packed);
@@ -105,7 +105,6 @@ export class Planner {
     };
   }
 
-  /** Returns the number of copies per node after the plan. */
   copiesPerNode(): ReadonlyMap<string, number> {
     const draft = this.#draft;
     assert(draft !== undefined, "a search was started, and nothing has changed since");
@@ -157,7 +156,6 @@ function* allPhases(draft: PlacementDraft, request: PlanRequest): Generator<unde
   return undefined;
 }
 
-/** Returns the moves, most important first. */
 function movesOf(draft: PlacementDraft): DesiredMove[] {
   const { relocations, swaps } = draft;
   const leaving = relocations.filter(({ cause }) => cause === "must_leave");
@@ -218,7 +216,6 @@ function placesOf(draft: PlacementDraft): DesiredMove[] {
   }));
 }
 
-/** Number of started copies of the same shard. */
 function othersOf({ index, at }: Placed): number {
   const begin = index.begin(index.shardOf(at));
   let count = 0;
@@ -242,7 +239,6 @@ function idOf(draft: PlacementDraft, node: number): string {
   return draft.model.nodes.entry(node).nodeId;
 }
 
-/** Sum of the squared differences from the average number of copies, per tier. */
 function imbalanceOf(draft: PlacementDraft): number {
   const { tierOf, tiersCount, nodesCount } = draft.rules;
   const sums = new Float64Array(tiersCount);
@@ -286,20 +282,18 @@ export class PlanRunner {
     return this.#request !== undefined;
   }
 
-  /** Applies a change, or keeps it until the end of the search. */
   apply(item: PackedItem): void {
     if (!this.#isSearching) {
       this.#planner.take(item);
       return;
     }
     this.#delayedItems.push(item);
-    // After too many changes, the search starts again with the current data.
     if (this.#delayedItems.length < limits.untakenItemsCountMax) return;
     this.#endSearch();
     this.#isSearching = true;
   }
 
-  /** Requests a plan. Ends a running request. */
+  /** Ends a running request. */
   request(requestNo: number, request: PlanRequest): void {
     assert(requestNo !== this.#request?.requestNo, "each request has another number");
     this.#endSearch();
@@ -320,7 +314,7 @@ export class PlanRunner {
     this.#delayedItems = [];
   }
 
-  /** Continues the search. Returns the final plan at its end. */
+  /** Returns the final plan if the search ends in this slice. */
   slice(unitsMax: number): NumberedResult | undefined {
     const asked = assertDefined(this.#request, "there is work");
     if (!this.#hasBegun) {

@@ -45,7 +45,7 @@ export function* planRelieving(draft: PlacementDraft): Generator<undefined, unde
   return undefined;
 }
 
-/** Moves less busy copies from nodes that are still far above the mean. This takes many moves. */
+/** Relieves nodes that are still far above the mean with many moves of less busy copies. */
 function* trim(draft: PlacementDraft, workloads: WorkloadDraft): Generator<undefined, undefined> {
   const { tierOf } = draft.rules;
   const cells = yield* busiestCells(draft, (index, at, node) =>
@@ -143,11 +143,11 @@ interface Copy {
 
 interface Move {
   copy: Copy | undefined;
-  /** Target node. If it equals `copy.home`, the shard does not move. */
+  /** If this equals `copy.home`, the shard does not move. */
   to: number;
 }
 
-/** The search in one tier. It minimizes the costs of the workloads of nodes, and of the moves. */
+/** Minimizes the cost of excess workload plus the cost of the moves, within one tier. */
 class Relief {
   readonly #draft: PlacementDraft;
   readonly #random: Random;
@@ -303,7 +303,6 @@ class Relief {
     return gain;
   }
 
-  /** Replaces the move of a shard. */
   #set(move: Move, copy: Copy | undefined, to: number): void {
     this.#count(move, -1);
     move.copy = copy;

@@ -1,9 +1,8 @@
 /**
- * The third phase of a plan changes primary roles, which copies no data. Each index gets its
- * primaries spread evenly and, where several ways are equal, nodes get equal numbers of primaries.
- * If a node shares no shard with the node that has too few primaries, a chain of role changes can
- * involve other nodes. Only replicas with all documents become primaries, and a shard takes only
- * one step per plan.
+ * The third phase of a plan changes primary roles, which copies no data. It spreads the primaries
+ * of each index evenly, and breaks ties by the total primaries of the nodes. If a node shares no
+ * shard with the node that has too few primaries, a chain of role changes can involve other nodes.
+ * Only in-sync replicas become primaries.
  */
 import { assert } from "../../base/assert.js";
 import {
@@ -66,7 +65,6 @@ function* handOverByChains(
   return undefined;
 }
 
-/** Returns true if a role change may improve the balance of the index. */
 function mayImprove(draft: PlacementDraft, index: IndexColumns, totals: Totals): boolean {
   if (!mayHandOver(draft, index)) return false;
   if (totals.givers.length > 0) return true;
@@ -123,17 +121,13 @@ function fewestHere(draft: PlacementDraft, { cells }: IndexColumns): number {
 }
 
 /**
- * Numbers of primaries from which a node gives roles away: of the current index, and of all
- * indices.
+ * A node hands over roles at `crowded` primaries of the current index, or `totals.many` in total.
  */
 interface GiverBounds {
   readonly crowded: number;
   readonly totals: Totals;
 }
 
-/**
- * Returns the nodes that have primaries of the current index, and too many of it or of all indices.
- */
 function giversOf(draft: PlacementDraft, { crowded, totals }: GiverBounds): number[] {
   const { primariesHere, primaries, rules } = draft;
   const { many, givers } = totals;
@@ -150,7 +144,7 @@ function giversOf(draft: PlacementDraft, { crowded, totals }: GiverBounds): numb
   return found;
 }
 
-/** Changes the roles for which no chain is needed. Faster than the search for chains. */
+/** Faster than the search for chains, but finds only single role changes. */
 function handOverDirectly(
   draft: PlacementDraft,
   index: IndexColumns,
@@ -193,7 +187,6 @@ function heirOf(
   return found;
 }
 
-/** Returns the node of the primary, or -1. */
 function primaryHome(cells: Int32Array, begin: number, end: number): number {
   for (let at = begin; at < end; at += cellWidth) {
     const flags = int(cells, at + flagsAt);
@@ -203,7 +196,6 @@ function primaryHome(cells: Int32Array, begin: number, end: number): number {
   return -1;
 }
 
-/** Returns true if all copies of the shard are started, and the plan has no step for it. */
 function mayTakePart(draft: PlacementDraft, index: IndexColumns, shard: number): boolean {
   if (draft.isSettled(index, shard)) return false;
   if (index.extrasOf(shard).length > 0) return false;
@@ -218,7 +210,6 @@ function mayTakePart(draft: PlacementDraft, index: IndexColumns, shard: number):
   return true;
 }
 
-/** Returns true if the copy is a replica that can become the primary. */
 function isHeir(draft: PlacementDraft, cells: Int32Array, at: number): boolean {
   const flags = int(cells, at + flagsAt);
   if ((flags & cellBits.inSync) === 0 || (flags & cellBits.primary) !== 0) return false;
@@ -284,7 +275,7 @@ class RoleGraph {
     return true;
   }
 
-  /** Searches for the shortest chain. Returns its last node, or -1. */
+  /** Returns the last node of the shortest chain, or -1. */
   #find(from: number, gapMin: number | "index"): number {
     const index = this.#present();
     this.#searchNo += 1;
@@ -306,7 +297,6 @@ class RoleGraph {
     return -1;
   }
 
-  /** Adds the nodes that can take over the role of the shard, if they are not reached yet. */
   #reachHeirs(index: IndexColumns, shard: number, queue: number[]): void {
     const { cells, stride } = index;
     const begin = index.begin(shard);

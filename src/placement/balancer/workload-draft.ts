@@ -8,7 +8,6 @@ import type { IndexColumns } from "./index-columns.js";
 import type { Model } from "./model.js";
 import { overloadCost } from "./objective.js";
 
-/** Identifies a node by its number, and a copy by its index and the position of its cell. */
 export class WorkloadDraft {
   readonly summary: WorkloadSummary;
   /** Nodes that report workloads and take part in balancing. */
