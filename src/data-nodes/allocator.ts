@@ -30,8 +30,8 @@ interface PlanReason {
 }
 
 /**
- * The allocator of one leader. It proposes one set of decisions at a time, because the next one
- * depends on its result. The planner works in the meantime.
+ * Proposes one set of decisions at a time, because the next one depends on its result. The planner
+ * works in the meantime.
  */
 export class Allocator {
   readonly #session: Session;
@@ -41,7 +41,6 @@ export class Allocator {
   #proposing = false;
   #isDue = true;
   #changedAtMs = -Infinity;
-  /** End of the pause in rebalancing after an index was created. */
   #restUntilMs = -Infinity;
   /** Start of the wait before new shards are reported as having no data node. */
   #missingSinceMs: number | undefined;
@@ -120,7 +119,6 @@ export class Allocator {
     this.#planner.close();
   }
 
-  /** Reports new shards as having no place if there is no data node. */
   #reportMissingNodes(nowMs: number): void {
     const isDue = this.#isDue || nowMs >= this.#wakeAtMs;
     if (!isDue || this.#proposing) return;
@@ -149,8 +147,8 @@ export class Allocator {
   }
 
   /**
-   * Requests a plan. Urgent requests start immediately. Others wait until the copies have settled,
-   * up to a limit. New indices need no plan, because their copies are placed in balance.
+   * Urgent requests start immediately. Others wait until the copies have settled, up to a limit.
+   * New indices need no plan, because their copies are placed in balance.
    */
   #startPlan(nowMs: number): void {
     if (this.#isStuck(nowMs)) this.#requestPlan(true, nowMs);
@@ -265,7 +263,6 @@ export class Allocator {
     this.#retryLater(assignments);
   }
 
-  /** Examines the shards of a failed proposal again after a pause. */
   #retryLater(shards: readonly { readonly indexName: string; readonly shard: number }[]): void {
     const { clock, view } = this.#session;
     const retryAtMs = clock.monotonicMs() + limits.proposeRetryMs;
@@ -347,7 +344,7 @@ class PlanFeeder {
     this.#late = [];
   }
 
-  /** Sends some of the changed workloads. There can be too many to send them with a request. */
+  /** Sends the changed workloads in parts, because there can be too many for one request. */
   sendWorkloads(): void {
     const { workloads, view } = this.#session;
     if (!this.isLoaded || !workloads.hasChanges) return;
@@ -360,7 +357,6 @@ class PlanFeeder {
     this.#port.feed(items);
   }
 
-  /** Sends the leader's data that has changed since the last request. */
   sendFigures(nowMs: number): void {
     const items: FeedItem[] = [];
     this.#addReadiness(items);
@@ -448,8 +444,8 @@ interface UnderWay {
 }
 
 /**
- * Adds places to commands that create an index. Places in commands that are not applied yet count
- * as used.
+ * Adds a node for each copy to commands that create an index. Assignments in commands that are not
+ * applied yet count as used.
  */
 export class CreationPlaces {
   readonly #session: Session;
@@ -459,7 +455,6 @@ export class CreationPlaces {
     this.#session = session;
   }
 
-  /** Returns the command with places, if it creates an index and there are any. */
   complete(command: Command): Command {
     if (command.kind !== "index.create" || command.places !== undefined) return command;
     const { view, readiness, clock, leaderStats, newId } = this.#session;
@@ -482,7 +477,7 @@ export class CreationPlaces {
     if (change.kind === "index") this.#underWay.delete(change.name);
   }
 
-  /** Rejected commands do not change the state. */
+  /** Entries must expire, because a rejected command never reaches {@link note}. */
   #forgetOld(nowMs: number): void {
     for (const [name, { sinceMs }] of this.#underWay) {
       if (nowMs - sinceMs < limits.creationMs) return;

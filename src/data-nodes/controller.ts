@@ -49,7 +49,7 @@ export interface LeaderQueries {
 
 /** Runs one {@link LeaderSession} while this member leads. */
 export interface Controller {
-  /** Processes a heartbeat. Has no effect if this member does not lead. */
+  /** Has no effect if this member does not lead. */
   heartbeat(nodeId: string, stats: ReportedStats): void;
   /**
    * Returns the wall-clock time of the last heartbeat or answer, or undefined if it is unknown
@@ -98,7 +98,7 @@ export function createController(options: ControllerOptions, deps: ControllerDep
   };
 }
 
-/** The work of one leadership. It starts with a scan of the state, in parts. */
+/** Scans the state in parts, then runs the session of one leadership. */
 class Term {
   /** Undefined during the scan. */
   session: LeaderSession | undefined;
@@ -142,7 +142,7 @@ class Term {
     const begin = { epoch: this.#epoch, scanned };
     this.session = new LeaderSession(begin, this.#options, this.#deps, () => {
       this.session = undefined;
-      // Otherwise, the next leader change closes this term.
+      // If this member no longer leads, the leader change closes this term.
       const { isSelf, epoch } = this.#deps.controlPlane.leader();
       if (isSelf && epoch === this.#epoch) this.#begin();
     });

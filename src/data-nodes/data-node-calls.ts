@@ -4,8 +4,8 @@ import { grpcStatus } from "../base/errors.js";
 import { limits as bounds } from "./limits.js";
 
 /**
- * Failure of a call. `unreachable`: the connection was refused or reset. `timeout`: there was no
- * answer in time, or the name of the node has no address now.
+ * `unreachable`: the connection was refused or reset. `timeout`: there was no answer in time, or
+ * the name of the node has no address now.
  */
 export interface CallFailure {
   readonly kind: "unreachable" | "timeout" | "cancelled" | "unimplemented" | "answered";
@@ -21,12 +21,9 @@ export interface CallLimits {
   readonly signal: AbortSignal;
 }
 
-/** A connection to one data node. It connects when necessary. */
+/** A client for one data node, which connects on demand. */
 export interface DataNodeClient {
-  /**
-   * Requests the figures of the node. If `leader` is given, a node with `fencing` then rejects
-   * orders of earlier leaders.
-   */
+  /** If `leader` is given, a node with `fencing` then rejects orders of earlier leaders. */
   getNodeStats(
     options: {
       readonly includeShards: boolean;
@@ -68,8 +65,8 @@ interface OrderCall {
 }
 
 /**
- * Sends an order and interprets the answer. Existing Go nodes answer "already exists" both for a
- * loaded shard and for files of a deleted one, so another call finds out which is true.
+ * Existing Go nodes answer "already exists" both for a loaded shard and for files of a deleted one,
+ * so another call finds out which is true.
  */
 export async function executeOrder(sending: OrderCall): Promise<OrderOutcome> {
   const answer = await sending.client.send(sending.order, sending.authority, sending.limits);

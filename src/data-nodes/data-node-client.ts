@@ -27,10 +27,7 @@ const clock = new SharedTimer(systemClock);
 /** If a name has several addresses, each gets the full time for a connection. */
 const route = { lookup: sharedLookup, autoSelectFamilyAttemptTimeout: connectMsMax };
 
-/**
- * Creates a client for `address` (host:port). It connects at the first call. Without `security`, it
- * uses plain text. `onDisconnect` is called if the node ends a connection without running calls.
- */
+/** Implements `ControllerDeps.dialDataNode`. Without `security`, the client uses plain text. */
 export function createDataNodeClient(
   address: string,
   security?: OutgoingSecurity,

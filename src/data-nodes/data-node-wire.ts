@@ -109,7 +109,6 @@ const silences: readonly string[] = [
   "Channel closed before call started",
 ];
 
-/** The call was successful, but the order was not carried out. */
 const unacknowledged: CallResult<void> = {
   ok: false,
   failure: {
@@ -203,7 +202,6 @@ function kindOf(code: status): CallFailure["kind"] {
   }
 }
 
-/** Fields of an answer to GetNodeStats, without the shards. */
 export type StatsMessage = Pick<
   DataNodeStats__Output,
   | "node_id"
@@ -315,10 +313,7 @@ function phaseOf(state: string): ReportedShard["phase"] {
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
-/**
- * Number of known shards that are compared with a reported one, in case shards before it were
- * removed.
- */
+/** Number of known shards to search for a reported one, in case earlier ones were removed. */
 const guessesCountMax = 8;
 
 /**

@@ -1,4 +1,7 @@
-/** Orders to data nodes, and their reports. */
+/**
+ * Types of the orders (create, update or delete a copy) that data nodes receive, and of their
+ * reports.
+ */
 import type {
   CopyWorkload,
   NodeConnectionProblem,
@@ -6,9 +9,7 @@ import type {
 } from "../placement/view/leader-stats.js";
 import type { RecoverySource } from "../state/model.js";
 
-/**
- * A shard in a report. A node without `peer_recovery` only reports the index name and the number.
- */
+/** A node without `peer_recovery` only reports the index name and the number. */
 export interface ReportedShard {
   readonly indexName: string;
   readonly shard: number;
@@ -43,7 +44,7 @@ export const emptyReport: ReportedShard = {
   sizeBytes: 0,
 };
 
-/** Compares two reports of a copy, without IDs and figures for display. */
+/** Compares two reports of a copy, ignoring IDs, size and document count. */
 export function isSameCondition(one: ReportedShard, other: ReportedShard): boolean {
   return (
     one.shardVersion === other.shardVersion &&
@@ -110,7 +111,6 @@ export interface UpdateOrder extends OrderBase {
   readonly kind: "update";
   readonly primary: boolean;
   readonly peers: readonly Peer[];
-  /** True if the copy must reject writes of clients. */
   readonly writeBlocked: boolean;
   readonly shardVersion: number;
 }

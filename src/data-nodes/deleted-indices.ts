@@ -227,7 +227,7 @@ export class DeletedIndices {
   }
 }
 
-/** Undefined if a purge frees no space, because the node keeps the files anyway. */
+/** Returns undefined if a purge frees no space, because the node keeps the files anyway. */
 function diskAfter({ disk, record }: NodeTracker, freedBytes: number): DiskFigures | undefined {
   if (disk === undefined || !hasCapability(record, "peer_recovery")) return undefined;
   return { ...disk, usedBytes: disk.usedBytes - freedBytes };

@@ -31,7 +31,6 @@ export class DiskGuard {
     else this.#blocked.delete(name);
   }
 
-  /** Proposes a limited number of changes. */
   run(nowMs: number): void {
     for (const [name, untilMs] of this.#settledUntilMs) {
       if (untilMs <= nowMs) this.#settledUntilMs.delete(name);
@@ -60,9 +59,6 @@ export class DiskGuard {
     }
   }
 
-  /**
-   * Returns true if all disks with copies of the index are known to be below the high watermark.
-   */
   #mayGrow(name: string): boolean {
     const { trackers, view } = this.#deps;
     const index = view.state.indices.get(name);

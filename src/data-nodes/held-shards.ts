@@ -48,15 +48,14 @@ interface Slot {
 }
 
 /**
- * The shards of one node. Unchanged shards stay the same objects, so that a report needs memory
- * only for its changes. If a node reports no allocation IDs, the shards get the IDs of the orders
- * that this leader has seen acknowledged.
+ * Unchanged shards stay the same objects, so that a report needs memory only for its changes. If a
+ * node reports no allocation IDs, the shards get the IDs of the orders that this leader has seen
+ * acknowledged.
  */
 export class HeldShards implements HeldView {
   #requestedAtVersion = 0;
   #isBinding = false;
   readonly #slots = new Map<string, Slot>();
-  /** Keys of shards whose last report may be wrong. */
   readonly #uncertain = new Set<string>();
   #first: Slot | undefined;
   #reportNo = 0;
@@ -66,7 +65,7 @@ export class HeldShards implements HeldView {
     return this.#requestedAtVersion;
   }
 
-  /** Number of copies. Comparable with the count in short answers. */
+  /** Number of copies, comparable with `totalShards` in the answer to a probe. */
   get count(): number {
     return this.#count;
   }
@@ -115,7 +114,7 @@ export class HeldShards implements HeldView {
     return { changed, resized, incomplete };
   }
 
-  /** Applies an acknowledged order. `startsAtOnce`: the copy needs no recovery. */
+  /** `startsAtOnce` is true if the copy needs no recovery. */
   acknowledge(order: Order, startsAtOnce: boolean): void {
     const key = shardKey(order.indexName, order.shard);
     const others = this.of(key).filter((entry) => !isMeant(entry, order));
@@ -210,7 +209,6 @@ function isOf({ entries: [entry] }: Slot, { indexName, shard }: ReportedShard): 
   return entry?.shard === shard && entry.indexName === indexName;
 }
 
-/** Returns true if only figures for display differ. */
 function isSame(known: ReportedShard, shard: ReportedShard): boolean {
   if (known === shard) return true;
   return (
@@ -220,7 +218,6 @@ function isSame(known: ReportedShard, shard: ReportedShard): boolean {
   );
 }
 
-/** Adds the known IDs to a shard that was reported without them. */
 function identified(shard: ReportedShard, known: ReportedShard | undefined): ReportedShard {
   if (shard.allocationId !== "" || known === undefined) return shard;
   return { ...shard, allocationId: known.allocationId, indexUuid: known.indexUuid };

@@ -28,7 +28,7 @@ export class InitialScan {
     this.#steps = takeIndices(state, nowMs, timeMs);
   }
 
-  /** Scans a part of the state. Returns the result after the last one. */
+  /** Returns undefined until the last part is scanned. */
   scanSome(): ScannedState | undefined {
     for (let shards = 0; shards < limits.scannedShardsPerIterationCountMax;) {
       const step = this.#steps.next();
@@ -64,7 +64,6 @@ function* takeIndices(
 
 /** Keeps the changes that are applied during the scan, so that they can be applied afterwards. */
 export class MissedChanges {
-  /** Calls of the watch, in order. */
   readonly #missed: ((sink: WatchSink) => void)[] = [];
   readonly #watch: Subscription;
 
@@ -84,7 +83,6 @@ export class MissedChanges {
     });
   }
 
-  /** Repeats all calls and ends the watch. */
   replay(sink: WatchSink): void {
     this.close();
     for (const tell of this.#missed.splice(0)) tell(sink);

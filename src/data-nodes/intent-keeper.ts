@@ -24,8 +24,7 @@ export class IntentKeeper {
   /** Intents whose start is not recorded yet, with the time at which this leader first saw each. */
   readonly #unnoted = new Map<string, number>();
   /**
-   * Intents that expire. The monotonic clock ensures that a change of the system time does not end
-   * a restart too early.
+   * Uses the monotonic clock, so that a change of the system time does not end a restart too early.
    */
   readonly #endings = new Map<string, Ending>();
   #nextDueAtMs = Infinity;
@@ -40,9 +39,7 @@ export class IntentKeeper {
     }
   }
 
-  /**
-   * Called when an intent was added, changed or removed. `timeMs` is the current wall-clock time.
-   */
+  /** `timeMs` is the current wall-clock time. */
   noteIntent(
     key: string,
     intent: NodeIntent | undefined,
@@ -60,7 +57,6 @@ export class IntentKeeper {
     this.#nextDueAtMs = Math.min(this.#nextDueAtMs, dueAtMs);
   }
 
-  /** Proposes a limited number of changes. */
   run(nowMs: number): void {
     for (const [key, sinceMs] of this.#unnoted) this.#note(key, nowMs - sinceMs);
     if (nowMs >= this.#nextDueAtMs) this.#clearExpired(nowMs);

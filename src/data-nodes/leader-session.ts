@@ -94,7 +94,6 @@ export class LeaderSession {
     this.#roster = new NodeRoster({ ...this.#session, dialDataNode: deps.dialDataNode });
   }
 
-  /** Applies the changes since the scan, and starts all parts. */
   start(missed: MissedChanges): void {
     const { controlPlane, signal, wake } = this.#session;
     const sink: WatchSink = {
@@ -198,7 +197,7 @@ export class LeaderSession {
     return this.#session.trackers.get(nodeId)?.lastSeenWallMs;
   }
 
-  /** Returns the last reports about the primaries. Omits primaries without a report. */
+  /** Omits primaries without a report. */
   *shardFigures(names?: Iterable<string>): Generator<readonly ShardFigures[], undefined> {
     const { trackers, view } = this.#session;
     const { indices } = view.state;
@@ -219,7 +218,6 @@ export class LeaderSession {
     return undefined;
   }
 
-  /** Ends the session and cancels running calls. */
   close(): void {
     if (this.#abort.signal.aborted) return;
     this.#abort.abort();
@@ -298,7 +296,7 @@ export class LeaderSession {
     });
   }
 
-  /** An iteration may wait for a better moment, but not for long. */
+  /** Delays the iteration while `mayWait` returns true, up to `iterationDelayMsMax`. */
   #iterateSoon(): void {
     if (this.#abort.signal.aborted) return;
     const { clock, mayWait } = this.#session;
@@ -374,7 +372,7 @@ export class LeaderSession {
     this.#allocator.noteChange(nowMs);
   }
 
-  /** A node that became ready can get copies. The state tells when a node is lost. */
+  /** A node that became ready can get copies. Lost nodes arrive as state changes instead. */
   #processChanged(nowMs: number): void {
     const { agenda, trackers, readiness, view } = this.#session;
     for (const tracker of agenda.changed) {

@@ -1,4 +1,4 @@
-/** Figures that data nodes report: disk usage, load and the sizes of shards. */
+/** Collects the statistics that data nodes report: disk usage, load and shard sizes. */
 import { type ClusterView, shardKey } from "../placement/view/cluster-view.js";
 import type { DiskFigures, LeaderStats, NodeHeat } from "../placement/view/leader-stats.js";
 import type { UnfencedNodeDelays } from "./initial-scan.js";
@@ -68,8 +68,8 @@ interface ChangedSize {
 }
 
 /**
- * The size of each shard: that of its largest copy. A shard whose nodes have all left keeps its
- * last size, because it still needs this space. Deleted shards are removed.
+ * The size of each shard in bytes: that of its largest copy, or 0 if unknown. A shard whose nodes
+ * have all left keeps its last size, because it still needs this space.
  */
 export class ShardSizes {
   readonly #view: ClusterView;
@@ -81,12 +81,10 @@ export class ShardSizes {
     this.#trackers = trackers;
   }
 
-  /** Returns the bytes of the largest copy, or 0 if they are unknown. */
   of(key: string): number {
     return this.#bytes.get(key) ?? 0;
   }
 
-  /** Applies a report about these shards. Returns the changes. */
   refresh(held: HeldShards, keys: Iterable<string>): ChangedSize[] {
     const changed: ChangedSize[] = [];
     for (const key of keys) {
@@ -153,7 +151,6 @@ export class ChangedStats {
     return true;
   }
 
-  /** Returns the changes since the last call. */
   take(): ChangedFigures {
     const taken = { nodeIds: [...this.#nodes], shardKeys: [...this.#shards] };
     this.#nodes.clear();
@@ -166,7 +163,6 @@ export class ChangedStats {
   }
 }
 
-/** Returns true if the disk usage has changed enough to affect a plan. */
 export function isDiskChanged(
   before: DiskFigures | undefined,
   now: DiskFigures | undefined,
@@ -177,7 +173,6 @@ export function isDiskChanged(
   return changedBytes * 100 > now.totalBytes * limits.diskChangePercent;
 }
 
-/** Returns true if the load has changed enough to affect a plan. */
 export function isHeatChanged(before: NodeHeat | undefined, now: NodeHeat | undefined): boolean {
   if (before === undefined || now === undefined) return before !== now;
   return (

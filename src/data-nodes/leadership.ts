@@ -1,4 +1,4 @@
-/** Sends and proposes only while this member is really the leader. */
+/** Prevents a deposed leader from sending orders and proposing commands. */
 import type { Clock } from "../base/clock.js";
 import type { ControlPlane } from "../cluster/control-plane.js";
 import { limits } from "./limits.js";
@@ -32,7 +32,7 @@ export class LeadershipFence {
     this.#beatAtMs = deps.clock.monotonicMs();
   }
 
-  /** Must be called regularly. Detects pauses of the process. */
+  /** Must be called regularly to detect pauses of the process. */
   tick(): void {
     const nowMs = this.#deps.clock.monotonicMs();
     if (nowMs - this.#beatAtMs > this.#deps.gapMs) this.doubt();
@@ -45,7 +45,6 @@ export class LeadershipFence {
     return !this.#confirming && !this.#deps.signal.aborted;
   }
 
-  /** Stops all orders until a quorum confirms this leader. */
   doubt(): void {
     if (this.#confirming || this.#deps.signal.aborted) return;
     this.#confirming = true;

@@ -52,8 +52,8 @@ export const limits = {
    */
   lateMs: 30,
   /**
-   * Additional time for an answer, in delays of the leader's event loop. A new connection needs the
-   * most.
+   * Extension of a probe's deadline, in multiples of the leader's event loop delay. A new
+   * connection needs the most.
    */
   delaysPerAnswerCount: 12,
   /** Time for which changed figures are collected before a plan considers them. */
@@ -77,9 +77,9 @@ export const limits = {
   sentWorkloadsPerIterationCountMax: 2_000,
   /** Time for which workloads affect placement after the last node was busy. */
   workloadLastsMs: 3_600_000,
-  /** Interval of plans while they do. */
+  /** Interval of plans while workloads affect placement. */
   workloadPlanIntervalMs: 30_000,
-  /** After this time, a copy of a new shard counts a third as new. */
+  /** Time constant of the exponential decay of a node's count of new copies. */
   newCopyFadeMs: 3_600_000,
   /**
    * Minimum changes that affect a plan: disk usage in percent, CPU usage in percentage points, and
@@ -104,7 +104,7 @@ export const limits = {
   intentNoteWaitMs: 10_000,
   /** Maximum time for which placement waits for the first report of new nodes. */
   firstReportWaitMs: 500,
-  /** Interval at which one node after the other sends a full report. */
+  /** Interval of routine full reports, which the nodes send in turn. */
   rotationMs: 5_000,
   /** Minimum time between reports that are requested because of a wrong number of shards. */
   recountMs: 2_000,
@@ -145,9 +145,9 @@ export const limits = {
   purgeShardsCountMax: 1_000,
   /** Time for data nodes to report the space that a purge has freed. */
   purgePauseMs: 3_000,
-  /** Share of its maximum number of shards from which a node loses deleted indices. */
+  /** Fraction of `max_shards` at which the deleted indices on a node are purged. */
   purgeShardsRatio: 0.8,
-  /** Shards and nodes that one search for copies without a place checks. */
+  /** Shards and nodes that one search for unallocatable copies checks. */
   stuckChecksCountMax: 500,
   /**
    * Delay before a copy that broke twice is created on the same node again, and time for which
@@ -179,9 +179,9 @@ export const limits = {
    */
   sentShardsPerIterationCountMax: 5_000,
   scannedShardsPerIterationCountMax: 1_000,
-  /** Maximum time for which the next iteration can wait for a better moment. */
+  /** Maximum time for which the next iteration can wait while `mayWait` returns true. */
   iterationDelayMsMax: 300,
-  /** Delay before probes check again for a better moment, and the maximum wait. */
+  /** Delay before probes check `mayWait` again, and the maximum wait. */
   probesDelayMs: 20,
   probesDelayMsMax: 500,
   /** Minimum time between groups of probes. With 1,000 nodes, each group has about 10. */

@@ -98,10 +98,6 @@ export function discountPause(liveness: Liveness, stalledMs: number, nowMs: numb
   };
 }
 
-/**
- * Returns how long the node may be silent. Nodes whose copies cannot be rebuilt get the longest
- * time.
- */
 export function silenceLimits(
   liveness: Liveness,
   node: { readonly peerRecovery: boolean },
@@ -154,10 +150,7 @@ export function isSurelyHealthy(liveness: Liveness, nowMs: number): boolean {
   );
 }
 
-/**
- * Returns true if the status or reason differs from the state. The reason for `offline` does not
- * matter.
- */
+/** Ignores a change of the reason if the node stays `offline`. */
 export function isNewVerdict(
   known: { readonly status: NodeStatus; readonly statusReason: string },
   verdict: Verdict,
@@ -178,9 +171,9 @@ function heard(liveness: Liveness, nowMs: number): Liveness {
 }
 
 /**
- * The longest gaps between signs of life, which determine how long a node may be silent. A node
- * without long gaps counts as lost soon. A node with long gaps gets a multiple of its longest one,
- * within limits. There are two time spans, so that old gaps can be removed without a list.
+ * The longest gaps between heartbeats or answers. A node may be silent for a multiple of its
+ * longest gap, within limits. There are two time spans, so that old gaps can be removed without a
+ * list.
  */
 export interface GapHistory {
   readonly sinceMs: number;

@@ -114,7 +114,9 @@ export class NodeChecks {
     return tracker.disk === undefined ? undefined : diskStage(tracker.disk, settings);
   }
 
-  /** The copies of a restored index were reported before it returned. */
+  /**
+   * The copies of a restored index were reported before the restore, so their sizes are read again.
+   */
   #noteRestored(index: IndexRecord | undefined): void {
     for (const { number, copies, everStarted } of index?.shards ?? []) {
       if (index === undefined || !everStarted) continue;

@@ -1,7 +1,6 @@
 /**
  * Keeps a {@link NodeTracker} for each data node in the state, and marks the shards that a change
- * of the state affects on each node. See shard-marks.ts for the reasons why these shards are
- * enough.
+ * of the state affects on each node. shard-marks.ts explains why other shards need no check.
  */
 import { shardKey } from "../placement/view/cluster-view.js";
 import { ownValue } from "../base/own-value.js";

@@ -1,4 +1,4 @@
-/** The leader's data about one data node. */
+/** The leader's data about each data node: liveness, last report, marked shards and orders. */
 import { type ClusterView, shardKey } from "../placement/view/cluster-view.js";
 import type {
   DiskFigures,
@@ -17,7 +17,7 @@ import { initialLiveness, type Liveness } from "./liveness.js";
 import { ShardMarks } from "./shard-marks.js";
 
 export interface Retry {
-  /** Kind and allocation ID. Another order for the shard starts without a delay. */
+  /** Identifies the failed order. Another order for the shard starts without a delay. */
   readonly marker: string;
   readonly tries: number;
   readonly notBeforeMs: number;
@@ -34,13 +34,12 @@ export interface AppliedReport {
   readonly held: HeldShards;
   /** Keys of shards that need a check. */
   readonly changed: readonly string[];
-  /** Keys of shards of which only the size or the number of documents has changed. */
   readonly resized: readonly string[];
 }
 
 /**
- * Signs of life, the last report, marked shards and orders of one node. Only the parts of a
- * {@link LeaderSession} change it. Shards are given by their keys in the cluster view.
+ * Only the parts of a {@link LeaderSession} change a tracker. Shards are given by their keys in the
+ * cluster view.
  */
 export class NodeTracker {
   readonly #agenda: NodeAgenda<NodeTracker>;
@@ -60,7 +59,6 @@ export class NodeTracker {
    */
   heartbeatAtMs: number;
   hasSentHeartbeat = false;
-  /** Time between the last two heartbeats. */
   #heartbeatGapMs = Infinity;
   connectionProblems: readonly NodeConnectionProblem[] = [];
   /** Disk usage in the last answer, or undefined if it is unknown. */
@@ -171,7 +169,6 @@ export class NodeTracker {
     this.#agenda.changed.add(this);
   }
 
-  /** Marks the open shards of this node; see shard-marks.ts. */
   markOpen(): void {
     this.marks.markOpen();
     this.#agenda.marked.add(this);
@@ -199,7 +196,6 @@ export class NodeTracker {
     this.#agenda.changed.add(this);
   }
 
-  /** Requests a full report and a check of all shards. */
   requestReview(nowMs: number): void {
     this.#wantsReview = true;
     this.requestReport(nowMs);
@@ -211,9 +207,7 @@ export class NodeTracker {
     return Math.max(limits.reportGapMs, leastMs);
   }
 
-  /**
-   * Called when a report is requested. It may or may not include orders that end in the meantime.
-   */
+  /** Must be called when a report is requested, because it may miss orders that end meanwhile. */
   awaitReport(): void {
     this.#endedMeanwhile = new Set<string>();
   }
@@ -225,10 +219,7 @@ export class NodeTracker {
     this.held?.doubt(key);
   }
 
-  /**
-   * Called when the node has closed its connection. Its process may have ended, so a probe follows
-   * soon.
-   */
+  /** Schedules an early probe, because the process of the node may have ended. */
   noteDisconnect(nowMs: number): void {
     const atMs = Math.max(nowMs, this.askedAtMs + limits.refusedRetryMs);
     this.nextProbeAtMs = Math.min(this.nextProbeAtMs, atMs);
@@ -243,9 +234,9 @@ export class NodeTracker {
   }
 
   /**
-   * Called after an answer to a probe. If a heartbeat is due at about the time of the next probe,
-   * that probe waits for it. A node without `peer_recovery` can be probed less often, because it is
-   * not lost before 30 s of silence, and an ending process closes its connection.
+   * If a heartbeat is due at about the time of the next probe, that probe waits for it. A node
+   * without `peer_recovery` can be probed less often, because it is not lost before 30 s of
+   * silence, and an ending process closes its connection.
    */
   noteAnswer(nowMs: number): void {
     if (!hasCapability(this.record, "peer_recovery")) {
@@ -273,7 +264,7 @@ export class NodeTracker {
     this.requestReport(nowMs);
   }
 
-  /** Applies the figures of a node. Missing ones stay unchanged. */
+  /** Missing values keep the previous disk usage and mean load. */
   applyStats(stats: ReportedStats, nowMs: number): void {
     // Equal objects are not replaced, because thousands of answers per second would fill the memory
     // with new ones.
@@ -282,7 +273,6 @@ export class NodeTracker {
     if (stats.heat !== undefined) this.#heat.note(stats.heat, nowMs);
   }
 
-  /** Applies a report. Marks the changed and open shards. */
   applyReport(report: Report, epoch: number, nowMs: number): AppliedReport {
     const isFirst = this.held === undefined;
     const held = (this.held ??= new HeldShards());
@@ -358,8 +348,8 @@ function isSameDisk(one: DiskFigures | undefined, other: DiskFigures | undefined
 }
 
 /**
- * Mean load over some minutes. Copies should not move after each short peak. Unknown for the first
- * minute, so that a new leader does not start with such moves.
+ * Mean load over some minutes, so that copies do not move after each short peak. Unknown for the
+ * first minute, so that a new leader does not start with such moves.
  */
 export class MeanHeat {
   /** Changed in place to save memory. */
@@ -415,7 +405,6 @@ export class RecoveryGrowth {
     this.#seen = seen;
   }
 
-  /** Returns true if the copy has not grown for too long. */
   isIdle(allocationId: string, nowMs: number): boolean {
     const seen = this.#seen.get(allocationId);
     return seen !== undefined && nowMs - seen.sinceMs >= limits.recoveryIdleMs;
@@ -445,7 +434,6 @@ export class Readiness {
     return this.#ready.size > 0;
   }
 
-  /** True if a healthy node has yet to send its first report, or if that is being processed. */
   get awaitsReports(): boolean {
     return this.#awaited.size > 0;
   }

@@ -1,6 +1,6 @@
 /**
  * Reconciles the marked shards of each node: sends the resulting orders, and proposes the resulting
- * changes of the state. See shard-marks.ts for the reasons why other shards need no check.
+ * changes of the state. shard-marks.ts explains why other shards need no check.
  *
  * A full report is requested only for these questions:
  *
@@ -12,8 +12,8 @@
  * - Has a shard been removed from a node without `fencing` or `peer_recovery`? For other nodes, the
  *   acknowledged deletion is enough.
  *
- * The number of shards in short answers reveals unexpected changes. In addition, one node after the
- * other sends a full report, and all its shards are checked.
+ * Other probes return only the number of shards, which reveals unexpected changes. In addition, the
+ * nodes take turns to send a full report, whose shards are all checked.
  */
 import { shardKey } from "../placement/view/cluster-view.js";
 import { assertDefined } from "../base/assert.js";
@@ -76,7 +76,6 @@ export class OrderDriver {
     this.#firstStarts.note(change);
   }
 
-  /** Marks shards whose failed order can be repeated now. */
   tick(nowMs: number): void {
     for (const tracker of this.#session.trackers.values()) {
       for (const [key, retry] of tracker.retries) {
@@ -190,7 +189,7 @@ export class OrderDriver {
     if (found.recovering !== true) tracker.begun.delete(key);
   }
 
-  /** Checks shards without a mark. Returns their number. */
+  /** Returns the number of unmarked shards that it has checked. */
   #review(tracker: NodeTracker, context: NodeContext, countMax: number): number {
     const { marks, nodeId } = tracker;
     if (!marks.hasUnreviewed) return 0;
@@ -260,7 +259,6 @@ export class OrderDriver {
   }
 }
 
-/** Returns the process that reported an event, or empty for nodes without process IDs. */
 function processOf({ record }: NodeTracker): { readonly process?: ReportingProcess } {
   const { nodeId, processUuid } = record;
   return processUuid === "" ? {} : { process: { nodeId, processUuid } };

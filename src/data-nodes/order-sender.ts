@@ -25,8 +25,8 @@ export interface OrderSenderDeps {
 }
 
 /**
- * Sends the orders of one leader. An order that has waited is created again from the current state
- * before it is sent. Before a deletion, a quorum must confirm this leader.
+ * An order that has waited is created again from the current state before it is sent. Before a
+ * deletion, a quorum must confirm this leader.
  */
 export class OrderSender {
   readonly #session: Session;
@@ -63,7 +63,7 @@ export class OrderSender {
     this.#queue.close();
   }
 
-  /** Marks as many of these shards as the queue has space for. They may no longer need an order. */
+  /** Marks overflowed shards while the queue has space. They may no longer need an order. */
   markOverflow(): void {
     let { room } = this.#queue;
     for (const [id, { tracker, key }] of this.#overflow) {
@@ -74,7 +74,6 @@ export class OrderSender {
     }
   }
 
-  /** Sends an order, unless the delay after a failure has not ended. */
   submit(tracker: NodeTracker, key: string, order: Order): void {
     if (!tracker.mayOrder || !this.#session.fence.maySend()) return;
     const retry = tracker.retries.get(key);
@@ -275,7 +274,7 @@ export class OrderQueue {
     return this.#closed ? 0 : this.#limits.queuedCountMax - this.#queued;
   }
 
-  /** Runs a task as soon as possible. Returns false if the queue is full or closed. */
+  /** Returns false if the queue is full or closed. */
   push(nodeId: string, task: NodeTask): boolean {
     if (this.room <= 0) return false;
     const lane = this.#lanes.get(nodeId) ?? { waiting: [], running: 0 };

@@ -11,10 +11,7 @@ import type { NodeTracker } from "./node-tracker.js";
 import type { Session } from "./session.js";
 import { TimeQueue } from "../placement/view/time-queue.js";
 
-/**
- * Sends probes at a separate time for each node. The trackers contain the results, and may delay
- * the next probe.
- */
+/** Each node has its own probe schedule, which its tracker may delay. */
 export class Prober {
   readonly #session: Session;
   readonly #checks: Pick<NodeChecks, "noteStats" | "noteReport">;
@@ -121,8 +118,8 @@ export class Prober {
   }
 
   /**
-   * Minimum time between reports of one node about its recoveries. With thousands of recoveries,
-   * reports are rare: nodes report the end of a recovery anyway.
+   * With thousands of recoveries, polls can be rare, because nodes report the end of a recovery
+   * anyway.
    */
   #pollGapMs(): number {
     let shards = 0;
@@ -331,13 +328,13 @@ export class ProbeTimes {
     return this.#times.nextMs();
   }
 
-  /** Called when the time of the next probe may have changed, and after each answer. */
+  /** Must be called when the time of the next probe may have changed, and after each answer. */
   note(tracker: NodeTracker): void {
     if (tracker.probing) return;
     this.#plan(tracker.nodeId, Math.min(tracker.nextProbeAtMs, tracker.pollAtMs));
   }
 
-  /** Returns the next node to probe. Callers must send the probe. */
+  /** Callers must send a probe to the returned node. */
   next(nowMs: number, hasReportPlace: boolean): NodeTracker | undefined {
     for (const nodeId of this.#times.takeDue(nowMs)) {
       this.#planned.delete(nodeId);
@@ -380,7 +377,8 @@ export class ProbeTimes {
 }
 
 /**
- * Nodes with unanswered probes get short ones, so that they do not occupy slots for full reports.
+ * Nodes with unanswered probes are probed without their shards, so that they do not occupy slots
+ * for full reports.
  */
 export function mayReport({
   wantsReport,

@@ -131,7 +131,6 @@ export function* settleRestored(
   };
 }
 
-/** Returns true if the copies show no change since the state was saved. */
 function isAsRecorded(shard: ShardRecord, held: readonly Held[]): boolean {
   const primary = primaryOf(shard);
   if (primary?.state !== "STARTED") return false;
@@ -300,7 +299,6 @@ interface SettleDeps {
   readonly clock: Clock;
   readonly log: Logger;
   readonly arrivals: Pick<Arrivals, "all">;
-  /** Connects to a data node. With `tlsName`, it uses TLS. */
   readonly dialDataNode: (address: string, tlsName: string | undefined) => DataNodeClient;
 }
 
@@ -311,7 +309,7 @@ interface Waiting {
 
 interface SettledCluster {
   readonly cluster: ClusterState;
-  /** No data node has accepted a later one. */
+  /** No data node has accepted a later epoch. */
   readonly epoch: number;
 }
 

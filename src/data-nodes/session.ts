@@ -1,4 +1,4 @@
-/** Data and functions that all parts of one leadership share. */
+/** Data and functions that all parts share while this member leads. */
 import type { ClusterView } from "../placement/view/cluster-view.js";
 import type { LeaderStats } from "../placement/view/leader-stats.js";
 import type { Clock } from "../base/clock.js";
@@ -71,7 +71,7 @@ export interface ControllerDeps {
   ) => DataNodeClient;
   /** Starts the planner for one leader, which closes it. */
   readonly startPlanner: () => PlannerPort;
-  /** Returns true if work that can wait should be delayed by some tenths of a second. */
+  /** Returns true if work should wait some tenths of a second, as during a garbage collection. */
   readonly mayWait?: () => boolean;
   /** Runs the callback in the next iteration of the event loop. */
   readonly defer: (callback: () => void) => void;

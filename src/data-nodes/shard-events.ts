@@ -58,7 +58,7 @@ export class ShardEvents {
     if (known.size > 0) this.#cleaned.set(nodeId, known);
   }
 
-  /** Failures come first, because they can free capacity. Usually, there are no events. */
+  /** Failures come first, because they can free capacity. */
   flush(): void {
     if (this.#failed.size + this.#started.size + this.#cleaned.size === 0) return;
     const { epoch } = this.#deps;
@@ -181,7 +181,7 @@ export class FirstStarts {
     this.#check(key, shard);
   }
 
-  /** Called for each change of the state. Replicas that were lost are no longer awaited. */
+  /** Must be called for each change of the state, so that the wait for a lost replica ends. */
   note(change: Change): void {
     if (change.kind === "shard") {
       const lateCount = countLate(change.before, change.after);
@@ -201,7 +201,6 @@ export class FirstStarts {
     this.#waiting.clear();
   }
 
-  /** Passes on the events if the primary and all its replicas have started. */
   #check(key: string, shard: ShardRecord | undefined): void {
     const waiting = this.#waiting.get(key);
     if (waiting === undefined) return;
@@ -224,7 +223,6 @@ export class FirstStarts {
     });
   }
 
-  /** Passes on the events of the current copies, unless the primary has changed. */
   #release(key: string, shard: ShardRecord): void {
     const items = this.#waiting.get(key)?.items;
     const primary = items?.get(primaryOf(shard)?.allocationId ?? "");

@@ -173,7 +173,7 @@ function supersededFate(context: NodeContext, place: ShardPlace, old: Superseded
   return { kind: "delete", indexUuid: place.index.uuid, allocationId: old.allocationId };
 }
 
-/** Compares a reported ID with the state. Empty if the node does not know it. */
+/** An empty reported ID matches any ID, because some nodes do not know IDs. */
 export function fits(reported: string, known: string): boolean {
   return reported === "" || reported === known;
 }

@@ -61,7 +61,6 @@ export class ShardMarks {
     for (const key of this.#open) this.#due.add(key);
   }
 
-  /** Starts a comparison of all shards with the recorded results. */
   review(): void {
     this.#isReviewDue = true;
   }
@@ -91,7 +90,6 @@ export class ShardMarks {
     return isOver;
   }
 
-  /** Returns up to `countMax` shards for the comparison. */
   takeUnreviewed(countMax: number, all: () => Iterable<string>): string[] {
     if (this.#isReviewDue) {
       this.#isReviewDue = false;
@@ -120,7 +118,6 @@ export class ShardMarks {
     return this.#open.has(key) || (!isOpen && this.#isNoted(key, dangling));
   }
 
-  /** Removes all data, because the report of the node is no longer valid. */
   clear(): void {
     this.#isAllDue = false;
     this.#isWhole = false;

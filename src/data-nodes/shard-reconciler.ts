@@ -1,8 +1,8 @@
 /**
  * Compares the copies that a node should have with those that it reports, one shard at a time, and
- * returns the necessary orders and changes of the state. Equal inputs give equal results. Only a
- * copy that is being created is ever created. A missing started copy is reported as missing, and
- * never created again. A shard is deleted only if the state confirms it; see shard-fate.ts.
+ * returns the necessary orders and changes of the state. Equal inputs give equal results. Only an
+ * INITIALIZING copy gets a create order. A missing started copy is reported as missing, and never
+ * created again. A shard is deleted only if the state confirms it; see shard-fate.ts.
  */
 import { placeIn, shardKey, type ShardPlace } from "../placement/view/cluster-view.js";
 import {
@@ -108,7 +108,7 @@ function reconcileCopy(context: NodeContext, place: ShardPlace, here: CopyHere):
   }
 }
 
-/** An in-sync copy waits for its node, which has returned without it. */
+/** Checks whether a node that has returned still has the in-sync copy that waits for it. */
 function reconcileReturned(context: NodeContext, place: ShardPlace, here: CopyHere): Reconciled {
   const { copy, entry } = here;
   const { shard } = place;
@@ -226,7 +226,6 @@ function createIfPossible(
   return { order };
 }
 
-/** Returns an order if the node does not have the current role, term or peers. */
 function updateIfNeeded(
   context: NodeContext,
   { index, shard }: ShardPlace,
@@ -265,9 +264,6 @@ function isAssigned(copy: ShardCopy): boolean {
   return copy.state !== "UNASSIGNED";
 }
 
-/**
- * Returns true if the copy was last on this node, and one of the reported copies can be this one.
- */
 function isWaitingHere(
   context: NodeContext,
   copy: ShardCopy,
@@ -357,7 +353,6 @@ export function isBlockChange(change: {
   return isWriteBlocked(before) !== isWriteBlocked(after);
 }
 
-/** Returns true if clients cannot write to the index, because it is closed or has a block. */
 export function isWriteBlocked(index: IndexRecord): boolean {
   if (index.state === "closed") return true;
   // Older releases kept the upper and lower case of the value.

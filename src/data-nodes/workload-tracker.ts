@@ -41,7 +41,7 @@ class NodeEntries implements NodeWorkload {
   }
 }
 
-/** The workloads of one leader. All times are on its monotonic clock. */
+/** All times are on the leader's monotonic clock. */
 export class WorkloadTracker {
   readonly #view: ClusterView;
   readonly #time: Pick<ControlPlane, "nowMs">;
@@ -100,7 +100,6 @@ export class WorkloadTracker {
     return primary + replica === 0 ? undefined : { primary, replica };
   }
 
-  /** Returns the keys of some shards whose workloads have changed. */
   takeChanges(): string[] {
     const keys: string[] = [];
     for (const key of this.#changed) {
@@ -128,7 +127,7 @@ export class WorkloadTracker {
     return true;
   }
 
-  /** Applies a node's report. Undefined means that the node does not measure workloads. */
+  /** An undefined report means that the node does not measure workloads. */
   noteReport(nodeId: string, report: readonly ReportedWorkload[] | undefined, nowMs: number): void {
     if (report === undefined) {
       this.#forgetNode(nodeId);
@@ -185,7 +184,6 @@ export class WorkloadTracker {
     return node;
   }
 
-  /** Omits copies that are not active in the state. */
   #samplesOf(nodeId: string, report: readonly ReportedWorkload[]): Map<string, CopyWorkload> {
     const samples = new Map<string, CopyWorkload>();
     for (const sample of report) {
