@@ -14,21 +14,26 @@ export const limits = {
   calmCpuPercentMax: 70,
   /** Workload from which a node is busy: half of a thread. Below it, no copy moves for load. */
   busyMsPerSecMin: 500,
-  /** Workloads relative to the mean of a tier: copies leave a node above the first value. */
+  /** Copies leave a node above this multiple of the mean workload of its tier. */
   highWorkloadRatio: 1.2,
   /** A node can receive busy copies up to this value. The gap keeps noise from causing moves. */
   fairWorkloadRatio: 1.1,
   /**
-   * Above this value, a node whose busy copies cannot move gives other copies away: those that have
-   * at least the second value as their part of its excess.
+   * Above the first value, a node whose busy copies cannot move sheds other copies. Each must carry
+   * at least the second value as its fraction of the node's excess.
    */
   trimmedWorkloadRatio: 1.25,
   trimmedCopyRatioMin: 0.05,
-  /** Above this value, a node may exchange copies with one that is busier until both have moved. */
+  /**
+   * Above this value, a node may exchange copies even if that overloads the other node until both
+   * moves end.
+   */
   urgentWorkloadRatio: 1.3,
   /** Minimum by which the target of a move stays below the previous workload of its source. */
   workloadGainRatioMin: 0.1,
-  /** A copy is busy from this part of the mean of a node, or from this part of a typical copy. */
+  /**
+   * A copy is busy from this fraction of the mean node workload, or of a typical copy's workload.
+   */
   busyCopyOfNodeRatio: 0.02,
   busyCopyOfTypicalRatio: 0.1,
   /**
@@ -37,7 +42,7 @@ export const limits = {
    */
   newWorkloadWeight: 3,
   expectedMsPerSecMin: 1,
-  /** Part of a high workload that the listed shards explain, and their maximum number. */
+  /** Fraction of a high workload that the listed shards account for, and their maximum number. */
   listedWorkloadRatio: 0.7,
   listedBusyShardsCountMax: 5,
   /** In a busy cluster: time after a move in which a shard is not rebalanced. */
@@ -50,10 +55,13 @@ export const limits = {
   reliefNodesCountMax: 96,
   reliefCopiesCountMax: 16,
   reliefMovesCountMax: 128,
-  /** Its random trials: for each pair of copy and node, and in total. These take about 30 ms. */
+  /**
+   * Random trials of that search: for each pair of copy and node, and in total. These take about 30
+   * ms.
+   */
   reliefTrialsPerPairCount: 40,
   reliefTrialsCountMax: 200_000,
-  /** Number of steps in which its temperature falls. */
+  /** Number of steps in which the annealing temperature falls. */
   reliefRoundsCount: 50,
   /** Maximum number of copies of an index that are placed by the entry that creates it. */
   copiesPlacedAtCreationCountMax: 200,
@@ -170,7 +178,9 @@ export const limits = {
   /** Maximum number of passes over all indices in one plan. Each pass improves the balance. */
   passesPerPlanCountMax: 64,
   swapsPerPlanCountMax: 10_000,
-  /** The tolerated difference between the primaries of two nodes grows by 1 for each multiple. */
+  /**
+   * The tolerated difference between the primaries of two nodes grows by 1 per this many primaries.
+   */
   primariesPerIdleGapCount: 40,
   /** Maximum work of one plan for even totals of primaries. */
   evenTotalsUnitsCountMax: 100_000,

@@ -43,12 +43,11 @@ export type Advice =
       readonly nodeId: string;
       readonly text: string;
     }
-  /** No known change helps. */
   | {
       readonly kind: "cannot";
       readonly slot: number;
       readonly why: Decision;
-      /** Tells what must return. */
+      /** Names the nodes that must return, if any. */
       readonly text: string;
       readonly missingNodes: readonly string[];
     };
@@ -56,8 +55,7 @@ export type Advice =
 /**
  * Returns advice about the copy in the query or, if it names none, about the copy that needs it
  * most: an unassigned primary, then an unassigned replica, then a copy that must leave its node but
- * cannot. Returns undefined if there is no such shard or slot. Other work can run between the
- * steps. Each simulation uses the state at its start.
+ * cannot. Returns undefined if there is no such shard or slot.
  */
 export function* surveyAdvice(
   view: ClusterView,

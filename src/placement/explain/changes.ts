@@ -1,6 +1,6 @@
 /**
- * Changes that operators can make so that a copy finds a place: as a command, in a simulation, and
- * as text.
+ * Defines the changes by which an operator can get a copy placed. Converts each into a command, a
+ * simulation step or text.
  */
 import { assertNever } from "../../base/assert.js";
 import type { Command } from "../../state/commands.js";
@@ -65,10 +65,7 @@ export interface ChangeScope {
   readonly newId: () => string;
 }
 
-/**
- * Returns the command for a change. Undefined for changes outside the cluster, and if the shard no
- * longer exists.
- */
+/** Returns undefined for changes outside the cluster, and if the shard no longer exists. */
 export function commandOf(
   state: ClusterState,
   change: Change,
@@ -124,7 +121,7 @@ export function commandOf(
   }
 }
 
-/** Makes the change in a simulation. Returns false if it is impossible or rejected. */
+/** Returns false if the change is impossible or rejected. */
 export function suppose(
   simulation: Simulation,
   change: Change,
@@ -170,7 +167,7 @@ export function freeNodeId(state: ClusterState): string {
   return `${supposedNodePrefix}${String(number)}`;
 }
 
-/** Returns the record of a node for a simulation. The node has all capabilities. */
+/** Returns a simulated node with `fencing` and `peer_recovery`. */
 export function supposedNode(
   nodeId: string,
   asked: {

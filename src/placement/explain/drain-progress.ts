@@ -263,7 +263,6 @@ function fractionDone(intent: NodeIntent, { copiesLeft, bytesLeft }: Sizes): num
   const [atStart, left] = isByBytes
     ? [intent.bytesAtStart, bytesLeft]
     : [intent.copiesAtStart, copiesLeft];
-  // Not recorded yet.
   if (atStart <= 0) return 0;
   return Math.max(0, 1 - left / atStart);
 }

@@ -27,14 +27,12 @@ import { copyCost, copyGain, Loads } from "../view/loads.js";
 import { bestOf, findPlace } from "../placing/placement.js";
 import type { DesiredMove } from "../balancer/planner-port.js";
 
-/** A shard, or one of its copies. */
 export interface ShardQuery {
   readonly indexName: string;
   readonly shard: number;
   readonly slot?: number;
 }
 
-/** Figures by which nodes are compared for a copy. */
 export interface NodeWeights {
   readonly copies: number;
   readonly indexCopies: number;
@@ -95,10 +93,7 @@ export interface CopyExplanation {
   readonly isInSync: boolean;
   /** Undefined if the copy is assigned. */
   readonly waiting: WaitingExplanation | undefined;
-  /**
-   * Decision without regard to nodes: whether the copy may be placed or, if it is assigned,
-   * rebalanced.
-   */
+  /** Node-independent decision on placing the copy or, if it is assigned, on rebalancing it. */
   readonly anywhere: Decision;
   /** Decision about staying on the node, or undefined if the copy is unassigned. */
   readonly remain: Decision | undefined;
@@ -108,7 +103,6 @@ export interface CopyExplanation {
    * {@link ExplainOptions}.
    */
   readonly nodes: readonly NodeExplanation[];
-  /** Number of all data nodes. */
   readonly nodesCount: number;
 }
 
@@ -126,7 +120,6 @@ export interface UpcomingMoves {
 
 export interface ExplainOptions {
   readonly plan: UpcomingMoves;
-  /** Maximum number of nodes per copy. */
   readonly nodesMax: number;
 }
 
@@ -216,7 +209,6 @@ function waitingOf(
   };
 }
 
-/** Returns undefined if the copy is unassigned, or if its node is unknown. */
 function remainOf(question: CopyQuestion): Decision | undefined {
   const { copy, view } = question;
   if (copy.state === "UNASSIGNED") return undefined;
@@ -224,7 +216,6 @@ function remainOf(question: CopyQuestion): Decision | undefined {
   return node === undefined ? undefined : decideRemain({ ...question, node });
 }
 
-/** Returns the move to the best allowed node, or the reason for waiting. */
 function leaveStep(question: CopyQuestion, remain: Decision): NextStep {
   const found = bestOf(question);
   if (found.kind !== "place") {
@@ -241,7 +232,6 @@ function withPlan(step: NextStep, planned: NextStep | undefined): NextStep {
   return step.why.code === "moved_recently" ? planned : { ...planned, why: step.why };
 }
 
-/** Returns the move of the plan for a started copy, if any. */
 function plannedStep(
   { copy, index, shard }: CopyQuestion,
   plan: UpcomingMoves,
@@ -254,9 +244,7 @@ function plannedStep(
   return { kind: "move", cause: move.cause, nodeId: move.toNode, why: yes };
 }
 
-/**
- * Returns the nodes in the order of the answer. Each is checked only if it is part of the answer.
- */
+/** Returns a function per node, so that the rules run only for the nodes that are listed. */
 function explainNodes(question: CopyQuestion, next: NextStep): (() => NodeExplanation)[] {
   const { view, loads, index, copy } = question;
   const target = "nodeId" in next ? next.nodeId : "";

@@ -1,7 +1,7 @@
 /**
- * Searches for the smallest set of changes that lets a copy be placed. The reasons against each
- * node, including a new one, give the candidates. If a set is not enough, it is extended by changes
- * for the remaining reasons.
+ * Searches for the changes that advice.ts recommends. The candidates come from the rules that
+ * reject each node, including a hypothetical new node. If a set is not enough, it is extended by
+ * changes for the remaining reasons.
  */
 import { hasCapability, isActive } from "../../state/model.js";
 import { type Change, changeKey, freeNodeId, suppose } from "./changes.js";
@@ -196,7 +196,6 @@ function combinations(options: readonly (readonly Change[])[]): Change[][] {
   return found;
 }
 
-/** Combines changes of the same object. */
 function withChanges(before: readonly Change[], more: readonly Change[]): Change[] {
   const all = new Map(before.map((change) => [subjectOf(change), change]));
   for (const change of more) {
@@ -295,7 +294,6 @@ export type Steps<Result> = Generator<undefined, Result>;
 
 export interface Outcome {
   readonly simulation: Simulation;
-  /** True if the copy was placed or is no longer needed. */
   readonly isPlaced: boolean;
   /** Empty if the node is unknown, or if the copy was removed. */
   readonly nodeId: string;

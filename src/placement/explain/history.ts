@@ -13,7 +13,6 @@ export interface ShardMoves {
   readonly truncated: "no" | "overwritten" | "limit";
 }
 
-/** A page of the history of all shards. */
 export interface MovePage {
   /** Oldest first. */
   readonly moves: readonly MoveRecord[];
@@ -94,7 +93,6 @@ function isCutBefore(state: ClusterState, version: number, oldest: number): bool
   return move === undefined || move.version > version;
 }
 
-/** Returns undefined if a later record has overwritten it. */
 function moveOf(state: ClusterState, seq: number): MoveRecord | undefined {
   const move = state.moves.get(String(seq % stateLimits.moveRecordsCountMax));
   return move?.seq === seq ? move : undefined;

@@ -59,7 +59,7 @@ export interface Harm {
 
 /** The loss that would cause harm at the earliest date. */
 export interface LossRisk extends Loss, Harm {
-  /** Undefined if it does harm now. 0 = at the peak of the daily cycle. */
+  /** Undefined if the loss does harm now. 0 means at the peak of the daily cycle. */
   readonly days: number | undefined;
   /** True if the shards keep a copy in each remaining zone. */
   readonly isExpected: boolean;
@@ -151,7 +151,6 @@ class RiskSearch {
     }
   }
 
-  /** Returns the loss that would cause harm at the earliest date. */
   first(losses: readonly LostNodes[], isExpected: boolean): LossRisk | undefined {
     const budget = { checksCount: this.#inputs.checksCountMax };
     const found: { loss: LostNodes; day: number; destroyedCount: number }[] = [];
@@ -219,13 +218,11 @@ interface Budget {
 
 interface TrialOptions {
   readonly budget: Budget;
-  /** True if expected harm counts. */
   readonly isExpected: boolean;
   /** True to count all shards without a place, as `plan` does. False to stop at the first harm. */
   readonly isCounting: boolean;
 }
 
-/** A shard after the loss. */
 interface Damaged extends ShardPlace {
   readonly key: string;
   readonly before: ShardRecord;

@@ -28,7 +28,7 @@ import type {
 
 export type Rehearsed = Omit<WhatIfPlan, "id" | "version" | "hypothetical">;
 
-/** One simulation. Must be used only once. */
+/** Must be used only once. */
 export class Rehearsal {
   readonly simulation: Simulation;
   readonly #before: ClusterView;
@@ -45,10 +45,6 @@ export class Rehearsal {
     for (const key of view.unassigned) this.simulation.view.include(key);
   }
 
-  /**
-   * Searches for placements and carries them out until there are no more steps, or a limit is
-   * reached.
-   */
   run(createPlanner: () => MovePlanner): Rehearsed {
     const { view } = this.simulation;
     for (const index of view.state.indices.values()) {

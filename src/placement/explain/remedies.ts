@@ -38,10 +38,7 @@ const returnHolder: Remedy = (question) =>
 const switchOn: Remedy = (question, { setting: key }) =>
   key === undefined ? [] : switchedOn(question, key);
 
-/**
- * Changes that can help, by the reason why a copy cannot be placed. Other reasons, such as an
- * existing copy or a missing capability, have none.
- */
+/** Other reasons, such as an existing copy or a missing capability, have no remedy. */
 const remedies: Readonly<Partial<Record<DeciderCode, Remedy>>> = {
   retry_limit: retry,
   retry_backoff: retry,
@@ -94,7 +91,6 @@ export function newNodeFor(question: CopyQuestion): Extract<Change, { kind: "add
   return { kind: "add_node", tier, labels: Object.fromEntries(labels), version, count: 1 };
 }
 
-/** Returns the nodes with in-sync copies that are out of service. */
 function lostHolders(question: CopyQuestion): string[] {
   return holdersOfInSync(question).filter((nodeId) => {
     const node = question.view.state.nodes.get(nodeId);

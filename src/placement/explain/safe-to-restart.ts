@@ -1,7 +1,7 @@
 /**
  * Finds the data nodes that may restart, alone or together, while every shard keeps an active
- * in-sync copy. Callers must ask again before each restart, because nothing is reserved. The load
- * of the remaining nodes is not considered.
+ * in-sync copy. Callers must repeat the check before each restart, because nothing is reserved. The
+ * load of the remaining nodes is not considered.
  */
 import { counted } from "../../base/counted.js";
 import { sortedStrings } from "../../base/sorted.js";
@@ -304,7 +304,6 @@ function greedySet(count: number, groups: readonly (readonly number[])[]): numbe
   return members.filter((member) => chosen.has(member));
 }
 
-/** Replaces a member by two others, if possible. */
 function exchange(chosen: Chosen, order: readonly number[], member: number): boolean {
   chosen.drop(member);
   const taken: number[] = [];
@@ -319,7 +318,6 @@ function exchange(chosen: Chosen, order: readonly number[], member: number): boo
   return false;
 }
 
-/** A set that never contains all members of a group. */
 class Chosen {
   readonly #groups: readonly (readonly number[])[];
   readonly #of = new Map<number, number[]>();

@@ -19,7 +19,7 @@ interface Suppositions {
   readonly restarted: Set<string>;
 }
 
-/** A simulation. All waits have ended in it. */
+/** All delays have expired in a simulation. */
 export class Simulation {
   readonly view: ClusterView;
   readonly leaderStats: LeaderStats;
@@ -55,7 +55,7 @@ export class Simulation {
     return registered;
   }
 
-  /** Applies a command. Returns true if it and all its items are accepted. */
+  /** Returns true if the command and all its items are accepted. */
   apply(command: Command): boolean {
     return this.refusalOf(command) === undefined;
   }
@@ -95,7 +95,6 @@ export class Simulation {
     return { view, leaderStats, loads: new Loads(view, leaderStats), key, ...place, copy };
   }
 
-  /** Starts all copies of the shard that are being created. */
   startAll(index: IndexRecord, shard: ShardRecord): boolean {
     for (const copy of shard.copies) {
       if (copy.state === "INITIALIZING" && !this.#start(index, shard, copy)) return false;
@@ -132,7 +131,6 @@ export class Simulation {
     return true;
   }
 
-  /** Adds the bytes of a copy that has arrived, or subtracts those of one that has left. */
   #addBytes(nodeId: string, bytes: number): void {
     const disk = this.leaderStats.disk(nodeId);
     if (disk === undefined) return;

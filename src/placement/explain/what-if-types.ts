@@ -3,7 +3,7 @@ import type { CopyRole } from "../../state/model.js";
 import type { Decision } from "../rules/decision.js";
 import type { FeedItem, PlanRequest, PlanResult } from "../balancer/planner-port.js";
 
-/** Hypothetical changes. Empty lists and objects mean no change. */
+/** Empty lists and objects mean no change. */
 export interface Hypothetical {
   readonly drain: readonly string[];
   readonly addNodes: readonly {

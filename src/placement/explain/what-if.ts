@@ -232,7 +232,6 @@ function fingerprint(text: string): string {
 
 export interface PlannedRelocation {
   readonly fromNode: string;
-  /** The assignment without the ID of the new copy. */
   readonly order: Omit<Extract<Assignment, { action: "relocate" }>, "allocationId">;
 }
 

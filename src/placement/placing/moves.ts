@@ -26,7 +26,6 @@ interface Lane {
   readonly isOf: (move: DesiredMove) => boolean;
   /** Checked steps that wait for a free slot. */
   waiting: DesiredMove[];
-  /** Position of the next step to check. */
   at: number;
 }
 
@@ -36,9 +35,9 @@ interface Moved {
 }
 
 /**
- * The steps of the current plan. Copies that must leave their node come first. They move even if
- * rebalancing is off. Role changes need no data and happen immediately. A copy that was moved for
- * balance then stays for a while, unless nodes or settings change. There is one object per leader.
+ * Copies that must leave their node come first. They move even if rebalancing is off. Role changes
+ * need no data and happen immediately. A copy that was moved for balance then stays for a while,
+ * unless nodes or settings change.
  */
 export class DesiredMoves {
   #planId = "";
@@ -82,7 +81,6 @@ export class DesiredMoves {
     return undefined;
   }
 
-  /** Replaces the current plan, or adds further steps to it. */
   adopt(result: PlanResult, planId: string, basis: PlanBasis): void {
     this.#planId = planId;
     this.#moves = result.moves;
@@ -151,7 +149,6 @@ export class DesiredMoves {
     this.#isStuck ||= cause === "must_leave";
   }
 
-  /** Returns the waiting steps first, then further steps of the plan. */
   *#nextOf(lane: Lane, waiting: readonly DesiredMove[]): Generator<DesiredMove, undefined> {
     for (let count = lane.waiting.length; count > 0; count -= 1) {
       const move = lane.waiting.shift();
@@ -330,7 +327,6 @@ function isMoving(copy: ShardCopy): boolean {
   return copy.state === "RELOCATING";
 }
 
-/** Returns true if the node supports role changes and rejects orders of old leaders. */
 function takesRoles({ leaderStats }: CopyQuestion, node: NodeRecord): boolean {
   if (node.status !== "healthy" || !leaderStats.isReady(node.nodeId)) return false;
   return hasCapability(node, "peer_recovery") && hasCapability(node, "fencing");

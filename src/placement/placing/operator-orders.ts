@@ -54,9 +54,7 @@ interface Subject {
   readonly key: string;
 }
 
-/**
- * Checks the orders of one call. Each order is checked as if the previous ones were carried out.
- */
+/** Checks each order of a request as if the previous ones were carried out. */
 export class OrderJudge {
   readonly #view: ClusterView;
   readonly #leaderStats: LeaderStats;
@@ -300,7 +298,6 @@ function refused(order: Order, text: string, answers: readonly Answer[] = []): O
   return { order, assignment: undefined, text, answers, fromNode: "", toNode: "" };
 }
 
-/** Adds a warning if the rules prefer another node. */
 function accepted(order: Order, assignment: Assignment, decision?: Decision): OrderResult {
   const text = decision === undefined || decision.verdict === "yes" ? "" : decision.text;
   return { order, assignment, text, answers: [], fromNode: "", toNode: "" };
@@ -330,9 +327,8 @@ export type PlacementAnswer =
   | { readonly kind: "refused"; readonly decision: Decision };
 
 /**
- * Finds a place for a copy. An unassigned copy is assigned. A started copy moves if another node is
- * preferred. Delays after failures and lost nodes are skipped, because an operator requested the
- * copy.
+ * Assigns an unassigned copy, or moves a started copy to the preferred node. Delays after failures
+ * and lost nodes are skipped, because an operator requested the copy.
  */
 export function planPlacement(
   { view, leaderStats }: LeaderData,
@@ -355,7 +351,6 @@ export function planPlacement(
   return answer(question, request.preferredNodeId, newId);
 }
 
-/** Returns an unassigned copy of the role or, if there is none, an assigned one. */
 function copyToPlace(shard: ShardRecord, request: PlacementRequest): ShardCopy | undefined {
   const role = request.primary ? "primary" : "replica";
   const ofRole = shard.copies.filter(

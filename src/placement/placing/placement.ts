@@ -41,7 +41,6 @@ export function findPlace(question: CopyQuestion, effort?: Effort): PlaceFound {
   return findNode(question, effort);
 }
 
-/** Returns a node for a copy that may be placed now. */
 function findNode(question: CopyQuestion, effort?: Effort): PlaceFound {
   for (const node of [formerNode(question), reservedNode(question)]) {
     if (node === undefined) continue;
@@ -92,10 +91,7 @@ interface NodeSearch {
   objection: Decision | undefined;
 }
 
-/**
- * Checks the nodes, lowest cost first. The first one that may have the copy, now or later, is the
- * result.
- */
+/** Returns the node with the lowest cost that may have the copy, now or later. */
 function searchAmong(search: NodeSearch, nodes: readonly NodeRecord[]): PlaceFound | undefined {
   const { question, effort } = search;
   if (effort !== undefined) effort.units += nodes.length / limits.costsPerUnitCount;
@@ -156,9 +152,6 @@ function costOf({ question, overload }: NodeSearch, node: NodeRecord): Cost {
   return [avoidance(question, node), overload?.(node) ?? 0, copies, byRole];
 }
 
-/**
- * Avoids the node on which the copy failed last, and nodes reserved for other copies of the shard.
- */
 function avoidance({ copy, view, key }: CopyQuestion, { nodeId }: NodeRecord): number {
   const failedHere =
     copy.state === "UNASSIGNED" && copy.failedAttempts > 0 && copy.nodeId === nodeId;

@@ -41,7 +41,7 @@ export interface PlanInputs {
   readonly moves?: DesiredMoves;
 }
 
-/** Returns the next decisions. They are limited, so that the event loop is not blocked. */
+/** Returns a limited number of decisions, so that the event loop is not blocked. */
 export function nextDecisions(view: ClusterView, inputs: PlanInputs): Plan {
   const { leaderStats, newId, moves } = inputs;
   view.pending.releaseDue(leaderStats.nowMs);
@@ -68,7 +68,6 @@ function keysOf(decided: readonly PlannedAssignment[]): Set<string> {
   return new Set(decided.map(({ key }) => key));
 }
 
-/** Groups the decisions by plan and reason, up to the maximum size of a command. */
 function batchesOf(decided: readonly PlannedAssignment[]): PlannedBatch[] {
   const groups = new Map<string, PlannedAssignment[]>();
   for (const one of decided) {

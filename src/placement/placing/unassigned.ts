@@ -1,6 +1,6 @@
 /**
- * Places unassigned copies, the most endangered shards first. It stops after a certain amount of
- * work, so that the event loop is not blocked. Copies that must wait get a reserved node.
+ * Places unassigned copies, the most endangered shards first. Copies that must wait get a reserved
+ * node.
  */
 import { allocationSettings } from "../../state/allocation-settings.js";
 import type { Assignment, NewCopyPlace } from "../../state/commands/shard-assign.js";
@@ -157,7 +157,7 @@ function placeEmptyReplicas(
   });
 }
 
-/** Returns true if the node supports empty replicas. Both the primary and the replica need this. */
+/** The nodes of both the primary and the replica need this capability. */
 function takesEmptyReplicas({ state }: ClusterView, nodeId: string): boolean {
   const node = state.nodes.get(nodeId);
   return node !== undefined && hasCapability(node, "empty_replicas");
@@ -187,7 +187,6 @@ function unassignedOf(copies: readonly ShardCopy[]): UnassignedCopy[] {
   return waiting.sort((a, b) => Number(b.role === "primary") - Number(a.role === "primary"));
 }
 
-/** Returns the events after which the copies should be checked again. */
 function parkingOf(task: ShardTask, waits: readonly PlaceFound[]): Parking {
   const waitsFor = new Set<string>();
   let atMs: number | undefined;
@@ -220,7 +219,6 @@ function blockerOf({ scope, place, key }: ShardTask, toNode: string): string {
   return isTargetFull ? toNode : source;
 }
 
-/** Returns true if another node could have the copy. */
 function isWithoutRoom({ decision }: Extract<PlaceFound, { kind: "none" }>): boolean {
   return decision.verdict === "no" && !copyCodes.has(decision.code);
 }
@@ -297,7 +295,6 @@ interface NewIndexInputs {
   readonly underWay: Iterable<Placement>;
 }
 
-/** The chosen places, and their effect on the loads of nodes. */
 interface PlacedIndex {
   readonly places: readonly NewCopyPlace[];
   readonly placements: readonly Placement[];
@@ -391,7 +388,6 @@ function itemOf(index: IndexRecord, shard: ShardRecord, hasPlace: boolean): NoPl
   };
 }
 
-/** Returns true if there are healthy data nodes, and all of them have reported their shards. */
 function haveAllAnswered({ view, leaderStats }: CopyQuestion): boolean {
   const healthy = view.dataNodes.filter(({ status }) => status === "healthy");
   return healthy.length > 0 && healthy.every(({ nodeId }) => leaderStats.isReady(nodeId));

@@ -18,7 +18,7 @@ const highSetting = "cluster.routing.allocation.disk.watermark.high";
 const clusterTotalSetting = "cluster.routing.allocation.total_shards_per_node";
 const indexTotalSetting = "index.routing.allocation.total_shards_per_node";
 
-/** Returns true if a node with this number of copies takes no more. A limit of 0 means no limit. */
+/** A limit of 0 means no limit. */
 export function isFull(count: number, limit: number): boolean {
   return limit > 0 && count >= limit;
 }
@@ -27,7 +27,6 @@ function isOverfull(count: number, limit: number): boolean {
   return limit > 0 && count > limit;
 }
 
-/** A node takes no more shards than the `max_shards` that it registered with. */
 export function decideMaxShards({ node, loads }: NodeQuestion): Decision {
   const { maxShards } = node.attributes;
   const held = loads.held(node.nodeId);
@@ -218,17 +217,15 @@ export function diskStage(
   return usedBytes >= watermarkBytes(diskLow, totalBytes) ? "low" : "roomy";
 }
 
-/** Returns true if a node should get no copies while other nodes are calm. */
 export function isBusy(heat: NodeHeat | undefined): boolean {
   return heat !== undefined && heat.cpuPercent >= limits.hotCpuPercentMin;
 }
 
-/** Returns true if nodes with this mean CPU usage are calm enough to replace a busy one. */
 export function areCalm(meanPercent: number): boolean {
   return meanPercent < limits.calmCpuPercentMax;
 }
 
-/** Returns the mean CPU usage in percent. Nodes that report none are left out. */
+/** Ignores nodes that report no CPU usage. */
 export function meanCpuPercent(heats: Iterable<NodeHeat | undefined>): number {
   let sum = 0;
   let count = 0;

@@ -54,7 +54,7 @@ export function decideEnable({ view, index, copy, shard }: CopyQuestion): Decisi
   return { verdict: "no", code: "allocation_disabled", text, setting };
 }
 
-/** Returns true if the setting lets a copy of this role be placed. `isNew`: without documents. */
+/** `isNew` is true if the shard has never started. */
 export function isAllocationEnabled(
   enable: AllocationSettings["allocationEnable"],
   role: CopyRole,
@@ -103,8 +103,8 @@ function failureText({ failedAttempts, detail }: UnassignedCopy): string {
 }
 
 /**
- * Delay after a number of failures in a row. It doubles with each failure, up to a maximum. Up to
- * half of it depends on the allocation ID, so that copies that failed together are spread out.
+ * Up to half of the exponential backoff depends on the allocation ID, so that copies that failed
+ * together are spread out.
  */
 export function retryDelayMs(failedAttempts: number, allocationId: string): number {
   const doubledMs = limits.retryBaseMs * 2 ** Math.min(failedAttempts - 1, 16);
@@ -178,7 +178,6 @@ export function decideRebalanceEnable({ view, index, copy }: CopyQuestion): Deci
   return { verdict: "no", code: "rebalance_disabled", text, setting };
 }
 
-/** Returns true if the setting lets copies of this role be rebalanced. */
 export function isRebalanceEnabled(
   enable: AllocationSettings["rebalanceEnable"],
   role: CopyRole,
@@ -202,7 +201,6 @@ export function decideRebalanceActive({ index, shard }: CopyQuestion): Decision 
   return yes;
 }
 
-/** The cluster is rebalanced only in the state that `allow_rebalance` requires. */
 export function decideAllowRebalance({ view, loads }: CopyQuestion): Decision {
   const allow = allocationSettings(view.state.settings).allowRebalance;
   const isAllowed = isRebalanceAllowed(allow, {
@@ -215,7 +213,6 @@ export function decideAllowRebalance({ view, loads }: CopyQuestion): Decision {
   return { verdict: "no", code: "rebalance_not_allowed", text, setting: allowRebalance };
 }
 
-/** Returns true if the setting allows rebalancing in this state of the cluster. */
 export function isRebalanceAllowed(
   allow: AllocationSettings["allowRebalance"],
   cluster: { readonly areCopiesActive: () => boolean; readonly arePrimariesActive: () => boolean },

@@ -57,7 +57,7 @@ const copyRules: Rules<CopyQuestion> = [
   ["delayed", decideDelayed],
 ];
 
-/** A node may receive the copy now. The fastest rules come first, because the first `no` counts. */
+/** The fastest rules come first, because the first `no` counts. */
 const nodeRules: Rules<NodeQuestion> = [
   ["node_status", decideNodeStatus],
   ["same_shard", decideSameShard],
@@ -79,7 +79,6 @@ const nodeRules: Rules<NodeQuestion> = [
   ["node_heat", decideNodeHeat],
 ];
 
-/** A node may receive a copy that could also stay where it is. */
 const balanceRules: Rules<NodeQuestion> = [...nodeRules, ["throttle", decideThrottleBalance]];
 
 const remainRules: Rules<NodeQuestion> = [
@@ -151,7 +150,6 @@ export function decisionOf(answers: readonly Answer[]): Decision {
   return worst;
 }
 
-/** Returns the first of the worst answers. */
 function worstOf<Question>(rules: Rules<Question>, question: Question): Decision {
   let worst = yes;
   for (const [, rule] of rules) {

@@ -1,4 +1,4 @@
-/** Questions to the placement rules, and their answers. */
+/** Inputs and results of the placement rules. */
 import type { IndexRecord, NodeRecord, ShardCopy, ShardRecord } from "../../state/model.js";
 import type { ClusterView } from "../view/cluster-view.js";
 import type { LeaderStats } from "../view/leader-stats.js";
@@ -75,7 +75,6 @@ export interface CopyRef {
   readonly slot: number;
 }
 
-/** Asks about a copy, without regard to a node. */
 export interface CopyQuestion {
   readonly view: ClusterView;
   readonly loads: Loads;
@@ -87,10 +86,10 @@ export interface CopyQuestion {
   readonly copy: ShardCopy;
 }
 
-/** Asks about a copy and a node: the one that it is on, or one that it could go to. */
+/** `node` is the current node of the copy, or a possible target. */
 export interface NodeQuestion extends CopyQuestion {
   readonly node: NodeRecord;
 }
 
-/** Asks about an index and a node. The answer is the same for all copies of the index. */
+/** Input of rules whose result is the same for all copies of the index. */
 export type IndexNodeQuestion = Pick<NodeQuestion, "view" | "index" | "node">;

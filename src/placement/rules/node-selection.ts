@@ -20,7 +20,6 @@ import { filterObjection, labelOf } from "../../state/node-attributes.js";
 import type { ClusterView } from "../view/cluster-view.js";
 import { yes, type Decision, type IndexNodeQuestion } from "./decision.js";
 
-/** Setting with the names of the labels that copies are spread over. */
 export const awarenessSetting = "cluster.routing.allocation.awareness.attributes";
 
 /**
@@ -136,7 +135,6 @@ export function isEmptying({ kind }: NodeIntent): boolean {
 /** Nodes that may have copies of an index, whether or not they have free capacity now. */
 export interface EligibleNodes {
   readonly nodes: readonly NodeRecord[];
-  /** Values that these nodes have for a label. */
   valuesOf(attribute: string): ReadonlySet<string>;
 }
 

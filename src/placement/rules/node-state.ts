@@ -68,7 +68,7 @@ export function decideNodeIntentRemain({
   return intent === undefined ? yes : rejectedBy(intent);
 }
 
-/** Returns the replacement of a node that keeps a copy of `from` off the node `to`, if any. */
+/** Returns the `replace` intent that keeps a copy of `from` off the node `to`, if any. */
 export function replaceConflict(
   view: ClusterView,
   {
@@ -135,12 +135,11 @@ export function decideNodeVersion({ copy, shard, node, view }: NodeQuestion): De
   return { verdict: "no", code: "node_version", text: `${from}, but ${to}` };
 }
 
-/** Combines {@link decideCapabilities} of the sender with {@link decideNodeVersion}. */
 export function canSendTo(sender: NodeRecord, receiver: NodeRecord): boolean {
   return hasCapability(sender, "peer_recovery") && !isOlder(receiver.attributes, sender.attributes);
 }
 
-/** Compares two semantic versions. Returns false if one of them is not a semantic version. */
+/** Returns false if either version is not a semantic version. */
 export function isOlder(
   a: Pick<NodeAttributes, "version">,
   b: Pick<NodeAttributes, "version">,

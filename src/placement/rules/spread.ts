@@ -65,7 +65,6 @@ export function copiesPerValueMax(
   return Math.ceil((1 + numberOfReplicas) / Math.max(1, valuesCount));
 }
 
-/** Number of values that the copies are spread over: those of eligible nodes, and forced ones. */
 function valuesCount(question: NodeQuestion, attribute: string): number {
   const present = eligibleNodes(question).valuesOf(attribute);
   return present.size + absentValuesCount(question, attribute, present);

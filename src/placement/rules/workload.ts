@@ -71,13 +71,13 @@ function lastMoveMs(
   return sinceMs;
 }
 
-/** Returns the amount by which a node exceeds a fair workload, or 0. */
 export type Overload = (node: NodeRecord) => number;
 
 /**
- * Rates the nodes for a copy of a new shard, or returns undefined if workloads do not count. Each
- * recent copy of a new shard counts with a multiple of a typical busy copy's load. Otherwise, an
- * empty node would get all new shards before the first of them shows a workload.
+ * Rates the nodes for a copy of a new shard by their excess over a fair workload. Returns undefined
+ * if workloads do not count. Each recent copy of a new shard counts with a multiple of a typical
+ * busy copy's load. Otherwise, an empty node would get all new shards before the first of them
+ * shows a workload.
  */
 export function overloadFor(question: CopyQuestion): Overload | undefined {
   const { shard, loads, leaderStats } = question;

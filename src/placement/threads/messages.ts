@@ -30,7 +30,6 @@ export interface PlannerReport {
   readonly result: Omit<PlanResult, "moves">;
   readonly indexNames: readonly string[];
   readonly nodeIds: readonly string[];
-  /** Each move has {@link moveWidth} integers. */
   readonly moves: Int32Array<ArrayBuffer>;
 }
 
@@ -84,7 +83,6 @@ function numberIn(table: Map<string, number>, text: string): number {
   return number;
 }
 
-/** The leader's data about a node. */
 interface NodeFacts {
   readonly nodeId: string;
   readonly disk: DiskFigures | undefined;
@@ -165,8 +163,9 @@ export class PlacementDecoder {
   }
 
   /**
-   * Returns the view after all parts have arrived. @throws Error if the parts are not a valid
-   * state.
+   * Must be called after all parts have arrived.
+   *
+   * @throws Error if the parts are not a valid state.
    */
   view(): ClusterView {
     const decoded = stateFromItems(this.#items);

@@ -39,7 +39,6 @@ export class WhatIfThreads {
     this.#defer = defer;
   }
 
-  /** Calculates the effects of a hypothetical change. */
   plan(
     asked: Pick<ThreadRequest, "state" | "leaderStats"> & { readonly hypothetical: Hypothetical },
     signal: CancelSignal,
@@ -58,7 +57,7 @@ export class WhatIfThreads {
     return this.#answer({ state, leaderStats: noLeaderStats, question }, signal);
   }
 
-  /** Simulates losses. It yields to operators: a plan prevents its start, or cancels it. */
+  /** Has the lowest priority: an operator's plan prevents its start, or cancels it. */
   async losses(
     asked: Pick<ThreadRequest, "state" | "leaderStats"> & {
       readonly history: readonly UsageSample[];

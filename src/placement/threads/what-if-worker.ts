@@ -10,7 +10,7 @@ import { PlacementDecoder, type SnapshotPortion } from "./messages.js";
 import type { Hypothetical } from "../explain/what-if-types.js";
 import { assert } from "../../base/assert.js";
 
-/** A request. Follows the data. */
+/** Must follow the data. */
 export type LongQuestion =
   | { readonly kind: "plan"; readonly hypothetical: Hypothetical }
   | { readonly kind: "losses"; readonly history: readonly UsageSample[] }

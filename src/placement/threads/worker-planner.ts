@@ -105,7 +105,6 @@ export class WorkerPlanner implements PlannerPort {
     });
   }
 
-  /** Sends waiting messages, up to a maximum number of copies. */
   #sendSome(): void {
     let items: PackedItem[] = [];
     let buffers: ArrayBuffer[] = [];

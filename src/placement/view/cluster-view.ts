@@ -29,7 +29,7 @@ import {
   type Urgency,
 } from "./pending-shards.js";
 
-/** Returns the key of a shard. It is unique, because index names contain no slash. */
+/** The key is unique, because index names contain no slash. */
 export function shardKey(indexName: string, shard: number): string {
   return `${indexName}/${String(shard)}`;
 }
@@ -39,7 +39,6 @@ export interface ShardPlace {
   readonly shard: ShardRecord;
 }
 
-/** Returns the shard of a key, or undefined if the state has none. */
 export function placeIn({ indices }: ClusterState, key: string): ShardPlace | undefined {
   const slash = key.lastIndexOf("/");
   const index = indices.get(key.slice(0, slash));
@@ -82,7 +81,6 @@ export interface NodeLoad {
   initialPrimaries: number;
 }
 
-/** A copy to add to the counts, or to subtract. */
 interface CountedCopy {
   readonly indexName: string;
   readonly key: string;
@@ -102,10 +100,9 @@ interface Observation {
   readonly atMs: number;
 }
 
-/** The indexes of one cluster state. Only the receiver of the changes may call `apply`. */
+/** Only the receiver of the changes may call `apply`. */
 export class ClusterView {
   readonly pending: PendingShards = new PendingShards();
-  /** Nodes that are reserved for unassigned copies. */
   readonly reserved: ReservedPlaces = new ReservedPlaces((nodeId, by) => {
     this.#orders.count(nodeId, by);
   });
@@ -245,7 +242,7 @@ export class ClusterView {
     return this.lostNodes.isAnyAwaited(nowMs);
   }
 
-  /** Returns the copies on a node. Callers must not change them. */
+  /** Callers must not change the result. */
   load(nodeId: string): NodeLoad {
     return this.#loads.get(nodeId) ?? nothingHeld;
   }
@@ -260,7 +257,6 @@ export class ClusterView {
     return this.#orders.of(nodes, copiesOn);
   }
 
-  /** Returns the shard of a key, or undefined if it no longer exists. */
   place(key: string): ShardPlace | undefined {
     return placeIn(this.#state, key);
   }
@@ -270,7 +266,7 @@ export class ClusterView {
     return this.#observationsOf(key)?.get(slot)?.atMs ?? this.#topologyAtMs;
   }
 
-  /** Applies the changes of one version. `nowMs` is on the leader's monotonic clock. */
+  /** `nowMs` is on the leader's monotonic clock. */
   apply(delta: StateDelta, nowMs: number): void {
     assert(delta.before.version === this.#state.version, "versions follow each other");
     this.#state = delta.after;
@@ -278,7 +274,6 @@ export class ClusterView {
     this.lostNodes.update(nowMs);
   }
 
-  /** Marks all shards with unassigned copies for another check. */
   touchAllUnassigned(): void {
     this.pending.touchAll();
   }
@@ -289,7 +284,7 @@ export class ClusterView {
     return this.#origin.#observationsOf(key);
   }
 
-  /** Returns the load of a node for a change. */
+  /** Clones the load first if a fork shares it. */
   #own(nodeId: string): NodeLoad {
     const known = this.#loads.get(nodeId);
     if (known !== undefined && !this.#shared.delete(nodeId)) return known;
@@ -298,7 +293,6 @@ export class ClusterView {
     return own;
   }
 
-  /** Removes nodes that have left and that no copy refers to. */
   #forgetLoads(): void {
     for (const [nodeId, load] of this.#loads) {
       if (this.#state.nodes.has(nodeId) || !isNothing(load)) continue;
@@ -463,7 +457,6 @@ export class ClusterView {
     this.#observed.set(key, observed);
   }
 
-  /** Removes the reservations of copies that are now assigned. */
   #forgetPlaced(key: string, waiting: readonly ShardCopy[]): void {
     const meant = this.reserved.ofShard(key);
     if (meant === undefined) return;

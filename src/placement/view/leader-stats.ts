@@ -92,7 +92,6 @@ export interface NodeConnectionProblem {
   readonly isMaster: boolean;
 }
 
-/** State of a data node for operators. */
 export interface NodeFigures {
   /** True if the node answers probes and can receive orders. */
   readonly isReachable: boolean;
@@ -169,7 +168,7 @@ export interface LeaderStats {
   shardBytes(key: string): number;
   /** Returns the mean load of the last minutes, or undefined if it is unknown. */
   heat(nodeId: string): NodeHeat | undefined;
-  /** Undefined unless a node was busy recently. Then workloads do not affect any decision. */
+  /** Undefined unless a node was busy recently. Without it, decisions ignore workloads. */
   readonly workloads?: Workloads | undefined;
 }
 

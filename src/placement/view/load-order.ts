@@ -16,7 +16,6 @@ interface NumberedNodes {
   readonly numbers: ReadonlyMap<string, number>;
 }
 
-/** An order of nodes, those with the fewest copies first. */
 export class LoadOrder {
   readonly #numbered: NumberedNodes;
   /** Numbers of the nodes in this order. */
@@ -33,7 +32,7 @@ export class LoadOrder {
     [this.#order, this.#positions, this.#copies] = columns;
   }
 
-  /** Creates an order. Nodes with equal numbers of copies are sorted by ID. */
+  /** Nodes with equal numbers of copies are sorted by ID. */
   static of(nodes: readonly NodeRecord[], copiesOn: (nodeId: string) => number): LoadOrder {
     const sorted = [...nodes].sort((a, b) => compareStrings(a.nodeId, b.nodeId));
     const numbers = new Map(sorted.map(({ nodeId }, number) => [nodeId, number]));
@@ -60,7 +59,6 @@ export class LoadOrder {
     return nodes;
   }
 
-  /** Returns the first nodes that `accepts` returns true for. */
   first(countMax: number, accepts: (node: NodeRecord) => boolean): NodeRecord[] {
     const nodes: NodeRecord[] = [];
     for (const number of this.#order) {
@@ -96,7 +94,6 @@ export class LoadOrder {
     const copies = int(this.#copies, number) + by;
     const step = by > 0 ? 1 : -1;
     const end = this.#firstAfter(copies, number) - (by > 0 ? 1 : 0);
-    // Shifts the nodes in between by one position.
     for (let at = int(this.#positions, number); at !== end; at += step) {
       this.#put(at, int(this.#order, at + step));
     }
@@ -146,7 +143,7 @@ export class LoadOrders {
    */
   readonly #changes = new Map<string, number>();
 
-  /** Returns the order of these nodes. Callers must copy it before they change it. */
+  /** Callers must copy the result before they change it. */
   of(nodes: readonly NodeRecord[], copiesOn: (nodeId: string) => number): LoadOrder {
     for (const [nodeId, by] of this.#changes) {
       for (const order of this.#orders.values()) order.countSorted(nodeId, by);

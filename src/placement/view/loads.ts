@@ -16,7 +16,6 @@ export interface Placement {
 
 export type Departure = Pick<Placement, "nodeId" | "indexName" | "key" | "primary">;
 
-/** An unassigned copy, and the node that is reserved for it. */
 export interface ReservedCopy {
   readonly key: string;
   readonly slot: number;
@@ -33,9 +32,7 @@ interface Planned {
   readonly indexPrimaries: Map<string, number>;
   readonly indexHeld: Map<string, number>;
   readonly keys: Set<string>;
-  /** Keys of shards that the plan sends to the node. */
   readonly incoming: Set<string>;
-  /** Keys of shards that the plan moves away from the node. */
   readonly leaving: Set<string>;
 }
 
@@ -128,7 +125,6 @@ export class Loads {
     else nodes.delete(nodeId);
   }
 
-  /** Number of copies of the index on the node, including those that are leaving. */
   indexHeld(nodeId: string, indexName: string): number {
     const planned = this.#planned.get(nodeId)?.indexHeld.get(indexName) ?? 0;
     return (this.#base(nodeId).indices.get(indexName)?.held ?? 0) + planned;
@@ -224,7 +220,6 @@ export class Loads {
     this.#addCopy(copy, -1);
   }
 
-  /** Hands the primary role from one node to another. Both keep their copies. */
   movePrimary(indexName: string, fromNodeId: string, toNodeId: string): void {
     this.#addPrimary(fromNodeId, indexName, -1);
     this.#addPrimary(toNodeId, indexName, 1);

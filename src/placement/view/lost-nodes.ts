@@ -36,7 +36,6 @@ interface MassLossEnd {
   readonly timeMs: number;
 }
 
-/** The part of the cluster view that this class reads. */
 interface View {
   readonly state: ClusterState;
   readonly dataNodes: readonly NodeRecord[];

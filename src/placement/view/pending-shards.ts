@@ -162,7 +162,6 @@ export class PendingShards {
     }
   }
 
-  /** Marks the shards that were parked until `nowMs` or earlier. */
   releaseDue(nowMs: number): void {
     for (const key of this.#times.takeDue(nowMs)) this.touch(key);
   }
@@ -227,7 +226,6 @@ class KeyQueue {
     return this.#first;
   }
 
-  /** Returns up to `countMax` keys, those that were added first. */
   firstFew(countMax: number): string[] {
     const first = this.first();
     if (first === undefined) return [];
@@ -239,7 +237,7 @@ class KeyQueue {
     return few;
   }
 
-  /** Adds a key at the end. Does not move a key that exists. */
+  /** Does not move a key that exists. */
   add(key: string): void {
     this.#keys.add(key);
   }

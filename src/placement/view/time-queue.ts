@@ -15,7 +15,6 @@ interface Due {
 export class TimeQueue {
   readonly #isValid: (key: string, atMs: number) => boolean;
   #heap: Due[] = [];
-  /** Size at which invalid entries are removed. */
   #sweepAt = limits.timeQueueSweepCountMin;
 
   constructor(isValid: (key: string, atMs: number) => boolean) {
