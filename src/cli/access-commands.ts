@@ -119,7 +119,7 @@ function directoryOf(line: CommandLine): string {
 }
 
 function certificateOf(line: CommandLine): CertificateRequest {
-  // People also write 30d.
+  // Accepts `30d` as well as `30`.
   const days = line.text("days")?.replace(/\s*d(ays?)?$/i, "") ?? String(certificateDaysDefault);
   return {
     role: certifiedRole(line),

@@ -81,7 +81,6 @@ export interface HttpResponse {
   readonly body: string;
 }
 
-/** Rejects if there is no response. */
 export async function httpGet(
   endpoint: string,
   path: string,
@@ -94,7 +93,7 @@ export async function httpGet(
     path,
     signal: AbortSignal.timeout(timeoutMs),
     ...(security?.token && { headers: { authorization: `Bearer ${security.token}` } }),
-    // Any agent, also the one of `agent: false`, would connect in plain text.
+    // An agent would connect in plain text, even the one that `agent: false` creates.
     ...(security ? { createConnection: () => security.connect({ host, port }) } : { agent: false }),
   });
   sent.end();

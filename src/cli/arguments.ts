@@ -1,4 +1,4 @@
-/** Reads the command line of quidditch-admin, and explains mistakes in it. */
+/** Parses the command line of quidditch-admin, and explains mistakes in it. */
 import { parseArgs, type ParseArgsOptionsConfig } from "node:util";
 
 import type { FatalError } from "../base/errors.js";
@@ -28,7 +28,6 @@ export type CommandInvocation = PreparedCommand & {
   readonly form: OutputForm;
   /** True with `--yes`: the command asks for no confirmation. */
   readonly isConfirmed: boolean;
-  /** Undefined if the command calls no master. */
   readonly connection: Connection | undefined;
 };
 
@@ -40,9 +39,9 @@ export type Invocation =
 type Flags = ReadonlyMap<FlagName, readonly string[]>;
 
 /**
- * Reads a command line without the name of the program.
+ * `args` does not include the name of the program.
  *
- * @throws FatalError with the exit code 64 and the name of the help that describes the right one.
+ * @throws FatalError with exit status 64 if the command line is invalid.
  */
 export function parseAdminArguments(
   args: readonly string[],
@@ -95,15 +94,15 @@ function formOf(line: CommandLine): OutputForm {
   return form;
 }
 
-/** Returns the command that the words name, or its group. Undefined if there is no such group. */
+/** Returns the command that the words name, or its group if only the group matches. */
 function subjectOf([group, name = ""]: readonly string[]): HelpSubject {
   const known = commands.filter((command) => command.group === group);
   return known.find((one) => one.name === name) ?? known[0]?.group;
 }
 
 /**
- * Separates words and flags. If a command takes a value for a flag that usually has none, the words
- * are separated again, because one of them is that value.
+ * Separates words and flags. A command can give a value to a flag that usually has none. In that
+ * case, a second pass separates that value from the words.
  */
 function split(
   args: readonly string[],
@@ -156,7 +155,7 @@ function optionsOf(takesValue: (name: FlagName) => boolean): ParseArgsOptionsCon
 
 function checkShape(command: Command, operands: readonly string[], flags: Flags): void {
   for (const name of flags.keys()) {
-    // Every command with --json has the other formats.
+    // Every command that accepts --json also accepts --output.
     if (command.flags.includes(name === "output" ? "json" : name)) continue;
     throw usageError(`'${callOf(command)}' has no flag --${name}`, command);
   }
@@ -173,13 +172,13 @@ function checkShape(command: Command, operands: readonly string[], flags: Flags)
   if (operands.includes("")) throw usageError("an argument is empty", command);
 }
 
-/** An empty variable of a shell after `--` must not select the mode without a command. */
+/** Rejects `--` without a command, which an empty shell variable can cause. */
 function checkDashes(command: Command, operands: readonly string[], args: readonly string[]): void {
   const isEmpty = command.operands[0]?.startsWith("[--") === true && operands.length === 0;
   if (isEmpty && args.includes("--")) throw usageError("COMMAND is missing", command);
 }
 
-/** The surplus word can be the value of a setting, or a setting without its flag. */
+/** Suggests `--set` if the extra word looks like a setting or its value. */
 function surplusHint(word: string, command: Command, flags: Flags): string {
   if (!command.flags.includes("set")) return "";
   if (word.includes("=")) return `, perhaps --set ${word}`;
@@ -195,7 +194,7 @@ const otherNames: ReadonlyMap<string, GroupName> = new Map([
   ["peers", "member"],
 ]);
 
-/** In other programs, `help` and `version` are commands. */
+/** Accepts `help` and `version` as commands, as other programs do. */
 function withFlag(args: readonly string[]): readonly string[] {
   const [first, ...others] = args;
   return first === "help" || first === "version" ? [...others, `--${first}`] : args;
@@ -250,8 +249,8 @@ const typographicNames: Readonly<Record<string, string>> = {
 const typographic = new RegExp(`[${Object.keys(typographicNames).join("")}]`, "u");
 
 /**
- * Describes the first word with a typographic character: in a name, it is hard to see and hard to
- * type again. Texts, paths and words after `--` can contain such characters.
+ * Describes the first word with a typographic character, which is hard to see and to type in a
+ * name. Free text, paths and words after `--` may contain such characters.
  */
 function typographyProblem(args: readonly string[]): string | undefined {
   for (const [position, word] of args.entries()) {

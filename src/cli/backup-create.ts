@@ -36,7 +36,7 @@ export interface BackupDeps {
   readonly showProgress?: ((text: string) => void) | undefined;
 }
 
-/** Without a file name, the name is derived from the backup. */
+/** If `name` is undefined, it is derived from the backup. */
 interface Place {
   readonly folder: string;
   readonly name: string | undefined;

@@ -152,7 +152,7 @@ function requireEmpty(directory: string, { disk, socketName }: RestoreDeps): voi
   throw new FatalError(refusedExit, text);
 }
 
-/** A master that responds can have newer data than the backup. */
+/** Fails if a master of the cluster responds, because it can have newer data than the backup. */
 async function requireLost(
   { clusterUuid, masters }: BackupHead,
   { endpoints, isLocal = false, security, timeoutMs = restoreLookMs }: Connection,
@@ -192,7 +192,7 @@ export async function askMasters(
   });
 }
 
-/** True if no master runs there, or if it belongs to no cluster. */
+/** True if no master runs at the address, or if that master belongs to no cluster. */
 function isAbsent(error: ServiceError): boolean {
   if (isFromMember(error)) return error.code === status.FAILED_PRECONDITION;
   const isRefused = /ECONNREFUSED|EHOSTUNREACH|ENETUNREACH|ENOTFOUND|EAI_AGAIN|resolution/;

@@ -52,7 +52,7 @@ export async function createReportedBackup(
   terminal.err(`warning: the cluster did not record this backup: ${reason}`);
 }
 
-/** Calls a master first, so that the client knows which one responds. Sets the end of the command. */
+/** Finds a master that responds, and returns a context with the deadline of the command. */
 async function connected(context: CommandContext): Promise<CommandContext> {
   const { client, clock } = context;
   const endMs = context.endMs ?? clock.monotonicMs() + backupTimeoutDefaultMs;
@@ -96,7 +96,7 @@ export function verifyBackupHere(path: string, context: RunContext): Promise<Exi
   return verifyBackup(path, context, createDisk());
 }
 
-/** Explains errors of the file system and damaged backups. */
+/** Converts file system errors and damaged backups to a FatalError with a readable message. */
 export async function withFileErrors<T>(path: string, read: () => Promise<T>): Promise<T> {
   try {
     return await read();
@@ -194,8 +194,8 @@ function nameIn(meta: string): string {
 }
 
 /**
- * Prints one line for each record. Reads the backup twice: if it is damaged, nothing is printed.
- * Only a part of it is in memory.
+ * Prints one line for each record, without holding the whole backup in memory. A first pass
+ * verifies the backup, so that a damaged one prints nothing.
  */
 export async function printState(file: string, disk: Disk, terminal: Terminal): Promise<void> {
   const { pages: all } = await openBackup(disk, file);

@@ -1,4 +1,4 @@
-/** Explains errors of calls, and chooses their exit code. */
+/** Converts errors of gRPC calls to messages and exit statuses. */
 import { status, type ChannelOptions, type ServiceError } from "@grpc/grpc-js";
 
 import { exitCode, FatalError, refusedExit } from "../base/errors.js";
@@ -12,13 +12,13 @@ export const channelOptions: ChannelOptions = {
   "grpc.max_reconnect_backoff_ms": reconnectMsMax,
 };
 
-/** Explains the error of a change. Sets the detail `isOutcomeUnknown` if it may have been made. */
+/** Sets the detail `isOutcomeUnknown` if the change may have taken effect. */
 export function changeFailure(
   error: ServiceError,
   call: {
     readonly endpoint: string;
     readonly budgetMs: number;
-    /** Command that shows the result. */
+    /** Command that shows whether the change took effect. */
     readonly look: string;
   },
 ): FatalError {
@@ -90,7 +90,7 @@ const laterCodes: readonly (string | undefined)[] = [
   "falling_behind",
 ];
 
-/** Solutions that the errors of masters do not contain, because other programs read them, too. */
+/** Remedies by error code, which masters omit because other programs read their errors too. */
 const hints: Readonly<Record<string, string>> = {
   index_not_found: "'quidditch-admin index list' shows the existing ones",
   node_not_found: "'quidditch-admin node list' shows the registered ones",
@@ -114,7 +114,7 @@ function requestOf(error: ServiceError): string {
   return isWanted && !error.details.includes(id) ? ` (request ${id})` : "";
 }
 
-/** Frequent errors of connections. OpenSSL shows alerts of the other side as `alert NAME`. */
+/** OpenSSL reports an alert from the peer as `alert NAME`. */
 const connectionReasons = [
   {
     pattern: /ECONNREFUSED/,

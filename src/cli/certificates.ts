@@ -1,4 +1,4 @@
-/** The commands `tls`. They call no master. */
+/** The `tls` commands, which manage a local CA and call no master. */
 import { exitCode, FatalError, type ExitCode } from "../base/errors.js";
 import {
   CertificateAuthority,

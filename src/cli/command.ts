@@ -1,13 +1,12 @@
 /**
- * The form of a command definition. Help, manual page, completion scripts, parser and execution all
- * use the same definition.
+ * Types and helpers for defining commands. Help, manual page, completion scripts, parser and
+ * execution all use the same definitions.
  */
 import { exitCode, FatalError, type ExitCode } from "../base/errors.js";
 import { wholeNumber, type Parser } from "../config/values.js";
 import type { CommandContext, LocalContext } from "./context.js";
 
 interface Flag {
-  /** Omitted if the flag has no value. */
   readonly value?: string;
   readonly text: string;
   readonly isRepeatable?: boolean;
@@ -15,7 +14,7 @@ interface Flag {
   readonly isExplainedElsewhere?: boolean;
 }
 
-/** A command can give a flag another text. */
+/** Default definitions, which a command can override with `flagTexts` and `flagValues`. */
 const flags = {
   endpoint: {
     value: "HOST:PORT",
@@ -131,7 +130,6 @@ export function isFlagName(name: string): name is FlagName {
   return Object.hasOwn(flags, name);
 }
 
-/** Returns a flag as the command defines it, or its general definition. */
 export function flagOf(name: FlagName, command?: Command): Flag {
   const flag: Flag = flags[name];
   const { [name]: text = flag.text } = command?.flagTexts ?? {};
@@ -165,7 +163,7 @@ export const groupSummaries = {
 
 export type GroupName = keyof typeof groupSummaries;
 
-/** Commands write tables and JSON. Other formats are converted from JSON. */
+/** Commands print tables or JSON, and forms.ts converts JSON to the other formats. */
 export const outputForms = ["table", "wide", "json", "yaml", "name"] as const;
 export type OutputForm = (typeof outputForms)[number];
 
@@ -197,12 +195,11 @@ export type PreparedCommand = {
 export interface Command extends Required<Omit<Description, "flagTexts" | "flagValues">> {
   readonly flagTexts?: Description["flagTexts"];
   readonly flagValues?: Description["flagValues"];
-  /** @throws FatalError with the exit code 64 if one is wrong. */
+  /** @throws FatalError with exit status 64 if an argument is invalid. */
   readonly prepare: (line: CommandLine) => PreparedCommand;
 }
 
 interface Definition<Options, Context, Result> extends Description {
-  /** Omitted if there are no arguments. */
   readonly read?: (line: CommandLine) => Options;
   /** Loads the code of the command, so that other commands start without it. */
   readonly run: (options: Options, context: Context) => Promise<Result>;
@@ -212,7 +209,7 @@ const connectionFlags: readonly FlagName[] = [
   ...(["endpoint", "ca", "cert", "key", "token-file", "timeout"] as const),
 ];
 
-/** Defines a command that calls masters. It has the flags of the connection, and `--json`. */
+/** Defines a command that calls masters, with the connection flags and `--json`. */
 export function online<Options = undefined>(
   definition: (
     Definition<Options, CommandContext, void> | Definition<Options, CommandContext, ExitCode>
@@ -260,14 +257,14 @@ export function callOf({ group, name }: Pick<Command, "group" | "name">): string
 /** A command, a group of commands, or the program. */
 export type HelpSubject = Command | GroupName | undefined;
 
-/** The error for a wrong command line, with the name of the help for the right one. */
+/** Creates the error for an invalid command line, with a pointer to the matching `--help`. */
 export function usageError(text: string, subject: HelpSubject): FatalError {
   const words = typeof subject === "object" ? callOf(subject) : (subject ?? "");
   const help = `quidditch-admin ${words}`.trimEnd();
   return new FatalError(exitCode.usage, `${text}; see '${help} --help'`);
 }
 
-/** The methods that parse throw a {@link usageError}. */
+/** Arguments of one command, with methods that throw a {@link usageError} for invalid values. */
 export class CommandLine {
   readonly command: Command;
   readonly operands: readonly string[];
@@ -283,7 +280,6 @@ export class CommandLine {
     this.#flags = flags;
   }
 
-  /** Empty if it was omitted. */
   operand(position: number): string {
     return this.operands[position] ?? "";
   }
@@ -300,7 +296,6 @@ export class CommandLine {
     return this.#flags.get(flag) ?? [];
   }
 
-  /** Undefined if the flag was omitted. */
   value<T>(flag: FlagName, parse: Parser<T>): T | undefined {
     const text = this.text(flag);
     return text === undefined ? undefined : this.parse(`--${flag}`, text, parse);

@@ -7,7 +7,7 @@ import { commands, commandsOf, groups } from "./commands.js";
 import type { Shell } from "./context.js";
 
 const program = "quidditch-admin";
-/** Flags with a value: the next word is not part of the command. */
+/** Flags that take the next word as their value. */
 const valued = flagNames.filter((name) => flagOf(name).value !== undefined);
 
 export function completionScript(shell: Shell): string {
@@ -65,7 +65,6 @@ function bashScript(): string {
   ].join("\n");
 }
 
-/** Quotes text for a shell. */
 function quoted(text: string): string {
   return `'${text.replaceAll("'", "'\\''")}'`;
 }

@@ -13,10 +13,10 @@ import { judge, problemText, readText, readTexts } from "../security/tls/materia
 import { socketEndpoint, type Connection } from "./connection.js";
 import type { Terminal } from "./terminal.js";
 
-// Errors contain everything relevant that grpc-js would write to stderr.
+// Our error messages already contain everything relevant that grpc-js would log.
 setLogVerbosity(logVerbosity.NONE);
 
-/** @throws FatalError 78 if a file cannot be used, and 64 for a token without TLS. */
+/** @throws FatalError as {@link openCredentials} does. */
 export async function openConnection(
   connection: Connection,
   { clock, terminal }: { readonly clock: Clock; readonly terminal: Terminal },
@@ -36,7 +36,7 @@ export async function openConnection(
   }
 }
 
-/** Returns the first socket on which a master listens. Its users have the role admin. */
+/** Returns the first socket on which a master listens. */
 export async function localEndpoint(
   paths: readonly string[],
   { err }: Pick<Terminal, "err">,
@@ -71,7 +71,7 @@ function connectErrorOf(path: string): Promise<string | undefined> {
 /**
  * Returns undefined for plain text.
  *
- * @throws FatalError 78 if a file cannot be used, and 64 for a token without TLS.
+ * @throws FatalError with exit status 78 for an unusable file, or 64 for a token without TLS.
  */
 export async function openCredentials(
   { tls, tokenFile }: Pick<Connection, "tls" | "tokenFile">,
@@ -89,7 +89,7 @@ export async function openCredentials(
   return { credentials: dialer, connect: (address) => dialer.connect(address), token };
 }
 
-/** Describes why masters reject the certificate. They close the connection without a reason. */
+/** Explains why masters will reject the client certificate, because they send no reason. */
 export async function certificateTrouble(
   { tls }: Pick<Connection, "tls">,
   clock: Pick<Clock, "wallMs">,
@@ -101,7 +101,9 @@ export async function certificateTrouble(
   return `${problemText(problem)}; on the machine of a master, root needs no certificate`;
 }
 
-/** Describes why masters may reject the certificate: its CA is unknown here, but maybe not there. */
+/**
+ * Explains that the CA of the client certificate is unknown here, although masters may trust it.
+ */
 export async function certificateDoubt(
   { tls }: Pick<Connection, "tls">,
   clock: Pick<Clock, "wallMs">,

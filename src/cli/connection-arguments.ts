@@ -14,11 +14,11 @@ export type ConnectionVariables = Readonly<
 
 const identityFlags: readonly FlagName[] = ["endpoint", "ca", "cert", "key", "token-file"];
 
-/** @throws FatalError with the exit code 64 if a value is wrong. */
+/** @throws FatalError with exit status 64 if a value is invalid. */
 export function connectionOf(line: CommandLine, variables: ConnectionVariables): Connection {
   const isHttp = line.command.group === "api";
   const isNamed = identityFlags.some((flag) => line.has(flag)) || !!variables.endpoint;
-  // The variable has gRPC ports. The same hosts serve HTTP.
+  // The environment variable lists gRPC ports, so the HTTP ports are a guess.
   const isGuess = isHttp && !line.has("endpoint") && !!variables.endpoint;
   const endpoints = endpointsOf(line, variables, isHttp && !isGuess);
   return {
@@ -62,7 +62,6 @@ function withoutScheme(text: string, line: CommandLine, variables: ConnectionVar
   throw line.error("--endpoint: https:// needs --ca FILE, the CA certificate of the masters");
 }
 
-/** Flags override variables. */
 function fileOf(
   name: Exclude<keyof ConnectionVariables, "endpoint">,
   line: CommandLine,

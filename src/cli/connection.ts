@@ -5,21 +5,21 @@ import type { TlsPaths } from "../security/tls/material.js";
 export const httpPortDefault = 9400;
 
 export interface Connection {
-  /** Addresses of masters, at least one: `HOST:PORT`, or `unix:PATH`. */
+  /** At least one address of a master: `HOST:PORT` or `unix:PATH`. */
   readonly endpoints: readonly string[];
   /**
-   * For a command that uses HTTP: gRPC addresses of the same masters. These masters report their
-   * HTTP ports. Omitted if the user named the HTTP ports.
+   * gRPC addresses at which an HTTP command queries the HTTP ports. Omitted if the user named the
+   * HTTP ports.
    */
   readonly apis?: readonly string[];
-  /** True if the user named no master and no identity. The local socket of a master comes first. */
+  /** True if the user named no master and no identity, so the local socket is tried first. */
   readonly isLocal?: boolean;
   /** Undefined: the default of the command. */
   readonly timeoutMs: number | undefined;
   /** Undefined for plain text. */
   readonly tls?: TlsPaths | undefined;
   readonly tokenFile?: string | undefined;
-  /** The contents of these files, after they were read. */
+  /** Credentials loaded from `tls` and `tokenFile`. */
   readonly security?: OutgoingSecurity;
 }
 

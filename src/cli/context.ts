@@ -18,16 +18,14 @@ export interface RunContext {
 
 export type Shell = "bash" | "zsh" | "fish";
 
-/** For commands that call no master. */
 export interface LocalContext extends RunContext {
   readonly scriptOf: (name: Shell | "man") => Promise<string>;
 }
 
-/** For commands that call masters. */
 export interface CommandContext extends RunContext {
   readonly connection: Connection;
   readonly client: MasterClient;
-  /** The user of the program. Masters record it with changes. */
+  /** User who runs the program, which masters record with changes. */
   readonly userName: string;
 }
 
@@ -58,7 +56,7 @@ export function callBudgetMs({ endMs, clock }: Pick<RunContext, "endMs" | "clock
   return endMs === undefined ? callTimeoutDefaultMs : Math.max(1, endMs - clock.monotonicMs());
 }
 
-/** Prepares a change. If the user interrupts it, the program names `look`, which shows the result. */
+/** Prepares a change. After Ctrl-C, the program suggests the command `look` to check the result. */
 export function changeCall(look: string, context: RunContext): ChangeCall {
   context.terminal.interruptNote = `the change may have been made; to check: quidditch-admin ${look}`;
   return { budgetMs: callBudgetMs(context), look };
@@ -103,10 +101,7 @@ export class ProgressLines {
     this.#context = context;
   }
 
-  /**
-   * @param step Identifies the step.
-   * @param details Printed with the first line of each step.
-   */
+  /** Prints `details` only with the first line of each `step`. */
   report(step: string, line: string, details: readonly string[] = []): void {
     const { clock, terminal } = this.#context;
     const nowMs = clock.monotonicMs();
@@ -130,7 +125,6 @@ function messageJson(message: unknown): string {
   return JSON.stringify(withoutMarks(message), undefined, 2);
 }
 
-/** Like {@link messageJson}, in one line. */
 export function messageLine(message: unknown): string {
   return JSON.stringify(withoutMarks(message));
 }

@@ -19,7 +19,6 @@ import { programVersion } from "../config/environment.js";
 
 const paths = ["/_health", "/metrics", "/_cluster/health?local&level=indices"];
 
-/** Prints the path of the file. */
 export async function writeDebugBundle(
   file: string | undefined,
   { clock, terminal, connection, client }: CommandContext,
@@ -36,7 +35,7 @@ export async function writeDebugBundle(
     terminal.err(`collecting ${name}`);
     return [name, await asked.catch((thrown: unknown) => ({ failed: String(thrown) }))];
   };
-  // The parts need most of the time.
+  // Leaves most of the time for collecting the parts.
   const viewMs = Math.min(ownViewMs, timeoutMs / 4);
   const own = await client.lookAtEach("ListMembers", { local: true }, viewMs);
   const members = own.flatMap((answer) => answer.members?.members ?? []);
@@ -46,7 +45,7 @@ export async function writeDebugBundle(
   const budgetMs = leftMs();
   const http = { ...connection, timeoutMs: Math.ceil(budgetMs) };
   const endpoints = [...new Set(views.flatMap(httpAddressOf))];
-  // At the same time, so that one master without a response does not use up the time of others.
+  // Concurrent, so that one unresponsive master does not use up the time of the others.
   const parts = await Promise.all([
     part("members", client.look("ListMembers", {}, budgetMs)),
     part("data nodes", client.look("ListDataNodes", { page_size: 1_000 }, budgetMs)),
@@ -90,9 +89,9 @@ function write(path: string, bytes: Uint8Array): void {
 }
 
 /**
- * Changes the log level of each named master. Works without a leader.
+ * Changes the log level of each named master, even without a leader.
  *
- * @throws FatalError if one master did not change it.
+ * @throws FatalError if any master did not change it.
  */
 export async function setLogLevel(
   { level, forMs }: { readonly level: string; readonly forMs: number },

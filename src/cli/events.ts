@@ -13,7 +13,7 @@ import type { NodeInfo__Output } from "../net/protocol/gen/quidditch/master/Node
 import type { ShardChange__Output } from "../net/protocol/gen/quidditch/master/ShardChange.js";
 
 interface EventsOptions {
-  /** Undefined: the last versions. */
+  /** Defaults to the last `eventsListedDefault` versions. */
   readonly since: number | undefined;
   readonly follow: boolean;
 }
@@ -58,9 +58,8 @@ export async function showEvents(
 }
 
 /**
- * Returns the first version whose later events are available. After a restart, a master has only
- * the latest events. For an earlier version, it sends the whole state. Its first message is enough
- * here.
+ * Finds the oldest version from which a master can send events, by binary search. After a restart,
+ * a master has only recent events, and answers a request for older ones with a snapshot.
  */
 async function firstAvailable(
   range: { readonly wanted: number; readonly newestVersion: number; readonly cluster: string },
@@ -122,7 +121,6 @@ class Feed {
   }
 }
 
-/** Empty if the event has no visible change. */
 function eventLines(
   type: ClusterStateEvent__Output["type"],
   change: ClusterStateChange__Output,

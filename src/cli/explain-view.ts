@@ -1,4 +1,4 @@
-/** Text for explanations, advice and moves of copies. */
+/** Renders shard explanations, advice and moves of copies as text. */
 import { counted } from "../base/counted.js";
 import type { AllocationAdvice__Output } from "../net/protocol/gen/quidditch/master/AllocationAdvice.js";
 import type { AllocationDecision__Output } from "../net/protocol/gen/quidditch/master/AllocationDecision.js";
@@ -47,7 +47,6 @@ export function commandLines({ changes }: AllocationAdvice__Output): string[] {
   return commands.map(({ command }) => `  quidditch-admin ${command}`);
 }
 
-/** Describes a dangling copy, and the commands to use or delete it. */
 function danglingLines(
   { node_id: nodeId, docs_count: docs, primary_docs_count: used }: UnservedCopy__Output,
   { index_name: index, shard_id: shard }: ExplainShardResponse__Output,
@@ -142,7 +141,7 @@ function nodeRow({
   weights,
 }: NodeExplanation__Output): string[] {
   const verdict = decision?.verdict.replace("ALLOCATION_VERDICT_", "").toLowerCase() ?? "-";
-  // Only the decisive reasons. The JSON output has all.
+  // Only the JSON output includes the reasons that did not decide the verdict.
   const against = answers
     .filter((one) => !isYes(one) && one.verdict === decision?.verdict)
     .map(decisionText);
@@ -165,7 +164,6 @@ function indented(lines: readonly string[]): string[] {
   return lines.map((line) => (line === "" ? "" : `  ${line}`));
 }
 
-/** Returns the nodes of a move, such as `n1 -> n2`. */
 export function nodesOf(move: Pick<MoveEntry__Output, "from_node" | "to_node">): string {
   if (move.from_node === "" || move.from_node === move.to_node) return orDash(move.to_node);
   return `${move.from_node} -> ${orDash(move.to_node)}`;

@@ -81,7 +81,6 @@ function isScalarIn(row: JsonObject): (name: string) => boolean {
   return (name) => !isJsonObject(row[name]) && !Array.isArray(row[name]);
 }
 
-/** Returns the name of a row or of an object in it. Otherwise, its first value. */
 function nameOf(row: JsonObject): string {
   for (const fields of [row, ...Object.values(row).filter(isJsonObject)]) {
     const field = nameFields.find((name) => fields[name] !== undefined);

@@ -73,7 +73,6 @@ function usageOf(command: Command): string {
   return [callOf(command), ...command.operands].join(" ");
 }
 
-/** Fits on a screen of 24 lines. */
 export function helpText(command: Command): string {
   const flags = [...command.flags, "help" as const]
     .map((name) => ({ name, ...flagOf(name, command) }))

@@ -70,7 +70,7 @@ interface Asked {
   readonly nodeId: string;
 }
 
-/** For an index without replicas. If the node is down, the shard waits for it. */
+/** Finds the node of a shard without replicas. If that node is down, the shard will wait for it. */
 function at({ index: { name }, shard, nodeId }: Asked, { nodes }: IndexSources): Place {
   const where = `shard ${String(shard)} of index ${name}`;
   if (nodeId === "") {
@@ -97,8 +97,8 @@ function at({ index: { name }, shard, nodeId }: Asked, { nodes }: IndexSources):
 }
 
 /**
- * For an index with replicas. Writes only went to one copy, and the Go master does not know which
- * one. It is the copy with documents.
+ * Finds the copy that has the documents of a shard with replicas. Writes only went to one copy, and
+ * the Go master does not know which one.
  */
 async function amongCopies(asked: Asked, { nodes, dataNodes }: IndexSources): Promise<Place> {
   const { index, shard, nodeId: named } = asked;
@@ -151,7 +151,7 @@ export interface PlannedNode {
   /** Undefined if the node does not respond. */
   readonly shown: ShownNode | undefined;
   readonly action: "register" | "here" | "refused";
-  /** Reason and solution, if it is rejected. */
+  /** Reason and remedy if `action` is `refused`. */
   readonly problem: string;
 }
 
@@ -211,7 +211,7 @@ async function compareRegistered(
   return { action: "refused", problem };
 }
 
-/** Two nodes with the same ID by mistake have different shards. */
+/** Compares the shards too, because two nodes can have the same ID by mistake. */
 function isSame(one: ShownNode, other: ShownNode): boolean {
   return (
     one.nodeId === other.nodeId &&

@@ -114,7 +114,6 @@ async function importAll(context: Context): Promise<ImportReport> {
   }
 }
 
-/** @throws FatalError if a named index does not exist. */
 async function readGo({ options, ...context }: Context): Promise<GoCluster> {
   const go = await readGoCluster(options.from, Math.min(goCallMs, callBudgetMs(context)));
   const { indexNames } = options;
@@ -191,7 +190,6 @@ async function importIndex(
   return { ...places, ...taken, outcome: "taken" };
 }
 
-/** Returns the reason if the master rejects the index. */
 async function adopt(
   { name, metadata }: GoIndex,
   nodeIds: readonly string[],
@@ -244,7 +242,10 @@ async function missingShards(
   }
 }
 
-/** Returns dangling shards as `INDEX (NODES)`. Nodes still report imported shards for a moment. */
+/**
+ * Returns dangling shards as `INDEX (NODES)`. Skips imported shards, which nodes still report as
+ * dangling for a moment.
+ */
 function danglingShards(
   dangling: readonly DanglingShard[],
   indices: readonly IndexOutcome[],
@@ -260,7 +261,6 @@ function danglingShards(
   });
 }
 
-/** Warns about imported indices that were then deleted on the Go master. */
 function warnOfDeleted(
   taken: ReadonlyMap<string, IndexOutcome>,
   { indices }: GoCluster,

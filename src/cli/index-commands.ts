@@ -267,7 +267,7 @@ function settingsOptions(line: CommandLine, changes: readonly SettingChange[]): 
   return { changes, owner: line.text("owner"), expiresInMs };
 }
 
-/** The number of shards and of replicas can have a name without `index.`. Both must be numbers. */
+/** Validates the numbers of shards and replicas, and accepts their names without `index.`. */
 function withCounts(line: CommandLine, settings: readonly SettingChange[]): SettingChange[] {
   const keys = new Set<string>();
   return settings.map((setting) => {
@@ -281,7 +281,7 @@ function withCounts(line: CommandLine, settings: readonly SettingChange[]): Sett
       const max = isShards ? limits.shardsPerIndexCountMax : Number.MAX_SAFE_INTEGER;
       line.parse(key, value, wholeNumber(isShards ? 1 : 0, max));
     }
-    // An older release may have stored the short name. It can only be reset under that name.
+    // A reset keeps the short name, because an older release may have stored the setting under it.
     return { key: value === undefined ? setting.key : key, value };
   });
 }

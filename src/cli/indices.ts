@@ -22,7 +22,7 @@ import { type ChangeCall } from "./master-client.js";
 const shardsKey = indexFields.numberOfShards.key;
 const replicasKey = indexFields.numberOfReplicas.key;
 
-/** Newer masters have their own default. */
+/** Only used by older masters, which ignore `default_replicas`. */
 const replicasDefault = "1";
 
 export async function listIndices(context: CommandContext): Promise<void> {
@@ -93,7 +93,6 @@ export async function changeIndexSettings(
   warn(warnings, context);
 }
 
-/** @throws FatalError if the index does not exist, or if the user declines. */
 async function deletionConfirmed(name: string, context: CommandContext): Promise<CommandContext> {
   if (context.terminal.ask === undefined || context.isConfirmed === true) return context;
   await summaryOf(name, context);
@@ -265,7 +264,7 @@ function renderIndexSettings(settings: IndexSettings__Output): string[] {
   return renderTable(columns, rows);
 }
 
-/** A setting that has its own field has no effect among the other settings. */
+/** A key that has a dedicated field has no effect in `custom`. */
 function hasEffect(key: string, value: string): boolean {
   const judged = checkSetting("index", key, value);
   if (typeof judged === "string" || judged.key !== key) return false;
@@ -299,7 +298,6 @@ interface AdoptOptions {
   readonly isDryRun: boolean;
 }
 
-/** Creates an index from dangling shards. The leader chooses a copy of each shard. */
 export async function adoptIndex(options: AdoptOptions, given: CommandContext): Promise<void> {
   const { indexName, shardsCount, replicasCount, acceptDataLoss, isDryRun } = options;
   const request = {

@@ -83,7 +83,7 @@ interface WalPlace {
   readonly dataDirectory: string;
 }
 
-/** The path can be a data directory or its log. */
+/** `path` can be a data directory or its `wal` subdirectory. */
 function walPlace(path: string, disk: Disk): WalPlace {
   const stat = disk.stat(path);
   if (stat === undefined) {
@@ -135,7 +135,7 @@ function clusterOf(dataDirectory: string, disk: Disk): string | undefined {
   return isWhole ? readFormation(disk, dataDirectory)?.clusterUuid : undefined;
 }
 
-/** Without these facts, `inspect` still works, but `verify` fails. */
+/** If `read` fails, `inspect` continues without its result, but `verify` fails. */
 function known<T>(read: () => T, verb: InspectOptions["verb"], terminal: Terminal): T | undefined {
   try {
     return read();
@@ -146,7 +146,7 @@ function known<T>(read: () => T, verb: InspectOptions["verb"], terminal: Termina
   }
 }
 
-/** The directory has no segments. Its log may have been deleted. */
+/** Throws the error for a directory without segments, whose log may have been deleted. */
 function noLog({ directory, dataDirectory }: WalPlace, disk: Disk): never {
   const { formation, wal } = dataPaths(dataDirectory);
   if (directory === wal && disk.stat(formation) !== undefined) refuseLostLog(disk, dataDirectory);
@@ -256,7 +256,6 @@ function renderSnapshot(snapshot: SnapshotInspection): string[] {
   ];
 }
 
-/** Returns undefined if this release cannot read the metadata. */
 function readMeta(bytes: Uint8Array): Readonly<Record<string, unknown>> | undefined {
   try {
     const value: unknown = JSON.parse(new TextDecoder().decode(bytes));

@@ -11,7 +11,6 @@ const electionMs = 15_000;
 
 export type MoveRequest = { readonly to: "raft" | "kubernetes" } | { readonly cancel: true };
 
-/** Repeats the request until the masters have finished the move. */
 export async function moveCluster(request: MoveRequest, given: CommandContext): Promise<void> {
   const { clock, terminal, connection } = given;
   const startMs = clock.monotonicMs();
@@ -23,7 +22,7 @@ export async function moveCluster(request: MoveRequest, given: CommandContext): 
   let hasStarted = false;
   while (clock.monotonicMs() < context.endMs) {
     const response = await call(endpoints, request, context).catch((thrown: unknown) => {
-      // The request can be repeated, also to the successor of a leader.
+      // The request is idempotent, even across a change of leader.
       const isTemporary = thrown instanceof FatalError && thrown.exit === exitCode.temporary;
       const isElecting = clock.monotonicMs() < startMs + electionMs;
       if (isTemporary && (hasStarted || isElecting)) return undefined;
@@ -64,7 +63,6 @@ async function call(
   }
 }
 
-/** Lets the connected master write a new log from its memory. */
 export async function rewriteLog(context: CommandContext): Promise<void> {
   // There is no leader while the log is damaged, so the connected master receives the call.
   const response = await context.client.changeNow("RewriteLog", {}, changeCall("status", context));
@@ -81,7 +79,6 @@ const alternatives = {
   update: "correct advertise_addr in the configuration of the master",
 } as const;
 
-/** The error for a command that changes votes. Masters in Kubernetes mode have none. */
 export function noVotesError(command: keyof typeof alternatives): FatalError {
   const text = `'member ${command}' is not available in Kubernetes mode`;
   return new FatalError(refusedExit, `${text}: ${alternatives[command]}`);

@@ -3,20 +3,22 @@ import { assert } from "../base/assert.js";
 
 /** Maximum time for a command, except for those below. */
 export const callTimeoutDefaultMs: number = 10_000;
-/** Part of this time that `member list` reserves for the view of each member, without a leader. */
+/**
+ * Share of the timeout that `member list` reserves for querying each member if there is no leader.
+ */
 export const ownViewsPercent = 20;
 /** Maximum time for a master to report its own view. */
 export const ownViewMs: number = 1_000;
 /** Maximum time that `status` waits for the end of an election. */
 export const leaderWaitMs: number = 3_000;
-/** Time without a heartbeat after which a master is shown as silent. Masters send one each second. */
+/** Time without a heartbeat (sent every second) after which a master is shown as silent. */
 export const memberSilentMs: number = 3_000;
-/** The same in Kubernetes mode, where masters report every 10 seconds. */
+/** Replaces `memberSilentMs` in Kubernetes mode, where masters report every 10 seconds. */
 export const masterSilentMs: number = 25_000;
 /** Time that `upgrade check` gives masters to send a heartbeat and to catch up. */
 export const catchUpMs: number = 1_000;
 export const catchUpLookMs = 50;
-/** Missing entries up to which a master is not behind, if only the leader's view is available. */
+/** Lag that `upgrade check` tolerates for a master if only the leader's view is available. */
 export const catchUpEntriesCountMax = 1_000;
 /** A plan takes seconds in a large cluster. */
 export const planTimeoutDefaultMs: number = 60_000;
@@ -49,7 +51,7 @@ export const backupSilenceMs: number = 30_000;
 /** Maximum time for masters to respond before a restore. */
 export const restoreLookMs: number = 3_000;
 export const backupsKeptCountMax: number = 10_000;
-/** Pause before a drain is followed through the next master. */
+/** Pause before the command watches a drain through the next master. */
 export const drainRetryMs: number = 500;
 export const logLevelMsDefault: number = 600_000;
 export const logLevelMsMin: number = 1_000;
@@ -61,19 +63,17 @@ export const eventsRetryMs: number = 500;
 /** Number of nodes that `shard explain` lists for each copy. */
 export const explainedNodesDefault: number = 5;
 export const explainedNodesMax: number = 500;
-/** Values of `--limit`. */
 export const listedRowsDefault: number = 50;
 export const listedRowsMax: number = 1_000;
 export const nodesPerPageCount: number = 500;
 export const indicesPerPageCount: number = 1_000;
-/** No cluster has more pages. */
+/** Upper bound for paging loops, which no real cluster reaches. */
 export const pagesCountMax: number = 100;
 
 export const endpointsCountMax = 16;
-/** The pause increases with each attempt. */
+/** The pause before a reconnect grows from the minimum to the maximum. */
 export const reconnectMsMin: number = 100;
 export const reconnectMsMax: number = 1_000;
-/** Another run continues an import that takes longer. */
 export const importTimeoutDefaultMs: number = 3_600_000;
 /** Maximum time for a response of a Go master or a Go data node. */
 export const goCallMs: number = 10_000;
@@ -82,7 +82,7 @@ export const importPassesMax = 5;
 /** Maximum time until imported shards can be searched. */
 export const servedWaitMs: number = 30_000;
 export const removedIdsShownCount = 8;
-/** The CA certificate is valid for ten years. */
+/** The maximum is the lifetime of the CA certificate. */
 export const certificateDaysDefault = 365;
 export const certificateDaysMax = 3_650;
 
@@ -107,7 +107,7 @@ export const rolloutLimits = {
   setNodesCountMax: 1_000,
   nodesShownCount: 8,
 } as const;
-/** `${node}` is not one, because it is a variable of a shell. */
+/** Matches `{node}` and `{host}`, but not shell variables such as `${node}`. */
 export const rolloutPlaceholders: RegExp = /(?<!\$)\{(node|host)\}/g;
 
 assert(rolloutLimits.takeOverMs > 2 * rolloutLimits.renewIntervalMs, "one renewal can be late");

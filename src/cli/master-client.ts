@@ -101,13 +101,13 @@ type ResponseOf<M extends Method> = ReturnType<Services[M]["responseDeserialize"
 
 export interface ChangeCall {
   readonly budgetMs: number;
-  /** Command that shows the result. */
+  /** Command that shows whether the change took effect. */
   readonly look: string;
 }
 
 export class MasterClient {
   readonly #clock: Clock;
-  /** The master that responded last is the first one. */
+  /** The master that responded last comes first. */
   #endpoints: readonly string[];
   readonly #channels = new Map<string, Client>();
   readonly #security: OutgoingSecurity | undefined;
@@ -171,7 +171,7 @@ export class MasterClient {
     return (await Promise.all(asked)).filter((answer) => answer !== undefined);
   }
 
-  /** Asks each master for its own view of the members. Returns the response or the error of each. */
+  /** Returns each master's own view of the members, or its error. */
   async askEach(budgetMs: number): Promise<
     {
       readonly endpoint: string;
@@ -208,7 +208,7 @@ export class MasterClient {
     return this.changeNow(method, request, { budgetMs: leftMs, look });
   }
 
-  /** Like {@link change}, but does not look for a responding master first. */
+  /** Like {@link change}, but does not search for a responding master first. */
   async changeNow<M extends ChangeMethod>(
     method: M,
     request: RequestOf<M>,
@@ -264,8 +264,8 @@ export class MasterClient {
   }
 
   /**
-   * Follows the cluster state until `onEvent` returns false or the stream ends. Returns the error
-   * if there was one.
+   * Follows the cluster state until `onEvent` returns false or the stream ends. Returns errors
+   * instead of throwing them.
    */
   async watchState(
     request: RequestOf<"WatchClusterState">,
@@ -298,7 +298,7 @@ export class MasterClient {
     });
   }
 
-  /** Reads a backup. If the release of a master is too old for that, uses the next one. */
+  /** Reads a backup, skipping masters whose release does not support backups. */
   async *readBackup(budgetMs: number): AsyncGenerator<ReadBackupResponse__Output, undefined> {
     const [endpoint = "", ...others] = this.#endpoints;
     const { path, requestSerialize, responseDeserialize } = methods.ReadBackup;
@@ -392,9 +392,9 @@ export class MasterClient {
 }
 
 /**
- * Returns the parts of a backup. Stops a master that sends nothing for a while.
+ * Yields the parts of a backup, and cancels the stream after `backupSilenceMs` without data.
  *
- * @throws FatalError if the backup is incomplete. The detail `isTooOld` is set if the release of
+ * @throws FatalError if the backup is incomplete, with the detail `isTooOld` if the release of
  *   the master has no backups.
  */
 async function* backupPieces(
@@ -411,7 +411,7 @@ async function* backupPieces(
   let timer = patience();
   try {
     for await (const piece of stream as AsyncIterable<ReadBackupResponse__Output>) {
-      // The limit does not include the time of the reader.
+      // Time spent in the consumer does not count as silence.
       timer.cancel();
       yield piece;
       timer = patience();

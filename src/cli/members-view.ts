@@ -62,7 +62,6 @@ export function renderMembers(view: Members__Output): string[] {
   ];
 }
 
-/** Masters in Kubernetes mode have no votes. */
 function renderKubernetes(view: Members__Output): string[] {
   const { cluster_uuid: clusterUuid, epoch, members } = view;
   const leader = members.find((member) => member.is_leader);
@@ -163,7 +162,6 @@ function removedLines(view: Members__Output): string[] {
   return ["", `Removed member IDs: ${shown.join(", ")}${more}`];
 }
 
-/** Without a leader, `member list` shows the view of each member. */
 function ownViewLines({ seen_by: seenBy }: Members__Output): string[] {
   return seenBy === "" ? [] : [`View of ${seenBy}, possibly outdated:`];
 }

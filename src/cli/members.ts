@@ -45,7 +45,6 @@ export type MemberChange =
       readonly wait: boolean;
     }
   | { readonly name: "update"; readonly member: string; readonly address: string }
-  /** Without a member, the leader chooses a voter. */
   | { readonly name: "transfer"; readonly member: string | undefined };
 
 type Request =
@@ -69,7 +68,7 @@ interface Changed {
   readonly members: Members__Output;
 }
 
-/** Shows the members as the leader sees them. Without a leader, shows the view of each member. */
+/** Shows the leader's view of the members or, without a leader, the view of each member. */
 export async function listMembers(context: CommandContext): Promise<void> {
   const { client, terminal, json } = context;
   const budgetMs = callBudgetMs(context);
@@ -92,7 +91,6 @@ export async function listMembers(context: CommandContext): Promise<void> {
   }
 }
 
-/** With `wait`, follows the new member until it is a voter. */
 export async function changeMembers(command: MemberChange, given: CommandContext): Promise<void> {
   const before = await readMembers(given.client, callBudgetMs(given));
   if (isOnKubernetes(before) && command.name !== "transfer") throw noVotesError(command.name);
@@ -186,7 +184,6 @@ function changedMember(
   }
 }
 
-/** If `wanted` is 0, any new leader is accepted. */
 function newLeader(
   wanted: number,
   before: number | undefined,
@@ -222,7 +219,7 @@ function requestOf(command: MemberChange, view: Members__Output): Request {
   }
 }
 
-/** Returns the question before a change that cannot be undone. Undefined for other changes. */
+/** Returns the confirmation prompt if the change cannot be undone. */
 function questionOf(request: Request, before: Members__Output): string | undefined {
   if (request.method !== "RemoveMember" && request.method !== "ReplaceMember") return undefined;
   const member = memberIn(before, request.member_id);

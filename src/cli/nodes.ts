@@ -29,14 +29,12 @@ import type { NodeIntent__Output } from "../net/protocol/gen/quidditch/master/No
 export interface IntentOptions {
   readonly intent: "drain" | "exclude" | "restart" | "replace";
   readonly nodeId: string;
-  /** For `replace`. */
   readonly replacementId: string;
   /** Default: the user of the program. */
   readonly owner: string | undefined;
   readonly reason: string;
   /** 0: until it is cancelled. */
   readonly expiresInMs: number;
-  /** Waits until the node is empty. */
   readonly wait: boolean;
   /** Accepts a node that has not joined yet. */
   readonly isFuture: boolean;
@@ -51,7 +49,6 @@ const kinds: Readonly<Record<IntentOptions["intent"], keyof typeof NodeIntentKin
   replace: "NODE_INTENT_KIND_REPLACE",
 };
 
-/** Sets the intent, and with `--wait` follows it until the node is empty. */
 export async function setIntent(command: IntentOptions, context: CommandContext): Promise<void> {
   const { nodeId, intent } = command;
   if (!command.isFuture) await requireNode(command, context);
@@ -180,7 +177,7 @@ function reportDrain(
   lines.report(kind, progress === null ? text : progressText(progress), stuck);
 }
 
-/** Cancels intents of a node. Scripts repeat this, so a node without intents is no error. */
+/** Succeeds even if the node has no such intent, because scripts repeat this command. */
 export async function clearIntents(
   nodeId: string,
   intents: readonly IntentOptions["intent"][],
@@ -215,7 +212,6 @@ export async function listIntents(nodeId: string, context: CommandContext): Prom
   if (problem !== undefined) warn([problem], context);
 }
 
-/** The last page of the list, with the nodes of all pages. */
 type DataNodes = Omit<ListDataNodesResponse__Output, "next_page_token">;
 
 export async function allDataNodes(context: CommandContext): Promise<DataNodes> {
@@ -240,7 +236,6 @@ export async function listNodes(context: CommandContext): Promise<void> {
   show(all, () => renderNodes(all.nodes, all.versions), context);
 }
 
-/** Removes a lost node. */
 export async function removeNode(nodeId: string, context: CommandContext): Promise<void> {
   const call = changeCall("node list", context);
   const response = await context.client.change("RemoveNode", { node_id: nodeId }, call);
@@ -364,7 +359,7 @@ function progressText(progress: DrainProgress__Output): string {
   if (progress.is_empty) return "empty";
   const waiting = Object.entries(progress.waiting)
     .sort(([a], [b]) => (a < b ? -1 : 1))
-    // The rules allow these moves, but others come first.
+    // `ok` means that the rules allow the move, but other moves come first.
     .map(([code, count]) => `${code === "ok" ? "due" : code} ${String(count)}`);
   const { eta_seconds: eta, copies_left: left, bytes_left: bytes } = progress;
   return [

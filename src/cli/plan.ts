@@ -106,7 +106,6 @@ function renderPlan(plan: AllocationPlan__Output, limit: number): string[] {
   ];
 }
 
-/** Lists the drains and settings that remain after a plan, and the commands that cancel them. */
 function renderChanges(changes: readonly LastingChange__Output[], title: string): string[] {
   if (changes.length === 0) return [];
   const lines = changes.map(({ what, of, from, to, undo }) => {

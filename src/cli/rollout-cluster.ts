@@ -48,7 +48,7 @@ export interface Snapshot {
 
 export interface Announcement {
   readonly reason: string;
-  /** Expected reason of an existing announcement. With a different reason, the call fails. */
+  /** The call fails if an existing announcement has a reason other than this one or `reason`. */
   readonly replaces: string;
   readonly expiresInMs: number;
 }
@@ -223,7 +223,6 @@ function toNode(node: DataNode__Output, zoneLabel: string): RolloutNode {
   };
 }
 
-/** Lists the first few nodes. */
 export function nodesText(nodeIds: readonly string[]): string {
   const shown = nodeIds.slice(0, rolloutLimits.nodesShownCount);
   const othersCount = nodeIds.length - shown.length;

@@ -11,7 +11,7 @@ import { limits } from "../state/limits.js";
 
 export const recordPrefix = "cluster.metadata.rollout.";
 
-/** The rollout stops if the health is worse than this. */
+/** Health at the start, below which the rollout stops. */
 export interface Baseline {
   readonly downNodes: readonly string[];
   readonly redShardsCount: number;

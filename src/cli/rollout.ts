@@ -205,7 +205,6 @@ interface Run extends RolloutDeps {
   readonly cluster: RolloutCluster;
 }
 
-/** The restart of one node. */
 interface Job {
   readonly nodeId: string;
   readonly aborter: AbortController;
@@ -484,7 +483,6 @@ class Rollout {
     await pause(context.clock, checkIntervalMs);
   }
 
-  /** An empty set means that the rollout is finished. */
   #show(set: readonly RolloutNode[]): void {
     const { context } = this.#run;
     const { processes } = this.#record;

@@ -11,7 +11,7 @@ import type { Connection } from "./connection.js";
 import type { CommandContext, RunContext, Shell } from "./context.js";
 import type { Terminal } from "./terminal.js";
 
-/** @throws FatalError with the exit code and the message for the user. */
+/** @throws FatalError with the exit status and the message for the user. */
 export async function runCommandLine(
   args: readonly string[],
   terminal: Terminal,

@@ -1,13 +1,13 @@
-/** Arguments such as `KEY=VALUE`. */
+/** Parses `KEY=VALUE` arguments. */
 import type { CommandLine } from "./command.js";
 
-/** Undefined resets the setting to its default. */
+/** An undefined `value` resets the setting to its default. */
 export interface SettingChange {
   readonly key: string;
   readonly value: string | undefined;
 }
 
-/** Words such as `a=1`. For `a 1`, `a = 1` or `a: 1`, the error message shows `a=1`. */
+/** Parses words such as `a=1`, and suggests that form for `a 1`, `a = 1` or `a: 1`. */
 export function settingsOf(line: CommandLine, words: readonly string[]): SettingChange[] {
   return words.map((word, position) => {
     const [next, afterNext] = words.slice(position + 1);
@@ -19,7 +19,6 @@ export function settingsOf(line: CommandLine, words: readonly string[]): Setting
   });
 }
 
-/** Splits at the first `=`. The value can contain others. */
 export function settingOf(line: CommandLine, what: string, text: string): SettingChange {
   const at = text.indexOf("=");
   if (at <= 0) throw line.error(`${what}: ${text} has no value; write ${text}=VALUE`);

@@ -208,7 +208,6 @@ function shardOf(line: CommandLine): NamedShard {
   return { indexName: line.operand(0), shard };
 }
 
-/** Returns all shards of the index if the line has no number. Undefined without an index. */
 function shardsOf(line: CommandLine): NamedShards | undefined {
   const [indexName, shard] = line.operands;
   if (indexName === undefined) return undefined;
@@ -256,7 +255,6 @@ function addedNodes(line: CommandLine, text: string): Supposition["addNodes"][nu
   };
 }
 
-/** The default label is `zone`. */
 function zoneOf(text: string): Supposition["removeZone"] {
   const at = text.indexOf("=");
   if (at < 0) return { attribute: "zone", value: text };

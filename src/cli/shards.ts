@@ -18,7 +18,7 @@ export interface NamedShard {
   readonly shard: number;
 }
 
-/** Without a number, all shards of the index. */
+/** An undefined `shard` means all shards of the index. */
 export interface NamedShards {
   readonly indexName: string;
   readonly shard: number | undefined;
@@ -34,10 +34,8 @@ export interface CopyOrder extends NamedShard {
     | "allocate-empty-primary";
   /** For a move, the node that the copy leaves. Empty for `swap-primary` with any replica. */
   readonly nodeId: string;
-  /** For a move. */
   readonly toNode: string;
   readonly acceptDataLoss: boolean;
-  /** Replaces the copies in use. */
   readonly replacesActive: boolean;
   /** Default: the user of the program. */
   readonly owner: string | undefined;
@@ -57,7 +55,6 @@ interface WireShard {
   readonly shard_id: number;
 }
 
-/** Returns the named shard, or all shards of the index. @throws FatalError if there is no such index. */
 async function shardsOf(
   { indexName, shard }: NamedShards,
   context: CommandContext,
@@ -68,8 +65,8 @@ async function shardsOf(
 }
 
 /**
- * Explains shards. The JSON of several begins with a list of all, followed by the fields of the
- * first one, because scripts for indices with one shard read those.
+ * For several shards, the JSON has a list of all, followed by the fields of the first one. Scripts
+ * for indices with one shard read those fields.
  */
 export async function explainShards(
   { shards, slot, nodesMax }: ExplainOptions,
@@ -256,7 +253,7 @@ async function lossConfirmed(
   const call = { budgetMs: callBudgetMs(context), look: lookOf(order) };
   const { answers } = await context.client.change("Reroute", { ...request, dry_run: true }, call);
   const [only] = answers;
-  // The change then fails with the reason.
+  // The real request will fail and report the reason.
   if (only?.is_accepted !== true) return context;
   const shard = `[${order.indexName}][${String(order.shard)}]`;
   const lost =
@@ -323,7 +320,7 @@ function renderAnswer(answer: RerouteAnswer__Output, isDryRun: boolean): string[
     (one) => one.verdict !== "ALLOCATION_VERDICT_YES" && !answer.text.includes(one.text),
   );
   const against = others.map((one) => `  ${one.decider}: ${decisionText(one)}`);
-  // The error of the command has the main reason.
+  // The error message of the command contains the main reason.
   if (!answer.is_accepted) return against.length === 0 ? [] : ["other objections:", ...against];
   const verdict = isDryRun ? "would be accepted" : "accepted";
   return [`${verdict}${where === "" ? "" : ` (${where})`}${why}`, ...against];

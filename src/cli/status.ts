@@ -45,10 +45,7 @@ async function readStatus(context: CommandContext): Promise<ClusterStatus> {
   };
 }
 
-/**
- * Converts a finding to the format of `problems`, for scripts that were written for earlier
- * releases.
- */
+/** Converts a finding to the format that scripts for earlier releases read from `problems`. */
 function toProblem({
   text,
   consequences,
@@ -110,7 +107,6 @@ interface StatusFinding extends Omit<Finding, "startedMs"> {
   readonly since_ms: number;
   /** True if the condition may have begun before `since_ms`. */
   readonly is_older: boolean;
-  /** Omitted if the start is unknown. */
   readonly age_ms: number | undefined;
 }
 
@@ -123,7 +119,7 @@ interface ClusterStatus {
   readonly health: string;
   /** The most important first. */
   readonly findings: readonly StatusFinding[];
-  /** The findings that need action, in the form of earlier releases. */
+  /** The findings that need action. */
   readonly problems: readonly {
     readonly text: string;
     readonly advice: string;
@@ -151,7 +147,6 @@ const headingColours: Readonly<Record<Heading, Colour>> = {
   "act now": "red",
 };
 
-/** The lines have no colours unless `paint` adds them. */
 function renderStatus(
   status: ClusterStatus,
   paint: (colour: Colour, text: string) => string = (_colour, text) => text,

@@ -29,7 +29,7 @@ export interface ClusterFacts {
 
 export interface Obstacle {
   readonly text: string;
-  /** True if it can clear without an operator. */
+  /** True if the obstacle can clear without an operator. */
   readonly passes: boolean;
 }
 

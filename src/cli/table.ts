@@ -49,7 +49,6 @@ export function orDash(text: string): string {
   return text === "" ? "-" : text;
 }
 
-/** Formats a time in UTC. */
 export function timeText(ms: number): string {
   return new Date(ms).toISOString().replace(/\.\d+Z$/, "Z");
 }

@@ -9,7 +9,7 @@ export interface Terminal {
   out(line: string): void;
   /** Prints progress or a warning to stderr. */
   err(line: string): void;
-  /** Effect of an interrupt (Ctrl-C) at this moment. */
+  /** Message that describes the effect of Ctrl-C at this moment. */
   interruptNote: string;
   /** Omitted without a terminal. */
   readonly paint?: (colour: Colour, text: string) => string;
@@ -28,7 +28,7 @@ interface Streams {
   readonly stderr: NodeJS.WriteStream;
 }
 
-/** In a terminal, it also shows the elapsed time. */
+/** The real terminal, which shows the elapsed time while a command is busy. */
 export class Screen implements Terminal {
   interruptNote = "nothing was changed";
   readonly ask?: (question: string) => Promise<boolean>;
@@ -75,7 +75,7 @@ export class Screen implements Terminal {
     this.#hasProgress = text !== "";
   };
 
-  /** Stops showing the elapsed time: there is a result, a question or an error. */
+  /** Stops showing the elapsed time. */
   stopTimer(): void {
     clearInterval(this.#timer);
     this.#clear();
@@ -86,7 +86,6 @@ export class Screen implements Terminal {
   }
 }
 
-/** Only the answer `yes` is true. */
 export async function askYesNo(
   question: string,
   {

@@ -12,7 +12,7 @@ interface NewToken {
   readonly overlapMs: number;
 }
 
-/** Prints the secret to stdout, and everything else to stderr, so that a file can receive it. */
+/** Prints only the secret to stdout, so that the output can be redirected to a file. */
 export async function createToken(token: NewToken, context: CommandContext): Promise<void> {
   const { name, role, expiresInMs, overlapMs } = token;
   const request = { name, role, expires_in_ms: expiresInMs, overlap_ms: overlapMs };

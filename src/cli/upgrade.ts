@@ -29,7 +29,6 @@ import type { MasterClient } from "./master-client.js";
 import { idOf, isOnKubernetes, isVoter } from "./members-view.js";
 import { obstaclesTo, stopOrder, type ClusterFacts, type Obstacle } from "./stop-rules.js";
 
-/** Enables the new feature version, if all members run the new release. */
 export async function finishUpgrade(given: CommandContext): Promise<void> {
   const { client } = given;
   const before = await client.look("GetUpgrade", {}, callBudgetMs(given));
@@ -147,7 +146,7 @@ function reasonsOf({ obstacles }: CheckResult): string {
   return obstacles.map(({ text }) => text).join("\n");
 }
 
-/** Gives masters a moment to send a heartbeat and to catch up. */
+/** Polls briefly, so that masters can send a heartbeat and catch up. */
 async function check(named: string | undefined, context: CommandContext): Promise<CheckResult> {
   const { clock } = context;
   const startMs = clock.monotonicMs();
@@ -218,10 +217,8 @@ function nameIn(view: Members__Output, member: string): string {
 }
 
 /**
- * Combines the leader's view with the responses of all masters.
- *
- * @param times `sinceMs` is the time since the check started. Each master must have sent a
- *   heartbeat since then. `ownMs` is the maximum time for the responses.
+ * Combines the leader's view with the responses of all masters. A master is silent unless it has
+ * sent a heartbeat within `sinceMs`, the time since the check started.
  */
 async function factsOf(
   leader: LeaderView,
@@ -236,7 +233,6 @@ async function factsOf(
   const own = new Map(responses.map((response) => [response.members?.seen_by ?? "", response]));
   const onKubernetes = isOnKubernetes(view);
   const upgrades = [leader, ...responses].flatMap(({ upgrade }) => upgrade ?? []);
-  // In Kubernetes mode, masters report every 10 seconds.
   const silentMs = onKubernetes ? masterSilentMs : sinceMs;
   const isSilent = (one: Member__Output): boolean =>
     !one.is_leader && (one.last_contact_ms ?? Infinity) >= silentMs;
@@ -252,7 +248,7 @@ async function factsOf(
       troubles: own.get(one.node_id)?.troubles ?? [],
       release: releaseOf(own.get(one.node_id)),
     })),
-    // Masters of the first release do not report it.
+    // Masters of the first release do not report the upgrade state.
     upgrade: upgrades[0] ?? null,
     quorum: onKubernetes ? 1 : Math.floor(view.members.filter(isVoter).length / 2) + 1,
     changes: changesIn(view, [leader, ...responses]),
@@ -260,7 +256,6 @@ async function factsOf(
   };
 }
 
-/** Empty for older releases, which do not report it. Undefined if the master does not respond. */
 function releaseOf(own: ListMembersResponse__Output | undefined): string | undefined {
   return own === undefined ? undefined : (own.release ?? "");
 }
@@ -296,8 +291,8 @@ function changesIn(
 }
 
 /**
- * Names masters that the leader sees, but that do not respond here, for example because they
- * require a certificate. Undefined if all were checked.
+ * Names the masters that the leader sees, but that do not respond to this command. They may require
+ * a certificate.
  */
 function uncheckedText(
   unchecked: readonly Member__Output[],
@@ -312,14 +307,14 @@ function uncheckedText(
   // A leader of an older release does not report the disks.
   const parts = silent.every((one) => one.disk_low !== undefined) ? "" : "disks and ";
   const reasons = silent.map((one) => silenceReason(errors.get(one.grpc_address)));
-  // A master that has just stopped requires no certificate.
+  // Suggests a login only if the cause is unknown, because a stopped master needs none.
   const why = reasons.includes("")
     ? "no response. Log in with --ca, --cert and --key"
     : [...new Set(reasons)].join("; ");
   return `cannot check the ${parts}certificates of ${names}: ${why}`;
 }
 
-/** Returns the reason from an error. Empty if the cause can also be on the caller's side. */
+/** Returns an empty text if the cause could also be on the caller's side. */
 function silenceReason(error: ServiceError | undefined): string {
   if (error === undefined) return "";
   if (error.code === status.DEADLINE_EXCEEDED) return "its machine or the network does not respond";
