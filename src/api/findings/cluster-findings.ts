@@ -1,4 +1,4 @@
-/** The list of findings about the cluster, the most important first. */
+/** Collects all findings about the cluster, the most important first. */
 import type { Finding, Severity } from "../../base/finding.js";
 import { noClusterYetPrefix } from "../../cluster/member.js";
 import { clusterHealth } from "../../state/health.js";
@@ -32,7 +32,7 @@ export function clusterFindings(facts: ClusterFacts): Finding[] {
   return redShards === 0 || isCritical ? findings : [redShardsFinding(redShards), ...findings];
 }
 
-/** Keeps the heading in line with the health, whatever the cause. */
+/** Fallback that keeps the status critical if shards are red and no other finding explains it. */
 function redShardsFinding(redShardsCount: number): Finding {
   return {
     kind: "shards_unusable",
@@ -75,7 +75,7 @@ const dayMs = 24 * hourMs;
 
 /** Number of usual intervals without a backup after which it is overdue. */
 const overdueIntervalsCount = 3;
-/** Number of intervals from which the usual one is known well enough to be shorter than a day. */
+/** With fewer known intervals, the estimate is at least a day: first backups are often manual. */
 const knownIntervalsCount = 10;
 
 /** A cluster that never had a backup has no finding. */
@@ -84,7 +84,7 @@ export function backupFindings({
   nowMs,
 }: {
   readonly state: Pick<ClusterState, "backups">;
-  /** The clock of times in the state. */
+  /** Current time on the clock that the state uses. */
   readonly nowMs: number;
 }): Finding[] {
   const times = state.backups.map((backup) => backup.atMs);
@@ -110,11 +110,8 @@ export function backupFindings({
 }
 
 /**
- * The 90th percentile of the intervals, and not the median: if several masters create backups, most
- * intervals are the short ones between these masters. A longer gap counts only if it is common.
- *
- * At least an hour, and at least a day while few intervals are known, because the first backups are
- * often made by hand.
+ * Uses the 90th percentile, so that rare long gaps do not count. The median would be too short if
+ * several masters create backups shortly after each other.
  */
 function usualIntervalMs(times: readonly number[]): number {
   const intervals = times.slice(1).map((atMs, at) => atMs - (times[at] ?? atMs));

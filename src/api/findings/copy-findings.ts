@@ -1,4 +1,6 @@
-/** Findings about missing copies whose cause is not a lost node, and the effects of any cause. */
+/**
+ * Reports missing copies, except those of lost nodes, and describes the effects of missing copies.
+ */
 import type { Finding } from "../../base/finding.js";
 import { compareStrings } from "../../base/sorted.js";
 import { allocationSettings } from "../../state/allocation-settings.js";
@@ -53,7 +55,7 @@ function sumOfOthers(groups: readonly CauseGroup[]): OtherIndices {
   };
 }
 
-/** Sums of the groups, the indices with the most missing copies first. */
+/** Adds up the groups by index, and sorts the indices with the most missing copies first. */
 function missingByIndex(groups: readonly CauseGroup[]): (readonly [string, MissingOfIndex])[] {
   const sums = new Map<string, MissingOfIndex>();
   for (const [name, { shardsCount, unusableCount, missingCount }] of groups.flatMap((group) => [
@@ -69,7 +71,6 @@ function missingByIndex(groups: readonly CauseGroup[]): (readonly [string, Missi
   );
 }
 
-/** True if a shard has no usable copy for one of these causes. */
 export function isAnyUnusable(groups: readonly CauseGroup[]): boolean {
   return groups.some((group) => group.example.isUnusable);
 }
@@ -137,7 +138,6 @@ const causeTexts: Readonly<
   }),
 };
 
-/** One finding for each cause except lost nodes. */
 export function copyFindings(facts: ClusterFacts): Finding[] {
   const findings = facts.missing.flatMap((group): Finding[] => {
     const { cause, indices, sinceMs } = group;
@@ -160,7 +160,7 @@ export function copyFindings(facts: ClusterFacts): Finding[] {
   return [...findings, ...emptyClusterFindings(facts), ...settingFindings(facts, findings)];
 }
 
-/** A cluster without indices and data nodes cannot take an index. */
+/** Warns that there is no data node even if no copy is missing yet. */
 function emptyClusterFindings({ state, missing }: ClusterFacts): Finding[] {
   if (missing.some(({ cause }) => cause === "no_data_nodes")) return [];
   const hasNode = [...state.nodes.values()].some((node) => node.nodeType === "data");
@@ -178,7 +178,7 @@ function emptyClusterFindings({ state, missing }: ClusterFacts): Finding[] {
   ];
 }
 
-/** Reports that allocation is switched off also while no copy is missing. */
+/** Warns that allocation is disabled even if no copy is missing yet. */
 function settingFindings({ state }: ClusterFacts, findings: readonly Finding[]): Finding[] {
   const { allocationEnable } = allocationSettings(state.settings);
   const isKnown = findings.some(({ kind }) => kind === "allocation_disabled");

@@ -9,7 +9,7 @@ import type { ShardAdvice } from "./shard-advice.js";
 export interface MasterFacts {
   readonly nodeId: string;
   readonly isVoter: boolean;
-  /** True if it takes the vote of a lost master, and has not lost one itself. */
+  /** True for a spare that is ready to take the vote of a lost master, and never lost its own. */
   readonly isSpare: boolean;
   /** True if the leader or, without a leader, this member receives its messages. */
   readonly isAnswering: boolean;
@@ -17,9 +17,9 @@ export interface MasterFacts {
   readonly silence: string;
   /** True if it answers the other masters, but not calls of its API. */
   readonly hasSilentApi: boolean;
-  /** True for a place that a restored backup keeps for a former member. */
+  /** True for a placeholder that a restored backup reserves for a former member. */
   readonly isKeptPlace: boolean;
-  /** Log entries that the leader has and this master does not. */
+  /** Number of log entries by which this master is behind the leader. */
   readonly lagEntriesCount: number;
   readonly disk: "unknown" | "ok" | "low" | "full";
   /** Findings that the master reports about itself. Undefined if it does not respond. */
@@ -64,7 +64,7 @@ export interface DanglingShards {
 
 export interface ClusterFacts {
   readonly state: ClusterState;
-  /** The clock of times in the state, such as the start of an intent. */
+  /** Current time on the clock that the state uses, for example for the start of an intent. */
   readonly nowMs: number;
   /** Node ID, or empty if there is no leader. */
   readonly leaderId: string;
@@ -73,7 +73,7 @@ export interface ClusterFacts {
   readonly home: Home;
   /** Undefined while the cluster is here. */
   readonly movedTo: string | undefined;
-  /** Reason why this member cannot answer for a cluster. */
+  /** Reason why this member is not serving a cluster yet. */
   readonly waitsBecause: string | undefined;
   readonly masters: readonly MasterFacts[];
   /** Known to the leader only. */

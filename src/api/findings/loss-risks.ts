@@ -1,4 +1,7 @@
-/** Simulates losses once an hour in a thread of the leader, and reports them as findings. */
+/**
+ * Simulates the loss of data nodes and zones once an hour, and reports the risks as findings. The
+ * simulation runs in a worker thread of the leader.
+ */
 import { MasterError } from "../../base/errors.js";
 import type { Finding } from "../../base/finding.js";
 import { historyDaysMax, type Usage } from "../../placement/explain/growth.js";
@@ -11,11 +14,11 @@ import { counted, listed } from "./words.js";
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
 const dayMs = 24 * hourMs;
-/** A new leader has more urgent work, and does not know the sizes yet. */
+/** A new leader has more urgent work, and does not know the shard sizes yet. */
 const firstCheckMs = 5 * minuteMs;
 /** Minimum interval of checks during a warning, so that it clears soon after a repair. */
 const recheckMs = 5 * minuteMs;
-/** These additional checks use at most this share of a processor. */
+/** Maximum share of one CPU core for these rechecks. */
 const recheckShare = 0.01;
 /** Maximum wait for nodes that may return. A check without them would warn briefly. */
 const unsettledWaitMs = 30 * minuteMs;
@@ -32,7 +35,7 @@ type Deps = Pick<ServerDeps, "controlPlane" | "clock" | "log"> & {
 
 export class LossChecks {
   readonly #deps: Deps;
-  /** By hour of the monotonic clock. Kept while another member leads for a short time. */
+  /** Disk usage by hour of the monotonic clock, kept across changes of the leader. */
   readonly #history = new Map<number, Usage>();
   /** Undefined while this member does not lead. */
   #term: Term | undefined;
@@ -64,7 +67,6 @@ export class LossChecks {
     term.dueMs = await this.#check(term, view, leaderStats);
   }
 
-  /** Ends a running check, and discards the result. */
   close(): void {
     this.#term?.ending.abort();
     this.#term = undefined;

@@ -151,7 +151,7 @@ function lostMasterFindings(facts: ClusterFacts): Finding[] {
   ];
 }
 
-/** `member list` shows the last change even after all masters have returned. */
+/** Reports automatic replacements only while a master is missing, unlike `member list`. */
 function replacementFindings({
   leaderId,
   masters,
@@ -259,7 +259,6 @@ function lagFindings({ masters }: ClusterFacts): Finding[] {
   ];
 }
 
-/** The leader receives the messages of these masters, but clients cannot use them. */
 function silentApiFindings({ masters }: ClusterFacts): Finding[] {
   return masters
     .filter((master) => master.hasSilentApi)
@@ -274,12 +273,12 @@ function silentApiFindings({ masters }: ClusterFacts): Finding[] {
     }));
 }
 
-/** Masters that report the same are one finding. */
+/** Merges identical findings of several masters into one. */
 function reportedFindings({ masters }: ClusterFacts): Finding[] {
   const groups = new Map<string, { readonly finding: Finding; readonly names: string[] }>();
   for (const { nodeId, own } of masters) {
     for (const finding of own ?? []) {
-      // The findings about data nodes use it: see node-access.ts.
+      // node-access.ts reports these.
       if (finding.kind === refusalKind) continue;
       const key = `${finding.kind}/${finding.text}`;
       const group = groups.get(key) ?? { finding, names: [] };
@@ -314,7 +313,7 @@ type OwnFindingsDeps = Pick<
   "memberStatus" | "moveAdmin" | "ownFindings" | "warnings" | "distrustedPeers"
 >;
 
-/** Conditions that a member knows about itself. The leader adds them to the list of the cluster. */
+/** Returns the findings of a member about itself, which the leader adds to its report. */
 export function ownFindings({
   memberStatus,
   moveAdmin,
@@ -382,8 +381,8 @@ const stopObstacleKinds: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Returns why no other master should be stopped now, in sentences about this one. `upgrade check`
- * and releases without findings show them.
+ * Returns the problems of this master that make it unsafe to stop another one. `upgrade check`
+ * shows them, as do older releases that have no findings.
  */
 export function stopObstacles(
   deps: OwnFindingsDeps & Pick<ServerDeps, "certificateLeftMs">,

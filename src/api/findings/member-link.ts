@@ -31,10 +31,8 @@ export interface MemberLink {
 export class GrpcMemberLink implements MemberLink {
   readonly #clock: Clock;
   readonly #security: OutgoingSecurity | undefined;
-  /** By address. */
   readonly #connections = new Map<string, LeaderConnection>();
 
-  /** `security` is undefined for plain text. */
   constructor(clock: Clock, security: OutgoingSecurity | undefined) {
     this.#clock = clock;
     this.#security = security;
@@ -91,7 +89,7 @@ export class GrpcMemberLink implements MemberLink {
   }
 }
 
-/** Members of older releases report sentences. */
+/** Converts the plain messages that members of older releases send instead of findings. */
 function olderFindings({ troubles, warnings }: ListMembersResponse__Output): Finding__Output[] {
   return [...new Set([...troubles, ...warnings])].map((text) => ({
     kind: "master_report",
@@ -106,7 +104,7 @@ function olderFindings({ troubles, warnings }: ListMembersResponse__Output): Fin
   }));
 }
 
-/** Says what the error of a call shows about the member. Empty if that could also be our fault. */
+/** Explains why the member did not respond, or returns "" if the cause could be on this side. */
 function silenceOf({ code, details }: ServiceError): string {
   if (code === status.DEADLINE_EXCEEDED) return "its machine or the network does not respond";
   const known = [

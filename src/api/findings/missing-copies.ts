@@ -1,6 +1,6 @@
 /**
- * Groups missing shard copies by their cause, so that the loss of one node is one finding. The
- * state is enough for this: every member can do it, with or without a leader.
+ * Groups missing shard copies by their cause, so that the loss of one node is one finding. It only
+ * needs the cluster state, so every member can run it, with or without a leader.
  */
 import {
   allocationSettings,
@@ -53,13 +53,13 @@ export interface CopyFailure {
   readonly sinceMs: number;
 }
 
-/** Sums of the indices of a group that are not in its list. */
+/** Totals for the indices that exceed {@link indicesListedMax}. */
 export interface OtherIndices {
-  /** Without any usable copy. */
+  /** Indices without any usable copy. */
   unusableCount: number;
-  /** With some shards that have no usable copy. */
+  /** Indices in which some shards have no usable copy. */
   partlyUsableCount: number;
-  /** With other missing copies. */
+  /** Indices with other missing copies. */
   incompleteCount: number;
   missingCopiesCount: number;
 }
@@ -75,17 +75,15 @@ export interface CauseGroup {
   example: { readonly indexName: string; readonly shard: number; readonly isUnusable: boolean };
   /** Earliest time at which a copy of the group became unassigned. */
   sinceMs: number;
-  /** Copies that wait longer if their node is part of a mass loss. */
+  /** Number of copies that wait longer if their node is part of a mass loss. */
   canWaitCount: number;
   /** Last error that a data node reported, if any. */
   detail: string;
-  /** One for each pair of nodes, by their names. */
+  /** One failure for each pair of nodes. */
   readonly failures: Map<string, CopyFailure>;
 }
 
-/**
- * The list is processed in one iteration of the event loop, and a finding names only a few indices.
- */
+/** Findings process the list in one iteration of the event loop, and name only a few indices. */
 export const indicesListedMax = 1_000;
 
 /** Time that the leader normally needs to assign a copy. */
@@ -99,7 +97,6 @@ interface Context {
   readonly groups: Map<string, CauseGroup>;
 }
 
-/** Yields after each index, so that the caller can pause. */
 export function* groupMissingCopies(
   state: ClusterState,
   nowMs: number,
@@ -123,7 +120,7 @@ export function* groupMissingCopies(
   return [...context.groups.values()];
 }
 
-/** Adds the newest index of a full list to the sums instead. */
+/** If the list is too long, moves its newest index into the totals. */
 function shorten({ indices, others }: CauseGroup, newest: string): void {
   const index = indices.get(newest);
   if (index === undefined || indices.size <= indicesListedMax) return;
@@ -193,10 +190,9 @@ function groupOf({ groups }: Context, cause: Cause, nodeId: string): CauseGroup 
   return group;
 }
 
-/** Number of steps in the history of a shard that are searched for the last failure. */
 const historyLengthMax = 10;
 
-/** Returns the last failure of a copy that was to be filled from a primary on another node. */
+/** Returns the last failure of a copy that was recovering from a primary on another node. */
 function failureOf(
   state: ClusterState,
   { name: indexName }: IndexRecord,

@@ -1,7 +1,7 @@
 /**
- * Computes the findings about the cluster on the leader, and passes them on from there to the other
- * members. Without a leader, each member computes them from its own state. It also checks in the
- * background, so that it knows since when a condition exists.
+ * Computes the findings about the cluster on the leader, from which the other members fetch them.
+ * Without a leader, each member computes them from its own state. Background checks record when
+ * each condition began.
  */
 import { Cache } from "../../base/cache.js";
 import type { TimerHandle } from "../../base/clock.js";
@@ -45,16 +45,16 @@ type Deps = Pick<
 
 const firstCheckMs = 1_000;
 const checkIntervalMs = 5_000;
-/** A report is reused for this time, so that many readers cost as much as one. */
+/** Caching a report makes many readers as cheap as one. */
 const reportKeptMs = 1_000;
 const memberBudgetMs = 1_000;
-/** A member whose last message is older does not answer. */
+/** Age of its last message at which a member counts as not answering. */
 const memberSilentMs = 3_000;
 /** On Kubernetes, masters renew their entry in the list of masters every few seconds. */
 const kubernetesMasterSilentMs = 25_000;
 /** Maximum number of causes that the placement rules explain in one report. */
 const explainedMax = 3;
-/** A master that starts opens its port for members before its API. */
+/** Grace period for a starting master, which opens its Raft port before its API. */
 const apiStartMs = 15_000;
 
 export class FindingsMonitor {
@@ -89,12 +89,12 @@ export class FindingsMonitor {
       };
       this.losses.tick().catch(onError);
       const { isSelf, nodeId } = controlPlane.leader();
-      // Other members ask the leader when they need the findings.
+      // Followers fetch the findings on demand.
       if (isSelf || nodeId === "") this.report(false).catch(onError);
     });
   }
 
-  /** @param isForwarded True if another member asks, which takes this one for the leader. */
+  /** @param isForwarded True if the caller is another member that assumes that this one leads. */
   report(isForwarded: boolean): Promise<FindingsReport> {
     // A forwarded request must not wait for one that this member forwards itself.
     if (isForwarded && !this.#reports.isFresh("")) return this.#compute();
@@ -164,8 +164,7 @@ export class FindingsMonitor {
   }
 
   /**
-   * Confirms that this member still leads. A leader that was cut off from the others notices it
-   * late.
+   * A leader that is partitioned from the other members notices it late, so a quorum must confirm.
    */
   async #isConfirmed({ epoch }: LeaderView): Promise<boolean> {
     const { controlPlane, clock } = this.#deps;
@@ -313,12 +312,10 @@ export class StartTimes {
   /** By kind and subject. Undefined before the first check. */
   #seen: Map<string, Seen> | undefined;
 
-  /** Forgets everything: the next check is the first one of a new leader. */
   reset(): void {
     this.#seen = undefined;
   }
 
-  /** Adds start times to the findings of one check. */
   stamp(findings: readonly Finding[], nowMs: number): TimedFinding[] {
     const before = this.#seen;
     const seen = new Map<string, Seen>();

@@ -21,9 +21,9 @@ export interface NodeAccessFacts {
 
 /** Data nodes send a heartbeat every 2 s. */
 const heartbeatAgeMaxMs = 15_000;
-/** A node that is running has sent one in this time. */
+/** A running node sends at least one heartbeat in this time. */
 const currentHeartbeatAgeMaxMs = 4_000;
-/** A data node that restarts is unreachable for a shorter time. */
+/** Longer than the restart of a data node. */
 const copyProblemAgeMinMs = 10_000;
 /** A data node checks its other masters one after the other, and notices late that one is back. */
 const masterProblemAgeMinMs = 60_000;
@@ -35,10 +35,10 @@ export function nodeAccessFindings(facts: NodeAccessFacts): Finding[] {
 }
 
 /**
- * Returns the remedy if the leader still receives heartbeats from the nodes, but cannot call them.
+ * Returns the remedy if the leader receives heartbeats from the nodes, but cannot call them.
  *
- * @param lostForMs Time since their copies were lost. A process that has stopped sent its last
- *   heartbeat before that.
+ * @param lostForMs Time since their copies were lost, within which a stopped process cannot have
+ *   sent a heartbeat.
  */
 export function unreachableAdvice(
   { dataNodes }: Pick<NodeAccessFacts, "dataNodes">,
@@ -68,7 +68,7 @@ function reportFindings(facts: NodeAccessFacts, { nodeId, statusReason }: NodeRe
   const access = facts.dataNodes.get(nodeId)?.access;
   if (access === undefined) return [];
   const problems = access.connectionProblems.filter(({ isMaster }) => isMaster);
-  // The prober found another process at the address than the registered one.
+  // The process at the address is not the one that registered.
   if (statusReason.startsWith("wrong_process")) {
     const { reason, advice } = causeOf(facts, nodeId, problems);
     return [
@@ -96,10 +96,7 @@ function reportFindings(facts: NodeAccessFacts, { nodeId, statusReason }: NodeRe
   ];
 }
 
-/**
- * Returns the cause, as the end of a sentence, and the remedy, as the node or a master reports
- * them.
- */
+/** Returns the cause and remedy that the node or a master reports, with `reason` as a suffix. */
 function causeOf(
   { masters }: NodeAccessFacts,
   nodeId: string,
@@ -119,7 +116,7 @@ function causeOf(
   return { reason: "", advice };
 }
 
-/** The node reports through some masters only. A master that is down has its own finding. */
+/** Reports a node that reaches only some masters, unless a master is down anyway. */
 function partialFindings(
   { masters }: NodeAccessFacts,
   nodeId: string,
@@ -137,7 +134,7 @@ function partialFindings(
   ];
 }
 
-/** Refusals by members of nodes that have no finding yet. Masters that report the same are one. */
+/** Reports refused nodes that have no finding yet, merging identical reports of several masters. */
 function refusalFindings({ masters }: NodeAccessFacts, named: ReadonlySet<string>): Finding[] {
   const groups = new Map<string, { readonly finding: Finding; readonly names: string[] }>();
   for (const { nodeId, own } of masters) {
@@ -192,9 +189,7 @@ function copyAccessFindings(facts: NodeAccessFacts): Finding[] {
 const failedConnection =
   /the connection was closed at once|takes no new connection|Deadline exceeded|Cancelled on client/;
 
-/**
- * Returns undefined if the copy failed for another reason than the connection, such as a full disk.
- */
+/** Returns undefined if the failure is unrelated to the connection, such as a full disk. */
 function failureCause(
   { detail, indexName, shard }: CopyFailure,
   node: NodeRecord,

@@ -35,7 +35,7 @@ function dataNodesOf({ state }: ClusterFacts): NodeRecord[] {
   return [...state.nodes.values()].filter((node) => node.nodeType === "data");
 }
 
-/** Nodes in the same condition are one finding. */
+/** Merges nodes in the same condition into one finding. */
 function lostNodeFindings(facts: ClusterFacts): Finding[] {
   const { state, missing } = facts;
   const conditions = new Map<string, NodeRecord[]>();
@@ -50,7 +50,7 @@ function lostNodeFindings(facts: ClusterFacts): Finding[] {
     ({ cause, nodeId }) => cause === "node_lost" && !state.nodes.has(nodeId),
   );
   if (removed.length === 0) return findings;
-  // A node that stops regularly leaves the cluster, also for an announced restart.
+  // A node that shuts down gracefully unregisters, even for an announced restart.
   const restarting = removed.filter(({ nodeId }) => restartOf(facts, nodeId) !== undefined);
   const others = removed.filter((group) => !restarting.includes(group));
   const groups = [...restarting.map((group) => [group]), ...(others.length === 0 ? [] : [others])];
@@ -88,7 +88,7 @@ function endOfDelay(state: ClusterState): Pick<Finding, "advice" | "commands"> {
     const later = `When the copies are built, restore it with 'quidditch-admin settings unset ${key}'`;
     return { advice: `${advice}. ${later}`, commands: [`settings set ${key}=0`] };
   }
-  // The current delay ends before the old value returns.
+  // The temporary value must outlast the current delay.
   const minutes = Math.ceil(massLossDelayMs(state.settings) / 60_000);
   return { advice, commands: [`settings set ${key}=0 --expires ${String(minutes)}m`] };
 }
@@ -243,7 +243,6 @@ function isAbove(mark: Watermark, { disk }: Pick<DataNodeFacts, "disk">): boolea
 
 const danglingNamesMax = 100;
 
-/** Yields after each node, because one can hold many such shards. */
 export function* findDanglingShards(state: ClusterState): Generator<undefined, DanglingShards> {
   const unknown = new Set<string>();
   let unusedExample: UnusedCopy | undefined;
@@ -315,12 +314,12 @@ const states: Readonly<Record<NodeIntentKind, string>> = {
   exclude: "excluded",
 };
 
-/** Nodes that get no copies because of an order, which can be forgotten. */
+/** Reports nodes that get no copies because of an intent, which operators can forget. */
 export function intentFindings(facts: ClusterFacts): Finding[] {
   return [...facts.state.intents.values()].flatMap((intent) => {
     const { nodeId, kind } = intent;
     const node = facts.state.nodes.get(nodeId);
-    // The finding about a lost node names its restart.
+    // The finding about a lost node already mentions its restart.
     const isLost = facts.missing.some((group) => group.nodeId === nodeId);
     const isNamed = node === undefined ? kind === "restart" && isLost : node.status !== "healthy";
     return isNamed ? [] : [intentFinding(facts, intent)];
@@ -339,7 +338,7 @@ function intentFinding(facts: ClusterFacts, intent: NodeIntent): Finding {
       : `Data node ${nodeId} is ${states[kind]}${by}${why}`;
   const empties = kind === "drain" || kind === "replace";
   const copiesCount = facts.dataNodes.get(nodeId)?.copiesCount;
-  // An empty node waits for the operator: to be stopped, or to get copies again.
+  // An empty node needs action: the operator must stop it or cancel the intent.
   const isDone = empties && copiesCount === 0;
   const isOld = ageMs >= oldAfterMs[kind] || isDone;
   const severity: Severity = isOld ? "warning" : "info";

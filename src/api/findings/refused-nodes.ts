@@ -7,20 +7,18 @@ import { listed } from "./words.js";
 import type { ControlPlane } from "../../cluster/control-plane.js";
 import type { AdmissionDeps } from "../admission.js";
 
-/** `registration`: the call to register was rejected. */
 export type RefusalCause = "plain_text" | "certificate" | "registration";
 
 export const refusalKind = "node_cannot_register";
 
 export interface RefusedNode {
   readonly cause: RefusalCause;
-  /** IP address of the other end. */
+  /** IP address of the peer. */
   readonly host: string;
-  /** Node ID. Undefined if the other end did not give one. */
+  /** Undefined if the peer did not identify itself. */
   readonly nodeId?: string | undefined;
-  /** Reason, as a clause. */
+  /** `reason` and `remedy` are clauses without a full stop. */
   readonly reason: string;
-  /** Remedy, as a clause. */
   readonly remedy?: string | undefined;
 }
 
@@ -31,7 +29,7 @@ interface Refusal extends RefusedNode {
 
 /** Data nodes repeat their attempts every second or faster. */
 const refusalKeptMs = 30_000;
-/** Fewer refusals can be those of a port scan. */
+/** Fewer refusals could be a port scan. */
 const refusalsCountMin = 3;
 const refusalsKeptMax = 256;
 
@@ -52,7 +50,6 @@ export class RefusedNodes {
     this.#refusals.set(key, { ...refused, count, seenMs: this.#clock.monotonicMs() });
   }
 
-  /** Forgets the rejected registrations of a node that has registered. */
   resolve(host: string, nodeId: string): void {
     for (const [key, refusal] of this.#refusals) {
       const isSame = refusal.host === host && refusal.nodeId === nodeId;
@@ -61,8 +58,8 @@ export class RefusedNodes {
   }
 
   /**
-   * Records a connection that the API refused. `subject` is the identity URI of the certificate or,
-   * if that is missing or not trusted, its subject.
+   * `subject` is the identity URI of the certificate or, if that is missing or not trusted, its
+   * subject.
    */
   addConnection(refused: {
     readonly listener: string;
@@ -88,7 +85,6 @@ export class RefusedNodes {
     });
   }
 
-  /** Calls of data nodes count only. */
   addDenial(denied: {
     readonly name: string;
     readonly peer: string;
@@ -101,7 +97,6 @@ export class RefusedNodes {
     this.add({ cause: "registration", host, nodeId, reason: denied.error.message });
   }
 
-  /** `nodes` are those of the state. */
   findings(nodes: Iterable<NodeRecord>): Finding[] {
     this.#forgetOld();
     const repeated = [...this.#refusals.values()].filter(({ count }) => count >= refusalsCountMin);
@@ -139,7 +134,7 @@ function findingFor(refusal: RefusedNode, nodes: readonly NodeRecord[]): Finding
   };
 }
 
-/** Without a certificate, only the address shows who connects, and other programs can run there. */
+/** Without a certificate, only the address identifies the peer, which may be another program. */
 function unnamedFinding(
   { cause, host, reason, remedy }: RefusedNode,
   nodes: readonly NodeRecord[],

@@ -1,4 +1,6 @@
-/** The list of findings that all interfaces show. */
+/**
+ * The report of findings that all interfaces show, and its conversion to and from gRPC messages.
+ */
 import type { Finding, Severity } from "../../base/finding.js";
 import type {
   Finding as Message,

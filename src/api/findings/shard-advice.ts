@@ -1,4 +1,6 @@
-/** Asks the leader's placement rules why a shard lacks copies, and what helps. */
+/**
+ * Uses the placement rules of the leader to explain why a shard lacks copies, and how to fix it.
+ */
 import { Metadata } from "@grpc/grpc-js";
 
 import type { Caller } from "../../security/access/callers.js";
@@ -22,7 +24,7 @@ export interface ShardAdvice {
 }
 
 const keptMs = 5_000;
-/** With more data nodes, an explanation holds the leader for tens of milliseconds. */
+/** With more data nodes, an explanation blocks the leader for tens of milliseconds. */
 const fastNodesMax = 200;
 const slowKeptMs = 60_000;
 const shardsKeptMax = 12;
@@ -79,7 +81,7 @@ function toAdvice({
   advice,
 }: ExplainShardResponse__Output): ShardAdvice {
   const commands = (advice?.changes ?? []).map(({ command }) => command).filter(Boolean);
-  // A long name of a setting hides the reason, so it comes last.
+  // Moves the setting to the end, because its long name would hide the reason.
   const [, reason = "", setting = ""] =
     /^(.*?)(?: \[([^\]=]+=[^\]]*)\])?$/s.exec(advice?.why?.text ?? "") ?? [];
   const remedy = advice?.text ?? "";
