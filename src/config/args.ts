@@ -1,7 +1,4 @@
-/**
- * Reads the command line of quidditch-master. An unknown flag has the exit code 64, a wrong value
- * 78: settings.ts checks the values.
- */
+/** Parses the command line of quidditch-master into raw values, which settings.ts validates. */
 import { FatalError, exitCode } from "../base/errors.js";
 import { nearestKey } from "../base/edit-distance.js";
 import { defaultText } from "./setting.js";
@@ -50,7 +47,7 @@ const settingFlags: readonly FlagHelp[] = topics
     return [{ name: flag, value: flagValue, text: text.replaceAll("`", "") }];
   });
 
-/** Flags without a value. `--join=false` is possible. */
+/** Flags that need no value, but accept one as in `--join=false`. */
 const switches: ReadonlySet<string> = new Set(
   settingFlags.filter(({ value }) => value === "").map(({ name }) => name),
 );
@@ -143,7 +140,6 @@ function commandOf(argv: readonly string[]): {
   throw usage("the command after 'config' must be check");
 }
 
-/** Returns undefined if the next word is a flag: the value is missing. */
 function takeValue(name: string, rest: string[]): string | undefined {
   if (switches.has(name)) return "true";
   if (rest[0] === undefined || rest[0].startsWith("--")) return undefined;

@@ -1,6 +1,6 @@
 /**
- * Environment variables that are no settings of a master, and the version of the program. Short
- * commands read them without loading the configuration.
+ * Reads the program version, and environment variables that are not settings of a master. Short
+ * commands use them without loading the configuration.
  */
 import { readFileSync } from "node:fs";
 

@@ -1,6 +1,6 @@
 /**
- * Reads a configuration file in YAML or JSON. Returns raw values with their line, and replaces
- * `${VAR}`. settings.ts checks the values.
+ * Reads a YAML or JSON configuration file into raw values with line numbers, and expands `${VAR}`.
+ * settings.ts validates the values.
  */
 import { LineCounter, isAlias, isMap, isScalar, isSeq, parseDocument } from "yaml";
 import type { Document, Pair, YAMLMap } from "yaml";
@@ -84,7 +84,7 @@ class FileReader {
     for (const pair of this.#pairsOf(node, new Set())) this.#readPair(pair, prefix);
   }
 
-  /** Explains a line that has a key and a value in the form of another format. */
+  /** Suggests YAML syntax for a line such as `key=value` or `key:value`. */
   #hint(offset: number): string {
     const start = this.#text.lastIndexOf("\n", offset - 1) + 1;
     const isMeant = /^\s*[\w.-]+\s*(=|:(?=\S))/.test(this.#text.slice(start));
@@ -160,7 +160,7 @@ class FileReader {
     const origin = this.#origin(offsetOf(node, under.offset));
     if (isMap(node)) return { kind: "map", origin };
     if (isSeq(node)) {
-      // No setting has nested lists, and a list can contain itself.
+      // Does not descend, because no setting has nested lists and a YAML list can contain itself.
       const items = node.items.map((item) =>
         isSeq(this.#resolved(item))
           ? ({ kind: "list", items: [], origin } as const)

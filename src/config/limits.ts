@@ -1,4 +1,4 @@
-/** Ranges of the settings. */
+/** Valid ranges of the settings. */
 import { assert } from "../base/assert.js";
 
 /** Node IDs and cluster names are part of file names and metric labels. */

@@ -261,7 +261,6 @@ function environmentWarnings(env: Environment): ConfigWarning[] {
   return [...unknown, ...idle];
 }
 
-/** By default, `health` calls the master on this host. */
 function pickHealth(line: CommandLine, config: MasterConfig, problems: Problem[]): HealthTarget {
   const here = isWildcard(config.bindAddr) ? loopback : config.bindAddr;
   const { httpPort: port } = config;
@@ -373,7 +372,7 @@ function withoutServiceLinks(env: Environment): Environment {
   const isLink = ([name, value = ""]: readonly [string, string | undefined]): boolean => {
     const service = form.exec(name)?.[1];
     if (service === undefined || env[`${service}_SERVICE_HOST`] === undefined) return false;
-    // A port in our own variable is a number.
+    // If QUIDDITCH_GRPC_PORT or a similar variable holds a plain number, it is our setting.
     return name !== `${service}_PORT` || value.includes("://");
   };
   return Object.fromEntries(Object.entries(env).filter((entry) => !isLink(entry)));
@@ -409,10 +408,10 @@ const keyTable: KeyTable = {
 const knownVariables: ReadonlySet<string> = new Set([
   ...all.flatMap((setting) => setting.env),
   "QUIDDITCH_NODE",
-  // Of the service unit.
+  // Set by the systemd unit.
   "QUIDDITCH_PEERS_REQUIRED",
-  // Of the demo, whose masters inherit it.
+  // Set by the demo, whose masters inherit it.
   "QUIDDITCH_API_SERVER",
-  // Of the admin program.
+  // Read by quidditch-admin.
   ...["ENDPOINT", "CA", "CERT", "KEY", "TOKEN_FILE"].map((one) => `QUIDDITCH_ADMIN_${one}`),
 ]);

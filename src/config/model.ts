@@ -1,4 +1,4 @@
-/** The loaded configuration: validated and immutable. Names of numbers contain their unit. */
+/** Types of the loaded configuration, which is validated and immutable. */
 import type { AccessRole } from "../base/access-role.js";
 
 export type LogLevel = "debug" | "info" | "warn" | "error";
@@ -16,7 +16,7 @@ export interface KubernetesSettings {
 
 export type TlsMode = "off" | "optional" | "required";
 
-/** Unless the mode is off, the first three files are set. */
+/** `caFile`, `certFile` and `keyFile` are set unless `mode` is `off`. */
 export interface ListenerTls {
   readonly mode: TlsMode;
   readonly caFile: string | undefined;
@@ -39,7 +39,7 @@ export interface AuditSettings {
   readonly isRequired: boolean;
 }
 
-/** `host` is a name or an address. IPv6 addresses have no brackets. */
+/** `host` is a name or an IP address, without brackets for IPv6. */
 export interface HostPort {
   readonly host: string;
   readonly port: number;
@@ -48,8 +48,8 @@ export interface HostPort {
 export interface RaftSettings {
   readonly heartbeatIntervalMs: number;
   /**
-   * At least three heartbeat intervals. A follower starts an election after one to two times this
-   * time without a leader.
+   * At least three heartbeat intervals. A follower starts an election after one to two timeouts
+   * without a leader.
    */
   readonly electionTimeoutMs: number;
   readonly appendEntriesCountMax: number;
@@ -65,14 +65,14 @@ export interface RaftSettings {
 export interface MasterConfig {
   readonly nodeId: string;
   readonly clusterName: string;
-  /** The master starts only in this cluster. Undefined: in any cluster. */
+  /** If set, the master starts only in this cluster. */
   readonly clusterUuid: string | undefined;
   readonly bindAddr: string;
   /** False if `bindAddr` is the default, which is a loopback address. */
   readonly bindAddrExplicit: boolean;
   /**
-   * Address that other machines use for this member. Undefined if `bindAddr` is a wildcard: then
-   * the first address of this host that is not a loopback address.
+   * Address that other machines use for this member. If it is undefined, `bindAddr` is a wildcard
+   * and the first non-loopback address is used.
    */
   readonly advertiseAddr: string | undefined;
   readonly raftPort: number;
@@ -92,7 +92,7 @@ export interface MasterConfig {
   readonly join: boolean;
   /** With `join`: the member adds itself as a spare. */
   readonly joinsAsSpare: boolean;
-  /** Spares prefer the votes of their own zone. */
+  /** A lost voter is preferably replaced by a spare in the same zone. */
   readonly zone: string | undefined;
   /** With an empty data directory, takes over the cluster from the Kubernetes API. */
   readonly fromKubernetes: boolean;
@@ -106,7 +106,6 @@ export interface MasterConfig {
   readonly raft: RaftSettings;
 }
 
-/** Does not prevent the start. */
 export interface ConfigWarning {
   readonly event: "config-key-unknown" | "config-key-without-effect" | "config-doubtful";
   /** `file:line`, a flag, or the name of an environment variable. */

@@ -43,9 +43,9 @@ export class Picker {
   }
 
   /**
-   * The value in the file is always checked: otherwise, an error would appear later. If a variable
-   * overrides a different value in the file, there is a warning, because service units and images
-   * set variables that the user does not see.
+   * Validates the value in the file even if it is overridden, so that an error does not appear
+   * later. Warns if a variable overrides a different value in the file, because service units and
+   * images set variables that the user does not see.
    */
   pick<T>(setting: DefaultedSetting<T>): T;
   pick<T, F>(setting: Setting<T>, fallback: F): T | F;
@@ -126,10 +126,7 @@ export class Picker {
   }
 }
 
-/**
- * Combines the TLS settings of each port with the general ones. Adds a problem if a file is
- * missing.
- */
+/** Combines the TLS settings of each port with the general ones, and reports missing files. */
 export function pickTls(picker: Picker): MasterConfig["tls"] {
   const all: ListenerTls = {
     mode: picker.pick(common.mode),
@@ -158,7 +155,7 @@ function pickListener(
   picker: Picker,
 ): ListenerTls {
   const settings = own[name];
-  // Omitted values are not listed: the general settings show them.
+  // Keeps inherited values out of the list of effective settings.
   const pick = <T, F>(setting: Setting<T>, fallback: F): T | F =>
     picker.originOf(setting) === "default" ? fallback : picker.pick(setting, fallback);
   const keyOf = (file: "caFile" | "certFile" | "keyFile" | "revokedFile"): string =>
@@ -212,7 +209,7 @@ const rolesDefault: Readonly<Record<TlsMode, readonly AccessRole[]>> = {
   required: ["reader"],
 };
 
-/** Adds a problem if the roles would allow everything to every caller. */
+/** Adds a problem if roles are configured while TLS is off, where every caller is an admin. */
 export function pickPlainTextRoles(
   picker: Picker,
   { grpc }: MasterConfig["tls"],

@@ -29,7 +29,7 @@ export function daemonHere(): { readonly dataDir: string; readonly nodeId: strin
     const read = loadProcessConfig(["config", "check"]);
     if (read.kind === "check") return read.config;
   } catch (thrown) {
-    // A file that this user may not read, say.
+    // For example, this user may not read the file.
     if (!(thrown instanceof FatalError)) throw thrown;
   }
   return { dataDir: "", nodeId: hostname() };

@@ -16,7 +16,7 @@ export interface Reloaded {
   readonly warnings: readonly ConfigWarning[];
 }
 
-/** Keys that change at once. `#take` copies their values. */
+/** `#take` must copy the values of these keys. */
 const reloadableKeys: ReadonlySet<string> = new Set(
   topics.flatMap(({ settings }) => settings.filter(({ isReloaded }) => isReloaded).map(labelOf)),
 );

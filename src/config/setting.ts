@@ -12,7 +12,7 @@ export interface Setting<T> {
   /** Name of the value in the help, except for a switch. */
   readonly flagValue?: string;
   readonly parse: Parser<T>;
-  /** Omitted if the text of a value is the same. */
+  /** Formats a value, if `String` is not enough. */
   readonly show?: (value: T) => string;
   readonly help: string;
   /** More sentences for the documentation. */
@@ -34,7 +34,7 @@ export type AnySetting = Omit<Setting<unknown>, "show">;
 export interface Topic {
   readonly title: string;
   readonly settings: readonly AnySetting[];
-  /** The same settings for a single port. Their defaults are the general settings. */
+  /** Per-port variants, which default to the general settings. */
   readonly ofOnePort?: readonly AnySetting[];
 }
 

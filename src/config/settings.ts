@@ -227,7 +227,6 @@ export const settings: SettingsTable = {
   },
 };
 
-/** The default port of an entry is the Raft port of this member. */
 export function peersSetting(raftPort: number): DefaultedSetting<readonly HostPort[]> {
   return {
     keys: ["peers"],
@@ -248,7 +247,7 @@ export function peersSetting(raftPort: number): DefaultedSetting<readonly HostPo
   };
 }
 
-/** Accepts origins as browsers send them: `scheme://host[:port]`. Returns lower case. */
+/** Accepts `scheme://host[:port]`, and converts it to lower case as browsers do. */
 const origin: Parser<string> = scalar(
   "an origin as https://tools.example.org or http://localhost:8080, without a path",
   (text) => {

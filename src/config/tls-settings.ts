@@ -1,4 +1,4 @@
-/** Settings of TLS, for all ports and for single ones. */
+/** The TLS settings, for all ports together and for each port. */
 import type { MasterConfig, TlsMode } from "./model.js";
 import type { DefaultedSetting, Setting } from "./setting.js";
 import { path, scalar } from "./values.js";
@@ -46,7 +46,6 @@ function settingsBelow(group: string): TlsSettings {
 }
 
 export const common: TlsSettings = settingsBelow("tls");
-/** For a single port, with the settings of all ports as defaults. */
 export const own: Readonly<Record<keyof MasterConfig["tls"], TlsSettings>> = {
   raft: settingsBelow("tls.raft"),
   grpc: settingsBelow("tls.grpc"),

@@ -16,7 +16,7 @@ export type RawValue =
 export interface Problem {
   readonly origin: string;
   readonly text: string;
-  /** Omitted if several settings can be wrong. */
+  /** Key of the invalid setting, or undefined if the problem can affect any setting. */
   readonly key?: string;
 }
 
@@ -26,18 +26,16 @@ export type Parsed<T> =
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** The environment contains the home directory. */
+/** `env` supplies the home directory for paths. */
 export interface Parser<T> {
   (raw: RawValue, env?: Environment): Parsed<T>;
   readonly allowed: string;
 }
 
 /**
- * Spaces around a value are ignored, because variables from files with Windows line ends contain a
- * carriage return.
+ * Trims the value, because variables from files with Windows line ends contain a carriage return.
  *
  * @param convert Returns undefined for an invalid value.
- *
  * @param form Describes the syntax, for messages.
  */
 export function scalar<T>(
@@ -155,7 +153,7 @@ function booleanOf(word: string): boolean | undefined {
   return ["false", "no", "off"].includes(word) ? false : undefined;
 }
 
-/** False: forms a cluster. True: waits until a member adds this one. */
+/** `false` forms a cluster, `true` waits to be added, and `spare` adds itself as a spare. */
 export type JoinMode = boolean | "spare";
 
 export const joinMode: Parser<JoinMode> = scalar("true, false or spare", (text) => {
@@ -236,7 +234,6 @@ function readPath(raw: RawValue, env: Environment = {}): Parsed<string> {
 /** Accepts IPv6 addresses with brackets, and removes them. */
 export const host: Parser<string> = scalar("a host name or an IP address", parseHost);
 
-/** The URL can have a path. */
 export const serverUrl: Parser<string> = scalar(
   "the address of a server such as https://10.0.0.1:6443",
   (text) => {
@@ -373,7 +370,7 @@ export function decodeText(bytes: Uint8Array): string {
 /** Spaces that look like a normal one, and invisible characters. */
 const oddSpaces = "\\u00a0\\u1680\\u2000-\\u200a\\u202f\\u205f\\u3000";
 const unseen = /[\u200b\u200e\u200f\u2060\ufeff]/g;
-/** Only spaces next to the structure of the file. Inside a value, they belong to the value. */
+/** Matches only next to YAML syntax, so that spaces inside a value stay unchanged. */
 const structuralSpaces = new RegExp(
   `(?<=^|[\\s:,[{-])[${oddSpaces}]+|[${oddSpaces}]+(?=[\\s#:,\\]}]|$)`,
   "gm",
@@ -408,11 +405,11 @@ function shown(text: string): string {
   return quoted(text.replace(/:\/\/[^/@]*@/g, "://***@"));
 }
 
-/** Every caller can use plain text, so it never has the role admin. */
+/** Any caller can connect in plain text, so such callers never get the role admin. */
 const allowed: readonly AccessRole[] = accessRoles.filter((role) => role !== "admin");
 const none = "none";
 
-/** Accepts a YAML list, or a text with commas or spaces. `none` is an empty list. */
+/** Accepts the same forms as {@link listOf}, and `none` for an empty list. */
 export const plainTextRoleList: Parser<readonly AccessRole[]> = Object.assign(readRoles, {
   allowed: `a list of ${allowed.join(", ")}; or ${none}`,
 });
