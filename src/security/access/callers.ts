@@ -37,7 +37,7 @@ export function certifiedCaller(holder: {
   switch (role) {
     case "master":
       return { name, via, roles: ["admin"], isMember: true };
-    // Certificates from before there were roles.
+    // The role `client` predates access roles.
     case "client":
       return { name, via, roles: ["admin"] };
     case "node":
@@ -63,7 +63,7 @@ export type Permission =
 export interface Caller {
   readonly name: string;
   /**
-   * Method of identification. `plain` and `nobody` are unidentified callers, in plain text and over
+   * Method of authentication. The last two values are anonymous callers, in plain text and over
    * TLS.
    */
   readonly via: "certificate" | "token" | "socket" | "plain" | "nobody";

@@ -1,7 +1,7 @@
 /**
- * Accepts connections on a Unix socket, which only its owner and root can open. The connections do
- * not count towards the limits of the other listeners. So an administrator can connect even if
- * these are full.
+ * Accepts connections on a Unix socket, which only its owner and root can open. They do not count
+ * towards the limits of the other listeners, so an administrator can connect even if those are
+ * full.
  */
 import { chmodSync, lstatSync, mkdirSync, unlinkSync } from "node:fs";
 import { connect, createServer, type Server as PipeServer, type Socket } from "node:net";
@@ -24,7 +24,7 @@ export class LocalListener {
   readonly #path: string;
   readonly #listener: PipeServer;
   readonly #injector: ReturnType<Server["createConnectionInjector"]>;
-  /** Keys are the peer names that calls contain. */
+  /** By the peer name that identifies the connection in calls. */
   readonly #connections = new Map<string, Socket>();
   #takenCount = 0;
 
@@ -38,7 +38,7 @@ export class LocalListener {
   }
 
   /**
-   * Replaces a socket that an ended process has left.
+   * Replaces a stale socket that a previous process has left.
    *
    * @throws NoSocketError
    */
@@ -94,8 +94,7 @@ export class LocalListener {
   #bind(): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#listener.once("error", reject);
-      // This call creates the socket. The mask ensures that no other user can open it in the
-      // meantime.
+      // `listen` creates the socket, and the umask keeps other users out until the chmod.
       const mask = process.umask(0o077);
       try {
         this.#listener.listen(this.#path, () => {

@@ -16,7 +16,6 @@ export type TokenVerdict =
   | { readonly kind: "expired"; readonly name: string }
   | { readonly kind: "unknown" };
 
-/** A token can have two secrets. */
 interface KnownSecret {
   readonly hash: Buffer;
   /** Expiry in the cluster state. 0 means never. */
@@ -32,8 +31,8 @@ const secretBytes = 32;
 const prefixLength = 8;
 
 /**
- * The monotonic clock stops while a machine is suspended. After the expiry, this much wall clock
- * time ends a token in any case.
+ * Time after the expiry at which the wall clock ends a token, even if the monotonic clock has not.
+ * The monotonic clock stops while a machine is suspended.
  */
 const doubtMs = 24 * 3_600_000;
 
@@ -45,7 +44,7 @@ export function hashOfSecret(secret: string): string {
   return hash("sha256", secret, "hex");
 }
 
-/** If the wall clock jumps by hours, no token expires early. */
+/** Resolves secrets to callers, without expiring tokens early if the wall clock jumps by hours. */
 export class TokenReader {
   readonly #clock: Pick<Clock, "wallMs" | "monotonicMs">;
   #tokens = PersistentMap.empty<AccessToken>();

@@ -18,14 +18,13 @@ import type { Logger } from "../../base/log.js";
 import { pause } from "../../host/pause.js";
 import { TokenBucket } from "../../base/token-buckets.js";
 
-/** New lines are lost while this much waits in memory. */
 export const waitingBytesMax: number = 1024 * 1024;
 const writtenAtOnceBytesMax: number = 64 * 1024;
 export const retryMs = 1_000;
 /** With less free space, changes are rejected if `audit.required` is set. */
 const roomBytesMin: number = 1024 * 1024;
 const nameLengthMax = 256;
-/** The line contains the number of further names. */
+/** Further names are only counted. */
 const namesCountMax = 10;
 /** Burst of lines for denied requests. */
 export const deniedBurstCount = 1_000;
@@ -61,7 +60,7 @@ export interface AuditEntry {
 export interface Audit {
   write(entry: AuditEntry): void;
   /**
-   * Call it before a change, and await the result if there is one.
+   * Must be called and awaited before a change.
    *
    * @throws MasterError if `audit.required` is set and the change cannot be logged.
    */
@@ -69,7 +68,6 @@ export interface Audit {
 }
 
 export interface AuditOptions extends AuditFileOptions {
-  /** True if changes that cannot be logged must be rejected. */
   readonly isRequired: boolean;
   readonly nodeId: string;
   readonly release: string;
@@ -135,7 +133,6 @@ export class AuditLog implements Audit {
     return this.#options.isRequired ? this.#checkRoom() : undefined;
   }
 
-  /** Message for the operator, if there is a problem. */
   get trouble(): string | undefined {
     if (this.#failure === undefined) return undefined;
     const { path, isRequired } = this.#options;
@@ -145,7 +142,7 @@ export class AuditLog implements Audit {
     return `the audit log ${path} cannot be written (${this.#failure}): ${counts}${effect}`;
   }
 
-  /** Call it after the file was moved. */
+  /** Must be called after the file was moved. */
   reopen(): void {
     this.#isMoved = true;
     this.#begin();
@@ -295,7 +292,7 @@ export function namesIn(request: unknown): Names | undefined {
   return typeof picked === "object" && !Array.isArray(picked) ? (picked as Names) : undefined;
 }
 
-/** Deeper than any valid request. */
+/** Greater than the depth of any valid request. */
 const depthMax = 4;
 
 function pick(value: unknown, depth: number): NameValue | undefined {
@@ -318,7 +315,6 @@ function pick(value: unknown, depth: number): NameValue | undefined {
 
 interface AuditFileOptions {
   readonly path: string;
-  /** Size at which the file is rotated. */
   readonly fileBytesMax: number;
   /** Number of files to keep, including the current one. */
   readonly filesCountMax: number;
@@ -332,9 +328,9 @@ interface Opened {
 }
 
 /**
- * The current file and its predecessors. When the file is full, it is renamed and a new one starts.
- * If another program has renamed or removed it, like logrotate, a new one starts as well. Only the
- * owner can read the files. Calls must not overlap.
+ * Appends to the audit file and rotates it when it is full. Also starts a new file if another
+ * program, such as logrotate, has renamed or removed it. Only the owner can read the files. Calls
+ * must not overlap.
  */
 class AuditFile {
   readonly #options: AuditFileOptions;

@@ -1,6 +1,6 @@
 /**
- * A small certificate authority in a folder. Each certificate has a folder there, to be copied to
- * one machine. Only `quidditch-admin` uses this code; the daemon does not.
+ * A small certificate authority in a directory, used only by `quidditch-admin`. Each certificate
+ * gets a subdirectory, which the operator copies to one machine.
  */
 import {
   createHash,
@@ -150,7 +150,7 @@ export class CertificateAuthority {
     const folder = join(this.#directory, name);
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     const expires = times.notAfter.toISOString();
-    // The record must exist before the certificate. Otherwise it could not be revoked.
+    // Records the certificate before writing it, because an unrecorded one could not be revoked.
     this.#keep([...this.certificates, { name, role, hosts: known, serial, expires }]);
     this.#write(join(name, fileNames.authority), this.#read(fileNames.authority));
     this.#write(join(name, fileNames.key), pemOf(keys.privateKey));
@@ -217,7 +217,6 @@ function refusal(text: string): FatalError {
 }
 
 interface CertificateContent {
-  /** In hexadecimal digits; see {@link newSerial}. */
   readonly serial: string;
   readonly subject: string;
   readonly publicKey: KeyObject;
@@ -261,11 +260,7 @@ const ids = {
   ecdsaWithSha256: "2a8648ce3d040302",
 } as const;
 
-/**
- * Creates a certificate (X.509, RFC 5280) with an ECDSA key.
- *
- * @returns the certificate in PEM format.
- */
+/** Returns an X.509 certificate (RFC 5280) with an ECDSA key, in PEM format. */
 function makeCertificate(content: CertificateContent, issuer: Issuer): string {
   const algorithm = sequence(objectId("ecdsaWithSha256"));
   const body = sequence(

@@ -87,7 +87,10 @@ export async function checkHttpCertificate(paths: TlsPaths, material: Material):
   if (!acceptedCodes.has(byClient)) throw new RejectedFile(path, rejectionBy(byClient));
 }
 
-/** Empty if the handshake succeeded. The clock in a test is not that of OpenSSL. */
+/**
+ * Empty means success. Time errors are accepted, because the clock of OpenSSL differs from that of
+ * a test.
+ */
 const acceptedCodes: ReadonlySet<string> = new Set(["", "CERT_HAS_EXPIRED", "CERT_NOT_YET_VALID"]);
 
 function rejectionBy(code: string): Problem {
@@ -249,8 +252,8 @@ const noticeMsMax = 30 * dayMs;
 const ifClockIsRight = "if the clock of this machine is right, ";
 
 /**
- * Time before the end from which a certificate should have been renewed. Renewal usually happens
- * when a third of the lifetime is left, so at a fifth it has failed.
+ * Remaining validity below which a renewal is overdue. Renewal usually happens when a third of the
+ * lifetime is left, so at a fifth it has failed.
  */
 function noticeMs(lifetimeMs: number): number {
   return Math.min(lifetimeMs / 5, noticeMsMax);
@@ -305,7 +308,7 @@ export function clientProblem(
 interface Lifetime {
   readonly startMs: number;
   readonly endMs: number;
-  /** Time from which the certificate counts as not renewed in time. */
+  /** Time from which the renewal is overdue. */
   readonly noticedMs: number;
 }
 

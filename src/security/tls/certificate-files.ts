@@ -57,7 +57,7 @@ export class CertificateFiles {
   readonly #listeners: (() => void)[] = [];
   #material: Material;
   #rejection: Rejection | undefined;
-  /** Texts of the problems that the log has. */
+  /** Problems that were already logged. */
   #logged: ReadonlySet<string> = new Set();
   /** Days before the end of the certificate at which the last warning was logged. */
   #warnedDays = Infinity;
@@ -142,7 +142,7 @@ export class CertificateFiles {
     await this.#check(this.paths, material);
     const { revokedSerials } = material;
     const [problem] = this.#blockingProblems(material);
-    // If the certificate in use has problems as well, the new one cannot do harm.
+    // Accepts a certificate with problems only if the one in use has problems too.
     if (
       problem !== undefined &&
       this.#blockingProblems({ ...this.#material, revokedSerials }).length === 0

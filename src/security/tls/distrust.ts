@@ -8,7 +8,7 @@ import type { TlsRefusal } from "./identity.js";
 import { distrustedCountMax, distrustKeptMs, refusalLogMs } from "./limits.js";
 import type { Material } from "./material.js";
 
-/** Both are clauses without a full stop. The number of different texts is small. */
+/** `reason` and `remedy` are clauses without a full stop, from a small set of texts. */
 export interface Distrust {
   readonly reason: string;
   readonly remedy: string;
@@ -81,7 +81,6 @@ const known: ReadonlyMap<string, Distrust> = new Map([
   ],
 ]);
 
-/** Returns undefined if the reason has nothing to do with certificates. */
 function distrustOf(code: string): Distrust | undefined {
   return known.get(code);
 }
@@ -200,7 +199,6 @@ export class RefusalLog {
     this.#deps = deps;
   }
 
-  /** `host` is the address of the client. */
   add(host: string | undefined, { reason, subject, remedy }: TlsRefusal): void {
     const listener = this.#listener;
     this.#deps.onRefused?.({ listener, host: host ?? "", reason, remedy, subject });

@@ -9,10 +9,7 @@ import type { X509Certificate } from "node:crypto";
 
 import { type AccessRole, accessRoles } from "../../base/access-role.js";
 
-/**
- * Role of the holder. Certificates with the role `client` are from before there were roles, and
- * have the permissions of an administrator.
- */
+/** The role `client` predates access roles, and has the permissions of an administrator. */
 export type Role = "master" | "client" | AccessRole;
 
 export const roles: readonly Role[] = ["master", "client", ...accessRoles];
@@ -31,7 +28,7 @@ export function identityUri({ cluster, role, name }: Identity): string {
 
 /** Returns undefined if the certificate has no such URI, or more than one. */
 export function identityOf(certificate: X509Certificate): Identity | undefined {
-  // Node puts names with a comma in quotes. So one name cannot look like two.
+  // Node.js quotes names that contain a comma, so one name cannot pass as two.
   const names = certificate.subjectAltName?.split(", ") ?? [];
   const [uri, ...others] = names.filter((name) => name.startsWith(`URI:${scheme}`));
   if (uri === undefined || others.length > 0) return undefined;
@@ -48,7 +45,7 @@ export function renewalOf({ role, name }: Pick<Identity, "role" | "name">): stri
 }
 
 export interface TlsRefusal {
-  /** Short text. It is the same for all connections that are refused for this reason. */
+  /** Short text that is identical for all connections with the same cause. */
   readonly reason: string;
   readonly subject?: string | undefined;
   readonly remedy?: string | undefined;

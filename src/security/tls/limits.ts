@@ -6,7 +6,7 @@ export const openingMsMax = 10_000;
 export const timerMsMax: number = 2 ** 31 - 1;
 /** If there are more handshakes in progress, the oldest connection is closed. */
 export const halfOpenCountMax = 256;
-/** Prevents that one host blocks the handshakes of others. */
+/** Keeps one host from blocking the handshakes of others. */
 export const halfOpenPerHostCountMax = 64;
 /** A handshake takes about 1 ms of processor time. */
 export const handshakesPerHost: BucketSize = { burst: 5_000, perSecond: 500 };

@@ -1,4 +1,4 @@
-/** TLS contexts and servers with the settings that all servers and clients here share. */
+/** Creates TLS contexts and servers with the settings that all servers and clients share. */
 import { constants, type KeyObject, type X509Certificate } from "node:crypto";
 import { duplexPair } from "node:stream";
 import {
@@ -102,7 +102,7 @@ function resultOf({ authorized, authorizationError }: TLSSocket): string {
   return authorized ? "" : String(authorizationError);
 }
 
-/** The other side only receives an alert. */
+/** Prefers the error of the side that failed, because its peer only receives an alert. */
 function causeOf(ends: readonly PromiseSettledResult<unknown>[]): unknown {
   const errors = ends.flatMap((end) => (end.status === "rejected" ? [end.reason as unknown] : []));
   const isAlert = (error: unknown): boolean =>

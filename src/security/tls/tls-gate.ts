@@ -37,11 +37,9 @@ export interface GateOptions {
   /** True if plain text is refused. */
   readonly isRequired: boolean;
   /**
-   * Treatment of clients that use TLS without a certificate.
-   *
-   * - `nobody`: they must identify themselves in another way, for example with a token.
-   * - `plain`: they have the same permissions as in plain text.
-   * - Undefined: they are refused.
+   * Treatment of TLS clients without a certificate, which are refused if this is undefined. With
+   * `plain`, they have the same permissions as in plain text. Otherwise, they must authenticate in
+   * another way, such as with a token.
    */
   readonly uncertified: "nobody" | "plain" | undefined;
   readonly expected: Expected;
@@ -191,8 +189,8 @@ interface Opening {
 }
 
 /**
- * Limits connections whose handshake is not complete, in time and in number. If a host opens too
- * many, its own oldest connection is closed. So it cannot block other clients.
+ * Limits the duration and number of incomplete handshakes. A host that opens too many loses its own
+ * oldest connection, so it cannot block other clients.
  */
 class HalfOpen {
   readonly #clock: Pick<Clock, "after">;
