@@ -360,7 +360,6 @@ function toMember(member: MemberView): Member {
     commit_log_index: member.commitLogIndex,
     applied_log_index: member.appliedLogIndex,
     lag_entries_count: member.lagEntriesCount,
-    // The message has whole milliseconds.
     ...(lastContactMs === undefined ? {} : { last_contact_ms: Math.round(lastContactMs) }),
     ...(member.diskLow === undefined ? {} : { disk_low: member.diskLow }),
     ...(member.diskCritical === undefined ? {} : { disk_critical: member.diskCritical }),
@@ -407,8 +406,7 @@ function logLevelMethod(
 }
 
 /**
- * Moves the cluster between Raft and Kubernetes. Only the leader of a Raft cluster can do that.
- * Other members return its address.
+ * Only the leader of the Raft members can move the cluster, so other members return its address.
  */
 function moveCluster(
   deps: ServerDeps,

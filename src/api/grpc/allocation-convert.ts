@@ -63,7 +63,7 @@ export function toIntent(intent: NodeIntent): NodeIntentMessage {
   };
 }
 
-/** `decider` is the name of a single rule, if the decision is from one. */
+/** `decider` names the rule that made the decision, if a single rule did. */
 export function toDecision(made: Decision, nowMs: number, decider = ""): AllocationDecision {
   return {
     code: made.code,
@@ -120,17 +120,12 @@ export function toAdvice(
   }
 }
 
-/** Returns the milliseconds from now, as a whole number that is not negative. */
 export function spanMs(atMs: number, nowMs: number): number {
   return Number.isFinite(atMs) ? Math.max(0, Math.ceil(atMs - nowMs)) : 0;
 }
 
 type ShardOf = Parameters<typeof toAdvice>[1];
 
-/**
- * Describes a change by its values, in words, and as a command of `quidditch-admin` if there is
- * one.
- */
 function toAdvisedChange(change: Change, ref: ShardOf, why: Decision): AdvisedChange {
   const details = Object.entries(change).flatMap(([name, value]): [string, string][] => {
     if (name === "kind" || value === undefined || value === null) return [];
@@ -152,7 +147,7 @@ function fixText({ text, changes, why }: Extract<Advice, { kind: "fix" }>, ref: 
   );
 }
 
-/** A node that rejects a shard is running. The reason is in its log. */
+/** A node that rejected a shard is running, so the advice points to its log instead of a start. */
 function changeText(change: Change, { indexName }: ShardOf, why: Decision): string {
   const isRefusal =
     change.kind === "return_node" &&

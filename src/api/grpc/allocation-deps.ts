@@ -1,4 +1,4 @@
-/** Dependencies of AllocationAdmin and of the HTTP API. */
+/** Dependencies of AllocationAdmin and of the HTTP API, and the cache of previewed plans. */
 import type { DrainProgress__Output as DrainProgress } from "../../net/protocol/gen/quidditch/master/DrainProgress.js";
 import type { OutgoingSecurity } from "../../net/protocol/security.js";
 import type { ServerDeps } from "../deps.js";
@@ -18,7 +18,7 @@ export interface AllocationDeps extends WriteDeps {
 }
 
 /**
- * Adds what the gRPC and the HTTP server share, so that each finds the plans of the other. Without
+ * Adds the objects that the gRPC and HTTP servers share, such as the cache of plans. Without
  * `security`, calls to the leader use plain text.
  */
 export function withSharedCalls<Deps extends ServerDeps & { readonly reader: Reader }>(
@@ -35,8 +35,8 @@ export function withSharedCalls<Deps extends ServerDeps & { readonly reader: Rea
 }
 
 /**
- * The last plans that this member has computed, by ID. A plan that is no longer here is quickly
- * computed again, and its basis has changed anyway.
+ * The last plans that this member has computed, by ID. An evicted plan is outdated anyway, and is
+ * fast to compute again.
  */
 export class PlanCache {
   readonly #clock: Clock;

@@ -41,7 +41,7 @@ export function readBackup(deps: ServerDeps, gate: Gate): (call: BackupCall) => 
       const seconds = (deps.clock.monotonicMs() - startedMs) / 1000;
       deps.metrics.grpcCall({ method, status: statusName(status), seconds });
     };
-    // A broken connection ends the backup. Without a listener, the error would end the process.
+    // Without a listener, a broken connection would end the process.
     call.on("error", () => undefined);
     const serve = auditedHandler(
       method,

@@ -260,8 +260,7 @@ export class StateAnswers {
   }
 
   /**
-   * The indices are sorted only for pages and lists of names. Otherwise, clients read them as a
-   * map.
+   * Sorts only for pages and lists of names, because clients otherwise read the indices as a map.
    */
   *#records(state: ClusterState, query: StateQuery): Generator<IndexRecord, undefined> {
     if (query.names.length === 0 && query.pageAfter === undefined) {

@@ -131,7 +131,6 @@ export function toAllocation(copy: ShardCopy): ShardAllocation {
   return { node_id: nodeId, state: `SHARD_STATE_${copy.state}` };
 }
 
-/** `lastSeenMs` is undefined if this member does not know it. */
 export function toNodeInfo(node: NodeRecord, lastSeenMs: number | undefined): NodeInfo {
   return {
     node_id: node.nodeId,
@@ -218,13 +217,11 @@ export function indexNotFound(name: string): MasterError {
   return new MasterError("index_not_found", `index not found: ${name}`, { index: name });
 }
 
-/** @throws MasterError if the text is empty. */
 export function requireText(value: string, field: string): string {
   if (value === "") throw new MasterError("invalid_argument", `${field} is required`, { field });
   return value;
 }
 
-/** @throws MasterError unless the number is a safe integer that is not negative. */
 export function requireCount(value: number, field: string): number {
   if (Number.isSafeInteger(value) && value >= 0) return value;
   throw new MasterError("invalid_argument", `${field} is ${String(value)}, which is no count`, {
@@ -232,7 +229,7 @@ export function requireCount(value: number, field: string): number {
   });
 }
 
-/** `asked` is 0 for the default. @throws MasterError */
+/** Returns `defaultCount` if `asked` is 0. */
 export function pageSizeOf(asked: number, defaultCount: number): number {
   const count = requireCount(asked, "page_size");
   return count === 0 ? defaultCount : Math.min(count, entriesPerPageCountMax);
@@ -318,7 +315,6 @@ export function unknownCapabilities(names: readonly string[]): string[] {
   return [...new Set(names)].filter((name) => !known.includes(name)).slice(0, 10);
 }
 
-/** Values that are not finite become 0. */
 export function toStats(stats: NodeStats__Output | null): ReportedStats {
   const of = (value: number | undefined): number =>
     value !== undefined && Number.isFinite(value) ? value : 0;

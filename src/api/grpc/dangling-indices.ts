@@ -1,5 +1,6 @@
 /**
- * AdoptIndex and DiscardIndex: what to do with shards on data nodes that the cluster does not use.
+ * AdoptIndex and DiscardIndex: recover or delete shards on data nodes that the cluster does not
+ * use.
  */
 import { MasterError } from "../../base/errors.js";
 import type {
@@ -35,7 +36,6 @@ import type { LeaderQueries } from "../../data-nodes/controller.js";
 import type { DiscardIndexRequest__Output } from "../../net/protocol/gen/quidditch/master/DiscardIndexRequest.js";
 import type { DiscardIndexResponse } from "../../net/protocol/gen/quidditch/master/DiscardIndexResponse.js";
 
-/** Creates an index from the shards on data nodes, unless this is a dry run. */
 export async function adoptIndex(
   request: AdoptIndexRequest__Output,
   { context, leader }: AtLeader,
@@ -80,7 +80,7 @@ export async function adoptIndex(
   return toAnswer(found, version);
 }
 
-/** A data node reports its shards soon after it has registered. Nodes that are down are ignored. */
+/** Waits briefly until newly registered nodes have reported their shards, unless they are down. */
 async function firstReports(
   nodeIds: readonly string[],
   { deadlineMs, signal }: CallContext,
@@ -322,7 +322,6 @@ function isOf({ indexUuid, failure }: ShownShard, { uuid }: WantedIndex): boolea
   return failure === "" && (indexUuid === "" || uuid === "" || indexUuid === uuid);
 }
 
-/** Permanently deletes dangling shards on data nodes, unless this is a dry run. */
 export async function discardIndex(
   request: DiscardIndexRequest__Output,
   { context, leader }: AtLeader,
@@ -400,7 +399,6 @@ function isInUse({ node, dangling }: Found, { indices }: ClusterState): boolean 
   return copies.some((copy) => copy.nodeId === node.nodeId && copy.state !== "UNASSIGNED");
 }
 
-/** Returns the copy that the node reports now. */
 function strayOf(
   { node: { nodeId }, dangling }: Found,
   queries: Pick<LeaderQueries, "shownShards">,

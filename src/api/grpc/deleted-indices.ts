@@ -94,7 +94,6 @@ export function deletedIndices({ tombstones, settings }: ClusterState): DeletedI
   }));
 }
 
-/** @throws MasterError if no deleted index has this name or UUID. */
 async function findDeleted(
   given: string,
   context: CallContext,

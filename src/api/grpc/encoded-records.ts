@@ -1,6 +1,6 @@
 /**
  * Encodes records of the cluster state for responses, and caches the bytes with each record.
- * Records are immutable, so a change of one shard only needs one new part.
+ * Records are immutable, so after a change only the changed record is encoded again.
  */
 import type { IndexRecord, NodeRecord } from "../../state/model.js";
 import { messages } from "../../net/protocol/load.js";
@@ -102,7 +102,7 @@ const stateNumbers: Readonly<Record<RoutingState, number>> = {
   UNASSIGNED: 4,
 };
 
-/** Maximum number of cached tails. Above it, the cache is cleared. */
+/** Size at which the cache of `tailOf` is cleared. */
 const tailsMax = 8_192;
 const tails = new Map<string, Buffer>();
 
@@ -214,8 +214,8 @@ function writeText(out: Buffer, text: Buffer, offset: number): number {
 }
 
 /**
- * Encodes a long message in parts, so that other tasks can run between them. Concatenated messages
- * are one message: their lists are concatenated.
+ * Encodes a long message in parts, so that other tasks can run between them. Protocol Buffers merge
+ * concatenated messages and append their lists.
  */
 export async function encodedParts<Message>(
   parts: Iterable<Message>,

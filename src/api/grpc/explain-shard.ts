@@ -123,10 +123,7 @@ function namedBy(request: ExplainShardRequest__Output): Named {
   return { indexName: request.index_name, shard: requireCount(request.shard_id, "shard_id") };
 }
 
-/**
- * Returns a shard without a primary if there is one. Of several, the first by name, so that
- * repeated calls return the same.
- */
+/** Prefers a shard without a primary, and the first by name so that repeated calls agree. */
 function mostUrgent(view: ClusterView): Named {
   const [first = ""] = sortedStrings(view.pending.mostUrgent(explainedRowsMax));
   const place = view.place(first);
@@ -214,9 +211,9 @@ function toAtRisk({ indexName, shard, why }: ShardAtRisk): ShardAtRiskMessage {
 }
 
 /**
- * Returns copies on data nodes that are not in use, sorted by node. Their nodes were away when
- * others were chosen, such as after a backup was restored. Only an operator can decide which copy
- * to use.
+ * Returns dangling copies of the shard, sorted by node. The cluster replaced them while their nodes
+ * were down, for example after a restore from a backup. Only an operator can decide which copy to
+ * use.
  */
 function unservedCopies(
   { indexName, indexUuid, shard, primaryNode }: ShardExplanation,

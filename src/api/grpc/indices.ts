@@ -64,19 +64,19 @@ export interface NewIndex {
   readonly copiesMin: number | "all";
   /** Number of replicas if neither the request nor a template has one. */
   readonly replicasIfAbsent?: number | undefined;
-  /** Checks the aliases, including those of templates. It can throw. */
+  /** Throws if an alias is invalid, including one from a template. */
   readonly checkAliases?: (
     index: Pick<RequestedIndex, "aliases" | "mappings">,
     state: ClusterState,
   ) => void;
-  /** Name in the request, if it contains date math. A rollover calculates the next name from it. */
+  /** Requested name with date math, from which a rollover derives the next name. */
   readonly providedName?: string | undefined;
   readonly rollover?: Rollover;
   /** Maximum time to wait for active copies, if it is shorter than usual. */
   readonly waitMaxMs?: number | undefined;
 }
 
-/** Setting of an index with the name that the request for its creation contained. */
+/** Index setting that stores `providedName`. */
 export const providedNameKey = "index.provided_name";
 
 export async function createIndex(
@@ -291,7 +291,8 @@ export class Writer {
   }
 
   /**
-   * A read from the leader is only necessary if the local state, which can be old, fails the check.
+   * Checks the local state first, and reads from the leader only if that possibly stale state
+   * fails.
    */
   async #check(check: StateCheck, { deadlineMs, signal }: WriteOptions): Promise<void> {
     const { controlPlane, reader } = this.#deps;
@@ -371,8 +372,8 @@ function isRefused(index: IndexRecord): boolean {
 }
 
 /**
- * Warns of data nodes that no longer get copies because of a change of cluster settings. A filter
- * or label that no node has is valid, so there is no other sign.
+ * Warns about data nodes that no longer get copies after a change of cluster settings. A filter
+ * that matches no node is valid, so the operator would not notice otherwise.
  */
 export function clusterBarredWarnings(
   { settings, nodes }: ClusterState,

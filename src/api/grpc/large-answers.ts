@@ -27,7 +27,6 @@ interface LargeAnswer {
 }
 
 interface Connection {
-  /** In the order of arrival. */
   readonly waiting: Set<LargeAnswer>;
   /** Size of the responses that the client has not read yet. */
   unsentBytes: number;
@@ -38,13 +37,13 @@ export function isLarge(answer: unknown): answer is Buffer {
 }
 
 /**
- * Each connection has a separate limit, so that a client that does not read delays no others. After
- * `answerUnreadMaxMs` it is disconnected.
+ * Each connection has a separate limit, so that a client that does not read delays no others. Such
+ * a client is disconnected after `answerUnreadMaxMs`.
  */
 export class LargeAnswers {
   readonly #clock: Clock;
   readonly #cut: (peer: string) => void;
-  /** By host:port of the client. The connection that was served last is last. */
+  /** By host:port of the client, least recently served first. */
   readonly #connections = new Map<string, Connection>();
   #unsentBytes = 0;
   /** Size of the responses that were sent in this iteration of the event loop. */

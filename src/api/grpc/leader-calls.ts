@@ -28,7 +28,7 @@ import { forwardedMarker, requestIdField } from "../request-origin.js";
 import type { Reader } from "../read-policy.js";
 import { type Answer, type CallContext, fromStatus, type Handler, type Methods } from "./call.js";
 
-/** The state of the leader. It changes while a handler waits, so read it again after each wait. */
+/** State of the leader, which a handler must read again after each `await`. */
 export interface LeaderContext {
   readonly view: ClusterView;
   readonly leaderStats: LeaderStats;
@@ -40,7 +40,7 @@ export interface AtLeader {
   readonly leader: LeaderContext;
 }
 
-/** Methods that a member can forward to the leader: all that have one response. */
+/** The unary methods, which a member can forward to the leader. */
 export type LeaderMethod = Exclude<
   keyof typeof wire.MasterService.service | keyof typeof wire.AllocationAdmin.service,
   "WatchClusterState" | "WatchDrain" | number
@@ -50,7 +50,7 @@ export interface LeaderQuestion<Request, Response> {
   readonly method: LeaderMethod;
   readonly request: Request;
   readonly context: CallContext;
-  /** Decodes the response. Default: the decoder of the method. */
+  /** Replaces the default decoder of the response. */
   readonly decode?: (bytes: Buffer) => Response;
 }
 
@@ -60,7 +60,7 @@ export interface LeaderCall<Request, Response> extends LeaderQuestion<Request, R
   readonly serve: (leader: LeaderContext) => Promise<Response>;
 }
 
-/** Simulations replace it. */
+/** Transport for calls to the leader, which simulations replace. */
 export interface LeaderLink {
   /** Waits until the deadline of the call at most. Rejects with the error of the gRPC client. */
   ask<Request, Response>(
@@ -77,7 +77,6 @@ interface LeaderCallsDeps {
   readonly reader: Reader;
 }
 
-/** Errors during a change of the leader. */
 const transientCodes: readonly ErrorCode[] = ["not_leader", "no_leader", "stopping", "leader_lost"];
 /** Errors after which the call has certainly changed nothing. */
 const unchangedCodes: readonly ErrorCode[] = ["not_leader", "no_leader", "stopping"];
@@ -282,13 +281,12 @@ export class GrpcLeaderLink implements LeaderLink {
 
 type LeaderClient = InstanceType<typeof wire.MasterService>;
 
-/** Connects to one master at a time, at the first call. */
+/** Connects lazily, to one master at a time. */
 export class LeaderConnection {
   readonly #security: OutgoingSecurity | undefined;
   #connection: FreshConnection<LeaderClient> | undefined;
   #address = "";
 
-  /** Without `security`, calls use plain text. */
   constructor(security: OutgoingSecurity | undefined) {
     this.#security = security;
   }

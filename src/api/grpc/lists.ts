@@ -55,7 +55,6 @@ import type { ListMovesRequest__Output } from "../../net/protocol/gen/quidditch/
 import type { ListMovesResponse } from "../../net/protocol/gen/quidditch/master/ListMovesResponse.js";
 import type { MoveEntry } from "../../net/protocol/gen/quidditch/master/MoveEntry.js";
 
-/** Returns a page of the data nodes, by node ID. */
 export function listDataNodes(
   request: ListDataNodesRequest__Output,
   { leader: { view } }: AtLeader,
@@ -147,7 +146,6 @@ function toDataNode(
   };
 }
 
-/** Omits what is unknown. */
 function figuresOfNode(
   nodeId: string,
   view: ClusterView,
@@ -171,7 +169,6 @@ function figuresOfNode(
   };
 }
 
-/** Unknown values are omitted. */
 function conditionOf(figures: NodeFigures | undefined): Partial<DataNode> {
   if (figures === undefined) return { is_reachable: false, is_ready: false };
   const { lastSeenMs } = figures;
@@ -185,7 +182,6 @@ function conditionOf(figures: NodeFigures | undefined): Partial<DataNode> {
   };
 }
 
-/** The message has whole milliseconds that are not negative. */
 function whole(ms: number): number {
   return Number.isFinite(ms) ? Math.max(0, Math.round(ms)) : 0;
 }
@@ -223,7 +219,7 @@ function toFigures(indexName: string, reports: readonly ShardFigures[]): IndexFi
   };
 }
 
-/** Returns the first copies that are being built, and the number of all. */
+/** Returns up to one page of running recoveries, and their total number. */
 export function listRecoveries(
   request: ListRecoveriesRequest__Output,
   { leader: { view, leaderStats } }: AtLeader,
@@ -279,7 +275,6 @@ function copiesOf(keys: ReadonlySet<string>, nodeId: string, view: ClusterView):
 
 const encodeIndices = wire.AllocationAdmin.service.ListIndices.responseSerialize;
 
-/** Returns a page of the indices, by name. Every member can do that from its state. */
 export async function listIndices(
   request: ListIndicesRequest__Output,
   context: CallContext,
@@ -301,9 +296,7 @@ export async function listIndices(
   return encodedParts(indexParts(page, next, state), encodeIndices, deps.clock);
 }
 
-/**
- * The health of an index is only computed when it is first read. That takes time for many shards.
- */
+/** Yields each index separately, because computing the health of many shards takes time. */
 function* indexParts(
   names: readonly string[],
   next: string,
@@ -335,10 +328,7 @@ function toSummary(index: IndexRecord): IndexSummary {
 
 const encodeMoves = wire.AllocationAdmin.service.ListMoves.responseSerialize;
 
-/**
- * Returns the moves of a shard, or of all shards since a version. Every member can do that from its
- * state.
- */
+/** Returns the moves of one shard, or of all shards since a version. */
 export async function listMoves(
   request: ListMovesRequest__Output,
   context: CallContext,

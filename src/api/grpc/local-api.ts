@@ -13,7 +13,7 @@ import { indexMethods } from "./master-service.js";
 type Definitions = typeof wire.MasterService.service & typeof wire.AllocationAdmin.service;
 const definitions: Definitions = { ...wire.MasterService.service, ...wire.AllocationAdmin.service };
 
-/** Methods whose functions return complete messages, or encoded ones. */
+/** Methods whose handlers return a message with all fields set, or an encoded one. */
 type LocalMethod =
   | ("UpdateIndexSettings" | "DeleteIndex" | "OpenIndex" | "CloseIndex" | "UpdateClusterSettings")
   | ("AdoptIndex" | "DiscardIndex" | "UndeleteIndex" | "Reroute" | "RetryFailed" | "ExplainShard")

@@ -22,7 +22,7 @@ export const serviceName = "quidditch.master.MasterService";
 /** Every search sends the same request, so concurrent calls share a response. */
 const shared: SharedAnswers = { isShared: true };
 
-/** Lists of names are decoded only as far as necessary to reject a list that is too long. */
+/** Stops decoding a list of names as soon as it is too long. */
 export function masterServiceDefinition(): ServiceDefinition {
   const { GetClusterState, GetIndexMetadata, RebalanceShards, ...others } =
     wire.MasterService.service;

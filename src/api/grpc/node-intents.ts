@@ -121,7 +121,6 @@ export async function clearNodeIntent(
   return { cluster_version: version, cleared: cleared.map(toIntent) };
 }
 
-/** Returns the intents of one node or of all nodes, with their progress. */
 export async function listNodeIntents(
   request: ListNodeIntentsRequest__Output,
   { leader }: Pick<AtLeader, "leader">,
@@ -247,8 +246,8 @@ const method = "WatchDrain";
 const passing: readonly ErrorCode[] = ["no_leader", "not_leader", "deadline", "leader_lost"];
 
 /**
- * Checks watched drains regularly at the current leader, and sends changes to the client. The end
- * of a watch does not affect the drain.
+ * Polls the leader for the progress of drains, and sends changes to the client. The end of a watch
+ * does not affect the drain.
  */
 export class DrainWatches {
   readonly #deps: AllocationDeps;
@@ -270,7 +269,7 @@ export class DrainWatches {
       const seconds = (clock.monotonicMs() - startedMs) / 1000;
       metrics.grpcCall({ method, status: statusName(status), seconds });
     };
-    // A broken connection ends the watch. Without a listener, the error would end the process.
+    // Without a listener, a broken connection would end the process.
     call.on("error", () => undefined);
     this.#run(call, context).then(
       () => {
@@ -285,7 +284,7 @@ export class DrainWatches {
     );
   }
 
-  /** Clients watch the drain on another member. */
+  /** Ends all watches, which clients then resume on another member. */
   endAll(): void {
     for (const end of [...this.#enders]) end();
   }
@@ -336,7 +335,7 @@ export class DrainWatches {
     }
   }
 
-  /** Returns undefined if the client has gone. */
+  /** Returns undefined if the watch was cancelled. */
   async #look(
     nodeId: string,
     context: CallContext,

@@ -52,7 +52,6 @@ function plainTextRule({
   return acceptsPlainText === undefined ? {} : { accepts_plain_text: acceptsPlainText };
 }
 
-/** Waits for a leader until the deadline of the client. */
 export async function registerNode(
   request: RegisterNodeRequest__Output,
   context: CallContext,
@@ -172,7 +171,7 @@ async function decodable(
 ): Promise<NodeRegister> {
   if (!command.capabilities.some((name) => featuresOf.has(name))) return command;
   const { state } = await reader.read("linearizable", options);
-  // The first leader sets the feature version together with the UUID. The call is repeated.
+  // The feature version is unknown until the first leader sets it together with the UUID.
   if (state.clusterUuid === "") throw new MasterError("no_leader", "the cluster is being formed");
   const capabilities = command.capabilities.filter((name) => isDecodable(state, name));
   return { ...command, capabilities };
@@ -310,12 +309,12 @@ function isOf(
 }
 
 /**
- * Returns a state that shows whether the process is registered. If the local state does not show
- * it, the process may have registered through another member, or this member has just started. The
- * leader then confirms the state.
+ * Returns the local state if it shows the process as registered, and otherwise reads from the
+ * leader. The process may have registered through another member, or this member may have just
+ * started.
  *
- * @throws MasterError `no_leader` if there is none in time. The node must not register again
- *   because of that.
+ * @throws MasterError `no_leader` if no leader responds in time, which must not make the node
+ *   register again.
  */
 async function stateWith(
   request: NodeHeartbeatRequest__Output,
@@ -345,9 +344,8 @@ interface AddressClaim {
 }
 
 /**
- * Returns the host under which others reach the node. Existing nodes send the address that they
- * listen on, which is a wildcard by default. In this case, the host from which they have connected
- * counts.
+ * Returns the host at which others can reach the node. Existing nodes send their listen address,
+ * which is a wildcard by default. In that case, the source address of the connection is used.
  */
 export function resolveNodeHost(claim: AddressClaim): string {
   const claimed = bareHost(claim.claimed);
@@ -364,7 +362,7 @@ function hostProblem(host: string): string | undefined {
   if (/^\[?[^[\]]*\]?:\d+$/.test(host)) {
     return `bind_addr [${host}] has a port; give the host alone, and the port in grpc_port`;
   }
-  // Names do not consist of digits and dots only.
+  // Digits and dots alone are a mistyped address, never a name.
   if (!host.includes(":") && !/^[\d.]+$/.test(host)) return undefined;
   return `bind_addr [${host}] is neither an IP address nor the name of a host`;
 }
@@ -387,7 +385,6 @@ function isLoopback(host: string): boolean {
  * the upgrade, the response to their next heartbeat makes them register again.
  */
 export class LateCapabilities {
-  /** By node ID. */
   readonly #reported = new Map<string, { processUuid: string; names: readonly string[] }>();
 
   registered(nodeId: string, processUuid: string, capabilities: readonly string[]): void {
@@ -473,7 +470,6 @@ function requireSpare(view: ClusterView, nodeId: string): void {
   throw new MasterError("wrong_state", text, { nodeId, shardsCount: shards.length });
 }
 
-/** True if all complete copies of the shard were on this node. */
 function isLastPlace({ copies, inSync }: ShardRecord, nodeId: string): boolean {
   const complete = copies.filter((copy) => inSync.includes(copy.allocationId));
   return complete.length > 0 && complete.every((copy) => !isActive(copy) && copy.nodeId === nodeId);

@@ -31,7 +31,7 @@ import { sortedStrings } from "../../base/sorted.js";
 import { indexFields, indexSettings } from "../../state/settings-table.js";
 import type { LastingChange } from "../../net/protocol/gen/quidditch/master/LastingChange.js";
 
-/** The plan is kept, so that it can be applied. */
+/** Caches the plan for ApplyPlan. */
 export async function planAllocation(
   request: PlanAllocationRequest__Output,
   { context, leader: { view, leaderStats } }: AtLeader,
@@ -47,10 +47,7 @@ export async function planAllocation(
   return { plan: { ...toPlan(answer.plan, leaderStats.nowMs), changes } };
 }
 
-/**
- * Makes the changes that the plan has assumed, and starts its first moves. The leader then
- * continues.
- */
+/** Applies the changes that the plan assumed, and starts its first round of moves. */
 export async function applyPlan(
   request: ApplyPlanRequest__Output,
   { context, leader }: AtLeader,
@@ -323,7 +320,6 @@ function sortedChanges(
   return sortedStrings(Object.keys(changes)).map((key) => [key, changes[key] ?? null]);
 }
 
-/** Returns the value as text. These settings always have one. */
 function indexValue({ indices }: ClusterState, name: string, key: string): string {
   const settings = indices.get(name)?.settings;
   if (settings === undefined) return "";

@@ -26,14 +26,14 @@ interface Reflection {
 }
 
 /**
- * Adds both versions of the service. They are indexed at the first call, because few masters
- * receive one, and all must start quickly.
+ * Adds both versions of the service. The descriptors are indexed at the first call, because
+ * reflection is rare and startup must be fast.
  *
  * @throws FatalError if the file is missing or invalid.
  */
 export function addReflection(server: Server, file: string, names: readonly string[]): void {
   const files = splitDescriptorSet(readDescriptors(file), file);
-  // The file also describes internal services.
+  // Lists only the public services, although the file also describes internal ones.
   const services = [...names, "grpc.health.v1.Health"];
   let made: ReadonlyMap<string, Reflection> | undefined;
   for (const version of versions) {

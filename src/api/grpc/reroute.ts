@@ -32,9 +32,7 @@ import type { AtLeader } from "./leader-calls.js";
 import { requireCount, requireText } from "./convert.js";
 import { Slicer } from "./slicer.js";
 
-/**
- * Checks all commands. They are only executed if all are accepted, and if this is not a dry run.
- */
+/** Executes the commands only if all are accepted and this is not a dry run. */
 export async function reroute(
   request: RerouteRequest__Output,
   { context, leader }: AtLeader,
@@ -159,7 +157,7 @@ function lossesOf(order: Order, state: ClusterState, wallMs: number): readonly s
   if (order.kind !== "stalePrimary" && order.kind !== "emptyPrimary") return [];
   const shard = state.indices.get(order.indexName)?.shards[order.shard];
   if (shard === undefined) return [];
-  // Nodes that were stopped regularly are no longer registered, but can return, too.
+  // Includes unregistered nodes, because a node that shut down gracefully can return too.
   const holders = holdersOfInSync({ shard }).filter((nodeId) => nodeId !== order.nodeId);
   return shard.copies.flatMap((copy) => {
     if (copy.state !== "UNASSIGNED" || !holders.includes(copy.nodeId)) return [];
@@ -256,7 +254,6 @@ function nodeOf(named: { readonly node_id: string }): string {
   return requireText(named.node_id, "node_id");
 }
 
-/** Returns all shards with failed attempts, sorted by name. */
 async function allFailed(
   state: ClusterState,
   deps: Pick<AllocationDeps, "clock">,

@@ -49,7 +49,7 @@ import type { Caller } from "../../security/access/callers.js";
 import { givenRequestId } from "../request-origin.js";
 
 export interface GrpcServerOptions {
-  /** Measures deadlines of clients and the silence of connections. */
+  /** Clock for client deadlines and idle connections. */
   readonly networkClock: Clock;
   /** IPv6 addresses without brackets. */
   readonly host: string;

@@ -22,7 +22,7 @@ import type { ReportShardFailedResponse } from "../../net/protocol/gen/quidditch
 import type { ReportShardStartedRequest__Output } from "../../net/protocol/gen/quidditch/master/ReportShardStartedRequest.js";
 import type { ReportShardStartedResponse } from "../../net/protocol/gen/quidditch/master/ReportShardStartedResponse.js";
 
-/** Runs on the leader. Also succeeds if the leader has already placed the copy. */
+/** Succeeds even if the leader has already placed the copy. */
 export async function allocateShard(
   request: AllocateShardRequest__Output,
   context: CallContext,
@@ -177,7 +177,6 @@ function placed(copy: Parameters<typeof toAllocation>[0]): AllocateShardResponse
   return { acknowledged: true, node_id: copy.nodeId, allocation: toAllocation(copy) };
 }
 
-/** True if the shard has changed between the read and the write. */
 function isOutrun(thrown: unknown): boolean {
   return thrown instanceof MasterError && thrown.code === "version_conflict";
 }
@@ -191,7 +190,7 @@ interface Report {
   readonly process?: ReportingProcess;
 }
 
-/** The response follows when all later reads show the copy as started. */
+/** Responds once every later read shows the copy as started. */
 export async function reportShardStarted(
   request: ReportShardStartedRequest__Output,
   context: CallContext,
@@ -245,7 +244,7 @@ export async function reportShardFailed(
   return { message: { acknowledged: true, cluster_version: version } };
 }
 
-/** If the copy had started, its documents are lost. Otherwise, it was never built. */
+/** A started copy has lost its documents, whereas any other copy was never built. */
 function ownFailure(state: ClusterState, report: Report): "allocation_failed" | "copy_missing" {
   requireHolder(state, report);
   const copy = shardOf(state, report)?.copies.find(
@@ -254,7 +253,6 @@ function ownFailure(state: ClusterState, report: Report): "allocation_failed" | 
   return copy !== undefined && isActive(copy) ? "copy_missing" : "allocation_failed";
 }
 
-/** @throws MasterError if the copy exists and is on another node. */
 function requireHolder(state: ClusterState, report: Report): void {
   const holder = holderOf(state, report);
   if (holder === undefined || holder === report.nodeId) return;

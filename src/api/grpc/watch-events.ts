@@ -30,7 +30,7 @@ interface Seen {
   readonly piece: Buffer;
 }
 
-/** Progress of the encoding of a version. All watchers that wait for it share the work. */
+/** Partial encoding of a version, shared by all watchers that wait for it. */
 interface Progress {
   changesDone: number;
   readonly groups: Map<EventType, Buffer[]>;
@@ -253,7 +253,7 @@ function cutToSize(pieces: readonly Buffer[]): Buffer[][] {
   return cuts;
 }
 
-/** The changes are concatenated, which merges messages of the same type. */
+/** Callers concatenate the results, which Protocol Buffers decode as one merged message. */
 function encodeChange(change: ClusterStateChange): Buffer {
   return messages.ClusterStateChange.serialize(change);
 }

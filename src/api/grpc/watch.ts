@@ -68,7 +68,7 @@ export class Watches {
     call.on("cancelled", () => {
       watcher.cancel();
     });
-    // A broken connection ends the watch. Without a listener, the error would end the process.
+    // Without a listener, a broken connection would end the process.
     call.on("error", () => {
       watcher.cancel();
     });
@@ -77,7 +77,7 @@ export class Watches {
     });
   }
 
-  /** Clients resume their watches on another member, from their last version. */
+  /** Ends all watches, which clients then resume on another member from their last version. */
   endAll(): void {
     for (const watcher of [...this.#watchers.keys()]) {
       watcher.fail(
@@ -156,8 +156,8 @@ type Waiting =
   | { readonly kind: "snapshot"; readonly events: Generator<Buffer, undefined> };
 
 /**
- * The events that wait for a client are limited. A client that reads too slowly is disconnected,
- * and resumes from its last version.
+ * Sends events to one client through a bounded queue. A client that reads too slowly is
+ * disconnected, and resumes from its last version.
  */
 class Watcher {
   readonly #call: WatchCall;
@@ -220,10 +220,7 @@ class Watcher {
     this.#call.emit("error", toStatus(error, leader, this.#context.requestId));
   }
 
-  /**
-   * Reads the field again, because the control plane can call back before it has returned the
-   * subscription.
-   */
+  /** The control plane can end the watch during `watch`, which type narrowing would not notice. */
   #isEnded(): boolean {
     return this.#ended;
   }
