@@ -1,7 +1,4 @@
-/**
- * `/_cluster/allocation/explain`: why a copy is on its node, or on none. The rules of the leader
- * decide.
- */
+/** `/_cluster/allocation/explain`: explains why a copy is on its node or unassigned. */
 import { MasterError } from "../../../base/errors.js";
 import { allocationSettings } from "../../../state/allocation-settings.js";
 import { massLossDelayMs } from "../../../state/mass-loss.js";
@@ -80,7 +77,6 @@ interface RequestedCopy {
   readonly node: string | undefined;
 }
 
-/** Explains the copy in the body. Without a body, explains any unassigned copy. */
 async function explain(request: ReadRequest, deps: HttpDeps): Promise<RouteResponse> {
   const { query, context, view } = request;
   const requested = requestedCopy(request.body);
@@ -244,7 +240,7 @@ function unassignedBody(copy: CopyExplanation__Output, known: Known): object {
   const reasons = texts.filter((text) => text !== undefined && text !== "");
   const isDelayed = can === "allocation_delayed";
   const index = state.indices.get(explained.index_name);
-  // A delay concerns the copy, and not the nodes.
+  // A delay applies to the copy, so it is not listed for each node.
   const shared = isDelayed || anywhere === null ? [] : [anywhere];
   return {
     can_allocate: can,

@@ -1,6 +1,6 @@
 /**
- * Decommissioning of a zone, and weights of zones for searches. Masters have neither, so these
- * routes answer like a cluster in which both are unused.
+ * Routes for the decommissioning of zones and for weighted routing. Masters support neither, so
+ * they respond like a cluster in which both are unused.
  */
 import { MasterError } from "../../../base/errors.js";
 import { isJsonObject } from "../../../base/canonical-json.js";

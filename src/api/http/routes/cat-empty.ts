@@ -23,7 +23,7 @@ import { selectedOpenIndices } from "../shown-figures.js";
 
 type EmptyTable = Pick<Table, "columns" | "defaultColumns" | "find">;
 
-/** `hidden` are columns that clients must request. `check` rejects invalid requests. */
+/** Columns in `hidden` are only shown on request, and `check` rejects invalid requests. */
 function emptyTable(
   columns: readonly (string | Column<Row>)[],
   hidden: readonly string[] = [],

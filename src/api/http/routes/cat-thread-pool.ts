@@ -1,7 +1,4 @@
-/**
- * `/_cat/thread_pool`: OpenSearch's thread pools on each registered node. No node reports their
- * figures.
- */
+/** `/_cat/thread_pool`: OpenSearch's thread pools for each registered node, without statistics. */
 import { globOf } from "../../../base/glob.js";
 import { splitAddress } from "../../../base/host-port.js";
 import { left, Quantity, right, tableRoute } from "../cat-table.js";

@@ -171,7 +171,7 @@ async function waitUntil(
 
 /** All must hold at the same time. The named indices must also exist. */
 interface Conditions {
-  /** Hold for the cluster if they hold for each index, so one index is enough to reject a state. */
+  /** Conditions that must hold for each index, so one failing index rejects a state. */
   readonly ofTotals: readonly ((totals: ShardTotals) => boolean)[];
   readonly activeShardsMin: number;
   readonly ofNodes: (nodesCount: number) => boolean;
@@ -196,7 +196,7 @@ function conditionsOf(query: Query): Conditions {
   if (active === "all") {
     ofTotals.push((totals) => totals.initializingShards + totals.unassignedShards === 0);
   }
-  // Only validated: there is no queue of events. The state includes everything committed before.
+  // Only validated, because there is no task queue and the state includes all committed changes.
   choiceOf(query, "wait_for_events", ["immediate", "urgent", "high", "normal", "low", "languid"]);
   const activeShardsMin = active === "all" ? 0 : activeShardsOf(active);
   const ofNodes = nodesCondition(query["wait_for_nodes"] ?? "");
@@ -237,9 +237,9 @@ function activeShardsOf(text: string): number {
 interface NamedIndices {
   /** Includes missing names, because a client can wait for an index before it is created. */
   readonly names: readonly string[];
-  /** Names in the request itself. Indices that only match a pattern can be deleted meanwhile. */
+  /** Names that the request spells out, which must exist, unlike matches of a pattern. */
   readonly required: ReadonlySet<string>;
-  /** True if the client expects indices and there are none. OpenSearch then reports red. */
+  /** True if the client requires indices and none match, which OpenSearch reports as red. */
   readonly isForbidden: boolean;
 }
 
@@ -254,12 +254,12 @@ function* scopeOf(
   if (kinds.has("all") && (expression === "_all" || expression === "*")) return undefined;
   const lenient = { ignore_unavailable: "true", expand_wildcards: [...kinds].join(",") };
   const found = yield* selectIndices(expression, lenient, state);
-  // Exclusions begin with `-`, and no index does.
+  // Skips exclusions, which is safe because no index name begins with `-`.
   const given = plainNames(expression)
     .filter((name) => !name.startsWith("-"))
     .flatMap((name) => (state.indices.has(name) ? name : membersOrName(state, name)));
   const missing = given.filter((name) => !state.indices.has(name));
-  // As in OpenSearch, the counts are then those of no index.
+  // As in OpenSearch, all counts are 0 if a required index is missing.
   const isStrict = query["ignore_unavailable"] === "false" && missing.length > 0;
   const names = isStrict ? missing : [...found.map(({ name }) => name), ...missing].sort();
   const required = new Set(names.filter((name) => given.includes(name)));
@@ -267,7 +267,7 @@ function* scopeOf(
   return { names, required, isForbidden };
 }
 
-/** Returns the indices of an alias. A name without indices is that of a missing index. */
+/** Returns the indices of an alias, or the name itself if there is no such alias. */
 function membersOrName(state: ClusterState, name: string): readonly string[] {
   const members = indexNamesOfAlias(state, name);
   return members.length === 0 ? [name] : members;
@@ -348,7 +348,7 @@ function* totalsOf(state: ClusterState, scope: Scope): Generator<undefined, Shar
   return totals;
 }
 
-/** Number of copies whose allocation is delayed. Skips indices without such copies. */
+/** Counts the copies whose allocation is delayed. */
 function* delayedOf(
   state: ClusterState,
   {

@@ -85,7 +85,7 @@ async function stateBody(request: ChangeRequest, deps: HttpDeps): Promise<LazyJs
 /** A command that this master rejects before it asks the leader. */
 interface Refusal {
   readonly error: RestError;
-  /** True if the response contains the rejection with `explain`. Otherwise, the request fails. */
+  /** True if `explain` reports the rejection in the response instead of failing the request. */
   readonly isExplained: boolean;
 }
 
@@ -109,7 +109,7 @@ async function execute(
   const sent = commands.filter((_, at) => refusals[at] === undefined);
   const message = {
     commands: sent.map((command) => messageOf(command, nodes)),
-    // All commands are executed, or none.
+    // If a command was already rejected, the others are only checked.
     dry_run: isDryRun || sent.length < commands.length,
     owner: context.caller.via === "plain" ? "" : context.caller.name,
   };
@@ -150,7 +150,7 @@ function refusalOf(
   const isAllocation = name.startsWith("allocate_");
   const record = indices.get(index);
   if (name === "allocate_stale_primary" && record === undefined) {
-    // OpenSearch first searches for the existing copies.
+    // OpenSearch looks up the existing copies first, so the missing index fails the request.
     const resource = { "resource.id": index, "resource.type": "index_or_alias" };
     return { error: missingIndex(index, resource), isExplained: false };
   }
@@ -169,7 +169,6 @@ function nodesOf({ node, from_node: from, to_node: to }: CommandParameters): rea
   return [node, from, to].filter((one) => one !== undefined);
 }
 
-/** A recovering primary is only cancelled with `allow_primary`. */
 function primaryRefusal(
   { parameters }: RequestedCommand,
   found: ShardRecord,
@@ -232,7 +231,7 @@ type CommandName =
 
 interface RequestedCommand {
   readonly name: CommandName;
-  /** As OpenSearch repeats them in an explanation. */
+  /** In the form in which OpenSearch echoes them in an explanation. */
   readonly parameters: CommandParameters;
 }
 

@@ -59,7 +59,7 @@ export const clusterSettingsRoutes: readonly ApiRoute[] = [
   }),
 ];
 
-/** Values that differ from OpenSearch's defaults are those of the masters. */
+/** Returns OpenSearch's defaults, overridden by those of the masters. */
 function defaultsFor(settings: Readonly<Record<string, string>>): Record<string, string> {
   const own = clusterDefaults(settings).filter(({ key }) => !Object.hasOwn(settings, key));
   return {
@@ -88,7 +88,7 @@ async function updateSettings(request: ChangeRequest, { api }: HttpDeps): Promis
     return Object.fromEntries(changeableSettings(given[kind], { scope: "cluster", kind, stored }));
   };
   const layered = { transient: changesOf("transient"), persistent: changesOf("persistent") };
-  // A value that expires must not become the persistent one below a transient one.
+  // A temporary value must not become persistent when a transient value overrides it.
   const permanent = permanentSettings(state);
   const changes = Object.entries(
     isLayered

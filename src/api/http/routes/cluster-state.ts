@@ -1,6 +1,6 @@
 /**
- * `/_cluster/state`: the state in OpenSearch's structure. Clients select parts of it (metrics), and
- * indices. Large parts are generated while they are sent.
+ * `/_cluster/state`: the cluster state in OpenSearch's format, filtered by part (metric) and index.
+ * Large parts are generated while they are sent.
  */
 import { parseJson } from "../../../base/exact-number.js";
 import type { ReadView } from "../../../cluster/control-plane.js";
@@ -126,7 +126,7 @@ export function metricsOf(given: string): ReadonlySet<StateMetric> {
   return new Set(names.has("_all") ? metrics : metrics.filter((name) => names.has(name)));
 }
 
-/** Returns the members of the state, without the name of the cluster. */
+/** Yields the JSON fields of the state, except for the name of the cluster. */
 export function* stateMembers(
   view: ReadView,
   selection: StateSelection,
@@ -146,7 +146,7 @@ export function* stateMembers(
     metadata: () => [["metadata", metadataBody(view, selection, deps)]],
     routing_table: () => [["routing_table", routingTable(indices, deps.texts)]],
     routing_nodes: () => {
-      // Nodes without copies are only known together with the nodes, as in OpenSearch.
+      // As in OpenSearch, nodes without copies are only listed if the request selects the nodes.
       const isListed = nodeMetrics.some((name) => selected.has(name));
       const nodes = isListed ? listedNodes(view, deps) : [];
       return [["routing_nodes", routingNodes(indices, nodes, deps.texts)]];

@@ -223,7 +223,7 @@ function shardsBody(
   };
 }
 
-/** Members that clients expect. Only data nodes know their values. */
+/** Placeholders for fields that clients expect, but only data nodes know. */
 const noQueryCache = {
   memory_size_in_bytes: 0,
   total_count: 0,
@@ -260,7 +260,7 @@ const noSegments = {
   segment_replication: { max_bytes_behind: 0, total_bytes_behind: 0, max_replication_lag: 0 },
   file_sizes: {},
 };
-/** OpenSearch's maximum of no values. */
+/** OpenSearch reports the minimum 64-bit integer if there are no segments. */
 const noTimestamp = {
   max_unsafe_auto_id_timestamp: new ExactNumber("-9223372036854775808"),
 };
@@ -325,7 +325,7 @@ interface NodeScope {
   readonly metrics: Metrics;
 }
 
-/** Only this master knows its process. Data nodes only report their disks. */
+/** Process statistics cover only this master, because data nodes report only their disks. */
 function nodesBody(nodes: readonly ListedNode[], known: NodeScope): object {
   const { length: total } = nodes;
   const having = (role: string): number => nodes.filter(({ roles }) => roles.includes(role)).length;

@@ -159,7 +159,6 @@ function requireClosed(indices: readonly IndexRecord[], names: readonly string[]
   throw new MasterError("invalid_argument", text);
 }
 
-/** Maximum number of open indices in an error message. */
 const openNamesMax = 20;
 
 function settingsFor(

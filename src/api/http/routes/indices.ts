@@ -123,7 +123,7 @@ async function createIndex(change: ChangeRequest, deps: HttpDeps): Promise<unkno
   const copiesMin = copiesMinOf(change.query);
   indexFieldsOf(change.body);
   const { state } = deps.controlPlane.local();
-  // The local state can be old, so only the newest state rejects a name.
+  // The local state can be stale, so a rejection is confirmed with the newest state.
   if (nameProblem(name, state) !== undefined) requireFreeName(name, (await change.read()).state);
   const asked = indexBodyOf(change.body, state);
   const providedName = change.part("givenName") || undefined;
@@ -186,7 +186,6 @@ async function openIndices(change: ChangeRequest, deps: HttpDeps): Promise<unkno
   return { acknowledged: true, shards_acknowledged: isActive };
 }
 
-/** The response only lists indices that were open. */
 async function closeIndices(change: ChangeRequest, deps: HttpDeps): Promise<unknown> {
   const copiesMin = copiesMinOf(change.query);
   const selected = await selectedNamed(change, "open", deps);

@@ -11,7 +11,7 @@ import { object, orNull, text, type ResponseBody } from "../schema.js";
 import { indexRows, indicesTable } from "./cat-indices.js";
 import { shardRows, shardsTable } from "./cat-shards.js";
 
-/** Place in the list of all indices, by creation time and name. */
+/** Sort key in the list of all indices. */
 type Place = Pick<IndexRecord, "createdAtMs" | "name">;
 
 interface Page {
@@ -26,7 +26,7 @@ interface PageSizes {
 }
 
 const indexPageSizes: PageSizes = { usual: 500, least: 1, most: 5_000 };
-/** Numbers of copies. */
+/** Page sizes count copies, not shards. */
 const shardPageSizes: PageSizes = { usual: 2_000, least: 2_000, most: 20_000 };
 
 function sizeOf({ size: given }: Query, { usual, least, most }: PageSizes): number {

@@ -106,7 +106,7 @@ function selectIndexMetrics(
   return selectMetrics(given, indexMetrics, "index metric");
 }
 
-/** Each OpenSearch node rejects an unknown level for itself. */
+/** In OpenSearch, each node rejects an unknown level separately. */
 function failureOfAll({ view, part }: ReadRequest, deps: HttpDeps, level: string): RouteResponse {
   const failures = selectNodes(listedNodes(view, deps), part("nodeId")).map(({ id }) => ({
     type: "failed_node_exception",

@@ -1,7 +1,7 @@
 /**
- * `/_nodes`: masters and registered nodes. The response has everything about the master that sends
- * it, and what other nodes have registered. Other values are 0 or empty, because clients expect
- * them.
+ * `/_nodes`: masters and registered nodes. The response has all details of the responding master,
+ * and the registration data of other nodes. Other values are 0 or empty, because clients expect the
+ * fields.
  */
 import { arch, release } from "node:os";
 import { getHeapSpaceStatistics } from "node:v8";
@@ -91,7 +91,7 @@ export const nodeRoutes: readonly ApiRoute[] = [
 ];
 
 /**
- * A single part of the path contains nodes, unless all its names are metrics. OpenSearch ignores
+ * In `/_nodes/{names}`, the names select nodes unless all of them are metrics. OpenSearch ignores
  * unknown metrics here.
  */
 function selectionOf({ part }: ReadRequest): {
@@ -193,7 +193,7 @@ const informed: Readonly<Record<string, Section>> = {
     publish_address: address,
     profiles: {},
   }),
-  // Clients that discover nodes use those with an address here.
+  // Clients that discover nodes only use those with an HTTP address.
   http: ({ isSelf }, { deps: { self } }) =>
     isSelf
       ? {

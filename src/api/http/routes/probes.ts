@@ -125,7 +125,6 @@ export function checksOf(
   };
 }
 
-/** The applied state, to compare masters. */
 function appliedState(
   controlPlane: ControlPlane,
   member: MemberStatus,

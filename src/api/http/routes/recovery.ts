@@ -1,4 +1,4 @@
-/** `/_recovery`: how each copy came to its node, or is coming to it. */
+/** `/_recovery`: running and completed recoveries of copies. */
 import { recoveryKey, type RecoveredBytes } from "../figures.js";
 import { selectedIndices, selectionParameters } from "../index-selection.js";
 import { LazyJson, type Step } from "../lazy-json.js";

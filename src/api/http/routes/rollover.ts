@@ -125,7 +125,7 @@ function requireOneAlias(alias: string, name: string, state: ClusterState): void
   throw new MasterError("invalid_argument", text, { alias });
 }
 
-/** Data nodes report the number of documents and the size. 0 until they do. */
+/** Documents and size are 0 until data nodes report them. */
 async function amountsOf(
   index: IndexRecord,
   { context }: ChangeRequest,

@@ -228,7 +228,6 @@ function selectedTemplates(
   return templates.sortedValues().filter((one) => one.kind === kind && isSelected(one.name));
 }
 
-/** The list has one member for each template, in `key`. */
 function templateList(
   kind: "index" | "component",
   { view: { state }, part, query }: ReadRequest,
@@ -280,7 +279,6 @@ async function simulateIndex(change: ChangeRequest): Promise<unknown> {
   return simulationBody(composed, othersLike(best, state));
 }
 
-/** @throws MasterError or RestError for an invalid template */
 function triedTemplate(
   name: string,
   { body, query }: ChangeRequest,

@@ -65,7 +65,6 @@ async function exclude(request: ChangeRequest, deps: HttpDeps): Promise<unknown>
   return noBody;
 }
 
-/** Transfers the leadership to the remaining voter with the longest log. */
 async function transferLeadership(
   staying: readonly MemberView[],
   memberAdmin: MemberAdmin,
@@ -75,7 +74,6 @@ async function transferLeadership(
   await memberAdmin.administer({ kind: "transfer", memberId: next?.memberId ?? 0 }, context);
 }
 
-/** @throws MasterError `invalid_argument` unless exactly one list has names */
 function namesOf(lists: readonly (string | undefined)[]): readonly string[] {
   const [names = [], ...others] = lists
     .map((list = "") => list.split(",").filter((name) => name !== ""))
