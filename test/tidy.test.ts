@@ -35,7 +35,7 @@ const texts = [
   ...ours,
   ...["proto", "config", "systemd", ".github", ".ci"].flatMap((folder) => filesBelow(folder)),
   ...["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "SECURITY.md"],
-  ...["Dockerfile", "eslint.config.js", ".dependency-cruiser.cjs", "package.json"],
+  ...["Dockerfile", "oxlint.config.ts", ".dependency-cruiser.cjs", "package.json"],
 ].filter((file) => existsSync(join(root, file)));
 
 describe("settings", () => {

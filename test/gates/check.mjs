@@ -12,22 +12,13 @@ import { fileURLToPath } from "node:url";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..");
 const bin = (name) => join(root, "node_modules", ".bin", name);
-/** `.bin/tsc` belongs to an older compiler, whose API the linter needs. */
+/** `.bin/tsc` belongs to an older compiler, whose API other checks need. */
 const compiler = join(root, "node_modules", "typescript-7", "bin", "tsc");
 
 /** The longest checks come first, so that all lanes end at about the same time. */
 const gates = [
-  {
-    name: "lint",
-    // With more memory for new objects, V8 collects garbage less often.
-    command: [
-      process.execPath,
-      "--max-semi-space-size=128",
-      bin("eslint"),
-      "--max-warnings=0",
-      ".",
-    ],
-  },
+  { name: "format", command: [bin("prettier"), "--check", "--log-level=warn", "."] },
+  { name: "lint", command: [bin("oxlint"), "--max-warnings=0", ...code()] },
   { name: "types", command: [process.execPath, compiler, "-p", "tsconfig.json", "--noEmit"] },
   {
     name: "imports",
@@ -42,7 +33,6 @@ const gates = [
     name: "types-pure",
     command: [process.execPath, compiler, "-p", "tsconfig.pure.json", "--noEmit"],
   },
-  { name: "format", command: [bin("prettier"), "--check", "--log-level=warn", "."] },
   { name: "proto", command: [bin("buf"), "lint", "proto"] },
   { name: "lockfile", command: [process.execPath, "test/support/complete-lock.mjs", "--check"] },
   {

@@ -15,7 +15,7 @@ const formats = [
 describe.each(formats)("%s", (format, toJson) => {
   it("keeps every value", () => {
     fc.assert(
-      fc.property(fc.jsonValue({ noUnicodeString: false }), (value) => {
+      fc.property(fc.jsonValue({ stringUnit: "binary" }), (value) => {
         const text = toJson(encodedWhole(value, format, false));
         expect(JSON.parse(text)).toEqual(JSON.parse(JSON.stringify(value)));
       }),

@@ -46,7 +46,7 @@ export const chunk: Uint8Array = new Uint8Array(200_000);
 /** Enough that the receiver holds up the sender more than ten times. */
 export const chunksCount = 250;
 
-// eslint-disable-next-line @typescript-eslint/require-await -- the port asks for an async source
+// oxlint-disable-next-line typescript/require-await -- the port asks for an async source
 async function* snapshotBytes(): AsyncGenerator<Uint8Array> {
   for (let n = 0; n < chunksCount; n += 1) yield chunk;
 }

@@ -349,7 +349,7 @@ describe("a snapshot", () => {
     const { disk, machine } = await written();
     const bytes = disk.bytesOf(`/s/${snapshotId(machine.state)}.snap`);
     const other = new SnapshotStore({ disk: new MemoryDisk(), directory: "/s", clusterUuid: "c" });
-    // eslint-disable-next-line @typescript-eslint/require-await -- pieces arrive one by one
+    // oxlint-disable-next-line typescript/require-await -- pieces arrive one by one
     async function* pieces(of: Uint8Array): AsyncGenerator<Uint8Array> {
       for (let at = 0; at < of.length; at += 1000) yield of.subarray(at, at + 1000);
     }
