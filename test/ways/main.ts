@@ -49,7 +49,8 @@ for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
 try {
   const wrapper = join(cluster.directory, "master-from-source");
   const imports = join(root, "test/support/ts-imports.mjs");
-  const command = `"${process.execPath}" --inspect=127.0.0.1:0 --import "${imports}"`;
+  // V8 does not count the calls of cached code exactly.
+  const command = `env NODE_DISABLE_COMPILE_CACHE=1 "${process.execPath}" --inspect=127.0.0.1:0 --import "${imports}"`;
   writeFileSync(wrapper, `#!/bin/sh\nexec ${command} "${join(root, "src/main.ts")}" "$@"\n`, {
     mode: 0o755,
   });
@@ -133,15 +134,22 @@ async function filesOf(
   return [...new Set(files)].sort();
 }
 
-/** Counts calls without requests. Timers and heartbeats differ, so the highest number counts. */
+/**
+ * Counts calls without requests. Timers and heartbeats differ, so the highest number counts. A
+ * window with a change of the state is repeated, because it would hide all code of a write.
+ */
 async function idleCalls(counters: readonly CallCounter[]): Promise<Calls> {
+  const { httpPort } = cluster.place(0);
   const most = new Map<string, number>();
-  await takeAll(counters);
-  for (let n = 0; n < idleWindowsCount; n += 1) {
+  for (let n = 0; n < idleWindowsCount;) {
+    const before = await memberStatus(httpPort);
+    await takeAll(counters);
     await pause(idleMs);
-    for (const [name, count] of await takeAll(counters)) {
-      most.set(name, Math.max(count, most.get(name) ?? 0));
-    }
+    const calls = await takeAll(counters);
+    const after = await memberStatus(httpPort);
+    if (after.version !== before.version) continue;
+    for (const [name, count] of calls) most.set(name, Math.max(count, most.get(name) ?? 0));
+    n += 1;
   }
   return most;
 }
