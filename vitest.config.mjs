@@ -71,12 +71,19 @@ class SpreadClusters extends BaseSequencer {
   }
 }
 
+/** Node runs the files without vitest's module runner, which would slow down every imported call. */
+const native = {
+  experimental: { viteModuleRunner: false, nodeLoader: false },
+  execArgv: ["--import", new URL("test/support/ts-imports.mjs", import.meta.url).href],
+};
+
 export default defineConfig({
   test: {
     sequence: { sequencer: SpreadClusters },
     projects: [
       {
         test: {
+          ...native,
           name: "shared",
           include: ["test/**/*.test.ts"],
           exclude: [...alone, ...clusters, ...(isFastPart ? slow : [])],
@@ -87,6 +94,7 @@ export default defineConfig({
       },
       {
         test: {
+          ...native,
           name: "clusters",
           include: isFastPart ? fastClusters : clusters,
           exclude: alone,
@@ -96,6 +104,7 @@ export default defineConfig({
       },
       {
         test: {
+          ...native,
           name: "alone",
           include: isFastPart ? [] : alone,
           maxWorkers: 1,

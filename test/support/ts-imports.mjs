@@ -4,7 +4,11 @@
  * run without vitest: `node --import ./test/support/ts-imports.mjs FILE.ts`.
  */
 import { existsSync } from "node:fs";
-import { registerHooks } from "node:module";
+import { enableCompileCache, registerHooks } from "node:module";
+import { fileURLToPath } from "node:url";
+
+// Removing the types takes about a second in each process. The cache checks the file's content.
+enableCompileCache(fileURLToPath(new URL("../../node_modules/.cache/node", import.meta.url)));
 
 registerHooks({
   resolve(specifier, context, next) {
