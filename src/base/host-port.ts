@@ -13,6 +13,14 @@ export function splitAddress(address: string): { readonly host: string; readonly
   return { host, port: Number(address.slice(colon + 1)) || 0 };
 }
 
+/** Returns the host of a host:port, without the prefix of IPv4-mapped addresses. */
+export function hostOf(peer: string): string {
+  const colon = peer.lastIndexOf(":");
+  const host = colon < 0 ? peer : peer.slice(0, colon);
+  const bare = host.replace(/^\[(.*)\]$/, "$1");
+  return bare.replace(/^::ffff:(?=\d+\.\d+\.\d+\.\d+$)/i, "");
+}
+
 /**
  * Returns the same text for all forms of an address. As in DNS, upper and lower case are equal, and
  * a final dot has no meaning.

@@ -43,7 +43,7 @@ export interface LeaderView {
   readonly nodeId: string;
   /** host:port of the leader's gRPC API, or empty. */
   readonly grpcAddress: string;
-  /** Time at which the first entry of this leader was applied, by its own clock. 0 if unknown. */
+  /** Time at which this leader created its first entry, by its own clock. 0 if unknown. */
   readonly electedAtMs: number;
   /** True if this member is the leader and has applied the first entry of its epoch. */
   readonly isSelf: boolean;

@@ -47,7 +47,7 @@ import {
   listenForStop,
   listenForWarnings,
 } from "../host/signals.js";
-import { systemClock } from "../host/system-clock.js";
+import { soon, systemClock } from "../host/system-clock.js";
 import { Admission, ChangeRates } from "../api/admission.js";
 import type { SelfView, ServerDeps } from "../api/deps.js";
 import { GrpcMemberLink } from "../api/findings/member-link.js";
@@ -60,12 +60,12 @@ import { createHttpServer, type HttpServer } from "../api/http/server.js";
 import { createMetrics, exposeWarnings, type ClusterMetrics } from "../api/metrics.js";
 import { isCollectingGarbage } from "../api/grpc/slicer.js";
 import { Reader } from "../api/read-policy.js";
+import { handOverWaitMs } from "../cluster/limits.js";
 import { DaemonTls } from "./daemon-tls.js";
 import { descriptorSetFile } from "../net/protocol/load.js";
 
 /** Time after which the process ends even if the stop has not finished. */
 const stopBudgetMs = 1900;
-const handOverMs = 700;
 /** Maximum time for running calls after the servers have stopped accepting new ones. */
 const drainMs = 500;
 /** Time after which waiting calls get an error, early enough to send it. */
@@ -420,7 +420,7 @@ async function stopDaemon(daemon: Daemon): Promise<void> {
   opened.endCare();
   http.setStopping();
   grpc.setServing(false);
-  await member.handOver(handOverMs);
+  await member.handOver(handOverWaitMs);
   kubectl.close();
   controller.close();
   setTimeout(() => {
@@ -466,8 +466,4 @@ async function advertiseHostOf(config: MasterConfig, log: ProcessLogger): Promis
     `this host only has loopback addresses, and bind_addr is ${config.bindAddr}. Set advertise_addr to ` +
     "an address that other members and data nodes can use";
   throw new FatalError(exitCode.config, text);
-}
-
-function soon(callback: () => void): void {
-  setImmediate(callback);
 }

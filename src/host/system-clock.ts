@@ -13,3 +13,8 @@ export const systemClock: Clock = {
     };
   },
 };
+
+/** Runs the callback in the next iteration of the event loop. */
+export function soon(callback: () => void): void {
+  setImmediate(callback);
+}

@@ -36,13 +36,16 @@ export function builtProgram(from: string, scratch: string): string {
   return join(folder, program);
 }
 
+/** Omits the linter, which a build does not need. */
 function packagesOf(folder: string): readonly string[] {
   const text = readFileSync(join(folder, "package.json"), "utf8");
   const { dependencies, devDependencies } = JSON.parse(text) as {
     readonly dependencies: object;
     readonly devDependencies: object;
   };
-  return Object.keys({ ...dependencies, ...devDependencies });
+  return Object.keys({ ...dependencies, ...devDependencies }).filter(
+    (name) => !name.includes("eslint"),
+  );
 }
 
 /** Builds in a tenth of the time: the compiler of today, and no types, which were checked then. */

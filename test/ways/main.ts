@@ -18,7 +18,7 @@ const root = fileURLToPath(new URL("../..", import.meta.url));
 const source = new URL("../../src/", import.meta.url).href;
 const nodesCount = 4;
 /** Repetitions of each request. A function counts if every repetition runs it. */
-const repetitionsCount = 5;
+const repetitionsCount = 10;
 const warmUpCount = 20;
 const settleMs = 1000;
 const idleMs = 5000;

@@ -39,6 +39,7 @@ import { isLarge, type LargeAnswers } from "./large-answers.js";
 import type { Clock, TimerHandle } from "../../base/clock.js";
 import type { Admission } from "../admission.js";
 import { statusText } from "../../base/status-text.js";
+import { hostOf } from "../../base/host-port.js";
 
 export interface CallContext {
   readonly caller: Caller;
@@ -301,14 +302,6 @@ export function toMasterError(failure: {
 /** Local calls have no caller, because no server has authenticated them. */
 function callerOf(call: { readonly caller?: unknown }): Caller {
   return (call.caller as Caller | undefined) ?? nobody;
-}
-
-/** Returns the host of a host:port, without the prefix of IPv4-mapped addresses. */
-export function hostOf(peer: string): string {
-  const colon = peer.lastIndexOf(":");
-  const host = colon < 0 ? peer : peer.slice(0, colon);
-  const bare = host.replace(/^\[(.*)\]$/, "$1");
-  return bare.replace(/^::ffff:(?=\d+\.\d+\.\d+\.\d+$)/i, "");
 }
 
 /** Aborted at the end of the call. */

@@ -6,7 +6,7 @@
 import { Cache } from "../../base/cache.js";
 import type { Clock } from "../../base/clock.js";
 import { type ErrorCode, MasterError } from "../../base/errors.js";
-import { clusterHealth } from "../../state/health.js";
+import { clusterHealth, indexHealth } from "../../state/health.js";
 import { type ClusterState, type IndexRecord, isActive } from "../../state/model.js";
 import { type CallContext, withLimits } from "../grpc/call.js";
 import {
@@ -231,4 +231,38 @@ class ShardFigures {
       total: { docsCount, bytes },
     };
   }
+}
+
+export interface KnownFigures {
+  readonly figures: ShardFiguresByIndex;
+  /** Wall clock time. */
+  readonly nowMs: number;
+}
+
+/** Time in which the first reports about a new index arrive. Until then, it counts as empty. */
+const firstReportMs: number = 2 * figuresKeptMs;
+const nothing: CopyFigures = { docsCount: 0, bytes: 0 };
+
+/**
+ * Returns undefined if the index is closed, has no active copy, or has not been reported.
+ * OpenSearch shows no statistics for the first two, either.
+ */
+export function shownTotals(index: IndexRecord, known: KnownFigures): IndexTotals | undefined {
+  if (index.state === "closed" || indexHealth(index).activeShards === 0) return undefined;
+  const totals = indexTotals(index, known.figures);
+  return totals ?? (isNew(index, known) ? { primaries: nothing, total: nothing } : undefined);
+}
+
+/** Returns a function of the shard number. Its result is undefined for shards without a report. */
+export function shownFigures(
+  index: IndexRecord,
+  known: KnownFigures,
+): (shard: number) => CopyFigures | undefined {
+  const figures = known.figures.get(index.name);
+  const fallback = isNew(index, known) ? nothing : undefined;
+  return (shard) => figures?.get(shard) ?? fallback;
+}
+
+function isNew({ createdAtMs }: IndexRecord, { nowMs }: KnownFigures): boolean {
+  return nowMs - createdAtMs < firstReportMs;
 }

@@ -1,6 +1,6 @@
 /**
  * Selects the indices that an expression names: a list of names, aliases, patterns with `*`, `_all`,
- * and exclusions that begin with `-`.
+ * and exclusions that begin with `-`. Rejects indices with a block, as OpenSearch does.
  */
 import { MasterError } from "../../base/errors.js";
 import { globOf } from "../../base/glob.js";
@@ -9,7 +9,6 @@ import { writeIndexOf } from "../../state/commands/rollover.js";
 import { aliasNames, indexNamesOfAlias } from "../../state/health.js";
 import type { ClusterState, IndexRecord } from "../../state/model.js";
 import { indexChangesCountMax, indexPatternsMax } from "../limits.js";
-import { requireUnblocked, type Access } from "./blocked-indices.js";
 import { RestError } from "./errors.js";
 import { LazyJson, type Member } from "./lazy-json.js";
 import { flagOf, type Query } from "./parameters.js";
@@ -41,6 +40,23 @@ export async function selectedIndices(
   const indices = await slicer.runAll(selectIndices(part("index") || "_all", query, state));
   requireUnblocked(indices, access);
   return indices;
+}
+
+/**
+ * Selects the open indices in the path of a request, or all of them.
+ *
+ * @throws MasterError or RestError if a named index does not exist or is closed
+ */
+export async function selectedOpenIndices(
+  request: ReadRequest,
+  access?: Access,
+): Promise<readonly IndexRecord[]> {
+  const query = { ...request.query, expand_wildcards: "open" };
+  const indices = await selectedIndices({ ...request, query }, access);
+  const closed = indices.find(({ state }) => state === "closed");
+  if (closed === undefined) return indices;
+  const details = { index: closed.name, index_uuid: closed.uuid };
+  throw new RestError(400, "index_closed_exception", "closed", details);
 }
 
 /** Sets which indices patterns match, unless the client does. `kinds` is an `expand_wildcards`. */
@@ -327,4 +343,54 @@ export function matcherOf(expression: string): (name: string) => boolean {
 export function plainNames(expression: string): readonly string[] {
   const names = expression.split(",");
   return names.filter((name) => name !== "" && name !== "_all" && !name.includes("*"));
+}
+
+/**
+ * Use of the settings, mappings and aliases of an index. `none` is for requests that no block
+ * rejects.
+ */
+export type Access = "none" | "read" | "write" | "delete";
+
+interface Block {
+  readonly key: string;
+  readonly description: string;
+  readonly rejects: readonly Access[];
+}
+
+const readOnlyAllowDelete: Block = {
+  key: "index.blocks.read_only_allow_delete",
+  description:
+    "TOO_MANY_REQUESTS/12/disk usage exceeded flood-stage watermark, index has " +
+    "read-only-allow-delete block",
+  rejects: ["write"],
+};
+const blocks: readonly Block[] = [
+  {
+    key: "index.blocks.metadata",
+    description: "FORBIDDEN/9/index metadata (api)",
+    rejects: ["read", "write", "delete"],
+  },
+  {
+    key: "index.blocks.read_only",
+    description: "FORBIDDEN/5/index read-only (api)",
+    rejects: ["write", "delete"],
+  },
+  readOnlyAllowDelete,
+  { key: "index.blocks.delete", description: "FORBIDDEN/index delete (api)", rejects: ["delete"] },
+];
+
+/** @throws RestError `cluster_block_exception` for the first index with a block. */
+export function requireUnblocked(indices: readonly IndexRecord[], access: Access): void {
+  const rejecting = blocks.filter(({ rejects }) => rejects.includes(access));
+  for (const { name, settings } of indices) {
+    const first = rejecting.find(({ key }) => settings.custom[key] === "true");
+    if (first === undefined) continue;
+    const found = rejecting.filter(({ key }) => settings.custom[key] === "true");
+    const list = found.map(({ description }) => description).join(", ");
+    const text =
+      `index [${name}] blocked by: [${list}]; to remove the block, set only [${first.key}] to ` +
+      "null with PUT /{index}/_settings";
+    const status = found.every((block) => block === readOnlyAllowDelete) ? 429 : 403;
+    throw new RestError(status, "cluster_block_exception", text);
+  }
 }

@@ -5,12 +5,12 @@
 import { Metadata } from "@grpc/grpc-js";
 import type { FastifyInstance, FastifyReply, FastifyRequest, HTTPMethods } from "fastify";
 
-import { hostPortText } from "../../base/host-port.js";
+import { hostOf, hostPortText } from "../../base/host-port.js";
 import type { ReadView } from "../../cluster/control-plane.js";
 import type { Permission } from "../../security/access/callers.js";
 import type { WithFindings } from "../findings/monitor.js";
 import type { AllocationDeps } from "../grpc/allocation-deps.js";
-import { hostOf, type CallContext } from "../grpc/call.js";
+import type { CallContext } from "../grpc/call.js";
 import type { LocalApi } from "../grpc/local-api.js";
 import { Slicer } from "../grpc/slicer.js";
 import { callBudgetDefaultMs, callBudgetMaxMs, callBudgetMinMs } from "../limits.js";

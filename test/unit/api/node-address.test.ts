@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 
-import { hostOf } from "../../../src/api/grpc/call.js";
+import { hostOf } from "../../../src/base/host-port.js";
 import { resolveNodeHost } from "../../../src/api/grpc/node-registration.js";
 
 describe("the host of a node that registers", () => {

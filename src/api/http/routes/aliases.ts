@@ -13,13 +13,13 @@ import {
   requireAliasName,
   requireNoIndex,
 } from "../alias-checks.js";
-import { requireUnblocked } from "../blocked-indices.js";
 import { resolveNames } from "../date-math.js";
 import { RestError } from "../errors.js";
 import {
   eachIndex,
   noSuchIndex,
   requireNamed,
+  requireUnblocked,
   selectedIndices,
   selectionParameters,
   selectNamedIndices,

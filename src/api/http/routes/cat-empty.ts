@@ -15,11 +15,10 @@ import {
   type Table,
 } from "../cat-table.js";
 import { RestError } from "../errors.js";
-import { selectedIndices, selectionParameters } from "../index-selection.js";
+import { selectedIndices, selectedOpenIndices, selectionParameters } from "../index-selection.js";
 import { flagOf } from "../parameters.js";
 import { readRoute, type ApiRoute } from "../route.js";
 import { object, open, optionalBody } from "../schema.js";
-import { selectedOpenIndices } from "../shown-figures.js";
 
 type EmptyTable = Pick<Table, "columns" | "defaultColumns" | "find">;
 

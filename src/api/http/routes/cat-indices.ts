@@ -15,10 +15,14 @@ import {
   type Table,
 } from "../cat-table.js";
 import { coordinationError } from "../errors.js";
-import { indexTotals, type IndexTotals, type ShardFiguresByIndex } from "../figures.js";
-import { selectedIndices, selectionParameters } from "../index-selection.js";
+import {
+  indexTotals,
+  shownTotals,
+  type IndexTotals,
+  type ShardFiguresByIndex,
+} from "../figures.js";
+import { selectedIndices, selectedOpenIndices, selectionParameters } from "../index-selection.js";
 import type { ApiRoute, HttpDeps, ReadRequest } from "../route.js";
-import { selectedOpenIndices, shownTotals } from "../shown-figures.js";
 
 interface IndexRow {
   readonly index: IndexRecord;

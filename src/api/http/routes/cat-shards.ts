@@ -19,11 +19,10 @@ import {
   type Rows,
   type Table,
 } from "../cat-table.js";
-import type { CopyFigures } from "../figures.js";
-import { selectedIndices } from "../index-selection.js";
+import { shownFigures, type CopyFigures, type KnownFigures } from "../figures.js";
+import { selectedIndices, selectedOpenIndices } from "../index-selection.js";
 import type { ApiRoute, HttpDeps, ReadRequest } from "../route.js";
 import { reasonNames, recoverySources } from "../shard-routing.js";
-import { selectedOpenIndices, shownFigures, type KnownFigures } from "../shown-figures.js";
 
 interface Known extends KnownFigures {
   readonly state: ClusterState;

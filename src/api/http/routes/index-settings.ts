@@ -4,12 +4,12 @@ import { changedIndexSettings } from "../../../state/requested-settings.js";
 import { MasterError } from "../../../base/errors.js";
 import { customOf, type FlatSettings, indexSettingsOf } from "../../../state/setting-values.js";
 import type { IndexRecord } from "../../../state/model.js";
-import { requireUnblocked } from "../blocked-indices.js";
 import { parseError } from "../body.js";
 import {
   changeEach,
   eachIndex,
   matcherOf,
+  requireUnblocked,
   selectedIndices,
   selectionParameters,
   withKinds,

@@ -17,13 +17,13 @@ import {
 } from "../../grpc/indices.js";
 import { activeShardsWaitMaxMs } from "../../limits.js";
 import { aliasConflictOf, requireNewAliases } from "../alias-checks.js";
-import { requireUnblocked } from "../blocked-indices.js";
 import { objectAt, requireKnown } from "../body.js";
 import { RestError } from "../errors.js";
 import {
   changeEach,
   eachIndex,
   requireNamed,
+  requireUnblocked,
   selectedIndices,
   selectionParameters,
   selectNamedIndices,

@@ -14,13 +14,13 @@ import {
 import { requireDefined, requireWithinLimits } from "../../../state/mapping-references.js";
 import type { IndexRecord } from "../../../state/model.js";
 import { writeOptions } from "../../grpc/indices.js";
-import { requireUnblocked } from "../blocked-indices.js";
 import { parseError } from "../body.js";
 import { RestError } from "../errors.js";
 import {
   changeEach,
   eachIndex,
   matcherOf,
+  requireUnblocked,
   selectedIndices,
   selectionParameters,
   withKinds,
