@@ -25,10 +25,10 @@
 
 # == Cluster ==
 
-# Raft addresses of all masters that form the cluster, including this one; with --join, of any
-# member. Use the same list on every master. They form the cluster after all of them have responded.
-# If the list is empty, the master forms a cluster of one. The list is also used to find members
-# with new addresses.
+# Raft addresses of all masters that form the cluster, including this one; with --join, the address
+# of any member. Use the same list on every master. They form the cluster after all of them have
+# responded. If the list is empty, the master forms a cluster of one. The list is also used to find
+# members with new addresses.
 #peers: [master-1:9300, master-2:9300, master-3:9300]
 
 # Join an existing cluster: wait until a member adds this master; requires --peers. For a new member

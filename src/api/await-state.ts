@@ -19,7 +19,7 @@ export interface AwaitLimits {
 /** Returns a value as soon as the condition holds. `delta` is undefined for the first state. */
 export type Judge<T> = (state: ClusterState, delta: StateDelta | undefined) => T | undefined;
 
-/** Returns the first value of `judge`, which also gets the current state. */
+/** Calls `judge` with the current state and after each change, until it returns a value. */
 export function awaitState<T>(
   judge: Judge<T>,
   limits: AwaitLimits,

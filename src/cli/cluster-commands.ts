@@ -127,7 +127,7 @@ export const clusterCommands: readonly Command[] = [
     summary: "Repair the cluster log in the Kubernetes API",
     details: [
       "Use this if objects of the log were deleted, or if etcd was restored from a backup. Do not",
-      "restart any master before. The master that you connect to writes a new log from its",
+      "restart any master first. The master that you connect to writes a new log from its",
       "memory, and the others follow it. Fails if the log is complete, or if another master has",
       "newer data. The message names that master.",
     ],
@@ -138,12 +138,11 @@ export const clusterCommands: readonly Command[] = [
     name: "move",
     flags: ["to", "cancel"],
     flagTexts: { timeout: "maximum time to wait; the move continues afterwards (10m)" },
-    summary: "Move the cluster to or from the Kubernetes API",
+    summary: "Move the cluster state between Raft and the Kubernetes API",
     details: [
       "The cluster keeps its data, and writes pause for less than a second.",
       "",
-      "--to kubernetes copies the state and waits for masters in Kubernetes mode. Start them",
-      "then.",
+      "--to kubernetes copies the state and waits until you start masters in Kubernetes mode.",
       "",
       "--to raft moves the cluster to a master that was started with --from-kubernetes and an",
       "empty data directory. Connect to a master in Kubernetes mode.",

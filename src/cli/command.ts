@@ -18,7 +18,7 @@ interface Flag {
 const flags = {
   endpoint: {
     value: "HOST:PORT",
-    text: "member address; repeatable (QUIDDITCH_ADMIN_ENDPOINT, this machine)",
+    text: "member address; repeatable ($QUIDDITCH_ADMIN_ENDPOINT or this machine)",
     isRepeatable: true,
   },
   ca: {
@@ -45,7 +45,7 @@ const flags = {
     isExplainedElsewhere: true,
   },
   learner: { text: "keep the member a learner until you run 'member promote'" },
-  spare: { text: "let the member take the vote of a lost one automatically" },
+  spare: { text: "keep the member a learner that replaces a lost voter automatically" },
   wait: { text: "wait until the member is a voter (default)" },
   "no-wait": { text: "return at once; the member becomes a voter automatically" },
   owner: { value: "NAME", text: "name to record with the change (your user name)" },
@@ -59,15 +59,17 @@ const flags = {
   "dry-run": { text: "show the result, but change nothing" },
   "accept-data-loss": { text: "confirm that documents are lost (required)" },
   "replace-active": {
-    text: "replace the copies in use with a dangling copy from 'shard explain'",
+    text: "replace the active copies with an unused one that 'shard explain' lists",
   },
-  slot: { value: "N", text: "show only the copy in this slot (all)" },
+  slot: { value: "N", text: "show only the copy that the output calls slot N (all)" },
   nodes: { value: "N", text: "maximum number of nodes to list for each copy (5)" },
   since: { value: "VERSION", text: "show only events after this cluster version" },
   yes: { text: "continue without confirmation" },
   "allow-downtime": { text: "also restart nodes with the only copy of a shard, one at a time" },
-  "accept-health": { text: "continue although nodes or copies were lost since the start" },
-  "take-over": { text: "the previous run or script has ended: continue its set at once" },
+  "accept-health": {
+    text: "continue even if more nodes or copies are down than when the rollout began",
+  },
+  "take-over": { text: "resume the set of an earlier run or script at once; it must have ended" },
   future: { text: "accept a node that has not joined yet" },
   follow: { text: "wait for new changes until Ctrl-C" },
   limit: { value: "N", text: "maximum number of events (50)" },
@@ -80,7 +82,7 @@ const flags = {
   "remove-node": { value: "NODE", text: "remove this node; repeatable", isRepeatable: true },
   "remove-zone": {
     value: "[LABEL=]VALUE",
-    text: "remove all nodes with this label value (label: zone)",
+    text: "remove all nodes whose LABEL has this value (LABEL defaults to zone)",
   },
   set: {
     value: "KEY=VALUE",
@@ -98,7 +100,7 @@ const flags = {
   name: { value: "CLUSTER", text: "cluster_name of the masters (quidditch-cluster)" },
   host: {
     value: "HOST",
-    text: "host name or address of the machine; repeatable (previous, else NAME)",
+    text: "host name or address; repeatable (as in the last certificate, or NAME)",
     isRepeatable: true,
   },
   days: { value: "N", text: "validity in days (365)" },
@@ -154,7 +156,7 @@ export const groupSummaries = {
   state: "Export the cluster state",
   tls: "Manage certificates",
   token: "Manage access tokens",
-  import: "Import a Go cluster",
+  import: "Import from the older master, written in Go",
   events: "Show changes to indices, shards, nodes and settings",
   api: "Call the HTTP API",
   debug: "Collect diagnostic data",

@@ -32,7 +32,7 @@ export function overviewText(group?: GroupName): string {
 
 /** Groups that share a line, so that the overview fits on a screen. */
 const sharedLines: readonly { readonly groups: readonly GroupName[]; readonly text: string }[] = [
-  { groups: ["state", "import"], text: "Export the cluster state, or import a Go cluster" },
+  { groups: ["state", "import"], text: "Export the state, or import it from the older Go master" },
   { groups: ["wal", "snapshot"], text: "Check a write-ahead log or a snapshot on this machine" },
   { groups: ["tls", "token"], text: "Manage certificates and tokens" },
   { groups: ["api", "debug"], text: "Call the HTTP API, or collect diagnostic data" },

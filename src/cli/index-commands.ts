@@ -156,7 +156,7 @@ export const indexCommands: readonly Command[] = [
     group: "index",
     name: "close",
     operands: ["INDEX"],
-    summary: "Close an index for search and writes",
+    summary: "Close an index, which stops searches and writes",
     details: ["Its copies stay on their nodes. To open it again, run 'index open'."],
     read: (line) => line.operand(0),
     run: async (options, context) => (await import("./indices.js")).closeIndex(options, context),
@@ -246,8 +246,8 @@ export const indexCommands: readonly Command[] = [
     details: [
       "INDEX is a name, or a UUID if several indices had this name. To list dangling shards, run",
       "'api get /_dangling'. With NODE, the command deletes only the shards on these nodes. It",
-      "never deletes copies in use. If the index still exists, another copy must have every",
-      "document.",
+      "never deletes copies in use. If the index still exists, it deletes an unused copy only if",
+      "another copy has every document.",
     ],
     read: (line) => {
       const [index = "", ...nodeIds] = line.operands;

@@ -40,7 +40,8 @@ export const memberCommands: readonly Command[] = [
     details: [
       "ADDRESS is the Raft address of the new master, host:port (default port: 9300). The new",
       "member starts as a learner, without a vote. It becomes a voter after it has caught up,",
-      "even if you stop this command. With --spare, it takes the vote of a lost master.",
+      "even if you stop this command. With --spare, it stays a learner, ready to replace a lost",
+      "voter.",
     ],
     read: (line) => {
       const spare = line.has("spare");

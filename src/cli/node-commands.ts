@@ -157,9 +157,10 @@ export const nodeCommands: readonly Command[] = [
     },
     summary: "Restart all data nodes, in sets that are safe to stop",
     details: [
-      "Runs COMMAND for all nodes of a set at once, without a shell. {node} and {host} are",
-      "replaced. After an interruption, run the rollout again. Without COMMAND, announces and",
-      "prints the next set for your script, or exits with status 3 if the rollout is finished.",
+      "Runs COMMAND for all nodes of a set at once, without a shell. {node} and {host} stand for",
+      "the ID and host of each node. After an interruption, run the rollout again. Without",
+      "COMMAND, it runs 'node restart' for the next set and prints that set for your script, or",
+      "exits with status 3 if the rollout is finished.",
       "",
       "Example: quidditch-admin node rollout -- ssh {host} sudo systemctl restart quidditch-data",
     ],

@@ -37,7 +37,7 @@ export const toolCommands: readonly Command[] = [
       from: "address of the Go master, host:port (required; default port: 9301)",
       timeout: "maximum time for the command (1h)",
     },
-    summary: "Import indices and data nodes from a running Go master",
+    summary: "Import indices and data nodes from a running Go master (the older program)",
     details: [
       "The data nodes keep running with their documents, and nothing changes on the Go master. If",
       "the import is interrupted, run it again. Then connect the coordination nodes to the new",
@@ -117,7 +117,7 @@ export const toolCommands: readonly Command[] = [
     operands: ["LEVEL"],
     flags: ["for"],
     flagTexts: {
-      endpoint: "master to change; repeatable (QUIDDITCH_ADMIN_ENDPOINT, this machine)",
+      endpoint: "master to change; repeatable ($QUIDDITCH_ADMIN_ENDPOINT or this machine)",
     },
     summary: "Change the log level of masters for a limited time",
     details: [

@@ -238,8 +238,8 @@ export function peersSetting(raftPort: number): DefaultedSetting<readonly HostPo
     fallback: [],
     example: "[master-1:9300, master-2:9300, master-3:9300]",
     help:
-      "Raft addresses of all masters that form the cluster, including this one; with --join, of any " +
-      "member",
+      "Raft addresses of all masters that form the cluster, including this one; with --join, the " +
+      "address of any member",
     more:
       "Use the same list on every master. They form the cluster after all of them have responded. If the " +
       "list is empty, the master forms a cluster of one. The list is also used to find members with new " +

@@ -1,6 +1,7 @@
 /**
- * Keeps a {@link NodeTracker} for each data node in the state, and marks the shards that a change
- * of the state affects on each node. shard-marks.ts explains why other shards need no check.
+ * Keeps a {@link NodeTracker} for each data node in the state, and marks the shards that the
+ * leader must check on each node after a change of the state. shard-marks.ts explains why other
+ * shards need no check.
  */
 import { shardKey } from "../placement/view/cluster-view.js";
 import { ownValue } from "../base/own-value.js";
@@ -65,13 +66,13 @@ export class NodeRoster {
 
   #markIndex(change: Extract<Change, { kind: "index" }>): void {
     const { name, before, after } = change;
-    // The copies of an adopted index already exist, so their nodes must report them.
+    // Even a new index marks its shards: if it was adopted, its copies are already on the nodes.
     if (before?.uuid === after?.uuid && !isBlockChange(change)) return;
     for (const shard of before?.shards ?? []) this.#markShard(name, shard);
     for (const shard of after?.shards ?? []) this.#markShard(name, shard);
   }
 
-  /** A change of other holders of a deleted index does not affect a node. */
+  /** Marks the shards of a deleted index on each node for which the two tombstones differ. */
   #markHolders(tombstone: Tombstone | undefined, other: Tombstone | undefined): void {
     if (tombstone === undefined) return;
     for (const [nodeId, numbers] of Object.entries(tombstone.holders)) {
@@ -91,7 +92,7 @@ export class NodeRoster {
     for (const former of formerPrimaries(shard)) trackers.get(former.nodeId)?.mark(key);
   }
 
-  /** Delays another move to the same node, because the state does not count failed moves. */
+  /** After a move has failed, delays the next one to that node: the state does not count these. */
   #noteLostTarget(change: Extract<Change, { kind: "shard" }>): void {
     const { before, after, indexName, shard } = change;
     const untilMs = this.#deps.clock.monotonicMs() + limits.refusalMs;
@@ -132,11 +133,11 @@ export class NodeRoster {
       if (before !== undefined && addressOf(before) !== addressOf(after)) this.#notifyPeers(nodeId);
       return;
     }
-    const isOver = after.status === "offline" && tracker.record.status !== "offline";
-    const isBack = after.status === "healthy" && tracker.record.status === "offline";
+    const wentOffline = after.status === "offline" && tracker.record.status !== "offline";
+    const cameBack = after.status === "healthy" && tracker.record.status === "offline";
     tracker.applyRecord(after);
     // Reports from before the status change may contain copies that were lost.
-    if (isOver || isBack) tracker.forgetReport(this.#deps.clock.monotonicMs());
+    if (wentOffline || cameBack) tracker.forgetReport(this.#deps.clock.monotonicMs());
   }
 
   /** Sends the new address of a node to the nodes that share a shard with it. */
@@ -175,8 +176,8 @@ export class NodeRoster {
 }
 
 /**
- * Returns true if a new process of the node has registered. A process without an ID registers only
- * once, at its start.
+ * Returns true if a new process of the node has registered. A process without a UUID registers
+ * only at its start, so it always counts as new.
  */
 function isNewProcess(before: NodeRecord | undefined, after: NodeRecord): boolean {
   if (before === undefined || before.status === "offline") return true;

@@ -60,7 +60,7 @@ export const flagHelps: readonly (readonly [flags: string, text: string])[] = [
   ["--ca FILE --cert FILE --key FILE", "use TLS; with --count, only for calls to the masters"],
   ["--tier TIER", "storage tier, for indices that prefer one (none)"],
   ["--max-shards N", "maximum number of copies; 0 means no limit (0)"],
-  ["--zone ZONE", "label zone, to spread copies over zones (none)"],
+  ["--zone ZONE", "zone of the node, to spread copies over zones (none)"],
   ["--label KEY=VALUE", "another label for allocation settings; repeatable"],
   ["--version VERSION", "software version that the node reports (1.0.0)"],
   ["--disk-bytes SIZE", "simulated size of the disk, such as 100gb (real disk)"],
@@ -70,7 +70,7 @@ export const flagHelps: readonly (readonly [flags: string, text: string])[] = [
   ["--recovery-bytes-per-sec SIZE", "maximum speed of a recovery; 0 means no limit (0)"],
   ["--count N", "run N nodes, ID-1 to ID-N, on consecutive ports (one node, ID)"],
   ["--zones ZONE,...", "zones of these nodes, assigned in rotation"],
-  ["--mode MODE", "reference, or go: behave like the Go data node (reference)"],
+  ["--mode MODE", "reference, or go to imitate the Go data node (reference)"],
   ["--log-level LEVEL", "minimum log level, one of debug, info, warn, error (info)"],
   ["--help, -h", "show this help"],
 ];
@@ -78,7 +78,7 @@ export const flagHelps: readonly (readonly [flags: string, text: string])[] = [
 export const usage: string = [
   "usage: quidditch-devnode --node-id ID --data-dir DIR --master HOST:PORT,... [flags]",
   "",
-  "Run a reference data node, or several in one process.",
+  "Run a data node for development and tests, or several in one process.",
   "",
   ...flagHelps.map(([flag, text]) => `  ${flag.padEnd(33)} ${text}`),
 ].join("\n");

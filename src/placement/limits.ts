@@ -16,7 +16,10 @@ export const limits = {
   busyMsPerSecMin: 500,
   /** Copies leave a node above this multiple of the mean workload of its tier. */
   highWorkloadRatio: 1.2,
-  /** A node can receive busy copies up to this value. The gap keeps noise from causing moves. */
+  /**
+   * A node can receive busy copies up to this multiple of the mean. It is below
+   * `highWorkloadRatio`, so that noise does not cause moves.
+   */
   fairWorkloadRatio: 1.1,
   /**
    * Above the first value, a node whose busy copies cannot move sheds other copies. Each must carry

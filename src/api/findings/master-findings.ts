@@ -1,5 +1,6 @@
 /**
- * Findings about the masters: the leader, lost masters, and what each master reports about itself.
+ * Findings (problems that `status` shows, with advice) about the masters: a missing leader, lost
+ * masters, and what each master reports about itself.
  */
 import type { Finding } from "../../base/finding.js";
 import { compareStrings } from "../../base/sorted.js";
@@ -112,7 +113,7 @@ function lostMasterFindings(facts: ClusterFacts): Finding[] {
   if (facts.leaderId === "") return [];
   const isOnKubernetes = facts.home === "kubernetes";
   const votes = votesOf(facts);
-  const isLast = !isOnKubernetes && votes.answeringCount <= votes.neededCount;
+  const cannotLoseVoter = !isOnKubernetes && votes.answeringCount <= votes.neededCount;
   const consequence = `The cluster stops if one more master is lost: ${votesText(votes)}`;
   const silent = facts.masters.filter((master) => !master.isAnswering);
   const findings = silent.map((master): Finding => {
@@ -124,7 +125,7 @@ function lostMasterFindings(facts: ClusterFacts): Finding[] {
       text: isKeptPlace
         ? `Master ${nodeId} has not joined since the cluster was restored from a backup`
         : silenceText(master),
-      consequences: isLast && !isSpare ? [consequence] : [],
+      consequences: cannotLoseVoter && !isSpare ? [consequence] : [],
       advice: isKeptPlace
         ? "Start it with an empty data directory"
         : lostMasterAdvice(facts, master),
@@ -135,8 +136,8 @@ function lostMasterFindings(facts: ClusterFacts): Finding[] {
     };
   });
   const { voters } = votes;
-  const isNamed = silent.some(({ isSpare }) => !isSpare);
-  if (isNamed || !isLast || voters.length === 0) return findings;
+  const isLossReported = silent.some(({ isSpare }) => !isSpare);
+  if (isLossReported || !cannotLoseVoter || voters.length === 0) return findings;
   return [
     ...findings,
     {
@@ -371,7 +372,7 @@ export function ownFindings({
   return [...own, ...warned, ...(sources?.() ?? [])];
 }
 
-/** Findings because of which the other masters must keep running. */
+/** While a master has one of these findings, the other masters must keep running. */
 const stopObstacleKinds: ReadonlySet<string> = new Set([
   "master_data_distrusted",
   "master_waiting",
@@ -382,7 +383,7 @@ const stopObstacleKinds: ReadonlySet<string> = new Set([
 
 /**
  * Returns the problems of this master that make it unsafe to stop another one. `upgrade check`
- * shows them, as do older releases that have no findings.
+ * shows them. Older releases, which do not know findings, show them too.
  */
 export function stopObstacles(
   deps: OwnFindingsDeps & Pick<ServerDeps, "certificateLeftMs">,

@@ -1,4 +1,4 @@
-/** AllocationAdmin: the handler of each method, and which of them run on the leader. */
+/** Maps each method of the gRPC service AllocationAdmin to its handler. Some run on the leader. */
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 
 import type { AllocationDeps } from "./allocation-deps.js";
@@ -67,26 +67,26 @@ export function allocationService(deps: AllocationDeps, gate: Gate): AllocationS
 }
 
 export function allocationMethods(deps: AllocationDeps): Methods {
-  const byMember = memberMethods(
+  const onAnyMember = memberMethods(
     {
-      ClearNodeIntent: answering(clearNodeIntent),
-      RetryFailed: answering(retryFailed),
-      ListMoves: answering(listMoves),
-      ListIndices: answering(listIndices),
-      GetClusterSettings: answering(getClusterSettings),
-      UpdateClusterSettings: answering(updateClusterSettings),
-      SetExpiringSettings: answering(updateClusterSettings),
-      ListSettingsHistory: answering(listSettingsHistory),
-      RevertSettings: answering(revertSettings),
-      ListDeletedIndices: answering(listDeletedIndices),
-      UndeleteIndex: answering(undeleteIndex),
-      PurgeIndex: answering(purgeIndex),
-      OpenIndex: answering(setIndexState("open")),
-      CloseIndex: answering(setIndexState("closed")),
+      ClearNodeIntent: asAnswer(clearNodeIntent),
+      RetryFailed: asAnswer(retryFailed),
+      ListMoves: asAnswer(listMoves),
+      ListIndices: asAnswer(listIndices),
+      GetClusterSettings: asAnswer(getClusterSettings),
+      UpdateClusterSettings: asAnswer(updateClusterSettings),
+      SetExpiringSettings: asAnswer(updateClusterSettings),
+      ListSettingsHistory: asAnswer(listSettingsHistory),
+      RevertSettings: asAnswer(revertSettings),
+      ListDeletedIndices: asAnswer(listDeletedIndices),
+      UndeleteIndex: asAnswer(undeleteIndex),
+      PurgeIndex: asAnswer(purgeIndex),
+      OpenIndex: asAnswer(setIndexState("open")),
+      CloseIndex: asAnswer(setIndexState("closed")),
     },
     deps,
   );
-  return { ...byMember, ...leaderMethods(deps) };
+  return { ...onAnyMember, ...leaderMethods(deps) };
 }
 
 type MemberHandler<Request, Response> = (
@@ -95,7 +95,7 @@ type MemberHandler<Request, Response> = (
   deps: AllocationDeps,
 ) => Promise<Response>;
 
-function answering<Request, Response>(
+function asAnswer<Request, Response>(
   handle: MemberHandler<Request, Response>,
 ): MemberHandler<Request, Answer<Response>> {
   return async (request, context, deps) => ({ message: await handle(request, context, deps) });
@@ -118,6 +118,7 @@ function leaderMethods(deps: AllocationDeps): Methods {
       const call = { method: name, request, context, isRepeatable, serve };
       return { message: await deps.leaderCalls.run(call) };
     };
+  // If the outcome of a call to the leader is unknown, only a repeatable one is sent again.
   const repeatable = method(true);
   const once = method(false);
   return {

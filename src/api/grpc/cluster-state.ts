@@ -35,6 +35,7 @@ export interface ReadDeps {
   readonly fragments: Fragments;
 }
 
+/** A response that is already encoded. */
 export type ReadyBytes = Buffer;
 
 export async function getClusterState(
@@ -138,16 +139,16 @@ interface Deps {
   readonly fragments: Fragments;
 }
 
-interface Kept {
+interface CacheEntry {
   readonly state: ClusterState;
   readonly leader: LeaderView;
-  /** Number of the period in which `last_seen` keeps its value. 0 for responses without nodes. */
+  /** Time in units of `lastSeenStepMs`, the precision of `last_seen`. 0 without nodes. */
   readonly step: number;
   readonly answer: Promise<Buffer>;
   bytes: number;
 }
 
-class Pieces {
+class BufferList {
   readonly parts: Buffer[] = [];
   bytes = 0;
 
@@ -163,8 +164,8 @@ class Pieces {
  */
 export class StateAnswers {
   readonly #deps: Deps;
-  readonly #kept = new Map<number, Kept>();
-  #keptBytes = 0;
+  readonly #cache = new Map<number, CacheEntry>();
+  #cachedBytes = 0;
   #sorted: { readonly state: ClusterState; readonly names: readonly string[] } | undefined;
 
   constructor(deps: Deps) {
@@ -183,43 +184,43 @@ export class StateAnswers {
     const key =
       (routing ? 1 : 0) + (nodes ? 2 : 0) + (indices ? 4 : 0) + (copies ? 8 : 0) + (stale ? 16 : 0);
     const step = nodes ? Math.floor(this.#deps.clock.wallMs() / lastSeenStepMs) : 0;
-    const known = this.#kept.get(key);
+    const known = this.#cache.get(key);
     const isCurrent = known?.state === state && known.step === step;
     if (isCurrent && isSameLeader(known.leader, leader)) return known.answer;
     const answer = this.#make(view, query);
-    this.#keep(key, { state, leader, step, answer, bytes: 0 });
+    this.#store(key, { state, leader, step, answer, bytes: 0 });
     return answer;
   }
 
   /** Failed responses are cached, too: the next attempt would also fail. */
-  #keep(key: number, kept: Kept): void {
-    this.#keptBytes -= this.#kept.get(key)?.bytes ?? 0;
-    this.#kept.delete(key);
-    this.#kept.set(key, kept);
-    kept.answer.then(
+  #store(key: number, entry: CacheEntry): void {
+    this.#cachedBytes -= this.#cache.get(key)?.bytes ?? 0;
+    this.#cache.delete(key);
+    this.#cache.set(key, entry);
+    entry.answer.then(
       (bytes) => {
-        if (this.#kept.get(key) !== kept) return;
-        kept.bytes = bytes.length;
-        this.#keptBytes += bytes.length;
+        if (this.#cache.get(key) !== entry) return;
+        entry.bytes = bytes.length;
+        this.#cachedBytes += bytes.length;
         this.#evict();
       },
       () => undefined,
     );
   }
 
-  /** The newest response always fits. */
+  /** Removes the oldest responses until the cache is within its limit. The newest always fits. */
   #evict(): void {
-    for (const [key, kept] of this.#kept) {
-      if (this.#keptBytes <= answerCacheBytesMax) return;
-      this.#kept.delete(key);
-      this.#keptBytes -= kept.bytes;
+    for (const [key, entry] of this.#cache) {
+      if (this.#cachedBytes <= answerCacheBytesMax) return;
+      this.#cache.delete(key);
+      this.#cachedBytes -= entry.bytes;
     }
   }
 
   async #make(view: ReadView, query: StateQuery): Promise<Buffer> {
     const slicer = new Slicer(this.#deps.clock);
     const lists = await this.#collect(view.state, query, slicer);
-    const answer = new Pieces();
+    const answer = new BufferList();
     answer.push(headOf(view, query, lists.nextName));
     for (const part of lists.indices.parts) answer.push(part);
     if (query.routing) {
@@ -239,9 +240,9 @@ export class StateAnswers {
     state: ClusterState,
     query: StateQuery,
     slicer: Slicer,
-  ): Promise<{ indices: Pieces; routing: Pieces; nextName: string | undefined }> {
-    const indices = new Pieces();
-    const routing = new Pieces();
+  ): Promise<{ indices: BufferList; routing: BufferList; nextName: string | undefined }> {
+    const indices = new BufferList();
+    const routing = new BufferList();
     let last: string | undefined;
     if (!query.routing && !query.indices) return { indices, routing, nextName: undefined };
     for (const record of this.#records(state, query)) {
@@ -260,7 +261,8 @@ export class StateAnswers {
   }
 
   /**
-   * Sorts only for pages and lists of names, because clients otherwise read the indices as a map.
+   * Yields the requested indices. They are sorted only for a page or a list of names: clients
+   * put a complete response into a map.
    */
   *#records(state: ClusterState, query: StateQuery): Generator<IndexRecord, undefined> {
     if (query.names.length === 0 && query.pageAfter === undefined) {
@@ -284,7 +286,7 @@ export class StateAnswers {
     return this.#sorted.names;
   }
 
-  #addNodes(state: ClusterState, answer: Pieces): void {
+  #addNodes(state: ClusterState, answer: BufferList): void {
     for (const node of state.nodes.sortedValues()) {
       const seenMs = this.#deps.nodeReports.lastSeenMs(node.nodeId);
       const coarseMs =
@@ -299,9 +301,9 @@ function isSameLeader(a: LeaderView, b: LeaderView): boolean {
 }
 
 /**
- * The token contains the version for debugging, and the last name. Each page shows the current
- * version: a client that needs all pages of one version compares them, and starts again if they
- * differ.
+ * The token contains the name of the last index and, only for debugging, the version. Each page
+ * comes from the current state. A client that needs consistent pages compares their versions, and
+ * starts again if they differ.
  */
 function pageTokenOf(version: number, lastName: string): string {
   return Buffer.from(`${String(version)}:${lastName}`).toString("base64url");

@@ -53,13 +53,13 @@ export async function explainShard(
   const { view, leaderStats, moves } = leader;
   const { version } = view.state;
   const { slot } = request;
-  const named = request.index_name === "" ? mostUrgent(view) : namedBy(request);
+  const named = request.index_name === "" ? mostUrgent(view) : requestedShard(request);
   const { copies } = requireShard(view.state.indices, named).shard;
   const ref = slot === undefined ? named : { ...named, slot: requireCount(slot, "slot") };
   const nodesMax = nodesMaxOf(request.nodes_max, slot === undefined ? copies.length : 1);
   const slicer = new Slicer(clock);
-  const telling = { plan: moves, nodesMax };
-  const explanation = await slicer.runAll(surveyShard(view, leaderStats, ref, telling));
+  const options = { plan: moves, nodesMax };
+  const explanation = await slicer.runAll(surveyShard(view, leaderStats, ref, options));
   if (explanation === undefined) {
     const shard = `shard [${named.indexName}][${String(named.shard)}]`;
     throw new MasterError("shard_not_found", `${shard} has no copy in slot ${String(slot)}`);
@@ -76,7 +76,7 @@ export async function explainShard(
     copies: explanation.copies.map((copy) => toCopy(copy, leaderStats.nowMs)),
     advice: advice === undefined ? null : toAdvice(advice, named, leaderStats.nowMs),
     cluster_version: version,
-    unserved: unservedCopies(explanation, view.state, leaderQueries),
+    unserved: danglingCopies(explanation, view.state, leaderQueries),
   };
 }
 
@@ -114,17 +114,20 @@ export async function safeToRestart(
   };
 }
 
-interface Named {
+interface ShardName {
   readonly indexName: string;
   readonly shard: number;
 }
 
-function namedBy(request: ExplainShardRequest__Output): Named {
+function requestedShard(request: ExplainShardRequest__Output): ShardName {
   return { indexName: request.index_name, shard: requireCount(request.shard_id, "shard_id") };
 }
 
-/** Prefers a shard without a primary, and the first by name so that repeated calls agree. */
-function mostUrgent(view: ClusterView): Named {
+/**
+ * Picks a shard with an unassigned copy, preferably one without a primary. It takes the first by
+ * name, so that repeated calls return the same shard.
+ */
+function mostUrgent(view: ClusterView): ShardName {
   const [first = ""] = sortedStrings(view.pending.mostUrgent(explainedRowsMax));
   const place = view.place(first);
   if (place === undefined) {
@@ -215,7 +218,7 @@ function toAtRisk({ indexName, shard, why }: ShardAtRisk): ShardAtRiskMessage {
  * were down, for example after a restore from a backup. Only an operator can decide which copy to
  * use.
  */
-function unservedCopies(
+function danglingCopies(
   { indexName, indexUuid, shard, primaryNode }: ShardExplanation,
   { nodes }: ClusterState,
   queries: Pick<LeaderQueries, "shownShards">,

@@ -175,8 +175,8 @@ export function isFromThisHost({
 }
 
 /**
- * True if this server sent the web page. An attacker can make a name with a dot resolve to this
- * host (DNS rebinding), so the only such name that counts is `advertiseHost`.
+ * True if this server sent the web page. An attacker can point a public domain at this host (DNS
+ * rebinding), so a host name with a dot is trusted only if it is `advertiseHost`.
  */
 export function isOwnPage(
   origin: string,

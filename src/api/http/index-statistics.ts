@@ -179,7 +179,7 @@ function targetOf(copy: ShardCopy, { copies }: ShardRecord): string | null {
 
 const unknownPositions = { local_checkpoint: "-1", max_seq_no: "-1" };
 
-/** Masters do not know the operations of a copy, so all positions are -1. */
+/** Masters do not know the sequence numbers and checkpoints of a copy, so they report -1. */
 function positionOf(
   { copies, primaryTerm, version }: ShardRecord,
   { docsCount }: CopyFigures,

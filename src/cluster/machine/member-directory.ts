@@ -131,8 +131,8 @@ function promotesLater({ membership }: Directory, { memberId, promotes }: Member
 
 /**
  * Directory of a cluster that was restored from a backup. The member with the backup is the only
- * voter. All other members have lost their data and need new IDs. Each gets a kept place, which a
- * process with the same name and an empty disk takes.
+ * voter. All other members have lost their data and need new IDs. Each gets a placeholder, which a
+ * process with the same name and an empty disk replaces.
  */
 export function restoredDirectory(former: Directory, self: PeerAddress): Directory {
   const gone = [...former.removed, ...former.members.map((one) => one.memberId)];

@@ -27,12 +27,12 @@ export interface AdminDeps {
   readonly controlPlane: ControlPlane;
   readonly lease: Pick<Lease, "give">;
   readonly nodeId: string;
-  /** True if the log has been read, so that the state is the one of the cluster. */
+  /** True once this master has read the log and has the state of the cluster. */
   readonly hasJoined: () => boolean;
   readonly clock: Clock;
 }
 
-const transferLookMs = 50;
+const transferPollMs = 50;
 
 export class KubernetesAdmin implements MemberAdmin, UpgradeAdmin {
   readonly #deps: AdminDeps;
@@ -63,14 +63,14 @@ export class KubernetesAdmin implements MemberAdmin, UpgradeAdmin {
     const leader = controlPlane.leader();
     const successor =
       memberId === 0
-        ? newest(all.filter((one) => !isLeader(one, leader)))
+        ? mostUpToDate(all.filter((one) => !isLeader(one, leader)))
         : all.find((one) => one.memberId === memberId);
     if (successor === undefined) throw noSuccessor(memberId);
     const budget = new Budget(options, clock);
     try {
       if (!isLeader(successor, leader)) await lease.give(identityOf(successor));
       while (!isLeader(successor, controlPlane.leader())) {
-        if (!(await budget.pause(transferLookMs))) throw tooLate(successor);
+        if (!(await budget.pause(transferPollMs))) throw transferTimeout(successor);
       }
     } finally {
       budget.close();
@@ -139,7 +139,7 @@ function memberView(master: ListedMaster, leads: boolean, furthest: number): Mem
     commitLogIndex: position,
     appliedLogIndex: position,
     lagEntriesCount: furthest - position,
-    // Masters report every 10 s, so only the time beyond that counts.
+    // Masters report only every 10 s, so a silence of up to 10 s counts as 0.
     lastContactMs: Math.max(0, silentMs - masterRenewMs),
   };
 }
@@ -148,7 +148,7 @@ function isLeader({ nodeId, grpcAddress }: ListedMaster, leader: LeaderView): bo
   return leader.nodeId === nodeId && leader.grpcAddress === grpcAddress;
 }
 
-function newest(masters: readonly ListedMaster[]): ListedMaster | undefined {
+function mostUpToDate(masters: readonly ListedMaster[]): ListedMaster | undefined {
   return [...masters].sort((a, b) => b.position - a.position)[0];
 }
 
@@ -159,7 +159,7 @@ function noSuccessor(memberId: number): MasterError {
   return new MasterError("wrong_state", "there is no other master");
 }
 
-function tooLate({ nodeId }: ListedMaster): MasterError {
+function transferTimeout({ nodeId }: ListedMaster): MasterError {
   const text = `${nodeId} has the Lease but is not the leader yet; check again soon`;
   return new MasterError("deadline", text);
 }

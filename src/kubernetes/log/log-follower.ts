@@ -360,7 +360,10 @@ export class LogFollower {
     return isFree;
   }
 
-  /** The object of the next position has an older position or does not exist. */
+  /**
+   * Handles a position that is not written yet. Its object in the ring must still contain the
+   * position from one round earlier, if there was one: otherwise the log is damaged.
+   */
   #noteFree(position: number, slot: Slot | undefined): void {
     const { ring } = this.#deps;
     const before = position - ring.size;

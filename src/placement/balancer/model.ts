@@ -337,7 +337,7 @@ class NodeColumns {
   readonly #numbers = new Map<string, number>();
   /** Number of copies that stay, are arriving or will return. */
   copies: Int32Array<ArrayBuffer> = new Int32Array(firstCapacity);
-  /** Number of assigned copies in `copies`. */
+  /** Like `copies`, but without the unassigned ones that will return. */
   staying: Int32Array<ArrayBuffer> = new Int32Array(firstCapacity);
   /** Number of assigned copies, including those that are leaving. */
   held: Int32Array<ArrayBuffer> = new Int32Array(firstCapacity);

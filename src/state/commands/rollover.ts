@@ -10,7 +10,7 @@ import { optionsOf, recordedOptions } from "./aliases.js";
 
 export interface Rollover {
   readonly alias: string;
-  /** Write index of the alias until the command. */
+  /** Write index of the alias before the rollover. */
   readonly indexName: string;
 }
 export const rolloverCodec: Codec<Rollover> = object<Rollover>({
@@ -25,7 +25,7 @@ export function rolloverProblem({ alias, indexName }: Rollover): Rejection | und
 
 /**
  * Returns the index that receives the documents for an alias: the one that is marked as write
- * index, or the only one, if it is not marked as read-only.
+ * index, or the only index of the alias, unless its `isWriteIndex` is false.
  */
 export function writeIndexOf(state: ClusterState, alias: string): IndexRecord | undefined {
   const names = indexNamesOfAlias(state, alias);

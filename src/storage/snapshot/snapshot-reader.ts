@@ -54,7 +54,7 @@ export async function verifySnapshot(disk: Disk, path: string): Promise<Snapshot
   }
 }
 
-/** The header is the largest part that is read at once. */
+/** Upper limit for one read: enough for a chunk, or for the header with its metadata. */
 const readBytesMax = snapshotChunkBytesMax + snapshotMetaBytesMax;
 
 class VerifyingSource {

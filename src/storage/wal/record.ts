@@ -1,6 +1,6 @@
 /**
  * Records and sectors. A record contains one append, or a part of a large one, with a checksum. A
- * member can restart after any record, so each one contains the commit position.
+ * crash can cut a large append after any of its records, so each one has a commit position.
  *
  * A sector is the smallest unit that a disk keeps or loses. Each sector of 512 bytes has a tag with
  * a checksum, the batch, and its place in the batch, before 496 bytes of content. After a power

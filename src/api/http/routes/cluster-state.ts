@@ -112,7 +112,7 @@ const indexMetrics: readonly StateMetric[] = ["metadata", "routing_table", "rout
 /**
  * As in OpenSearch, patterns match only open indices, and missing indices are skipped.
  *
- * @throws MasterError `invalid_argument` for invalid `expand_wildcards`, even if all are selected
+ * @throws MasterError `invalid_argument` if `expand_wildcards` is invalid, even when it is not used
  */
 function selectionOf(query: Query, isFiltered: boolean): Query {
   kindsOf(query);

@@ -194,7 +194,7 @@ function metCluster(
     const text = `member ID ${id} is a voter of cluster ${clusterUuid}, but its data directory has no record of the cluster: restore the directory, or replace this member with an empty one`;
     return { kind: "refuse", exit: exitCode.dataRefused, text };
   }
-  // A restored member reports the kept places only once it takes part.
+  // A restored member reports the placeholders only once it takes part in the cluster.
   if (answer.replaces?.reason === restoreReason && members.length === 0) {
     return { kind: "wait", why: `${address} is restoring cluster ${clusterUuid}` };
   }
