@@ -1,6 +1,7 @@
 /**
- * Numbers and checksums in byte arrays, in little endian. 64-bit fields contain only safe integers.
- * A larger value on a disk is damage, and is read as NaN, so that every comparison with it fails.
+ * Reads and writes little-endian numbers and checksums for the file formats in this folder. 64-bit
+ * fields contain only safe integers. A larger value on disk means damage and is read as NaN, so
+ * that every comparison with it fails.
  */
 import { crc32 } from "node:zlib";
 import { assert } from "../base/assert.js";

@@ -1,10 +1,11 @@
 /**
- * The data directory: the identity of this member, and its cluster. The identity is written once,
- * when the empty directory is formatted. The formation is written once, too, but its addresses and
- * its note about the log can change.
+ * The layout of a Raft member's data directory, and two files that the member reads at startup. The
+ * identity file names the member, and is created when the empty directory is formatted. The
+ * formation file names the cluster and its founding members, and is created when the member founds
+ * or joins it.
  *
  * A directory with the data of a member but no identity is rejected, and so is the directory of a
- * Go master. set-aside.ts replaces the identity of a member.
+ * Go master (the earlier implementation in Go). set-aside.ts replaces the identity of a member.
  */
 import { dirname, join, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
@@ -37,20 +38,20 @@ export interface Identity {
    */
   readonly revives?: string | undefined;
   /**
-   * Addresses of the founders of the cluster to join. This member has given up its own cluster for
-   * it, and uses the addresses while its configuration is empty.
+   * Set if this member has left its empty cluster of one to join other masters. It contacts these
+   * addresses while no peers are configured.
    */
   readonly founders?: readonly string[] | undefined;
   /**
-   * True if this member takes over a cluster, or has done so. Until the formation is written, the
-   * other files are an incomplete copy, and are ignored.
+   * True if this member takes over a cluster from the Kubernetes API, or has done so. Until the
+   * formation is written, the other files are an incomplete copy, and are ignored.
    */
   readonly arrives?: boolean | undefined;
 }
 
 export interface FormerSelf {
   readonly memberId: number;
-  /** A `SuspicionReason`. */
+  /** Reason for the replacement, such as a `SuspicionReason` from set-aside.ts. */
   readonly reason: string;
   readonly clusterUuid: string;
   /** Addresses of the members of that cluster. At least one. */
@@ -64,7 +65,6 @@ export interface FoundingMember {
 }
 
 export interface Formation {
-  /** The same on all members. */
   readonly clusterUuid: string;
   /** Members at the start of the cluster. Later changes are in the log. */
   readonly members: readonly FoundingMember[];
@@ -82,7 +82,7 @@ export interface DataPaths {
   readonly directory: string;
   readonly identity: string;
   readonly formation: string;
-  /** Numbers of starts of this directory and of its peers. */
+  /** File that counts how often this member and each of its peers have started. */
   readonly boots: string;
   /** Exists while the data is not trusted. */
   readonly suspect: string;
@@ -102,20 +102,20 @@ const identityKind: SmallFileKind = { name: "identity", version: 1, remedy };
 const formationKind: SmallFileKind = { name: "formation", version: 1, remedy };
 
 export function dataPaths(directory: string): DataPaths {
-  // Called often. If the directory is ".", the paths have no "./".
-  const below = join(directory, "_").slice(0, -1);
+  // One `join` for all paths, because this is called often. For ".", the prefix is empty.
+  const prefix = join(directory, "_").slice(0, -1);
   return {
     directory,
-    identity: `${below}identity`,
-    formation: `${below}formation`,
-    boots: `${below}boots`,
-    suspect: `${below}suspect`,
-    rebirth: `${below}rebirth`,
-    setAside: `${below}set-aside`,
-    lock: `${below}lock`,
-    wal: `${below}wal`,
-    snapshots: `${below}snapshots`,
-    state: `${below}state`,
+    identity: `${prefix}identity`,
+    formation: `${prefix}formation`,
+    boots: `${prefix}boots`,
+    suspect: `${prefix}suspect`,
+    rebirth: `${prefix}rebirth`,
+    setAside: `${prefix}set-aside`,
+    lock: `${prefix}lock`,
+    wal: `${prefix}wal`,
+    snapshots: `${prefix}snapshots`,
+    state: `${prefix}state`,
   };
 }
 
@@ -134,7 +134,7 @@ export function prepareDataDirectory(disk: Disk, directory: string): void {
     disk.makeDirectory(directory);
     disk.syncDirectory(dirname(directory));
     disk.list(directory);
-    // The library of the lock would not report why it cannot create this directory.
+    // Created here, because LevelDB would not report why it cannot create this directory.
     disk.makeDirectory(dataPaths(directory).lock);
   } catch (error) {
     const code = systemCode(error);
@@ -190,7 +190,7 @@ export function forgetRevival(disk: Disk, directory: string, nodeId: string): vo
   assert(readIdentity(disk, directory)?.revives === undefined, "an ended revival reads back");
 }
 
-/** Records that the following data is a copy of a cluster that this member takes over. */
+/** Records that the data written from now on is a copy of a cluster on the Kubernetes API. */
 export function markArriving(disk: Disk, directory: string): void {
   assert(!isFormed(disk, directory), "a member of a cluster does not take over another one");
   const identity = assertDefined(readIdentity(disk, directory), "it is formatted");
@@ -226,9 +226,9 @@ export function readFormation(disk: Disk, directory: string): Formation | undefi
   const paths = dataPaths(directory);
   const value = readSmallFile(disk, paths.formation, formationKind);
   if (value === undefined) {
-    const left = leftBehind(disk, paths);
-    if (left === undefined) return undefined;
-    const text = `formation file ${paths.formation} is missing although ${left} exists; ${remedy}`;
+    const found = findMemberData(disk, paths);
+    if (found === undefined) return undefined;
+    const text = `formation file ${paths.formation} is missing although ${found} exists; ${remedy}`;
     throw new FatalError(exitCode.dataRefused, text, { file: paths.formation });
   }
   if (!isFormation(value)) throw damaged(paths.formation, formationKind, 24, "a field is wrong");
@@ -254,7 +254,7 @@ export async function noteAddresses(
   directory: string,
   addresses: readonly string[],
 ): Promise<void> {
-  assert(isTexts(addresses) && addresses.length > 0, "a cluster has at least one address");
+  assert(isStringList(addresses) && addresses.length > 0, "a cluster has at least one address");
   const formation = assertDefined(readFormation(disk, directory), "a member is in a cluster");
   const known = formation.hints ?? formation.members.map(({ address }) => address);
   if (isDeepStrictEqual(sortedStrings(known), sortedStrings(addresses))) return;
@@ -300,12 +300,12 @@ export function holdsCluster(disk: Disk, directory: string): boolean {
   const paths = dataPaths(directory);
   const { formation, suspect, rebirth, setAside } = paths;
   const marks = [formation, suspect, rebirth, setAside];
-  const ofGo = goMasterLogs.map((name) => join(directory, name));
-  if ([...marks, ...ofGo].some((path) => disk.stat(path) !== undefined)) return true;
-  return leftBehind(disk, paths) !== undefined;
+  const goPaths = goMasterLogs.map((name) => join(directory, name));
+  if ([...marks, ...goPaths].some((path) => disk.stat(path) !== undefined)) return true;
+  return findMemberData(disk, paths) !== undefined;
 }
 
-function leftBehind(disk: Disk, paths: DataPaths): string | undefined {
+function findMemberData(disk: Disk, paths: DataPaths): string | undefined {
   if (holdsLog(disk, paths)) return paths.wal;
   return [paths.snapshots, paths.state].find((path) => disk.stat(path) !== undefined);
 }
@@ -319,9 +319,9 @@ function holdsLog(disk: Disk, { wal }: DataPaths): boolean {
 function refuseOrphanedData(disk: Disk, paths: DataPaths): void {
   assert(disk.stat(paths.identity) === undefined, "the identity is missing");
   const isFormed = disk.stat(paths.formation) !== undefined;
-  const left = isFormed ? paths.formation : leftBehind(disk, paths);
-  if (left === undefined) return;
-  const text = `identity file ${paths.identity} is missing although ${left} exists; ${remedy}`;
+  const found = isFormed ? paths.formation : findMemberData(disk, paths);
+  if (found === undefined) return;
+  const text = `identity file ${paths.identity} is missing although ${found} exists; ${remedy}`;
   throw new FatalError(exitCode.dataRefused, text, { file: paths.identity });
 }
 
@@ -361,7 +361,7 @@ export function isIdentity(value: unknown): value is Identity {
   if (value["replaces"] !== undefined && !isFormerSelf(value["replaces"])) return false;
   const { revives, founders, arrives } = value;
   if (arrives !== undefined && typeof arrives !== "boolean") return false;
-  if (founders !== undefined && !isTexts(founders)) return false;
+  if (founders !== undefined && !isStringList(founders)) return false;
   if (revives !== undefined && !(typeof revives === "string" && isPlaceName(revives))) return false;
   return typeof value["nodeId"] === "string" && value["nodeId"] !== "";
 }
@@ -375,10 +375,10 @@ function isFormerSelf(value: unknown): value is FormerSelf {
   const { reason, clusterUuid, addresses } = value;
   if (typeof reason !== "string" || typeof clusterUuid !== "string" || clusterUuid === "")
     return false;
-  return isTexts(addresses) && addresses.length > 0;
+  return isStringList(addresses) && addresses.length > 0;
 }
 
-function isTexts(value: unknown): value is readonly string[] {
+function isStringList(value: unknown): value is readonly string[] {
   return Array.isArray(value) && value.every((text) => typeof text === "string" && text !== "");
 }
 
@@ -386,7 +386,7 @@ function isFormation(value: unknown): value is Formation {
   if (!isRecord(value)) return false;
   const { clusterUuid, members, hints, logCreated, featureVersion } = value;
   if (typeof clusterUuid !== "string" || clusterUuid === "") return false;
-  if (hints !== undefined && !isTexts(hints)) return false;
+  if (hints !== undefined && !isStringList(hints)) return false;
   if (logCreated !== undefined && typeof logCreated !== "boolean") return false;
   if (featureVersion !== undefined && !Number.isSafeInteger(featureVersion)) return false;
   return Array.isArray(members) && members.length > 0 && members.every(isFoundingMember);

@@ -1,8 +1,8 @@
 /**
- * The interface to files. Only this file uses `node:fs`, except for the library of the state store,
- * so that tests can simulate a disk that fails or loses data. Most calls are synchronous, for
- * startup and small files. Slow calls also exist as promises. Failures are neither retried nor
- * hidden.
+ * The file system interface of the storage code, which tests replace with a disk that fails or
+ * loses data. In this folder, only this file and LevelDB access files directly. Most calls are
+ * synchronous, for startup and small files. `Disk.background` has asynchronous versions of the slow
+ * ones. Failures are neither retried nor hidden.
  */
 import {
   close,
@@ -110,8 +110,8 @@ export function createDisk(): Disk {
     makeDirectory,
     stat: statOrUndefined,
     freeBytes: (path) => {
-      const facts = statfsSync(path);
-      return facts.bavail * countedBlockBytes(facts);
+      const stats = statfsSync(path);
+      return stats.bavail * countedBlockBytes(stats);
     },
     background: createBackgroundDisk(),
   };
@@ -156,9 +156,9 @@ export function discardFile(disk: Disk, file: FileId, path: string): void {
 function preadFully(file: FileId, target: Uint8Array, position: number): number {
   let done = 0;
   while (done < target.byteLength) {
-    const got = readSync(file, target, done, target.byteLength - done, position + done);
-    if (got === 0) break;
-    done += got;
+    const readCount = readSync(file, target, done, target.byteLength - done, position + done);
+    if (readCount === 0) break;
+    done += readCount;
   }
   assert(done <= target.byteLength, "a read does not exceed its buffer");
   return done;
@@ -167,9 +167,9 @@ function preadFully(file: FileId, target: Uint8Array, position: number): number 
 function pwriteFully(file: FileId, source: Uint8Array, position: number): void {
   let done = 0;
   while (done < source.byteLength) {
-    const put = writeSync(file, source, done, source.byteLength - done, position + done);
-    assert(put > 0, "a write that makes no progress reports an error");
-    done += put;
+    const writtenCount = writeSync(file, source, done, source.byteLength - done, position + done);
+    assert(writtenCount > 0, "a write that makes no progress reports an error");
+    done += writtenCount;
   }
   assert(done === source.byteLength, "all bytes were written");
 }
@@ -184,8 +184,8 @@ function syncDirectory(path: string): void {
 }
 
 /**
- * One directory at a time, because the recursion of `node:fs` never ends if a parent accepts no
- * entries.
+ * Creates one directory at a time, because the recursive `mkdir` of `node:fs` loops forever if a
+ * parent accepts no new entries.
  */
 function makeDirectory(path: string): void {
   if (statOrUndefined(path)?.isDirectory === true) return;
@@ -194,15 +194,16 @@ function makeDirectory(path: string): void {
   try {
     mkdirSync(path, { mode: directoryMode });
   } catch (error) {
-    const isMadeMeanwhile = systemCode(error) === "EEXIST" && statOrUndefined(path)?.isDirectory;
-    if (isMadeMeanwhile !== true) throw error;
+    const wasCreatedMeanwhile =
+      systemCode(error) === "EEXIST" && statOrUndefined(path)?.isDirectory;
+    if (wasCreatedMeanwhile !== true) throw error;
   }
 }
 
 function statOrUndefined(path: string): FileStat | undefined {
-  const facts = statSync(path, { throwIfNoEntry: false });
-  if (facts === undefined) return undefined;
-  return { bytes: facts.size, isDirectory: facts.isDirectory() };
+  const stats = statSync(path, { throwIfNoEntry: false });
+  if (stats === undefined) return undefined;
+  return { bytes: stats.size, isDirectory: stats.isDirectory() };
 }
 
 function createBackgroundDisk(): BackgroundDisk {
@@ -257,7 +258,7 @@ function createBackgroundDisk(): BackgroundDisk {
  */
 export type DiskWork<T> = Generator<DiskCall, T, unknown>;
 
-/** One call. `R` is the type of result on this kind of disk. */
+/** One call on a disk. `R` is a plain result or a promise, depending on the kind of disk. */
 type DiskCall = <R>(disk: DiskCalls<R>) => R;
 
 interface DiskCalls<R> {
@@ -273,14 +274,14 @@ interface DiskCalls<R> {
 export function workNow<T>(disk: Disk, work: DiskWork<T>): T {
   let step = work.next();
   while (step.done !== true) {
-    let answer: unknown;
+    let result: unknown;
     try {
-      answer = step.value<unknown>(disk);
+      result = step.value<unknown>(disk);
     } catch (error) {
       step = work.throw(error);
       continue;
     }
-    step = work.next(answer);
+    step = work.next(result);
   }
   return step.value;
 }
@@ -288,14 +289,14 @@ export function workNow<T>(disk: Disk, work: DiskWork<T>): T {
 export async function workInBackground<T>(disk: BackgroundDisk, work: DiskWork<T>): Promise<T> {
   let step = work.next();
   while (step.done !== true) {
-    let answer: unknown;
+    let result: unknown;
     try {
-      answer = await step.value<Promise<unknown>>(disk);
+      result = await step.value<Promise<unknown>>(disk);
     } catch (error) {
       step = work.throw(error);
       continue;
     }
-    step = work.next(answer);
+    step = work.next(result);
   }
   return step.value;
 }

@@ -1,7 +1,7 @@
 /**
- * Inspects a log or a snapshot for operators: its contents, the damage, and the decision that
- * recovery would make. Unlike recovery, it continues after a problem, because the data after the
- * damage shows how much is missing. It never writes.
+ * Inspects a log or a snapshot for the offline commands of quidditch-admin. It reports the
+ * contents, the damage, and the decision that recovery would make. Unlike recovery, it continues
+ * after a problem, because the data after the damage shows how much is missing. It never writes.
  */
 import { basename, join } from "node:path";
 
@@ -63,7 +63,7 @@ export interface WalVerdict {
 export interface WalInspection extends WalVerdict {
   readonly directory: string;
   readonly segments: readonly InspectedSegment[];
-  /** Names of the copies of tails that were cut off. */
+  /** Names of the `.torn` files, in which recovery has saved incomplete batches. */
   readonly tornCopies: readonly string[];
 }
 
@@ -74,17 +74,17 @@ export interface WalClaims {
   readonly witnesses: readonly LogWitness[];
 }
 
-const nothingClaimed: WalClaims = { identity: undefined, witnesses: [] };
+const noClaims: WalClaims = { identity: undefined, witnesses: [] };
 
 export function inspectWal(
   disk: Disk,
   directory: string,
-  claims: WalClaims = nothingClaimed,
+  claims: WalClaims = noClaims,
 ): WalInspection | undefined {
   const names = segmentNames(disk, directory);
   if (names.length === 0) return undefined;
   const segments = names.map((name) => inspectSegment(disk, join(directory, name)));
-  const verdict = judged(disk, { directory, claims, segments });
+  const verdict = verdictOf(disk, { directory, claims, segments });
   const tornCopies = disk.list(directory).filter((name) => name.endsWith(".torn"));
   assert(segments.length === verdict.segmentCount, "each segment is shown");
   return { ...verdict, directory, segments, tornCopies };
@@ -93,7 +93,7 @@ export function inspectWal(
 export function verifyWal(
   disk: Disk,
   directory: string,
-  claims: WalClaims = nothingClaimed,
+  claims: WalClaims = noClaims,
 ): WalVerdict | undefined {
   const names = segmentNames(disk, directory);
   assert(
@@ -102,20 +102,20 @@ export function verifyWal(
   );
   if (names.length === 0) return undefined;
   const segments = names.map((name) => inspectSegment(disk, join(directory, name)));
-  return judged(disk, { directory, claims, segments });
+  return verdictOf(disk, { directory, claims, segments });
 }
 
-interface Judged {
+interface VerdictInput {
   readonly directory: string;
   readonly claims: WalClaims;
   readonly segments: readonly InspectedSegment[];
 }
 
-/** Recovery stops at the first problem, so this adds the later ones. */
-function judged(disk: Disk, { directory, claims, segments }: Judged): WalVerdict {
+/** Returns the decision of recovery with all problems, although recovery stops at the first one. */
+function verdictOf(disk: Disk, { directory, claims, segments }: VerdictInput): WalVerdict {
   const scan = scanLog({ disk, directory, ...claims });
   const { decision, name } = decideRecovery(scan.facts);
-  const findings = scan.problems.map((problem) => located(problem, segments));
+  const findings = scan.problems.map((problem) => withLostRange(problem, segments));
   for (const [order, segment] of segments.entries()) {
     const isLast = order === segments.length - 1;
     for (const problem of segment.problems) {
@@ -124,14 +124,14 @@ function judged(disk: Disk, { directory, claims, segments }: Judged): WalVerdict
       const isKnown = findings.some(
         (known) => known.file === problem.file && (known.offset === problem.offset || isTail),
       );
-      if (!isKnown) findings.push(located({ ...problem, fact }, segments));
+      if (!isKnown) findings.push(withLostRange({ ...problem, fact }, segments));
     }
   }
   assert(decision === "open" || findings.length > 0, "a log that cannot be opened has a finding");
-  return { decision, row: name, findings, ...figuresOf(scan, segments) };
+  return { decision, row: name, findings, ...summaryOf(scan, segments) };
 }
 
-function figuresOf(
+function summaryOf(
   scan: LogScan,
   segments: readonly InspectedSegment[],
 ): Omit<WalVerdict, "decision" | "row" | "findings"> {
@@ -153,16 +153,16 @@ function segmentNames(disk: Disk, directory: string): string[] {
   return disk.list(directory).filter((name) => parseSegmentName(name) !== undefined);
 }
 
-/** Adds the positions between the last entry before the damage and the first one after it. */
-function located(problem: LogProblem, segments: readonly InspectedSegment[]): Finding {
+/** Adds the range of lost positions, which lies between the readable entries around the damage. */
+function withLostRange(problem: LogProblem, segments: readonly InspectedSegment[]): Finding {
   const order = segments.findIndex(({ file }) => file === problem.file);
   if (order === -1) return problem;
   const segment = assertDefined(segments[order], "the damaged segment is shown");
   const before = segment.batches.filter(({ offset }) => offset < problem.offset).at(-1);
   const base = before?.lastLogIndex ?? segment.startLogIndex;
   const later = segments.slice(order + 1).flatMap(({ batches }) => batches);
-  const behind = [...segment.batches.filter(({ offset }) => offset > problem.offset), ...later];
-  const next = firstEntry(behind) ?? segments[order + 1]?.startLogIndex;
+  const following = [...segment.batches.filter(({ offset }) => offset > problem.offset), ...later];
+  const next = firstEntry(following) ?? segments[order + 1]?.startLogIndex;
   if (base === undefined) return problem;
   const last = next === undefined ? undefined : next - 1;
   if (last !== undefined && last <= base) return problem;
@@ -197,7 +197,7 @@ interface InspectedBatch {
   /** An installed snapshot, which replaces everything before it. */
   readonly snapshot: LogMarker | undefined;
   readonly floorLogIndex: number | undefined;
-  /** True if it follows the previous batch. */
+  /** True if its number and chain value continue those of the previous batch. */
   readonly isChained: boolean;
 }
 
@@ -205,7 +205,7 @@ export interface InspectedSegment {
   readonly file: string;
   readonly sequence: number;
   readonly bytes: number;
-  /** End of the bytes that are not zero. */
+  /** Offset after the last sector that is not all zero. */
   readonly writtenBytes: number;
   /** Undefined if it cannot be read. */
   readonly header: SegmentHeader | undefined;
@@ -216,10 +216,10 @@ export interface InspectedSegment {
 }
 
 function inspectSegment(disk: Disk, file: string): InspectedSegment {
-  const named = assertDefined(parseSegmentName(basename(file)), "only segments are read");
+  const parsedName = assertDefined(parseSegmentName(basename(file)), "only segments are read");
   const reader = new SegmentReader(disk, file);
   try {
-    return new SegmentInspector(reader, file, named.sequence).run();
+    return new SegmentInspector(reader, file, parsedName.sequence).run();
   } finally {
     reader.close();
   }
@@ -284,7 +284,7 @@ class SegmentInspector {
   #walk(header: SegmentHeader | undefined): void {
     assert(this.#batches.length === 0, "a segment is walked once");
     let next: BatchExpectation | undefined = header;
-    let wanted = header?.batchNo ?? 0;
+    let nextBatchNo = header?.batchNo ?? 0;
     for (let offset = sectorBytes; offset + sectorBytes <= this.#reader.sectorsEnd;) {
       const found = this.#batchAt(offset, next);
       if (found === undefined) {
@@ -294,13 +294,13 @@ class SegmentInspector {
       }
       const { batchNo, isChained, bytes } = found.described;
       if (!isChained && this.#problems.length === 0) {
-        this.#report("chainBroken", offset, `batch ${wanted}`, `batch ${batchNo}`);
+        this.#report("chainBroken", offset, `batch ${nextBatchNo}`, `batch ${batchNo}`);
       }
       this.#batches.push(found.described);
       offset += bytes;
       this.#writtenBytes = offset;
-      wanted = batchNo + 1;
-      next = { batchNo: wanted, prevChain: found.chain };
+      nextBatchNo = batchNo + 1;
+      next = { batchNo: nextBatchNo, prevChain: found.chain };
     }
   }
 
@@ -317,7 +317,7 @@ class SegmentInspector {
       if (reading.kind === "batch") {
         const bytes = reading.sectorCount * sectorBytes;
         const facts = { batchNo, offset, bytes, isChained: order === 0 };
-        return { described: described(reading.batch, facts), chain: reading.batch.chain };
+        return { described: describeBatch(reading.batch, facts), chain: reading.batch.chain };
       }
       if (reading.kind === "problem") {
         this.#report(reading.fact, offset, reading.expected, reading.actual);
@@ -329,10 +329,10 @@ class SegmentInspector {
   #skip(offset: number): number {
     assertAligned(offset);
     const reading = readSector(this.#reader.sector(offset), { sequence: this.#sequence, offset });
-    const behind = offset + sectorBytes;
-    assert(behind <= this.#reader.sectorsEnd, "the sector is in the file");
-    if (reading.kind === "zero") return this.#reader.skipZeroWindows(behind);
-    this.#writtenBytes = behind;
+    const nextOffset = offset + sectorBytes;
+    assert(nextOffset <= this.#reader.sectorsEnd, "the sector is in the file");
+    if (reading.kind === "zero") return this.#reader.skipZeroWindows(nextOffset);
+    this.#writtenBytes = nextOffset;
     if (reading.kind === "foreign") {
       this.#report("foreignTail", offset, "a valid sector", "other bytes");
     } else {
@@ -340,7 +340,7 @@ class SegmentInspector {
       const actual = `only sector ${ordinal + 1} of ${count} of batch ${batchNo}`;
       this.#report("tailWritten", offset, "a whole batch", actual);
     }
-    return behind;
+    return nextOffset;
   }
 
   #report(fact: LogProblem["fact"], offset: number, expected: string, actual: string): void {
@@ -363,7 +363,7 @@ interface BatchFacts {
   readonly isChained: boolean;
 }
 
-function described(batch: DecodedBatch, facts: BatchFacts): InspectedBatch {
+function describeBatch(batch: DecodedBatch, facts: BatchFacts): InspectedBatch {
   assert(facts.bytes > 0, "a batch has sectors");
   const records = recordsOf(batch);
   const runs = records.flatMap(({ entries }) => (entries === undefined ? [] : [entries]));
@@ -430,16 +430,16 @@ export interface SnapshotInspection {
   readonly bytes: number;
   /** Undefined if it cannot be read. */
   readonly header: SnapshotHeader | undefined;
-  /** Parts of the body with a valid checksum. */
+  /** Number of chunks with a valid checksum. */
   readonly chunkCount: number;
   readonly bodyBytes: number;
-  /** Number of lines in these parts. Each item of the state has one line. */
+  /** Number of lines in these chunks. Each item of the state has one line. */
   readonly itemCount: number;
   readonly isWhole: boolean;
   readonly findings: readonly Finding[];
 }
 
-/** `clusterUuid` is the expected cluster. Undefined = any. */
+/** With `clusterUuid`, a snapshot of another cluster is reported as a problem. */
 export async function inspectSnapshot(
   disk: Disk,
   file: string,
@@ -486,9 +486,9 @@ function findingOf(file: string, error: unknown): Finding {
   return { fact: "snapshotDamaged", file, offset, expected: "a whole snapshot", actual };
 }
 
-function clusterFindings(file: string, header: SnapshotHeader, wanted?: string): Finding[] {
-  if (wanted === undefined || header.clusterUuid === wanted) return [];
-  const [expected, actual] = [`one of cluster ${wanted}`, `one of cluster ${header.clusterUuid}`];
+function clusterFindings(file: string, header: SnapshotHeader, uuid?: string): Finding[] {
+  if (uuid === undefined || header.clusterUuid === uuid) return [];
+  const [expected, actual] = [`one of cluster ${uuid}`, `one of cluster ${header.clusterUuid}`];
   return [{ fact: "snapshotForeign", file, offset: 0, expected, actual }];
 }
 

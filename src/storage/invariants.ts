@@ -1,6 +1,6 @@
 /**
- * Conditions for values that this process creates. Data from a disk is checked by its readers,
- * which report damage instead.
+ * Assertions that the storage code shares, for values that this process creates. Data from a disk
+ * is never asserted: its readers report damage instead.
  */
 import { assert } from "../base/assert.js";
 import { sectorBytes } from "./limits.js";

@@ -1,12 +1,13 @@
 /**
- * The interface to a key-value store. A batch is written completely or not at all. Without `sync`,
- * a power cut can lose any batch since the last one with it, even if later ones survive. The store
- * may not notice damage, so its users must check the data.
+ * The key-value store that the state store and the process lock use. A batch is written completely
+ * or not at all. Without `sync`, a power cut can lose any batch since the last synced one, even if
+ * later batches survive. The store may not notice damage, so its users must check the data.
  */
 export type KeyValuePair = readonly [key: string, value: string];
 
 /**
- * Each key is in at most one of the two lists. They are iterated once, while the batch is written.
+ * Each key is in at most one of the two lists. The lists are iterated once, while the batch is
+ * written.
  */
 export interface KeyValueChanges {
   readonly puts: Iterable<KeyValuePair>;

@@ -1,4 +1,4 @@
-/** Implements the key-value store with LevelDB, a native library. */
+/** Implements the interface in key-value.ts with LevelDB, a native library. */
 import { setImmediate } from "node:timers/promises";
 import { ClassicLevel } from "classic-level";
 
@@ -21,15 +21,14 @@ export async function openLevel(path: string, mode: KeyValueMode): Promise<KeyVa
     createIfMissing: mode !== "existing",
     errorIfExists: mode === "create",
     writeBufferSize: stateWriteBufferBytes,
-    // Another thread of this process can also read the store. A store that is created is only a
-    // lock.
+    // Lets a worker thread read the state store. The process lock must not be shared like this.
     multithreading: mode === "existing",
   });
   try {
     await level.open().catch(async (error: unknown) => {
       if (mode !== "either" || codeOf(error) !== "LEVEL_CORRUPTION") throw error;
-      // After a power cut, the store of a lock can be damaged. It has no data, and its lock file
-      // stays.
+      // Only the process lock uses the mode "either". Its store has no data, so it is safe to
+      // repair after a power cut. The repair keeps the lock file.
       await ClassicLevel.repair(path);
       await level.open();
     });
@@ -67,7 +66,7 @@ async function* pages(
       if (page.length === 0) return;
       // The store reads the next page while the caller processes this one.
       next = iterator.nextv(pairsCountMax);
-      // The caller gets the error when it requests the next page. Otherwise it does not matter.
+      // Prevents an unhandled rejection. The caller gets the error if it requests the next page.
       next.catch(() => undefined);
       yield page;
     }
@@ -77,8 +76,8 @@ async function* pages(
 }
 
 /**
- * The library uses one code for all failures of a lock, so only the message of the system shows the
- * reason.
+ * True if the lock is already held. LevelDB uses one code for all failures of a lock, so only the
+ * system's message shows the reason.
  */
 export function isHeldElsewhere(error: unknown): boolean {
   if (codeOf(error) !== "LEVEL_LOCKED") return false;

@@ -2,8 +2,8 @@
 import { assert } from "../base/assert.js";
 
 /**
- * The unit in which a disk can lose data that is not synced. The size of each log batch is a
- * multiple.
+ * The unit in which a disk can lose data that is not synced. Each batch of the log fills whole
+ * sectors.
  */
 export const sectorBytes = 512;
 
@@ -25,18 +25,18 @@ export const walEntryBytesMax: number = 3 * 1024 * 1024;
 /** Part of the next segment that is filled with zeros and synced in one step, between batches. */
 export const walPrepareStepBytes: number = 512 * 1024;
 
-/** Each copy of a tail that was cut off contains one batch that was never acknowledged. */
+/** Number of `.torn` files to keep. Each contains an incomplete batch that recovery cut off. */
 export const tornCopiesKeptCount = 8;
 
 export const walReadWindowBytes: number = 1024 * 1024;
 
-/** Limits appends that are not durable. The driver stays far below. */
+/** Maximum number of appends that are not durable yet. The Raft driver stays far below it. */
 export const walQueuedAppendsCountMax = 65_536;
 
 /** A large append has several records. */
 export const walQueuedRecordsCountMax: number = 2 * walQueuedAppendsCountMax;
 
-/** Upper bounds of the buckets. Another bucket contains the rest. */
+/** Upper bounds of the histogram buckets for sync durations. A last bucket counts longer syncs. */
 export const walSyncBucketsMs: readonly number[] = [
   0.1, 0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000, 10_000,
 ];
@@ -49,7 +49,7 @@ export const snapshotMetaBytesMax: number = 1024 * 1024;
 /** A snapshot is synced after this many bytes, so that the last sync is short. */
 export const snapshotSyncEveryBytes: number = 8 * 1024 * 1024;
 
-/** Number of usable snapshots, and of others, that are kept. */
+/** Number of usable snapshots to keep. The same limit applies to unconfirmed ones. */
 export const snapshotsKeptCount = 2;
 
 export const smallFileBytesMax: number = 1024 * 1024;

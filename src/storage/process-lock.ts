@@ -1,7 +1,7 @@
 /**
  * The lock of a data directory, so that only one process uses it. Node.js has no file locks, so
  * this is the lock of an empty LevelDB store. The kernel releases it when the process ends. A
- * damaged store is recreated around its lock.
+ * damaged store is repaired without removing its lock file.
  */
 import { dirname } from "node:path";
 
@@ -13,8 +13,8 @@ export interface ProcessLock {
   release(): Promise<void>;
 }
 
-/** Words in the library's messages that mean a problem of the disk, not of the lock. */
-const diskStates = [
+/** Words in LevelDB's messages that mean a problem of the disk, not of the lock. */
+const diskProblems = [
   {
     words: /no space left|quota exceeded|ENOSPC/i,
     exit: exitCode.temporary,
@@ -69,7 +69,7 @@ function lockError(lockDirectory: string, error: unknown): FatalError {
     return new FatalError(exitCode.dataRefused, text, details, error);
   }
   const why = cause instanceof Error ? cause.message : String(error);
-  for (const { words, exit, remedy } of diskStates) {
+  for (const { words, exit, remedy } of diskProblems) {
     if (!words.test(why)) continue;
     const text = `the process lock ${lockDirectory} cannot be opened (${why}): ${remedy}`;
     return new FatalError(exit, text, details, error);

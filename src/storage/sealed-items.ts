@@ -1,6 +1,7 @@
 /**
- * The format of items in the key-value store. Each item has a checksum of its key and value.
- * Another record contains the applied position and the number of items.
+ * The format in which state-store.ts keeps the items of the cluster state. Each item is sealed: its
+ * value starts with a checksum of the key and the value. Another record contains the applied
+ * position and the number of items.
  */
 import { assert, assertDefined } from "../base/assert.js";
 import { checksum } from "./bytes.js";
@@ -35,6 +36,7 @@ export interface AppliedRecord {
   readonly count: number;
 }
 
+/** One read of all items in the store. */
 export interface ItemPass {
   /** Throws {@link failure} if the items cannot be read, or have changed. */
   pages(): AsyncIterable<readonly KeyValuePair[]>;
@@ -50,7 +52,7 @@ export interface ItemPass {
  * skipped, because the caller computes and compares the hash of all items.
  */
 export class ItemReading implements ItemPass {
-  readonly #content: KeyValueStore;
+  readonly #store: KeyValueStore;
   readonly #isHashed: boolean;
   #record: AppliedRecord | undefined;
   #count = 0;
@@ -58,7 +60,7 @@ export class ItemReading implements ItemPass {
   failure: unknown = undefined;
 
   constructor(content: KeyValueStore, { isHashed }: { readonly isHashed: boolean }) {
-    this.#content = content;
+    this.#store = content;
     this.#isHashed = isHashed;
   }
 
@@ -71,7 +73,7 @@ export class ItemReading implements ItemPass {
     assert(!this.#isComplete, "a reading is one pass");
     assert(this.#count === 0, "a reading begins with the first item");
     try {
-      for await (const page of this.#content.pages(stateLoadPageCount)) yield this.#opened(page);
+      for await (const page of this.#store.pages(stateLoadPageCount)) yield this.#decodePage(page);
       this.#end();
     } catch (error) {
       this.failure = error;
@@ -80,7 +82,7 @@ export class ItemReading implements ItemPass {
     return undefined;
   }
 
-  #opened(page: readonly KeyValuePair[]): readonly KeyValuePair[] {
+  #decodePage(page: readonly KeyValuePair[]): readonly KeyValuePair[] {
     assert(!this.#isComplete, "no page follows the last one");
     const items: KeyValuePair[] = [];
     for (const [key, stored] of page) {
@@ -115,18 +117,18 @@ export function sealedItem([key, value]: readonly [string, string]): KeyValuePai
 
 function sealed(key: string, value: string): string {
   assert(appliedKey !== key || value.startsWith("{"), "the applied record is an object");
-  return sumText(key, value) + value;
+  return checksumText(key, value) + value;
 }
 
 function unsealed(key: string, stored: string): string {
   const value = stored.slice(crcDigits);
-  if (stored.slice(0, crcDigits) !== sumText(key, value)) {
+  if (stored.slice(0, crcDigits) !== checksumText(key, value)) {
     throw new Doubt(`the checksum of ${key} is wrong`);
   }
   return value;
 }
 
-function sumText(key: string, value: string): string {
+function checksumText(key: string, value: string): string {
   const sum = checksum(value, checksum(key, 0));
   const text = sum.toString(16).padStart(crcDigits, "0");
   assert(text.length === crcDigits, "a checksum has a fixed length");

@@ -2,9 +2,10 @@
  * Replaces the identity of a member whose data cannot be trusted. All data of the old identity is
  * moved below `set-aside/`, and nothing is deleted.
  *
- * A plan is written first. Until it is durable, the directory belongs to the old identity, and from
- * then on to the new one. Each start completes an existing plan before it reads anything else, so
- * exactly one of the two identities exists after a crash.
+ * First, a plan with the new identity is written to the file `rebirth`. Until it is durable, the
+ * directory belongs to the old identity, and from then on to the new one. Each start completes an
+ * existing plan before it reads anything else, so exactly one of the two identities exists after a
+ * crash.
  */
 import { join } from "node:path";
 
@@ -32,13 +33,13 @@ import {
   writeSmallFile,
 } from "./small-file.js";
 
-/** Reason for a member that restarts a cluster from its data. */
+/** Reason for a new identity: the member restarts a cluster from its own data. */
 export const revivalReason = "revival";
 
-/** Reason for a member that restarts a cluster from a backup. */
+/** Reason for a new identity: the member restarts a cluster from a backup. */
 export const restoreReason = "restore";
 
-/** Reason for a member that started a cluster alone, which was still empty. */
+/** Reason for a new identity: the member leaves an empty cluster that it founded alone. */
 const foundedAloneReason = "founded-alone";
 
 export interface RebirthPlan {
@@ -49,7 +50,7 @@ export interface RebirthPlan {
   readonly identity: Identity;
 }
 
-interface Rebirth {
+interface StoredPlan {
   readonly name: string;
   readonly identity: Identity;
 }
@@ -71,11 +72,11 @@ export function replaceIdentity(disk: Disk, directory: string, plan: RebirthPlan
   assert(disk.stat(paths.rebirth) === undefined, "an earlier plan was carried out");
   const old = assertDefined(readIdentity(disk, directory), "only a formatted directory is reborn");
   assert(old.memberId !== plan.identity.memberId, "a new identity has another ID");
-  const place = plan.identity.replaces?.memberId;
-  const isOwn = place === old.memberId || place === old.replaces?.memberId;
-  const leavesNobody = plan.reason === foundedAloneReason;
+  const replacedId = plan.identity.replaces?.memberId;
+  const replacesOld = replacedId === old.memberId || replacedId === old.replaces?.memberId;
+  const wasAlone = plan.reason === foundedAloneReason;
   assert(
-    isOwn || leavesNobody,
+    replacesOld || wasAlone,
     "the new identity replaces the old one, unless that was alone in its cluster",
   );
   const name = chooseName(disk, paths, plan);
@@ -93,7 +94,7 @@ export function replaceIdentity(disk: Disk, directory: string, plan: RebirthPlan
  */
 export function finishRebirth(disk: Disk, directory: string): void {
   const paths = dataPaths(directory);
-  const rebirth = readRebirth(disk, paths);
+  const rebirth = readPlan(disk, paths);
   if (rebirth === undefined) return;
   const target = join(paths.setAside, rebirth.name);
   disk.makeDirectory(target);
@@ -118,7 +119,7 @@ function partsOf(paths: DataPaths): readonly string[] {
 }
 
 /**
- * If the target exists, it was moved before the crash. A file with the old name is then from the
+ * Skips a path that was already moved before a crash. If that path exists again, it belongs to the
  * new identity.
  */
 function moveInto(disk: Disk, path: string, target: string): void {
@@ -149,7 +150,7 @@ function chooseName(disk: Disk, paths: DataPaths, plan: RebirthPlan): string {
   return name;
 }
 
-function readRebirth(disk: Disk, paths: DataPaths): Rebirth | undefined {
+function readPlan(disk: Disk, paths: DataPaths): StoredPlan | undefined {
   const value = readSmallFile(disk, paths.rebirth, rebirthKind);
   if (value === undefined) return undefined;
   if (!isRecord(value) || !isIdentity(value["identity"])) {
@@ -182,7 +183,8 @@ const suspicionReasons = [
 type SuspicionReason = (typeof suspicionReasons)[number];
 
 /**
- * This mark is durable, so that the next start distrusts the data before it contacts other members.
+ * Content of the file `suspect`. It makes the next start distrust the data before the member
+ * contacts its peers.
  */
 export interface Suspicion {
   readonly reason: SuspicionReason;
@@ -195,7 +197,7 @@ const suspectKind: SmallFileKind = {
   remedy: "its being there says enough: this member's data is not trusted",
 };
 
-/** An existing mark stays, because the first reason counts. */
+/** Does not overwrite an existing file, so that the first reason is preserved. */
 export function writeSuspicion(disk: Disk, directory: string, suspicion: Suspicion): void {
   const path = dataPaths(directory).suspect;
   if (disk.stat(path) !== undefined) return;
@@ -203,7 +205,7 @@ export function writeSuspicion(disk: Disk, directory: string, suspicion: Suspici
   assert(readSuspicion(disk, directory)?.reason === suspicion.reason, "the mark was written");
 }
 
-/** A mark that cannot be read counts, too. */
+/** An unreadable file also counts as a suspicion. */
 export function readSuspicion(disk: Disk, directory: string): Suspicion | undefined {
   const path = dataPaths(directory).suspect;
   try {
@@ -261,6 +263,6 @@ export function planRevival(
   assert(newMemberId !== identity.memberId, "the restarted member has another ID");
   const { memberId, nodeId } = identity;
   const replaces = { memberId, reason: revivalReason, clusterUuid, addresses };
-  const reborn = { memberId: newMemberId, nodeId, createdMs: nowMs, replaces };
-  return replaceIdentity(disk, directory, { reason: revivalReason, nowMs, identity: reborn });
+  const newIdentity = { memberId: newMemberId, nodeId, createdMs: nowMs, replaces };
+  return replaceIdentity(disk, directory, { reason: revivalReason, nowMs, identity: newIdentity });
 }

@@ -1,7 +1,7 @@
 /**
- * Small files with a checksum, such as the identity. A file is written under a temporary name,
- * synced and renamed, so a crash leaves either the old or the new file. Damaged files are rejected,
- * never replaced.
+ * Reads and writes small JSON files with a checksum, such as the identity of a member. A file is
+ * written under a temporary name, synced and renamed, so a crash leaves either the old or the new
+ * file. Damaged files are rejected, never replaced.
  */
 import { dirname } from "node:path";
 import { assert } from "../base/assert.js";
@@ -12,7 +12,7 @@ import { assertSize } from "./invariants.js";
 import { smallFileBytesMax } from "./limits.js";
 
 export interface SmallFileKind {
-  /** Name for operators. It is stored in the file, and its checksum covers it. */
+  /** Name for operators. The file stores a checksum of it, so that kinds cannot be confused. */
   readonly name: string;
   /** The version to write, and the highest one that this release reads. */
   readonly version: number;
@@ -87,16 +87,16 @@ export async function replaceSmallFile(
  */
 export function readSmallFile(disk: Disk, path: string, kind: SmallFileKind): unknown {
   assert(kind.version > 0, "versions are counted from 1");
-  const facts = disk.stat(path);
-  if (facts === undefined) return undefined;
-  if (facts.bytes > smallFileBytesMax) {
-    throw damaged(path, kind, smallFileBytesMax, `it has ${facts.bytes} bytes`);
+  const stats = disk.stat(path);
+  if (stats === undefined) return undefined;
+  if (stats.bytes > smallFileBytesMax) {
+    throw damaged(path, kind, smallFileBytesMax, `it has ${stats.bytes} bytes`);
   }
-  const bytes = new Uint8Array(facts.bytes);
+  const bytes = new Uint8Array(stats.bytes);
   const file = disk.open(path, "read");
   try {
-    const got = disk.pread(file, bytes, 0);
-    if (got !== bytes.byteLength) throw damaged(path, kind, got, "it ends early");
+    const readCount = disk.pread(file, bytes, 0);
+    if (readCount !== bytes.byteLength) throw damaged(path, kind, readCount, "it ends early");
   } catch (error) {
     if (systemCode(error) !== "EIO") throw error;
     throw damaged(path, kind, 0, "the disk cannot read it");
@@ -142,7 +142,7 @@ function encode(kind: SmallFileKind, value: unknown): Uint8Array {
   view.setUint32(fields.version, kind.version, true);
   view.setUint32(fields.length, payload.byteLength, true);
   view.setUint32(fields.seed, checksum(kind.name, 0), true);
-  view.setUint32(fields.crc, sumOf(bytes), true);
+  view.setUint32(fields.crc, fileChecksum(bytes), true);
   return bytes;
 }
 
@@ -155,7 +155,7 @@ function decode(path: string, kind: SmallFileKind, bytes: Uint8Array): unknown {
   if (found !== magic) throw damaged(path, kind, 0, "it does not start as one of our files");
   const view = viewOf(bytes);
   const stored = view.getUint32(fields.crc, true);
-  const actual = sumOf(bytes);
+  const actual = fileChecksum(bytes);
   if (stored !== actual) {
     const problem = `the checksum is ${hex32(stored)} but the content gives ${hex32(actual)}`;
     throw damaged(path, kind, fields.crc, problem);
@@ -176,7 +176,7 @@ function decode(path: string, kind: SmallFileKind, bytes: Uint8Array): unknown {
   return JSON.parse(Buffer.from(bytes.subarray(headerBytes)).toString("utf8"));
 }
 
-function sumOf(bytes: Uint8Array): number {
+function fileChecksum(bytes: Uint8Array): number {
   assert(bytes.byteLength >= headerBytes, "a small file has a header");
   const head = checksum(bytes.subarray(0, fields.crc), 0);
   return checksum(bytes.subarray(headerBytes), head);

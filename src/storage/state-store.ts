@@ -1,11 +1,13 @@
 /**
- * The applied state on disk, in a key-value store. A batch contains the changed items and the
- * applied position.
+ * Keeps the applied state of a Raft member in a key-value store, so that a restart need not replay
+ * the log. A batch contains the changed items and the applied position.
  *
  * LevelDB may not notice damage, so each value has a checksum, the number of items is stored, and
  * the hash of the state is compared. If anything is wrong, the store is not used, and the member
- * rebuilds the state from a snapshot and the log. A new state replaces the old one in a separate
- * directory, which becomes current in one step.
+ * rebuilds the state from a snapshot and the log.
+ *
+ * A complete new state is written to a new directory (a generation), which the file `current` then
+ * names. The file `session` shows whether a reboot may have lost writes that were not synced.
  */
 import { dirname, join } from "node:path";
 import { assert, assertDefined } from "../base/assert.js";
@@ -105,7 +107,7 @@ function readSession({ disk, directory, bootId }: StatePlace): {
     return { logIndex: 0, doubt: "it is not known how the last run ended" };
   }
   const { logIndex } = session;
-  // Without IDs, two boots cannot be distinguished.
+  // Without a boot ID, two boots cannot be distinguished.
   const isSameBoot = bootId !== "" && session["bootId"] === bootId;
   const isTrusted = session["clean"] === true || isSameBoot;
   return {
@@ -127,13 +129,13 @@ export async function openStateStore(options: StateStoreOptions): Promise<StateS
 /** Calls must not overlap. Use {@link openStateStore} to create it. */
 export class StateStore {
   readonly #options: StateStoreOptions;
-  #content: KeyValueStore | undefined;
+  #store: KeyValueStore | undefined;
   #generation = 0;
   #itemCount = 0;
   #applied: AppliedState = nothingApplied;
   /** The reason not to use the contents, if any. */
-  #doubt: string | undefined = "the store was not loaded yet";
-  /** Applied position according to other files. Damage can revert the store to an older batch. */
+  #distrustReason: string | undefined = "the store was not loaded yet";
+  /** Applied position according to `session`. Damage can revert the store to an older batch. */
   #knownLogIndex = 0;
   #isBusy = false;
 
@@ -141,11 +143,10 @@ export class StateStore {
     this.#options = options;
   }
 
-  /** Only for {@link openStateStore}. */
   async open(): Promise<void> {
     const { disk, directory } = this.#options;
-    assert(this.#content === undefined, "a store is opened once");
-    assert(this.#doubt !== undefined, "a store is trusted only after it was loaded");
+    assert(this.#store === undefined, "a store is opened once");
+    assert(this.#distrustReason !== undefined, "a store is trusted only after it was loaded");
     const isNew = disk.stat(directory) === undefined || disk.list(directory).length === 0;
     if (isNew) {
       try {
@@ -163,7 +164,7 @@ export class StateStore {
     } catch (error) {
       throw storeFailure(directory, error);
     }
-    this.#doubt = doubt ?? (await this.#openCurrent());
+    this.#distrustReason = doubt ?? (await this.#openCurrent());
   }
 
   /**
@@ -175,11 +176,12 @@ export class StateStore {
   async load(gather: GatherItems): Promise<LoadedState> {
     assert(!this.#isBusy, "the state store is used by one caller at a time");
     return this.#exclusively(async () => {
-      if (this.#content === undefined) return this.#rebuild(this.#doubt ?? "the store is not open");
-      const reading = this.#beginReading(this.#content);
-      let gathered: string;
+      if (this.#store === undefined)
+        return this.#rebuild(this.#distrustReason ?? "the store is not open");
+      const reading = this.#beginReading(this.#store);
+      let itemsHash: string;
       try {
-        gathered = await gather(reading);
+        itemsHash = await gather(reading);
       } catch (error) {
         if (error !== reading.failure) throw error;
         return this.#rebuild(reasonOf(error));
@@ -191,7 +193,7 @@ export class StateStore {
       if (logIndex < this.#knownLogIndex) {
         return this.#rebuild(`position ${this.#knownLogIndex} was applied, ${logIndex} is there`);
       }
-      if (logIndex > 0 && gathered !== hash) {
+      if (logIndex > 0 && itemsHash !== hash) {
         return this.#rebuild("the state hash does not match the items");
       }
       await this.#trust();
@@ -206,13 +208,13 @@ export class StateStore {
    * @throws FatalError (temporary) if the disk has failed. The process must exit.
    */
   async write(change: StateChange, options: { readonly sync: boolean }): Promise<void> {
-    assert(this.#doubt === undefined, "only a loaded or replaced state is written to");
+    assert(this.#distrustReason === undefined, "only a loaded or replaced state is written to");
     assert(
       change.applied.logIndex >= this.#applied.logIndex,
       "the applied position never goes back",
     );
     await this.#exclusively(async () => {
-      const content = assertDefined(this.#content, "a trusted store is open");
+      const content = assertDefined(this.#store, "a trusted store is open");
       try {
         const count = this.#itemCount + (await countDelta(content, change));
         const puts = sealedChange(change, count);
@@ -221,7 +223,7 @@ export class StateStore {
         this.#itemCount = count;
         this.#applied = change.applied;
       } catch (error) {
-        this.#doubt = "a write failed";
+        this.#distrustReason = "a write failed";
         throw storeFailure(this.#options.directory, error);
       }
     });
@@ -238,7 +240,7 @@ export class StateStore {
       try {
         await this.#replaceBy(items, applied);
       } catch (error) {
-        this.#doubt = "replacing the state failed";
+        this.#distrustReason = "replacing the state failed";
         throw storeFailure(this.#options.directory, error);
       }
     });
@@ -251,10 +253,10 @@ export class StateStore {
    */
   async close(): Promise<void> {
     assert(!this.#isBusy, "a store in use is not closed");
-    const content = this.#content;
-    this.#content = undefined;
+    const content = this.#store;
+    this.#store = undefined;
     if (content === undefined) return;
-    const isTrusted = this.#doubt === undefined;
+    const isTrusted = this.#distrustReason === undefined;
     try {
       if (isTrusted) {
         const record = sealedApplied(this.#applied, this.#itemCount);
@@ -289,8 +291,8 @@ export class StateStore {
       }
       throw error;
     }
-    await this.#content?.close();
-    this.#content = content;
+    await this.#store?.close();
+    this.#store = content;
     this.#generation = generation;
     this.#itemCount = count;
     this.#applied = applied;
@@ -310,9 +312,10 @@ export class StateStore {
     }
   }
 
+  /** Reads the number of the current generation. Returns the reason not to trust it, if any. */
   #findCurrent(): string | undefined {
     const { disk, directory } = this.#options;
-    assert(this.#content === undefined, "a store is opened once");
+    assert(this.#store === undefined, "a store is opened once");
     assert(this.#generation === 0, "the generation is read once");
     try {
       const current = readSmallFile(disk, join(directory, "current"), currentKind);
@@ -320,7 +323,7 @@ export class StateStore {
         return "it is not known which generation is current";
       }
       this.#generation = current["generation"];
-      return this.#sessionDoubt();
+      return this.#checkSession();
     } catch (error) {
       return reasonOf(error);
     }
@@ -329,19 +332,19 @@ export class StateStore {
   /** Returns the reason why the generation cannot be used yet. */
   async #openCurrent(): Promise<string> {
     const { directory, openKeyValue } = this.#options;
-    assert(this.#content === undefined, "a store is opened once");
+    assert(this.#store === undefined, "a store is opened once");
     assert(this.#generation > 0, "the current generation is known");
     try {
-      this.#content = await openKeyValue(generationPath(directory, this.#generation), "existing");
+      this.#store = await openKeyValue(generationPath(directory, this.#generation), "existing");
       return "the store was not loaded yet";
     } catch (error) {
       return reasonOf(error);
     }
   }
 
-  #sessionDoubt(): string | undefined {
+  #checkSession(): string | undefined {
     assert(this.#generation > 0, "the current generation is known");
-    assert(this.#content === undefined, "the markers are judged before the store is opened");
+    assert(this.#store === undefined, "the markers are judged before the store is opened");
     const { logIndex, doubt } = readSession(this.#options);
     this.#knownLogIndex = logIndex;
     return doubt;
@@ -349,9 +352,9 @@ export class StateStore {
 
   /** Marks the contents as valid, until the machine restarts. */
   async #trust(): Promise<void> {
-    assert(this.#content !== undefined, "an open store is trusted");
+    assert(this.#store !== undefined, "an open store is trusted");
     await this.#writeSession({ clean: false });
-    this.#doubt = undefined;
+    this.#distrustReason = undefined;
   }
 
   async #writeSession({ clean }: { readonly clean: boolean }): Promise<void> {
@@ -365,7 +368,7 @@ export class StateStore {
   }
 
   #rebuild(reason: string): LoadedState {
-    this.#doubt = reason;
+    this.#distrustReason = reason;
     return { kind: "rebuild", reason };
   }
 
@@ -379,7 +382,7 @@ export class StateStore {
     return isLarge ? readLarge(path) : new ItemReading(content, { isHashed: false });
   }
 
-  /** Higher than all existing directories, whatever the marker contains. */
+  /** Higher than all existing directories, even if the file `current` is wrong. */
   #nextGeneration(): number {
     const { disk, directory } = this.#options;
     assert(this.#isBusy, "replacing excludes everything else");
@@ -414,7 +417,7 @@ export class StateStore {
   }
 }
 
-/** Closing and opening the new store moves its log to synced tables. */
+/** Writes all items and closes the store. Reopening it moves LevelDB's log to synced tables. */
 async function fillGeneration(
   content: KeyValueStore,
   items: ItemSource,
@@ -451,7 +454,7 @@ async function countDelta(content: KeyValueStore, { puts, deletes }: StateChange
 async function countPresent(content: KeyValueStore, keys: Iterable<string>): Promise<number> {
   let count = 0;
   let portion: string[] = [];
-  const ask = async (): Promise<void> => {
+  const countPortion = async (): Promise<void> => {
     const present = await content.hasMany(portion);
     assert(present.length === portion.length, "each question has its answer");
     count += present.filter((isPresent) => isPresent).length;
@@ -459,9 +462,9 @@ async function countPresent(content: KeyValueStore, keys: Iterable<string>): Pro
   };
   for (const key of keys) {
     portion.push(itemPrefix + key);
-    if (portion.length === stateOperationsPerTurnCount) await ask();
+    if (portion.length === stateOperationsPerTurnCount) await countPortion();
   }
-  if (portion.length > 0) await ask();
+  if (portion.length > 0) await countPortion();
   assert(portion.length === 0, "every key was asked for");
   return count;
 }

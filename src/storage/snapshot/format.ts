@@ -1,7 +1,8 @@
 /**
  * The format of a snapshot file: a header with the cluster, the position and the membership; chunks
  * of the body; and a footer with a SHA-256 of everything before it. Each part has a checksum, and
- * that of a chunk includes its number. The same file is sent to peers and used as a backup.
+ * the checksum of a chunk also covers the chunk's number. The same file is sent to peers and used
+ * as a backup.
  */
 import { createHash } from "node:crypto";
 
@@ -38,7 +39,7 @@ export interface SnapshotHeader {
 export interface SnapshotFooter {
   readonly chunkCount: number;
   readonly bodyBytes: number;
-  /** Of all bytes before the footer. */
+  /** Digest of all bytes before the footer. */
   readonly sha256: Uint8Array;
 }
 
@@ -172,13 +173,13 @@ function encodeFooter(footer: SnapshotFooter): Uint8Array {
 
 export function footerProblem(
   bytes: Uint8Array,
-  wanted: SnapshotFooter,
+  computed: SnapshotFooter,
 ): FormatProblem | undefined {
   assertSize(bytes, footerBytes + 1);
   if (bytes.byteLength !== footerBytes) {
     return { problem: "the file does not end with its footer", offset: 0 };
   }
-  const expected = encodeFooter(wanted);
+  const expected = encodeFooter(computed);
   const offset = bytes.findIndex((byte, n) => byte !== expected[n]);
   if (offset === -1) return undefined;
   const isSha = offset >= footerAt.sha && offset < footerAt.crc;
@@ -187,12 +188,12 @@ export function footerProblem(
 }
 
 function mismatch(
-  whose: string,
+  owner: string,
   sums: { readonly stored: number; readonly actual: number; readonly offset: number },
 ): FormatProblem {
   const { stored, actual, offset } = sums;
   assert(sums.stored !== sums.actual, "the checksums differ");
-  const problem = `${whose} checksum is ${hex32(stored)} but the content gives ${hex32(actual)}`;
+  const problem = `${owner} checksum is ${hex32(stored)} but the content gives ${hex32(actual)}`;
   return { problem, offset };
 }
 
@@ -205,14 +206,14 @@ export class SnapshotEncoder {
   begin(header: SnapshotHeader): Uint8Array {
     assert(!this.#isBegun, "a snapshot begins once");
     this.#isBegun = true;
-    return this.#hashed(encodeSnapshotHeader(header));
+    return this.#addToHash(encodeSnapshotHeader(header));
   }
 
   *body(bytes: Uint8Array): Generator<Uint8Array, undefined> {
     assert(this.#isBegun, "a snapshot begins with its header");
     for (let at = 0; at < bytes.byteLength; at += snapshotChunkBytesMax) {
       const part = bytes.subarray(at, at + snapshotChunkBytesMax);
-      const chunk = this.#hashed(encodeChunk(part, this.#chunkCount));
+      const chunk = this.#addToHash(encodeChunk(part, this.#chunkCount));
       this.#chunkCount += 1;
       this.#bodyBytes += part.byteLength;
       yield chunk;
@@ -223,13 +224,13 @@ export class SnapshotEncoder {
   end(): readonly Uint8Array[] {
     assert(this.#isBegun, "a snapshot begins with its header");
     assert(this.#bodyBytes >= this.#chunkCount, "no chunk is empty");
-    const last = this.#hashed(encodeEndOfChunks());
+    const last = this.#addToHash(encodeEndOfChunks());
     const sha256 = this.#hash.digest();
     const { chunkCount, bodyBytes } = { chunkCount: this.#chunkCount, bodyBytes: this.#bodyBytes };
     return [last, encodeFooter({ chunkCount, bodyBytes, sha256 })];
   }
 
-  #hashed(bytes: Uint8Array): Uint8Array {
+  #addToHash(bytes: Uint8Array): Uint8Array {
     assert(this.#isBegun, "a snapshot begins with its header");
     assert(bytes.byteLength > 0, "an append is not empty");
     this.#hash.update(bytes);

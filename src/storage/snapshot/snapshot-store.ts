@@ -1,7 +1,7 @@
 /**
- * The snapshots of one member. A snapshot gets its name when it is complete and synced. The two
- * newest usable ones are kept, because the log may start after them. The caller decides which ones
- * are usable, because this file does not know their contents.
+ * Manages the snapshot files of a Raft member. A file gets its final name when it is complete and
+ * synced. A snapshot is usable if this member created it or the caller has confirmed its contents.
+ * The two newest usable ones are kept, so that the member can fall back to the older one.
  */
 import { dirname, join } from "node:path";
 import { assert } from "../../base/assert.js";
@@ -64,7 +64,6 @@ export function snapshotId(position: { readonly term: number; readonly logIndex:
 
 export class SnapshotStore {
   readonly #options: SnapshotStoreOptions;
-  /** Snapshots that this member created, or has read completely. */
   readonly #usableIds = new Set<string>();
   #nextTemporary = 1;
 
@@ -127,8 +126,8 @@ export class SnapshotStore {
 
   /**
    * Starts a snapshot that a peer sends, in parts and in order. `finish` checks it, and rejects
-   * with `corrupt` if it does not match `id`. It replaces no older snapshot before {@link
-   * confirmUsable}.
+   * with `corrupt` if it does not match `id`. The snapshot counts as usable only after
+   * {@link confirmUsable}.
    */
   receive(id: string): SnapshotWriter {
     assert(id.length === idLength, "an id has a fixed length");
@@ -249,10 +248,7 @@ export class SnapshotStore {
     return { id, term: header.term, logIndex: header.logIndex, bytes: file.bytes };
   }
 
-  /**
-   * Deletes all usable snapshots except for the newest two. Of the others, the newest two also
-   * stay, so that their number is limited.
-   */
+  /** Deletes all usable snapshots except for the newest two. Keeps at most two unconfirmed ones. */
   async #deleteOld(): Promise<void> {
     const { disk, directory } = this.#options;
     const files = this.list();
@@ -372,7 +368,7 @@ class TemporaryFile {
     }
   }
 
-  /** A file from a peer can be empty. Its check will report that. */
+  /** Accepts an empty file from a peer, because the verification rejects it later. */
   async complete(): Promise<void> {
     assert(this.#isOpen, "a snapshot is completed once");
     try {

@@ -1,7 +1,7 @@
 /**
- * The log in production. Batches are encoded on the calling thread, and written and synced in the
- * background with one system call each. At startup, a separate thread reads the log, because that
- * can take long.
+ * The write-ahead log that a Raft member uses in production. Batches are encoded on the calling
+ * thread, and written and synced in the background with one system call each. At startup, a
+ * separate thread reads the log, because that can take long.
  */
 import { Worker } from "node:worker_threads";
 import { assert } from "../../base/assert.js";
@@ -23,8 +23,8 @@ export async function openWal(options: WalOptions): Promise<OpenedWal> {
   const reply = await openInThread(options);
   if (reply.kind === "failed") throw failureFrom(reply.failure);
   const { recovered, position } = reply;
-  const held = recovered.lastLogIndex - recovered.floorLogIndex;
-  assert(recovered.entries.length === held, "entries reach from floor to last");
+  const entryCount = recovered.lastLogIndex - recovered.floorLogIndex;
+  assert(recovered.entries.length === entryCount, "entries reach from floor to last");
   const writer = new WalWriter(options, position);
   const disk = createDisk().background;
   return { wal: backgroundWal(writer, { disk, monotonicMs: () => performance.now() }), recovered };
@@ -40,7 +40,7 @@ export function backgroundWal(
   return new LedgeredWal(
     monotonicMs,
     writer.segmentCount,
-    (ledger) => new BackgroundTransport(engine, ledger, disk),
+    (wal) => new BackgroundTransport(engine, wal, disk),
   );
 }
 
@@ -62,22 +62,22 @@ function openInThread(options: WalOptions): Promise<OpeningReply> {
   });
 }
 
-/** Runs at most one batch and one chore at a time. */
+/** Runs at most one batch and one chore (a maintenance step, see engine.ts) at a time. */
 class BackgroundTransport implements WalTransport {
   readonly #engine: WalEngine;
-  readonly #ledger: LedgeredWal;
+  readonly #wal: LedgeredWal;
   readonly #disk: BackgroundDisk;
   #isCommitting = false;
   #commits: Promise<void> = Promise.resolve();
   #isDoingChores = false;
   #chores: Promise<void> = Promise.resolve();
-  /** True while the log is closing, or while a new segment needs the result of the chores. */
+  /** True while the log is closing, or while a batch waits to start a new segment. */
   #mustChoresEnd = false;
 
-  constructor(engine: WalEngine, ledger: LedgeredWal, disk: BackgroundDisk) {
+  constructor(engine: WalEngine, wal: LedgeredWal, disk: BackgroundDisk) {
     assert(!engine.hasWork, "a log starts with an empty queue");
     this.#engine = engine;
-    this.#ledger = ledger;
+    this.#wal = wal;
     this.#disk = disk;
   }
 
@@ -95,20 +95,20 @@ class BackgroundTransport implements WalTransport {
     await this.#chores;
     assert(!this.#isCommitting, "the last batch is written before the log is closed");
     assert(!this.#isDoingChores, "no chore touches the files of a closed log");
-    if (!this.#ledger.hasFailed) await workInBackground(this.#disk, this.#engine.close());
+    if (!this.#wal.hasFailed) await workInBackground(this.#disk, this.#engine.close());
   }
 
   async #commitAll(): Promise<void> {
     assert(this.#isCommitting, "one loop writes the batches");
     try {
-      while (this.#engine.hasWork && !this.#ledger.hasFailed) {
+      while (this.#engine.hasWork && !this.#wal.hasFailed) {
         if (this.#engine.needsNewSegment) await this.#endChores();
         const report = await workInBackground(this.#disk, this.#engine.commitOnce());
-        this.#ledger.settle(report);
+        this.#wal.settle(report);
         this.#startChores();
       }
     } catch (error) {
-      this.#ledger.fail(error);
+      this.#wal.fail(error);
     }
     this.#isCommitting = false;
   }
@@ -131,11 +131,11 @@ class BackgroundTransport implements WalTransport {
   async #doChores(): Promise<void> {
     assert(this.#isDoingChores, "one loop does the chores");
     try {
-      while (!this.#mustChoresEnd && !this.#ledger.hasFailed) {
+      while (!this.#mustChoresEnd && !this.#wal.hasFailed) {
         if (!(await workInBackground(this.#disk, this.#engine.choreStep()))) break;
       }
     } catch (error) {
-      this.#ledger.fail(error);
+      this.#wal.fail(error);
     }
     this.#isDoingChores = false;
   }

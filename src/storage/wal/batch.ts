@@ -1,7 +1,7 @@
 /**
- * Batches: the unit of writing and syncing. A batch has a header, records and a chain value. The
- * chain value is a checksum that starts from the one of the previous batch, so that a batch is
- * valid only in its original place.
+ * Encodes and reads batches, the unit in which the write-ahead log is written and synced. A batch
+ * has a header, records and a chain value. The chain value is a checksum that starts from the one
+ * of the previous batch, so that a batch is valid only in its original place.
  */
 import { assert } from "../../base/assert.js";
 import { checksum, getUint64, hex32, putUint64, viewOf } from "../bytes.js";
@@ -121,7 +121,7 @@ function broken(expected: string, actual: string): BatchProblem {
   return { kind: "broken", expected, actual };
 }
 
-interface BatchPlace extends BatchExpectation {
+interface BatchLocation extends BatchExpectation {
   readonly sequence: number;
   readonly offset: number;
 }
@@ -138,8 +138,8 @@ type BatchReading =
   | { readonly kind: "batch"; readonly batch: DecodedBatch; readonly sectorCount: number };
 
 /** All sectors of the batch must be valid, and it must follow the previous batch. */
-export function readBatch(reader: SegmentReader, place: BatchPlace): BatchReading {
-  const { sequence, offset, batchNo, prevChain } = place;
+export function readBatch(reader: SegmentReader, location: BatchLocation): BatchReading {
+  const { sequence, offset, batchNo, prevChain } = location;
   assertAligned(offset);
   assert(batchNo > 0, "batches are numbered from 1");
   const first = tagAt(reader, sequence, offset);
@@ -168,7 +168,7 @@ export function readBatch(reader: SegmentReader, place: BatchPlace): BatchReadin
  */
 export function announcedBatch(
   reader: SegmentReader,
-  { sequence, offset }: Pick<BatchPlace, "sequence" | "offset">,
+  { sequence, offset }: Pick<BatchLocation, "sequence" | "offset">,
 ): BatchExpectation | undefined {
   assertAligned(offset);
   assert(offset > 0, "the header has its own sector");

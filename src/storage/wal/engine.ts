@@ -1,7 +1,7 @@
 /**
- * Group commit: all appends that arrive during a sync become the next batch. Between batches,
- * maintenance steps (chores) delete old segments and prepare the next one. The caller decides when
- * this work runs.
+ * Group commit for the write-ahead log: all appends that arrive during a sync become the next
+ * batch. Between batches, maintenance steps (chores) delete old segments and prepare the next one.
+ * The transports in wal.ts and background-wal.ts decide when this work runs.
  */
 import { assert } from "../../base/assert.js";
 import { assertWalState } from "../invariants.js";
@@ -146,7 +146,7 @@ interface FailureReport {
   readonly details: ErrorDetails;
 }
 
-/** The only message from the thread. */
+/** The only message from the thread that opens the log (worker.ts). */
 export type OpeningReply =
   | {
       readonly kind: "opened";

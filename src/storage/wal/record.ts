@@ -1,11 +1,12 @@
 /**
- * Records and sectors. A record contains one append, or a part of a large one, with a checksum. A
- * crash can cut a large append after any of its records, so each one has a commit position.
+ * Encodes the records inside a batch of the write-ahead log, and the sectors that store a batch. A
+ * record contains one append, or a part of a large one, with a checksum. A crash can cut a large
+ * append after any of its records, so each one has a commit position.
  *
- * A sector is the smallest unit that a disk keeps or loses. Each sector of 512 bytes has a tag with
- * a checksum, the batch, and its place in the batch, before 496 bytes of content. After a power
- * cut, a sector that was never written (zero) can be distinguished from a damaged one. The checksum
- * includes the segment and the offset, so a sector is valid only in its original place.
+ * A sector is the smallest unit that a disk keeps or loses. Each sector has a 16-byte tag (a
+ * checksum, the batch number and the sector's index in the batch) and 496 bytes of content. After a
+ * power cut, a sector that was never written (zero) can be distinguished from a damaged one. The
+ * checksum includes the segment and the offset, so a sector is valid only in its original place.
  */
 import { assert } from "../../base/assert.js";
 import type { Entry, EntryKind, HardState } from "../../raft/types.js";
@@ -38,9 +39,9 @@ const entryAt = { term: 0, byteLength: 8, kind: 12 } as const;
 const entryHeaderBytes = 16;
 const entryKinds: readonly EntryKind[] = ["normal", "membership"];
 
-/** The entries use the memory of the input. */
+/** The decoded header of a record. */
 export interface WalRecord {
-  /** 0 if the caller does not wait for it. */
+  /** Number of the append that this record completes, or 0. */
   readonly seq: number;
   readonly vote: { readonly term: number; readonly vote: number } | undefined;
   readonly commit: number | undefined;
@@ -228,7 +229,7 @@ export function decodeRecordHeader(bytes: Uint8Array): WalRecord | RecordProblem
   return hasImpossibleNumber(record) ? impossibleRecord : record;
 }
 
-/** The entries must fill the record exactly. */
+/** The returned entries share the memory of `bytes`. */
 export function decodeEntries(bytes: Uint8Array, record: WalRecord): Entry[] | RecordProblem {
   assert(record.byteLength === bytes.byteLength, "the record is the one whose header was read");
   const view = viewOf(bytes);
@@ -260,8 +261,8 @@ const brokenEntries: RecordProblem = {
 };
 
 /**
- * Writer and recovery share this function, so that the header of a segment matches the result of a
- * replay. Returns a text if the record cannot follow `state`.
+ * Returns the state after `record`, or the reason why the record cannot follow `state`. Writer and
+ * recovery share this function, so that the header of a segment matches the result of a replay.
  */
 export function advancedState(state: WalState, record: WalRecord): WalState | string {
   assertWalState(state);

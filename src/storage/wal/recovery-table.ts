@@ -1,6 +1,6 @@
 /**
- * The recovery table: the decision for each combination of facts about a log. Each combination
- * matches exactly one row. A test checks all of them.
+ * The table that decides at startup whether a write-ahead log is used, repaired or rejected. Each
+ * combination of the facts from scan.ts matches exactly one row.
  */
 import { assert, assertDefined } from "../../base/assert.js";
 
@@ -14,17 +14,15 @@ export interface RecoveryFacts {
   readonly headerDamaged: boolean;
   /** A segment is missing, or two have the same number. */
   readonly sequenceBroken: boolean;
-  /** There is damage in a segment that is not the last one. All of it was synced. */
+  /** There is damage in a segment that is not the last one. A power cut cannot explain it. */
   readonly sealedDamaged: boolean;
-  /** Valid bytes cannot follow the bytes before them. */
+  /** A batch or segment is intact, but does not continue the previous one. */
   readonly chainBroken: boolean;
-  /** The commit position or a witness is after the last position. */
+  /** The log ends before its commit position, or before a position that another file records. */
   readonly claimBeyondLast: boolean;
   /** After the last valid batch, there are bytes that are not zero. */
   readonly tailWritten: boolean;
-  /**
-   * In this tail, there is a sector of a later batch than the next one, or in an impossible place.
-   */
+  /** This tail has a valid sector that the next batch cannot have written there. */
   readonly laterWritten: boolean;
   /** In this tail, there is a sector that is neither zero nor valid, or cannot be read. */
   readonly foreignTail: boolean;
@@ -35,12 +33,12 @@ export type RecoveryFact = keyof RecoveryFacts;
 /**
  * `open`: use the log. `torn`: the last batch was never synced and is incomplete; copy it and cut
  * it off. `suspect`: the end is missing or damaged, and a synced batch may be lost. `refuse`:
- * another part is damaged, or the log belongs to another member. With the last two, no byte is
- * changed.
+ * another part is damaged, or the log belongs to another member. `suspect` and `refuse` change no
+ * file.
  */
 export type RecoveryDecision = "open" | "torn" | "suspect" | "refuse";
 
-/** The named facts must match. The others can have any value. */
+/** A row applies if the facts in `when` match, whatever the other facts are. */
 export interface RecoveryRow {
   readonly name: string;
   readonly when: Partial<RecoveryFacts>;
@@ -100,8 +98,8 @@ export const recoveryTable: readonly RecoveryRow[] = [
 export function rowMatches(row: RecoveryRow, facts: RecoveryFacts): boolean {
   assert(Object.keys(facts).length === recoveryFacts.length, "all facts are established");
   return recoveryFacts.every((fact) => {
-    const wanted = row.when[fact];
-    return wanted === undefined || wanted === facts[fact];
+    const required = row.when[fact];
+    return required === undefined || required === facts[fact];
   });
 }
 

@@ -1,9 +1,9 @@
 /**
- * Opens a log. It is read first, the recovery table makes the decision, and only then files are
- * changed. A rejected log is never changed.
+ * Opens the write-ahead log at startup. Files are changed only after the whole log was scanned and
+ * the recovery table has accepted it. A rejected log is never changed.
  *
- * The last segment is always copied to a new, synced file. After a failed sync, the page cache can
- * contain bytes that are not on the disk.
+ * The last segment is always copied to a new, synced file, because after a failed sync, the page
+ * cache can contain bytes that are not on the disk.
  */
 import { basename, dirname, join } from "node:path";
 import { assert, assertDefined } from "../../base/assert.js";
@@ -43,7 +43,7 @@ export interface OpenLogOptions extends WriterOptions {
   readonly snapshot: LogMarker | undefined;
 }
 
-/** None of the files of the log is open. */
+/** Plain data without open files, so that it can be sent to another thread. */
 export interface OpenedLog {
   readonly position: WriterPosition;
   readonly recovered: RecoveredLog;
@@ -52,7 +52,8 @@ export interface OpenedLog {
 const copyName = "copy.tmp";
 
 /**
- * Opens the log, or creates it if there is none. The witnesses show whether there must be one.
+ * Opens the log, or creates it if there is none. A missing log is an error if another file records
+ * a position in it.
  *
  * @throws FatalError (data refused) if it is damaged or incomplete, or belongs to another member;
  * (temporary) if the disk has failed.
@@ -72,7 +73,7 @@ function readAndOpen(options: OpenLogOptions): OpenedLog {
   const exists = disk.stat(directory) !== undefined;
   const names = exists ? disk.list(directory) : [];
   if (!names.some((name) => parseSegmentName(name) !== undefined)) {
-    refuseVanishedLog(options);
+    refuseMissingLog(options);
     return createLog(options);
   }
   const scan = scanLog(options);
@@ -81,10 +82,10 @@ function readAndOpen(options: OpenLogOptions): OpenedLog {
     throw refusal(options, scan, row);
   }
   removeLeftovers(disk, directory);
-  return adoptSnapshot(takeOver(options, scan, row), options);
+  return adoptSnapshot(resumeLog(options, scan, row), options);
 }
 
-function refuseVanishedLog(options: OpenLogOptions): void {
+function refuseMissingLog(options: OpenLogOptions): void {
   const { snapshot } = options;
   const claims = snapshot === undefined ? [] : [{ ...snapshot, source: "a snapshot" }];
   const witness = [...options.witnesses, ...claims].find(({ logIndex }) => logIndex > 0);
@@ -131,18 +132,18 @@ function createLog(options: OpenLogOptions): OpenedLog {
   return { position, recovered };
 }
 
-function takeOver(options: OpenLogOptions, scan: LogScan, row: RecoveryRow): OpenedLog {
+function resumeLog(options: OpenLogOptions, scan: LogScan, row: RecoveryRow): OpenedLog {
   const { disk, directory } = options;
   assert(row.decision === "open" || row.decision === "torn", "a refused log is not touched");
   assertWalState(scan.state);
   const last = assertDefined(scan.segments.at(-1), "a usable log has segments");
   let finding: WalFinding = { kind: "clean" };
   if (row.decision === "torn") {
-    const copy = keepTornTail(disk, directory, last);
+    const copy = saveTornTail(disk, directory, last);
     const bytes = last.writtenEnd - last.end;
     finding = { kind: "torn", file: join(directory, last.name), offset: last.end, bytes, copy };
   }
-  const segment = renewSegment(disk, directory, last);
+  const segment = rewriteSegment(disk, directory, last);
   const sealed = scan.segments.slice(0, -1).map(({ name, highestLogIndex }) => {
     return { name, highestLogIndex };
   });
@@ -163,8 +164,8 @@ function adoptSnapshot(opened: OpenedLog, options: OpenLogOptions): OpenedLog {
   const { recovered } = opened;
   const { disk, snapshot } = options;
   if (snapshot === undefined || snapshot.logIndex <= recovered.floorLogIndex) return opened;
-  const held = recovered.entries[snapshot.logIndex - recovered.floorLogIndex - 1];
-  if (held?.term === snapshot.term) return opened;
+  const entry = recovered.entries[snapshot.logIndex - recovered.floorLogIndex - 1];
+  if (entry?.term === snapshot.term) return opened;
   const writer = new WalWriter(options, opened.position);
   workNow(disk, writer.append([encodeReset(snapshot)]));
   const { position } = writer;
@@ -181,7 +182,7 @@ function removeLeftovers(disk: Disk, directory: string): void {
   }
 }
 
-function keepTornTail(disk: Disk, directory: string, last: ScannedSegment): string {
+function saveTornTail(disk: Disk, directory: string, last: ScannedSegment): string {
   assertAligned(last.end);
   assertAligned(last.writtenEnd);
   assert(last.end < last.writtenEnd, "the part to copy is not empty");
@@ -239,7 +240,7 @@ function tornName(last: ScannedSegment, attempt: number): string {
   return `${last.name}-${last.end}-${attempt}.torn`;
 }
 
-function renewSegment(disk: Disk, directory: string, last: ScannedSegment): NamedSegment {
+function rewriteSegment(disk: Disk, directory: string, last: ScannedSegment): NamedSegment {
   assertSegmentHeader(last.header);
   assertAligned(last.end);
   assert(last.end <= last.header.byteLength, "the valid part is inside the segment");
@@ -304,7 +305,7 @@ function refusal(options: OpenLogOptions, scan: LogScan, row: RecoveryRow): Fata
     `expected ${problem.expected}, found ${problem.actual};`,
     `log positions up to ${last} (term ${scan.lastTerm}) read well, later ones cannot be trusted;`,
     "nothing was changed:",
-    waysOut(options.directory, problem),
+    remedyOf(options.directory, problem),
   ].join(" ");
   return new FatalError(exitCode.dataRefused, text, {
     file: problem.file,
@@ -327,7 +328,7 @@ const reasons: Readonly<Record<LogProblem["fact"], string>> = {
   foreignTail: "damage where the last batch may have been",
 };
 
-function waysOut(directory: string, problem: LogProblem): string {
+function remedyOf(directory: string, problem: LogProblem): string {
   if (problem.fact === "newerFormat") return "start the newer program that wrote it";
   const inspect = `check it offline with "quidditch-admin wal inspect ${directory}"`;
   if (problem.fact === "otherOwner")

@@ -1,6 +1,6 @@
 /**
- * Rebuilds the state and the entries of a log from its batches, in order. Each record must follow
- * the previous one.
+ * Rebuilds the state and the entries of a log from its batches, for scan.ts and salvage.ts. It
+ * checks that each record can follow the previous one.
  */
 import { assert } from "../../base/assert.js";
 import type { Entry } from "../../raft/types.js";
@@ -39,8 +39,8 @@ export class Replay {
       marker.logIndex <= lastLogIndex,
       "an installed snapshot is not after the end of the log",
     );
-    const held = this.#entries.at(-1);
-    if (held !== undefined) return held.term;
+    const lastEntry = this.#entries.at(-1);
+    if (lastEntry !== undefined) return lastEntry.term;
     return marker.logIndex === lastLogIndex ? marker.term : 0;
   }
 
@@ -49,7 +49,7 @@ export class Replay {
     return this.#entries;
   }
 
-  /** Returns undefined if some of these entries are missing. */
+  /** Returns undefined if an entry after the floor is missing. */
   entriesAboveFloor(): Entry[] | undefined {
     const { floorLogIndex, lastLogIndex } = this.#state;
     assert(
@@ -57,9 +57,12 @@ export class Replay {
       "entries reach to the last position",
     );
     if (this.#firstLogIndex > floorLogIndex + 1) return undefined;
-    const kept = this.#entries.slice(floorLogIndex + 1 - this.#firstLogIndex);
-    assert(kept.length === lastLogIndex - floorLogIndex, "entries reach from floor to last");
-    return kept;
+    const entriesAbove = this.#entries.slice(floorLogIndex + 1 - this.#firstLogIndex);
+    assert(
+      entriesAbove.length === lastLogIndex - floorLogIndex,
+      "entries reach from floor to last",
+    );
+    return entriesAbove;
   }
 
   apply(batch: DecodedBatch): RecordProblem | undefined {
@@ -94,8 +97,8 @@ export class Replay {
     this.#replaceFrom(record.firstLogIndex, entries);
     this.#state = next;
     assertWalState(next);
-    const behind = this.#firstLogIndex + this.#entries.length;
-    assert(behind === next.lastLogIndex + 1, "entries reach to the last position");
+    const nextLogIndex = this.#firstLogIndex + this.#entries.length;
+    assert(nextLogIndex === next.lastLogIndex + 1, "entries reach to the last position");
     return undefined;
   }
 

@@ -1,8 +1,9 @@
 /**
  * Reads all valid parts of a damaged log, for a cluster that is restarted from it. Normal recovery
  * stops at the first damage, because a member must not forget its votes and acknowledgements.
- * Salvage instead saves as many acknowledged entries as it can. Parts are combined only if the
- * rules of Raft prove that one follows the other. No file is changed.
+ * Salvage instead saves as many acknowledged entries as it can. Stretches (runs of undamaged
+ * batches) are combined only if the rules of Raft prove that one follows the other. No file is
+ * changed.
  */
 import { join } from "node:path";
 import { assert } from "../../base/assert.js";
@@ -27,9 +28,9 @@ export interface SalvageOptions {
 }
 
 export interface Salvage {
-  /** Consecutive, starting after the position of the state. */
+  /** Consecutive entries after the base position. */
   readonly entries: readonly Entry[];
-  /** Position of the state after these entries. */
+  /** Position of the last entry, or the base position if there are none. */
   readonly last: LogMarker;
   readonly termMax: number;
   /** Last position of valid entries that are omitted, because their predecessor is unknown. */
@@ -52,8 +53,8 @@ export function salvageLog(options: SalvageOptions, base: LogMarker): Salvage {
 }
 
 /**
- * Entries after a committed position. Stretches (see {@link StretchReader}) are added in the order
- * in which they were written, because later entries replace earlier ones at the same position.
+ * Entries after a committed position. Stretches are added in the order in which they were written,
+ * because later entries replace earlier ones at the same position.
  */
 class History {
   readonly #base: LogMarker;
@@ -102,13 +103,13 @@ class History {
 
   /**
    * By the Log Matching property of Raft, equal terms at one position or at two consecutive ones
-   * prove that the stretch continues this history. Otherwise, both parts must know the position
-   * before the stretch as committed.
+   * prove that the stretch continues this history. Otherwise, the position before the stretch must
+   * be committed according to both.
    */
   #isContinuedBy(held: readonly Entry[], first: Entry, committed: number): boolean {
     const shared = Math.max(first.logIndex, this.#base.logIndex);
-    const own = this.#termAt(shared);
-    if (own !== undefined && held[shared - first.logIndex]?.term === own) return true;
+    const ownTerm = this.#termAt(shared);
+    if (ownTerm !== undefined && held[shared - first.logIndex]?.term === ownTerm) return true;
     const before = first.logIndex - 1;
     const term = this.#termAt(before);
     if (term === undefined || first.term < term) return false;
@@ -131,7 +132,6 @@ class History {
   }
 }
 
-/** Reads stretches: consecutive batches without damage between them. */
 class StretchReader {
   readonly #options: SalvageOptions;
   readonly #stretches: Replay[] = [];
@@ -169,11 +169,11 @@ class StretchReader {
     if (!("kind" in header)) {
       if (!this.#isOwn(header)) return;
       this.#begin(header);
-    } else if (header.kind === "newerVersion") throw this.#newer();
+    } else if (header.kind === "newerVersion") throw this.#newerFormatError();
     for (let offset = sectorBytes; offset < reader.sectorsEnd;) {
       const count = this.#takeBatch(reader, { sequence, offset });
-      const behind = offset + Math.max(1, count) * sectorBytes;
-      offset = count > 0 ? behind : reader.skipZeroWindows(behind);
+      const nextOffset = offset + Math.max(1, count) * sectorBytes;
+      offset = count > 0 ? nextOffset : reader.skipZeroWindows(nextOffset);
     }
   }
 
@@ -201,7 +201,8 @@ class StretchReader {
     for (const [order, expected] of candidates.entries()) {
       if (expected === undefined) continue;
       const reading = readBatch(reader, { ...place, ...expected });
-      if (reading.kind === "problem" && reading.fact === "newerFormat") throw this.#newer();
+      if (reading.kind === "problem" && reading.fact === "newerFormat")
+        throw this.#newerFormatError();
       if (reading.kind !== "batch") continue;
       const { batch, sectorCount } = reading;
       if (!this.#apply(batch, order === 0 ? this.#stretches.at(-1) : undefined)) continue;
@@ -217,13 +218,14 @@ class StretchReader {
    */
   #apply(batch: DecodedBatch, stretch: Replay | undefined): boolean {
     const { lastLogIndex } = batch;
-    // The previous end of the log is known only if the batch appends nothing.
-    const begun = [unknownEnd, lastLogIndex].map(
+    // A new stretch must guess where the log ended before this batch: anywhere, or at the batch's
+    // own last position if it appends nothing.
+    const newStretches = [unknownEnd, lastLogIndex].map(
       (end) => new Replay({ ...emptyWalState, lastLogIndex: end }),
     );
-    for (const replay of stretch === undefined ? begun : [stretch]) {
+    for (const replay of stretch === undefined ? newStretches : [stretch]) {
       const problem = replay.apply(batch);
-      if (problem?.kind === "unknownKind") throw this.#newer();
+      if (problem?.kind === "unknownKind") throw this.#newerFormatError();
       if (problem !== undefined) continue;
       if (stretch === undefined) this.#stretches.push(replay);
       return true;
@@ -231,7 +233,7 @@ class StretchReader {
     return false;
   }
 
-  #newer(): FatalError {
+  #newerFormatError(): FatalError {
     const { directory } = this.#options;
     const text = `a newer program wrote to the log in ${directory}: use that one; nothing was changed`;
     return new FatalError(exitCode.dataRefused, text, { directory });

@@ -1,7 +1,7 @@
 /**
- * Reads a whole log without changing it. The result contains the facts for the recovery table, the
- * first problem of each kind, and the entries. The scan stops at a problem that later bytes cannot
- * explain.
+ * Reads a whole write-ahead log without changing it, for recovery and inspection. The result
+ * contains the facts for the recovery table, the first problem of each kind, and the entries. The
+ * scan stops after the first segment with a problem.
  */
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
@@ -44,7 +44,7 @@ export interface ScannedSegment {
   readonly header: SegmentHeader;
   /** End of the valid batches. */
   readonly end: number;
-  /** End of the bytes that are not zero. */
+  /** Offset after the last sector that is not all zero. */
   readonly writtenEnd: number;
   /** Highest last position after any of its batches. */
   readonly highestLogIndex: number;
@@ -108,9 +108,9 @@ class LogScanner {
     for (const [order, name] of names.entries()) {
       this.#file = join(this.#options.directory, name);
       this.#checkSequence(sequences, order);
-      if (!this.#isHopeless()) this.#scanSegment(name, order === names.length - 1);
+      if (!this.#hasProblem()) this.#scanSegment(name, order === names.length - 1);
     }
-    return this.#conclude();
+    return this.#result();
   }
 
   /** Segments before a missing one are read. If two have the same number, neither is read. */
@@ -131,11 +131,11 @@ class LogScanner {
     return disk.list(directory).filter((name) => parseSegmentName(name) !== undefined);
   }
 
-  #isHopeless(): boolean {
+  #hasProblem(): boolean {
     return this.#problems.length > 0;
   }
 
-  #conclude(): LogScan {
+  #result(): LogScan {
     assert(this.#batchNo > 0, "batches are numbered from 1");
     const state = this.#replay?.state ?? emptyWalState;
     const entries = this.#replay === undefined ? [] : this.#replay.entriesAboveFloor();
@@ -174,14 +174,14 @@ class LogScanner {
   }
 
   #scanSegment(name: string, isLast: boolean): void {
-    assert(!this.#isHopeless(), "a scan stops at the first problem");
+    assert(!this.#hasProblem(), "a scan stops at the first problem");
     const reader = new SegmentReader(this.#options.disk, this.#file);
     try {
       const header = this.#readHeader(reader, name);
       if (header === undefined) return;
       const replay = (this.#replay ??= this.#begin(header));
       if (this.#segments.length > 0) this.#checkSuccession(header, replay.state);
-      if (this.#isHopeless()) return;
+      if (this.#hasProblem()) return;
       this.#scanBatches(reader, { name, header, isLast });
     } finally {
       reader.close();
@@ -197,13 +197,13 @@ class LogScanner {
   }
 
   #readHeader(reader: SegmentReader, name: string): SegmentHeader | undefined {
-    const named = assertDefined(parseSegmentName(name), "only segments are read");
+    const parsedName = assertDefined(parseSegmentName(name), "only segments are read");
     if (reader.sectorsEnd < sectorBytes) {
       const actual = `${reader.byteLength} bytes`;
       this.#report("headerDamaged", reader.byteLength, "a whole segment", actual);
       return undefined;
     }
-    const header = decodeHeader(reader.sectors(0, 1), named.sequence);
+    const header = decodeHeader(reader.sectors(0, 1), parsedName.sequence);
     if ("kind" in header) {
       if (header.kind === "damaged") {
         this.#report("headerDamaged", header.offset, header.expected, header.actual);
@@ -217,12 +217,12 @@ class LogScanner {
       const actual = `${reader.byteLength} bytes`;
       this.#report("headerDamaged", reader.byteLength, `${header.byteLength} bytes`, actual);
     }
-    if (named.firstLogIndex !== header.state.lastLogIndex + 1) {
+    if (parsedName.firstLogIndex !== header.state.lastLogIndex + 1) {
       const expected = `first position ${header.state.lastLogIndex + 1} in its name`;
-      this.#report("headerDamaged", 0, expected, String(named.firstLogIndex));
+      this.#report("headerDamaged", 0, expected, String(parsedName.firstLogIndex));
     }
     this.#checkOwner(header);
-    return this.#isHopeless() ? undefined : header;
+    return this.#hasProblem() ? undefined : header;
   }
 
   #checkOwner(header: SegmentHeader): void {
@@ -258,7 +258,7 @@ class LogScanner {
       segment.header.byteLength === reader.byteLength,
       "the file is as long as its header says",
     );
-    assert(!this.#isHopeless(), "a scan stops at the first problem");
+    assert(!this.#hasProblem(), "a scan stops at the first problem");
     let end = sectorBytes;
     let highestLogIndex = segment.header.state.lastLogIndex;
     for (;;) {
@@ -268,7 +268,7 @@ class LogScanner {
       highestLogIndex = Math.max(highestLogIndex, this.#replayed().lastLogIndex);
     }
     let writtenEnd = end;
-    if (!this.#isHopeless()) {
+    if (!this.#hasProblem()) {
       const { sequence } = segment.header;
       const tail = scanTail(reader, { sequence, offset: end, batchNo: this.#batchNo });
       writtenEnd = tail.writtenEnd;
@@ -321,7 +321,7 @@ class LogScanner {
 }
 
 /** Start of the tail, and the batch that may be incomplete. */
-interface TailPlace {
+interface TailStart {
   readonly sequence: number;
   readonly offset: number;
   readonly batchNo: number;
@@ -340,11 +340,11 @@ interface TailScan {
 }
 
 /**
- * Reads the rest of a segment after its last valid batch. Only the next batch can be there without
- * a sync, and a power cut can leave any of its sectors. All other bytes that are not zero are
- * damage.
+ * Reads the rest of a segment after its last valid batch. Only the next batch can have been in
+ * progress, and a power cut can leave any subset of its sectors. All other bytes that are not zero
+ * are damage.
  */
-function scanTail(reader: SegmentReader, place: TailPlace): TailScan {
+function scanTail(reader: SegmentReader, place: TailStart): TailScan {
   assertAligned(place.offset);
   assert(place.offset > 0, "the header has its own sector");
   assert(place.batchNo > 0, "batches are numbered from 1");
@@ -364,7 +364,7 @@ function scanTail(reader: SegmentReader, place: TailPlace): TailScan {
       return;
     }
     count ??= reading.tag.count;
-    if (!belongs(reading.tag, { place, offset, count })) {
+    if (!belongsToNextBatch(reading.tag, { place, offset, count })) {
       report({ fact: "laterWritten", offset, ...describe(reading) });
     }
   };
@@ -381,9 +381,9 @@ function scanTail(reader: SegmentReader, place: TailPlace): TailScan {
   return { problems, writtenEnd };
 }
 
-function belongs(
+function belongsToNextBatch(
   tag: { readonly batchNo: number; readonly ordinal: number; readonly count: number },
-  at: { readonly place: TailPlace; readonly offset: number; readonly count: number },
+  at: { readonly place: TailStart; readonly offset: number; readonly count: number },
 ): boolean {
   assertAligned(at.offset);
   assert(at.offset >= at.place.offset, "the tail begins at its place");

@@ -1,7 +1,8 @@
 /**
- * Segment files. The header contains the state of the log at the start of the segment, so that
- * older segments can be deleted. It also contains the number and the chain value of the next batch,
- * so that a lost or replaced segment is noticed.
+ * Creates and reads segments, the files of the write-ahead log. The header of a segment contains
+ * the state of the log at the start of the segment, so that older segments can be deleted. It also
+ * contains the number and the chain value of the next batch, so that a lost or replaced segment is
+ * noticed.
  */
 import { createHash } from "node:crypto";
 import { join } from "node:path";
@@ -294,7 +295,7 @@ export class SegmentReader {
     return this.#window.subarray(offset - start, offset - start + sectorBytes);
   }
 
-  /** Returns the next offset whose part of the file is not all zero, or the end. */
+  /** Skips read windows that contain only zeros. Returns the next offset to examine, or the end. */
   skipZeroWindows(offset: number): number {
     assertAligned(offset);
     assert(offset <= this.sectorsEnd, "the offset is in the file");

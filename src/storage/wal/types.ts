@@ -13,6 +13,7 @@ export interface LogMarker {
   readonly term: number;
 }
 
+/** One append. Several of them can share a batch on disk (batch.ts). */
 export interface WalBatch {
   /**
    * Increasing number from the caller. It is reported when this append and all earlier ones are
@@ -23,8 +24,8 @@ export interface WalBatch {
   /** Consecutive. They replace existing entries from the first position on. */
   readonly entries: readonly Entry[];
   /**
-   * A snapshot that replaces all entries. Its file must be durable. Snapshots of this member's own
-   * state are not written here: they allow `truncatePrefix`.
+   * A snapshot that replaces all entries. Its file must be durable. After a snapshot of this
+   * member's own state, call `truncatePrefix` instead.
    */
   readonly snapshot?: LogMarker | undefined;
 }
@@ -33,7 +34,9 @@ export interface WalState {
   readonly hardState: HardState;
   /** The last installed snapshot, or position 0. */
   readonly marker: LogMarker;
-  /** Entries up to this position are not needed, and may be missing. */
+  /**
+   * The floor: entries up to this position are covered by a snapshot, and may have been deleted.
+   */
   readonly floorLogIndex: number;
   /** Position of the last entry or of the marker, whichever is higher. */
   readonly lastLogIndex: number;

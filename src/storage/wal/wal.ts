@@ -1,7 +1,7 @@
 /**
- * The interface of the log: appends return immediately, and callbacks report in order what is
- * durable. There are two implementations: background-wal.ts for production, and one with a schedule
- * from the caller, for tests and the simulator.
+ * The interface of the write-ahead log of a Raft member. Appends return immediately, and a callback
+ * reports in order which ones are durable. Production uses background-wal.ts. Tests and the
+ * simulator use {@link openInlineWal}, whose caller schedules the disk work.
  */
 import { assert } from "../../base/assert.js";
 import { FatalError, exitCode } from "../../base/errors.js";
@@ -41,7 +41,7 @@ export interface WalStats {
   readonly segmentsCount: number;
   /** Appends that are not durable. */
   readonly queuedCount: number;
-  /** Waiting time of the oldest of them, or 0. It shows a stalled disk. */
+  /** Waiting time of the oldest queued append, or 0. It shows a stalled disk. */
   readonly oldestQueuedMs: number;
   readonly lastSyncMs: number;
   readonly maxSyncMs: number;
@@ -79,8 +79,8 @@ export function openInlineWal(options: InlineOptions): OpenedWal {
 
 /**
  * The common part of both implementations: callbacks, metrics, and the appends that were not
- * reported yet. The transport calls `settle` after each batch, and `fail` once if the log has
- * failed.
+ * reported yet. The transport does the disk work, and calls `settle` after each batch, and `fail`
+ * once if the log has failed.
  */
 export class LedgeredWal implements Wal {
   readonly #monotonicMs: () => number;
@@ -215,7 +215,7 @@ export interface WalTransport {
 
 class InlineTransport implements WalTransport {
   readonly #engine: WalEngine;
-  readonly #ledger: LedgeredWal;
+  readonly #wal: LedgeredWal;
   readonly #disk: Disk;
   readonly #schedule: (work: () => void) => void;
   #isScheduled = false;
@@ -224,7 +224,7 @@ class InlineTransport implements WalTransport {
   constructor(engine: WalEngine, ledger: LedgeredWal, { disk, schedule }: InlineOptions) {
     assert(!engine.hasWork, "a log starts with an empty queue");
     this.#engine = engine;
-    this.#ledger = ledger;
+    this.#wal = ledger;
     this.#disk = disk;
     this.#schedule = schedule;
   }
@@ -238,9 +238,9 @@ class InlineTransport implements WalTransport {
 
   close(): Promise<void> {
     assert(!this.#isClosed, "a log is closed once");
-    while (this.#engine.hasWork && !this.#ledger.hasFailed) this.#work();
+    while (this.#engine.hasWork && !this.#wal.hasFailed) this.#work();
     this.#isClosed = true;
-    if (!this.#ledger.hasFailed) workNow(this.#disk, this.#engine.close());
+    if (!this.#wal.hasFailed) workNow(this.#disk, this.#engine.close());
     return Promise.resolve();
   }
 
@@ -251,32 +251,32 @@ class InlineTransport implements WalTransport {
     this.#schedule(() => {
       assert(this.#isScheduled, "scheduled work runs once");
       this.#isScheduled = false;
-      const isNeeded = this.#engine.hasWork && !this.#ledger.hasFailed;
+      const isNeeded = this.#engine.hasWork && !this.#wal.hasFailed;
       if (isNeeded && !this.#isClosed) this.#work();
     });
   }
 
   #work(): void {
     assert(!this.#isClosed, "a closed log does not work");
-    assert(!this.#ledger.hasFailed, "a failed log does not work");
+    assert(!this.#wal.hasFailed, "a failed log does not work");
     let report: BatchReport;
     try {
       report = workNow(this.#disk, this.#engine.commitOnce());
     } catch (error) {
-      this.#ledger.fail(error);
+      this.#wal.fail(error);
       return;
     }
-    this.#ledger.settle(report);
+    this.#wal.settle(report);
     this.#doChores();
   }
 
   #doChores(): void {
-    if (this.#isClosed || this.#ledger.hasFailed) return;
+    if (this.#isClosed || this.#wal.hasFailed) return;
     try {
       while (workNow(this.#disk, this.#engine.choreStep()));
       if (this.#engine.hasWork) this.#wake();
     } catch (error) {
-      this.#ledger.fail(error);
+      this.#wal.fail(error);
     }
   }
 }

@@ -1,4 +1,7 @@
-/** The thread that opens the log. It reads and repairs the log, returns the result, and ends. */
+/**
+ * The worker thread that background-wal.ts starts to open the log. It reads and repairs the log,
+ * returns the result, and ends.
+ */
 import { parentPort, workerData } from "node:worker_threads";
 import { assert } from "../../base/assert.js";
 import { createDisk } from "../disk.js";
@@ -11,7 +14,7 @@ function run(options: WalOptions): void {
   const port = parentPort;
   assert(port !== null, "this runs in a separate thread");
   const reply = open(options);
-  port.postMessage(reply, reply.kind === "opened" ? memoryOf(reply) : []);
+  port.postMessage(reply, reply.kind === "opened" ? transferListOf(reply) : []);
 }
 
 function open(options: WalOptions): OpeningReply {
@@ -26,7 +29,7 @@ function open(options: WalOptions): OpeningReply {
 }
 
 /** The memory of the entries is moved, not copied. Many entries share one buffer. */
-function memoryOf({ recovered }: OpeningReply & { readonly kind: "opened" }): ArrayBuffer[] {
+function transferListOf({ recovered }: OpeningReply & { readonly kind: "opened" }): ArrayBuffer[] {
   const { entries, lastLogIndex, floorLogIndex } = recovered;
   assert(entries.length === lastLogIndex - floorLogIndex, "entries reach from floor to last");
   const buffers = new Set<ArrayBuffer>();
