@@ -1,11 +1,11 @@
 /**
  * Limits of the log on the Kubernetes API, of moves between Raft and this log, and of all calls to
- * the API. Its etcd is shared with all of Kubernetes. It keeps old versions of all objects for some
- * minutes, and if it is full, the whole Kubernetes cluster becomes read-only.
+ * the API. They protect etcd, which all of Kubernetes shares. etcd keeps old versions of all
+ * objects for some minutes, and if it is full, the whole Kubernetes cluster becomes read-only.
  */
 import { assert } from "../base/assert.js";
 
-/** This is part of the format, so every release uses the same number. */
+/** Number of objects in the log. It is part of the format, so it must never change. */
 export const ringPlacesCount = 8192;
 /** Maximum text in one object. etcd rejects requests over 1.5 MiB. */
 export const objectTextLengthMax = 1_000_000;
@@ -31,13 +31,13 @@ export const burstBytesMax: number = 64_000_000;
 /** Part of the burst that snapshots leave to the log. */
 export const logReservedBytes: number = 8_000_000;
 
-/** Further proposals are rejected. */
+/** Above this number, new proposals are rejected. */
 export const waitingProposalsMax = 20_000;
-/** Further reads are rejected. */
+/** Above this number, new reads are rejected. */
 export const waitingReadsMax = 50_000;
 export const requestTimeoutMs = 2000;
 export const retryMs = 100;
-/** Delay after several failed requests in a row. */
+/** Longest delay between retries, and the polling interval while there is no watch. */
 export const patientRetryMs = 1000;
 /** Time without an event after which the log is read, because a watch can fail silently. */
 export const idleReadMs = 5000;
@@ -53,10 +53,10 @@ export const busyBatchesCount = 8;
 export const busyMs = 500;
 /**
  * Number of positions that a proposal can lose to other masters on a busy log. After that, it is
- * left to the leader.
+ * rejected, so that the caller sends it to the leader.
  */
 export const lossesMax = 2;
-/** Time after that during which new proposals are left to the leader immediately. */
+/** Time after such a rejection during which new proposals are rejected immediately. */
 export const deferMs = 1000;
 /**
  * Average delay of a successful writer if another master wrote within `yieldWindowMs`. Without the
@@ -114,7 +114,7 @@ export const takeoverMs = 10_000;
 /** Time after a cancelled move during which no new one starts. */
 export const cancelledMoveMs = 5000;
 
-/** Time limit for reading the log on the Kubernetes API. */
+/** Time limit for reading the whole log on the Kubernetes API during a move. */
 export const surveyMs = 60_000;
 /** Delay after a failed write to that log, doubled with each consecutive failure. */
 export const logRetryMs = 50;
@@ -141,7 +141,9 @@ export const connectionsMax = 8;
 export const urgentConnectionsMax = 2;
 /** Wait after a 429 response without a valid `Retry-After`. */
 export const retryAfterDefaultMs = 1000;
-/** Kubernetes sends at most 32 s, but a faulty proxy may send days. */
+/**
+ * Upper limit for `Retry-After`: Kubernetes sends at most 32 s, but a faulty proxy may send days.
+ */
 export const retryAfterMaxMs = 60_000;
 /** The largest response is a page of the log. */
 export const answerBytesMax: number = 128 * 1024 * 1024;

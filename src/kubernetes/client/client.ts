@@ -1,7 +1,7 @@
 /**
- * {@link KubeApi} over the HTTP client of Node.js. A call returns the response of the server or
- * throws, in which case its result is unknown. A watch always ends with a reason, so that the
- * caller can open the next one. Exceptions in callbacks are bugs and end the process.
+ * Implements {@link KubeApi} with the HTTP client of Node.js. A call returns the response of the
+ * server or throws, in which case its result is unknown. A watch always ends with a reason, so that
+ * the caller can open the next one. Exceptions in callbacks are bugs and end the process.
  */
 import {
   Agent as PlainAgent,
@@ -45,7 +45,7 @@ const metadataTypes = {
 export class KubeClient implements KubeApi {
   readonly #clock: Clock;
   readonly #credentials: CredentialFiles;
-  readonly #where: RequestOptions;
+  readonly #address: RequestOptions;
   readonly #prefix: string;
   readonly #isSecure: boolean;
   readonly #agent: Agent | PlainAgent;
@@ -58,7 +58,7 @@ export class KubeClient implements KubeApi {
     this.#clock = clock;
     this.#credentials = new CredentialFiles(access, clock);
     this.#isSecure = url.protocol === "https:";
-    this.#where = { host: hostname, port: port ?? (this.#isSecure ? 443 : 80) };
+    this.#address = { host: hostname, port: port ?? (this.#isSecure ? 443 : 80) };
     this.#prefix = url.pathname.replace(/\/+$/, "");
     const agentOf = (maxSockets: number): Agent | PlainAgent =>
       new (this.#isSecure ? Agent : PlainAgent)({ keepAlive: true, maxSockets });
@@ -69,34 +69,34 @@ export class KubeClient implements KubeApi {
   async call(method: KubeMethod, path: string, options: KubeCallOptions): Promise<KubeResponse> {
     const { body, timeoutMs, metadataOf, isUrgent } = options;
     const agent = isUrgent === true ? this.#urgentAgent : this.#agent;
-    const sent = this.#request(method, path, agent);
-    if (metadataOf !== undefined) sent.setHeader("accept", metadataTypes[metadataOf]);
-    const answer = await new Promise<KubeResponse>((resolve, reject) => {
+    const outgoing = this.#request(method, path, agent);
+    if (metadataOf !== undefined) outgoing.setHeader("accept", metadataTypes[metadataOf]);
+    const response = await new Promise<KubeResponse>((resolve, reject) => {
       const fail = (why: string): void => {
         timer.cancel();
-        sent.destroy();
+        outgoing.destroy();
         reject(new MasterError("no_leader", `the Kubernetes API did not respond: ${why}`));
       };
       const timer = this.#clock.after(timeoutMs, () => {
         fail(`no response to ${method} ${path} in ${timeoutMs} ms`);
       });
-      sent.on("error", (error) => {
+      outgoing.on("error", (error) => {
         fail(error.message);
       });
-      sent.on("response", (message) => {
+      outgoing.on("response", (message) => {
         collect(message, fail, (text) => {
-          const read = answerOf(message, text, this.#clock.wallMs());
-          if (typeof read === "string") fail(read);
+          const parsed = responseOf(message, text, this.#clock.wallMs());
+          if (typeof parsed === "string") fail(parsed);
           else {
             timer.cancel();
-            resolve(read);
+            resolve(parsed);
           }
         });
       });
-      sendBody(sent, method, body);
+      sendBody(outgoing, method, body);
     });
-    if (answer.status === 401) this.#credentials.forget();
-    return answer;
+    if (response.status === 401) this.#credentials.forget();
+    return response;
   }
 
   watch(path: string, resourceVersion: string, sink: KubeWatchSink): () => void {
@@ -134,7 +134,7 @@ export class KubeClient implements KubeApi {
     const { ca, token } = this.#credentials.current();
     const isAuthorized = token !== undefined && this.#isSecure;
     const options: RequestOptions = {
-      ...this.#where,
+      ...this.#address,
       method,
       path: this.#prefix + path,
       agent,
@@ -151,16 +151,16 @@ export class KubeClient implements KubeApi {
   }
 }
 
-function sendBody(sent: ClientRequest, method: KubeMethod, body: unknown): void {
+function sendBody(outgoing: ClientRequest, method: KubeMethod, body: unknown): void {
   if (body === undefined) {
-    sent.end();
+    outgoing.end();
     return;
   }
   const bytes = Buffer.from(JSON.stringify(body), "utf8");
   const isPatch = method === "PATCH";
-  sent.setHeader("content-type", `application/${isPatch ? "merge-patch+" : ""}json`);
-  sent.setHeader("content-length", bytes.length);
-  sent.end(bytes);
+  outgoing.setHeader("content-type", `application/${isPatch ? "merge-patch+" : ""}json`);
+  outgoing.setHeader("content-length", bytes.length);
+  outgoing.end(bytes);
 }
 
 function collect(
@@ -184,15 +184,18 @@ function collect(
   });
 }
 
-/** Errors may come as plain text from a proxy in front of the server. Objects must be JSON. */
-function answerOf(
+/**
+ * Returns the response, or the reason why it is invalid. Only an error may be plain text, because
+ * it can come from a proxy.
+ */
+function responseOf(
   { statusCode = 0, headers }: IncomingMessage,
   text: string,
   wallMs: number,
 ): KubeResponse | string {
-  const read = parseBody(text);
-  if (read === undefined && statusCode < 300) return "the response is not a JSON object";
-  const body = read ?? { message: text.slice(0, 200).trim() };
+  const parsed = parseBody(text);
+  if (parsed === undefined && statusCode < 300) return "the response is not a JSON object";
+  const body = parsed ?? { message: text.slice(0, 200).trim() };
   const date = Date.parse(headers.date ?? "");
   const dateMs = Number.isNaN(date) ? undefined : date;
   return {
@@ -213,8 +216,8 @@ function watchQuery(path: string, resourceVersion: string): string {
 class WatchStream {
   readonly #clock: Clock;
   readonly #sink: KubeWatchSink;
-  #sent: ClientRequest | undefined;
-  #idle: TimerHandle | undefined;
+  #outgoing: ClientRequest | undefined;
+  #idleTimer: TimerHandle | undefined;
   /** Start of a line that is not complete yet. */
   #rest = "";
   #hasEnded = false;
@@ -224,42 +227,42 @@ class WatchStream {
     this.#sink = sink;
   }
 
-  open(sent: ClientRequest): void {
-    this.#sent = sent;
-    this.#touch();
-    sent.on("error", (error) => {
+  open(outgoing: ClientRequest): void {
+    this.#outgoing = outgoing;
+    this.#restartIdleTimer();
+    outgoing.on("error", (error) => {
       this.end(error.message);
     });
-    sent.on("response", (answer) => {
-      this.#onResponse(answer);
+    outgoing.on("response", (response) => {
+      this.#onResponse(response);
     });
-    sent.end();
+    outgoing.end();
   }
 
   end(why: number | string, retryAfterMs = 0): void {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
-    this.#idle?.cancel();
-    this.#sent?.destroy();
+    this.#idleTimer?.cancel();
+    this.#outgoing?.destroy();
     this.#sink.onEnd(why, retryAfterMs);
   }
 
-  #onResponse(answer: IncomingMessage): void {
-    if (answer.statusCode !== 200) {
-      const { date, "retry-after": retryAfter } = answer.headers;
+  #onResponse(response: IncomingMessage): void {
+    if (response.statusCode !== 200) {
+      const { date, "retry-after": retryAfter } = response.headers;
       const nowMs = Date.parse(date ?? "") || this.#clock.wallMs();
-      this.end(answer.statusCode ?? 0, parseRetryAfter(retryAfter, nowMs));
+      this.end(response.statusCode ?? 0, parseRetryAfter(retryAfter, nowMs));
       return;
     }
-    answer.setEncoding("utf8");
-    answer.on("data", (part: string) => {
-      this.#touch();
+    response.setEncoding("utf8");
+    response.on("data", (part: string) => {
+      this.#restartIdleTimer();
       this.#onText(part);
     });
-    answer.on("error", (error) => {
+    response.on("error", (error) => {
       this.end(error.message);
     });
-    answer.on("end", () => {
+    response.on("end", () => {
       this.end("closed by the server");
     });
   }
@@ -286,9 +289,9 @@ class WatchStream {
     this.end(code, parseRetryAfter(seconds, this.#clock.wallMs()));
   }
 
-  #touch(): void {
-    this.#idle?.cancel();
-    this.#idle = this.#clock.after(watchIdleMs, () => {
+  #restartIdleTimer(): void {
+    this.#idleTimer?.cancel();
+    this.#idleTimer = this.#clock.after(watchIdleMs, () => {
       this.end("silent for too long");
     });
   }
@@ -299,7 +302,7 @@ class WatchStream {
  * schemas in the API server guarantee `spec` and `status`.
  */
 export function parseBody(text: string): KubeBody | undefined {
-  const value = valueOf(text);
+  const value = tryParseJson(text);
   return isBody(value) ? value : undefined;
 }
 
@@ -309,13 +312,13 @@ interface WatchEvent {
 }
 
 function parseEvent(line: string): WatchEvent | undefined {
-  const value = valueOf(line);
+  const value = tryParseJson(line);
   if (!isJsonObject(value)) return undefined;
   const { type, object } = value as Partial<WatchEvent>;
   return typeof type === "string" && isBody(object) ? { type, object } : undefined;
 }
 
-function valueOf(text: string): unknown {
+function tryParseJson(text: string): unknown {
   try {
     return parseJson(text);
   } catch {

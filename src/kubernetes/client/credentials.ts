@@ -45,7 +45,7 @@ export interface Credentials {
 export class CredentialFiles {
   readonly #access: KubeAccess;
   readonly #clock: Clock;
-  #read: { readonly credentials: Credentials; readonly atMs: number } | undefined;
+  #cached: { readonly credentials: Credentials; readonly atMs: number } | undefined;
 
   constructor(access: KubeAccess, clock: Clock) {
     this.#access = access;
@@ -55,20 +55,21 @@ export class CredentialFiles {
   /** @throws MasterError `no_leader` with the name of an unreadable file. */
   current(): Credentials {
     const nowMs = this.#clock.monotonicMs();
-    const known = this.#read;
-    if (known !== undefined && nowMs - known.atMs < credentialsRereadMs) return known.credentials;
+    const cached = this.#cached;
+    if (cached !== undefined && nowMs - cached.atMs < credentialsRereadMs)
+      return cached.credentials;
     const { caFile, tokenFile } = this.#access;
     const credentials = {
       ca: caFile === "" ? undefined : contentOf(caFile),
       token: tokenFile === "" ? undefined : contentOf(tokenFile).trim(),
     };
-    this.#read = { credentials, atMs: nowMs };
+    this.#cached = { credentials, atMs: nowMs };
     return credentials;
   }
 
   /** Call it after the server has rejected the credentials, so that the files are read again. */
   forget(): void {
-    this.#read = undefined;
+    this.#cached = undefined;
   }
 }
 

@@ -1,5 +1,5 @@
 /**
- * `Retry-After` in responses and errors of the Kubernetes API, and delays between failed attempts.
+ * Slows down retries of calls to the Kubernetes API: obeys `Retry-After`, and computes backoffs.
  */
 import { MasterError } from "../../base/errors.js";
 import { retryAfterDefaultMs, retryAfterMaxMs } from "../limits.js";
@@ -124,7 +124,7 @@ function allowedRetryAfterMs(status: number, givenMs: number): number {
   return status >= 500 ? givenMs : 0;
 }
 
-/** The path of a creation does not contain the name of the object, so the key adds it. */
+/** The path of a POST does not contain the name of the object, so the key adds it. */
 function requestKey(method: KubeMethod, path: string, body: unknown): string {
   const request = `${method} ${pathname(path)}`;
   if (method !== "POST") return request;
@@ -132,7 +132,10 @@ function requestKey(method: KubeMethod, path: string, body: unknown): string {
   return `${request} ${metadata?.name ?? JSON.stringify(body)}`;
 }
 
-/** The pages of a list are one request: a caller that lost a page starts from the first one. */
+/**
+ * Drops the query, so that all pages of a list count as one request: a caller that lost a page
+ * starts from the first one.
+ */
 function pathname(path: string): string {
   return path.split("?", 1)[0] ?? path;
 }

@@ -1,6 +1,7 @@
 /**
  * Checks the permissions on the Kubernetes API when a member starts. Otherwise a missing one would
- * show only when it is needed. The Role in config/kubernetes grants exactly {@link neededRights}.
+ * be noticed only when it is needed. The Role in config/kubernetes grants exactly
+ * {@link neededRights}.
  */
 import { exitCode, FatalError } from "../../base/errors.js";
 import { customGroup, customPath, leaseGroup } from "../client/paths.js";

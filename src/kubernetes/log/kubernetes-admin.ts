@@ -1,6 +1,7 @@
 /**
- * Operations on members in Kubernetes mode. Any number of masters can start and stop, so none is
- * added, promoted or removed. Leadership can be transferred, and the feature version upgraded.
+ * Implements the member and upgrade operations of the admin API in Kubernetes mode. Any number of
+ * masters can start and stop, so none is added, promoted or removed. Leadership can be transferred,
+ * and the feature version upgraded.
  */
 import type { Clock } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
@@ -101,13 +102,15 @@ export class KubernetesAdmin implements MemberAdmin, UpgradeAdmin {
 
   #view(masters: readonly ListedMaster[], leader: LeaderView): MembersView {
     const { state } = this.#deps.controlPlane.local();
-    const furthest = Math.max(0, ...masters.map(({ position }) => position));
+    const highestPosition = Math.max(0, ...masters.map(({ position }) => position));
     return {
       clusterUuid: state.clusterUuid,
       epoch: leader.epoch,
       isJoint: false,
       removed: [],
-      members: masters.map((master) => memberView(master, isLeader(master, leader), furthest)),
+      members: masters.map((master) =>
+        memberView(master, isLeader(master, leader), highestPosition),
+      ),
       home: "kubernetes",
     };
   }
@@ -123,7 +126,7 @@ export class KubernetesAdmin implements MemberAdmin, UpgradeAdmin {
   }
 }
 
-function memberView(master: ListedMaster, leads: boolean, furthest: number): MemberView {
+function memberView(master: ListedMaster, leads: boolean, highestPosition: number): MemberView {
   const { memberId, nodeId, grpcAddress, position, silentMs } = master;
   return {
     memberId,
@@ -138,7 +141,7 @@ function memberView(master: ListedMaster, leads: boolean, furthest: number): Mem
     lastLogIndex: position,
     commitLogIndex: position,
     appliedLogIndex: position,
-    lagEntriesCount: furthest - position,
+    lagEntriesCount: highestPosition - position,
     // Masters report only every 10 s, so a silence of up to 10 s counts as 0.
     lastContactMs: Math.max(0, silentMs - masterRenewMs),
   };

@@ -76,21 +76,21 @@ export class KubernetesControlPlane implements ControlPlane {
   readonly #deps: ControlPlaneDeps;
   readonly #hub: WatchHub;
   readonly #time: ClusterTime;
-  readonly #leadership: LeaderElection;
-  readonly #others: OtherWriters;
-  readonly #keeper: SnapshotKeeper;
+  readonly #election: LeaderElection;
+  readonly #otherWriters: OtherWriters;
+  readonly #snapshotKeeper: SnapshotKeeper;
   readonly #cleaner: RingCleaner;
   readonly #completed: CompletedCommands;
   /** Reads that wait until the state is confirmed as the newest. */
   readonly #reads = new Set<Budget>();
   #isStopped = false;
-  #hasBegun = false;
-  #onBegun: () => void = () => undefined;
-  readonly #begun: Promise<void> = new Promise((resolve) => {
-    this.#onBegun = resolve;
+  #hasStarted = false;
+  #onStarted: () => void = () => undefined;
+  readonly #started: Promise<void> = new Promise((resolve) => {
+    this.#onStarted = resolve;
   });
   /** True if the current position has an entry of another member. */
-  #isOthers = false;
+  #hasForeignEntry = false;
 
   constructor(options: ControlPlaneOptions, deps: ControlPlaneDeps) {
     this.#options = options;
@@ -109,7 +109,7 @@ export class KubernetesControlPlane implements ControlPlane {
         clock,
         pause: pauseBy(deps.soon),
         writer: String(self.memberId),
-        beforeBytes: (count) => limits.beforeSnapshotBytes(count, this.#keeper.isUrgent),
+        beforeBytes: (count) => limits.beforeSnapshotBytes(count, this.#snapshotKeeper.isUrgent),
       },
       options,
     );
@@ -118,17 +118,17 @@ export class KubernetesControlPlane implements ControlPlane {
     this.#time = new ClusterTime(serverTime, machine);
     this.follower = new LogFollower({ machine, ring, snapshots, clock, onFatal }, this.#sink());
     this.lease = this.#createLease(kube);
-    this.#leadership = new LeaderElection({
+    this.#election = new LeaderElection({
       ...{ machine, lease: this.lease, memberId: self.memberId, clock },
       leaseDurationMs: options.times.durationMs,
-      isFollowing: () => this.#hasBegun && this.follower.damage === undefined,
+      isFollowing: () => this.#hasStarted && this.follower.damage === undefined,
       claim: () => this.#claim(),
     });
-    this.#others = new OtherWriters(clock, () => {
+    this.#otherWriters = new OtherWriters(clock, () => {
       const leader = this.leader();
       return !leader.isSelf && leader.grpcAddress !== "";
     });
-    this.#keeper = new SnapshotKeeper({
+    this.#snapshotKeeper = new SnapshotKeeper({
       ...{ snapshots, machine, clock, onFatal, logger: deps.logger, ringSize: ring.size },
       place: () => this.follower,
       leads: () => this.leader().isSelf,
@@ -145,11 +145,11 @@ export class KubernetesControlPlane implements ControlPlane {
     this.writer = new LogWriter({
       ...{ self, machine, ring, clock, limits, onFatal },
       ...{ random: deps.random, newUuid: deps.newUuid },
-      ...{ follower: this.follower, others: this.#others },
+      ...{ follower: this.follower, others: this.#otherWriters },
       nowMs: () => this.nowMs(),
-      isOwnEpoch: (epoch) => this.#leadership.isOwn(epoch),
+      isOwnEpoch: (epoch) => this.#election.isOwn(epoch),
       mayClaim: () => this.lease.isMine,
-      awaitSpace: (position) => this.#keeper.awaitSpace(position),
+      awaitSpace: (position) => this.#snapshotKeeper.awaitSpace(position),
       payloadOf: (draft) => this.#completed.payloadOf(draft),
     });
   }
@@ -163,8 +163,8 @@ export class KubernetesControlPlane implements ControlPlane {
         position: () => this.follower.position,
         mayHold: () => this.follower.damage === undefined,
         onLook: () => {
-          this.#leadership.onLease();
-          this.#keeper.onTick();
+          this.#election.onLease();
+          this.#snapshotKeeper.onTick();
         },
       },
       {
@@ -174,19 +174,19 @@ export class KubernetesControlPlane implements ControlPlane {
     );
   }
 
-  /** Also resolves if the log is damaged. */
+  /** Reads the log to its end and joins the election. Also resolves if the log is damaged. */
   async start(): Promise<void> {
-    // Must be read before the log, which must then contain at least the recorded position.
+    // The Lease is read first, so the log must reach at least the position that the Lease records.
     await this.lease.read();
     await this.follower.findSnapshot();
     this.follower.start();
     await this.follower.sync();
     if (this.#isStopped) return;
     this.follower.mustReach(this.lease.knownPosition);
-    this.#hasBegun = true;
-    this.#onBegun();
+    this.#hasStarted = true;
+    this.#onStarted();
     this.writer.open();
-    this.#leadership.announce();
+    this.#election.announce();
     this.lease.start();
   }
 
@@ -203,7 +203,7 @@ export class KubernetesControlPlane implements ControlPlane {
     this.endCalls();
     this.lease.stop();
     this.follower.stop();
-    this.#leadership.announce();
+    this.#election.announce();
   }
 
   nowMs(): number {
@@ -213,7 +213,7 @@ export class KubernetesControlPlane implements ControlPlane {
   async propose(command: Command, options: ProposeOptions): Promise<Proposed> {
     if (this.#isStopped) throw stoppingError();
     const { epoch } = options;
-    if (epoch !== undefined && !this.#leadership.leads(epoch)) throw notLeader(epoch);
+    if (epoch !== undefined && !this.#election.leads(epoch)) throw notLeader(epoch);
     const payload = this.machine.commands.encode(command);
     refuseLarge(payload);
     return this.writer.propose({ kind: "command", payload, epoch }, options);
@@ -246,16 +246,16 @@ export class KubernetesControlPlane implements ControlPlane {
   }
 
   leader(): LeaderView {
-    return this.#leadership.view();
+    return this.#election.view();
   }
 
   onLeaderChange(listener: (leader: LeaderView) => void): Subscription {
-    return this.#leadership.subscribe(listener);
+    return this.#election.subscribe(listener);
   }
 
   async confirmLeadership(epoch: number, options: CallOptions): Promise<boolean> {
-    const leads = (): boolean => this.#leadership.leads(epoch);
-    // The first entry of a later leader would be applied by now.
+    const leads = (): boolean => this.#election.leads(epoch);
+    // If there is a later leader, the read applies its first entry, and the second check fails.
     return leads() && (await this.#isNewest(options)) && leads();
   }
 
@@ -268,7 +268,7 @@ export class KubernetesControlPlane implements ControlPlane {
     this.#reads.add(budget);
     const isRead = await budget.wait<true>((resolve) => {
       // Waits for the start, because until then a damaged log can look like an empty one.
-      const reading = this.#begun.then(() => this.follower.sync());
+      const reading = this.#started.then(() => this.follower.sync());
       reading.then(() => {
         // A damaged log never confirms the state.
         if (this.follower.damage === undefined) resolve(true);
@@ -280,7 +280,7 @@ export class KubernetesControlPlane implements ControlPlane {
     return isRead === true && !this.#isStopped;
   }
 
-  /** TypeScript would assume that the flag cannot change while a call waits. */
+  /** A method, because TypeScript assumes that the field cannot change during an `await`. */
   #hasStopped(): boolean {
     return this.#isStopped;
   }
@@ -310,19 +310,19 @@ export class KubernetesControlPlane implements ControlPlane {
 
   #onEntry(applied: AppliedEntry): void {
     const { tag, delta, isEpochStart } = applied;
-    this.#isOthers ||= tag !== undefined && tag.member !== this.#options.self.memberId;
+    this.#hasForeignEntry ||= tag !== undefined && tag.member !== this.#options.self.memberId;
     if (delta !== undefined) this.#hub.publish(delta);
-    if (isEpochStart) this.#leadership.onEpoch(this.#hasBegun);
+    if (isEpochStart) this.#election.onEpoch(this.#hasStarted);
     // The cluster has moved.
-    if (delta?.before.home !== delta?.after.home) this.#leadership.onLease();
+    if (delta?.before.home !== delta?.after.home) this.#election.onLease();
     this.writer.onEntry(applied);
   }
 
   #onPosition(textLength: number): void {
-    if (this.#isOthers) this.#others.onBatch();
-    this.#isOthers = false;
+    if (this.#hasForeignEntry) this.#otherWriters.onBatch();
+    this.#hasForeignEntry = false;
     this.writer.onPosition(this.follower.position);
-    this.#keeper.onPosition(textLength);
+    this.#snapshotKeeper.onPosition(textLength);
     this.#cleaner.onPosition(this.follower.position, textLength);
     this.writer.wake();
   }
@@ -340,15 +340,15 @@ export class KubernetesControlPlane implements ControlPlane {
     const { version } = state.cluster;
     this.#deps.logger.info({ event: "snapshot-restored", position, version }, "took a snapshot");
     this.#hub.replace(state.cluster);
-    this.#keeper.onRestored(position);
-    this.#leadership.onEpoch(false);
+    this.#snapshotKeeper.onRestored(position);
+    this.#election.onEpoch(false);
     this.writer.onRestored(position);
   }
 
   #onDamage({ event, text }: Damage): void {
     this.#deps.logger.error({ event, position: this.follower.position }, text);
     this.writer.onDamage({ event, text });
-    this.#leadership.announce();
+    this.#election.announce();
   }
 }
 
@@ -370,11 +370,11 @@ function refuseLarge(payload: Uint8Array): void {
   throw new MasterError("limit_exceeded", `${text} can hold ${String(objectTextLengthMax)}`);
 }
 
-/*
- * Adds details that only the leader has to commands, such as the places of a new index. A write
- * that has lost its position is repeated, so each command is completed only once per epoch.
+/**
+ * Completes commands with details that only the leader knows, such as the nodes for the shards of a
+ * new index. A write that has lost its position is repeated, so each command is completed only once
+ * per epoch.
  */
-
 class CompletedCommands {
   readonly #commands: Pick<Machine["commands"], "decode" | "encode">;
   readonly #leader: () => LeaderView;
@@ -399,15 +399,15 @@ class CompletedCommands {
   }
 
   /**
-   * If this member leads, the command is complete. The payload of a proposal stays the same within
-   * an epoch.
+   * Returns the payload to write, which includes the details if this member leads. The payload of a
+   * proposal stays the same within an epoch.
    */
   payloadOf(draft: LogProposal): Uint8Array {
     if (this.#complete === undefined || draft.kind !== "command") return draft.payload;
     const { epoch, isSelf } = this.#leader();
     if (!isSelf) return draft.payload;
-    const known = this.#completed.get(draft);
-    if (known?.epoch === epoch) return known.payload;
+    const cached = this.#completed.get(draft);
+    if (cached?.epoch === epoch) return cached.payload;
     const payload = this.#completedPayload(draft.payload, this.#complete);
     this.#completed.set(draft, { epoch, payload });
     return payload;

@@ -1,7 +1,8 @@
 /**
- * A master in Kubernetes mode. It has no data directory and no vote. When it starts, it checks its
- * permissions, reads the log and joins the election. When it stops, it hands over the Lease and
- * removes its entry from the list of masters.
+ * A master in Kubernetes mode, where the replicated log is stored in the Kubernetes API instead of
+ * Raft. It has no data directory and no vote. When it starts, it checks its permissions, reads the
+ * log and joins the election. When it stops, it hands over the Lease and removes its entry from the
+ * list of masters.
  */
 import type {
   BackupAdmin,
@@ -52,7 +53,7 @@ export class KubernetesMember implements ClusterMember {
   readonly #newUuid: string;
   #hasJoined = false;
   #isStopped = false;
-  #waitsBecause: string | undefined;
+  #waitReason: string | undefined;
 
   constructor(options: KubernetesMemberOptions, deps: KubernetesMemberDeps) {
     const { namespace, cluster, nodeId, grpcAddress, httpAddress, release } = options;
@@ -121,7 +122,7 @@ export class KubernetesMember implements ClusterMember {
     return this.#admin;
   }
 
-  /** The first leader names the cluster. */
+  /** The first leader chooses the UUID. Until it is known, other masters return an empty string. */
   get clusterUuid(): string {
     const { clusterUuid } = this.#plane.local().state;
     if (clusterUuid !== "") return clusterUuid;
@@ -136,7 +137,7 @@ export class KubernetesMember implements ClusterMember {
 
   get waitsBecause(): string | undefined {
     const { damage, lastingTrouble } = this.#plane.follower;
-    return damage?.text ?? this.#waitsBecause ?? lastingTrouble;
+    return damage?.text ?? this.#waitReason ?? lastingTrouble;
   }
 
   status(): KubernetesStatus | undefined {
@@ -181,21 +182,21 @@ export class KubernetesMember implements ClusterMember {
         if (!(thrown instanceof MasterError)) throw thrown;
         const { code, message } = thrown;
         if (code === "corrupt") throw new FatalError(exitCode.dataRefused, message);
-        if (this.#waitsBecause === undefined) {
+        if (this.#waitReason === undefined) {
           this.#deps.logger.warn({ event: "kubernetes-api-unusable", code }, message);
         }
-        this.#waitsBecause = message;
+        this.#waitReason = message;
         await pause(this.#deps.clock, Math.max(joinRetryMs, retryAfterMsOf(thrown)));
       }
     }
-    this.#waitsBecause = undefined;
+    this.#waitReason = undefined;
   }
 
   /** Releases the Lease. The first master that reads it becomes the leader. */
   async handOver(waitMs: number): Promise<void> {
     if (!this.#plane.leader().isSelf) return;
     const isAlone = this.#masters.known.every((one) => one.memberId === this.#memberId);
-    const handed = new Promise<void>((resolve) => {
+    const hasNewLeader = new Promise<void>((resolve) => {
       const done = (): void => {
         timer.cancel();
         subscription.close();
@@ -206,8 +207,8 @@ export class KubernetesMember implements ClusterMember {
         if (!isSelf && nodeId !== "") done();
       });
     });
-    const given = this.#plane.lease.resign().catch(ignore);
-    await Promise.race([isAlone ? given : handed, pause(this.#deps.clock, waitMs)]);
+    const resigned = this.#plane.lease.resign().catch(ignore);
+    await Promise.race([isAlone ? resigned : hasNewLeader, pause(this.#deps.clock, waitMs)]);
   }
 
   endCalls(): void {
@@ -251,7 +252,7 @@ export interface KubernetesMemberOptions {
   readonly nodeId: string;
   readonly grpcAddress: string;
   readonly httpAddress: string;
-  /** Release of this program, for people. */
+  /** Release of this program, only for display. */
   readonly release: string;
   /** UUID of the only cluster that this member may belong to, if configured. */
   readonly clusterUuid: string | undefined;

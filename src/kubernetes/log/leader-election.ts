@@ -1,4 +1,7 @@
-/** Elects the leader. A Kubernetes Lease selects a master, and an entry in the log confirms it. */
+/**
+ * Elects the leader in Kubernetes mode. A Lease selects a master, and an entry in the log confirms
+ * it. This entry starts an epoch, the equivalent of a Raft term.
+ */
 import type { Clock, TimerHandle } from "../../base/clock.js";
 import { type Machine, mayWrite, movedTo } from "../../cluster/machine/machine.js";
 import {
@@ -81,8 +84,8 @@ export class LeaderElection {
   }
 
   /**
-   * The first entry of a leader was applied, or the state was replaced. `isNews` is false for
-   * entries that a starting member reads.
+   * Called after the first entry of a leader was applied, or the state was replaced. `isNews` is
+   * false for a snapshot, and for old entries that a member reads at startup.
    */
   onEpoch(isNews: boolean): void {
     const { epoch } = this.#deps.machine.state.leader;
@@ -95,7 +98,7 @@ export class LeaderElection {
     this.announce();
     const { lease, machine, isFollowing, claim } = this.#deps;
     if (!lease.isMine || this.#ownEpoch !== 0 || this.#isClaiming || !isFollowing()) return;
-    // The log may be the copy of a cluster that lives in Raft members.
+    // The log may be only a copy of a cluster that still runs in Raft mode.
     if (!mayWrite(machine.state, "kubernetes", "epoch")) return;
     this.#isClaiming = true;
     const done = (): void => {
@@ -135,7 +138,7 @@ interface LeaseDeps {
   readonly clock: Clock;
   readonly position: () => number;
   readonly mayHold: () => boolean;
-  /** Called after each check. */
+  /** Called after each attempt to read or renew the Lease. */
   readonly onLook: () => void;
   readonly onFatal: (error: unknown) => void;
 }
@@ -231,8 +234,8 @@ export class Lease {
   }
 
   /**
-   * An empty name releases the Lease for the first candidate. The previous holder notices at its
-   * next renewal.
+   * Transfers the Lease to `successor`, or releases it if the name is empty. The previous holder
+   * notices at its next renewal.
    *
    * @throws MasterError `no_leader`.
    */

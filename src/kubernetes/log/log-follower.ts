@@ -1,4 +1,7 @@
-/** Reads the log, applies it on this member, and detects damage. */
+/**
+ * Reads the log on the Kubernetes API, applies it on this member, and detects damage. Masters in
+ * Kubernetes mode use it, and so do Raft members during a move.
+ */
 import { assert } from "../../base/assert.js";
 import type { Clock, TimerHandle } from "../../base/clock.js";
 import { pause } from "../../host/pause.js";
@@ -50,21 +53,21 @@ export interface NextPlace {
 const missingText = "the log continues after a snapshot that does not exist yet";
 
 /**
- * Applies the log to the state machine of this member. A watch reports new positions. To be sure
- * that none is missing, the follower also reads the next position, which the API server reads
- * directly from etcd. If the log differs from what this member has applied, because objects were
- * deleted or etcd was restored from a backup, the follower stops and keeps its state.
+ * A watch reports new positions. To be sure that none is missing, the follower also reads the next
+ * position, which the API server reads directly from etcd. If the log differs from what this member
+ * has applied, because objects were deleted or etcd was restored from a backup, the follower stops
+ * and keeps its state.
  */
 export class LogFollower {
   readonly #deps: FollowerDeps;
   readonly #sink: FollowerSink;
-  /** Versions of objects whose position is applied here, or older, by place. */
+  /** Known `resourceVersion` of each object, by its number in the ring. */
   readonly #versions = new Map<number, string>();
   #position = 0;
   /** Content of the object at this position. */
   #lastData = "";
   #base = 0;
-  /** True if the object of the last position was compared since the last problem. */
+  /** True if the last applied position was compared with its object since the last failure. */
   #isEndKnown = false;
   #damage: Damage | undefined;
   #trouble: { readonly text: string; readonly sinceMs: number } | undefined;
@@ -119,7 +122,7 @@ export class LogFollower {
     return isThere ? this.#versions.get(ring.placeOf(position)) : undefined;
   }
 
-  /** Place of the next write, or undefined if the log must be read first. */
+  /** Target of the next write, or undefined if the log must be read first. */
   nextPlace(): NextPlace | undefined {
     if (!this.#isEndKnown || !this.#isNextKnown()) return undefined;
     const position = this.#position + 1;
@@ -337,8 +340,8 @@ export class LogFollower {
   }
 
   /**
-   * Returns true if one of the next `count` positions was free. Then everything is applied that was
-   * in the log before.
+   * Reads and applies the next `count` positions. Returns true if one of them was not written yet,
+   * which means that this member has caught up.
    */
   async #readOn(count: number): Promise<boolean> {
     const { ring } = this.#deps;
@@ -404,7 +407,10 @@ export class LogFollower {
     }
   }
 
-  /** Applies the next position. "ahead" means that only a snapshot has it. */
+  /**
+   * Applies the next position. "ahead" means that the slot holds a later position or was emptied,
+   * so it cannot be applied.
+   */
   #learn(slot: Slot): "applied" | "old" | "ahead" {
     const { ring } = this.#deps;
     if (slot.position <= this.#position) {
@@ -475,9 +481,9 @@ export class LogFollower {
  */
 export interface Damage {
   readonly event: string;
-  /** Problem and remedy, for people. */
+  /** Problem and remedy, for operators. */
   readonly text: string;
-  /** True if only a snapshot is missing. The next one repairs this. */
+  /** True if only a snapshot is missing or unusable, so that the next snapshot repairs it. */
   readonly isOfSnapshot?: true;
 }
 

@@ -1,7 +1,7 @@
 /**
- * Rewrites the log from the state of one master, after objects were deleted or etcd was restored
- * from a backup. The new log starts far after every known position, entry and version, so that no
- * number of lost data is used again.
+ * Implements `quidditch-admin cluster rewrite`: starts a new log from the state of one master,
+ * after objects were deleted or etcd was restored from a backup. The new log starts far after every
+ * known position, entry and version, so that it reuses no number that the lost data had.
  *
  * Its first position uses the object in which the old log would continue. So a master that still
  * writes to the old log loses that position, and the old log cannot continue beside the new one.
@@ -41,7 +41,7 @@ async function beginLog(
   const known = Math.max(after, found?.position ?? 0) + rewriteGapCount;
   // The next position that uses the same object.
   const first = known + ring.size - ((known - after - 1) % ring.size);
-  const answer = await ring.put(first, encodeBatch([nothing]), found?.resourceVersion);
+  const answer = await ring.put(first, encodeBatch([emptyEntry]), found?.resourceVersion);
   if (answer.kind === "taken") {
     throw new MasterError("version_conflict", "another master is writing to the log; try again");
   }
@@ -54,7 +54,7 @@ async function beginLog(
   return restored;
 }
 
-const nothing = new Uint8Array();
+const emptyEntry = new Uint8Array();
 
 export interface LogRewriterDeps {
   readonly store: LogStore;
@@ -71,7 +71,7 @@ export class LogRewriter implements LogAdmin {
   /**
    * First position of a log that another master has started, and the time when it was first seen.
    */
-  #begun = { position: 0, seenMs: 0 };
+  #otherRewrite = { position: 0, seenMs: 0 };
 
   constructor(deps: LogRewriterDeps) {
     this.#deps = deps;
@@ -90,11 +90,11 @@ export class LogRewriter implements LogAdmin {
     if (this.#isWriting) throw new MasterError("wrong_state", "the log is already being rewritten");
     this.#isWriting = true;
     try {
-      await this.#refuseIfOthersKnowMore();
+      await this.#refuseIfOthersAreAhead();
       const after = follower.position;
       const found = await store.ring.get(after + 1);
-      if (found !== undefined) await this.#refuseIfBegun(found);
-      const restored = await beginLog(store, continued(machine.state), { after, found });
+      if (found !== undefined) await this.#refuseIfRewritten(found);
+      const restored = await beginLog(store, withVersionGap(machine.state), { after, found });
       // The follower may already have found the snapshot.
       if (restored.position > follower.position) follower.restore(restored);
     } finally {
@@ -110,7 +110,7 @@ export class LogRewriter implements LogAdmin {
    * Rejects the operation if another master has already rewritten the log, because its new entries
    * would be lost.
    */
-  async #refuseIfBegun({ position }: Slot): Promise<void> {
+  async #refuseIfRewritten({ position }: Slot): Promise<void> {
     const { follower, clock } = this.#deps;
     if (position <= follower.position + rewriteGapCount) return;
     await follower.findSnapshot();
@@ -119,16 +119,16 @@ export class LogRewriter implements LogAdmin {
       throw new MasterError("wrong_state", text);
     }
     const nowMs = clock.monotonicMs();
-    if (this.#begun.position !== position) this.#begun = { position, seenMs: nowMs };
-    // If the other master was interrupted, this one waits only as long as the largest snapshot
-    // takes.
-    if (nowMs - this.#begun.seenMs >= snapshotPatienceMs) return;
+    if (this.#otherRewrite.position !== position) this.#otherRewrite = { position, seenMs: nowMs };
+    // The other master may have been interrupted, so the wait ends after the time that the largest
+    // snapshot needs.
+    if (nowMs - this.#otherRewrite.seenMs >= snapshotPatienceMs) return;
     const text = "another master is rewriting the log; if it stops, try again in a few minutes";
     throw new MasterError("version_conflict", text);
   }
 
   /** Rejects the operation if another master has applied more, because that would be lost. */
-  async #refuseIfOthersKnowMore(): Promise<void> {
+  async #refuseIfOthersAreAhead(): Promise<void> {
     const { masters, follower } = this.#deps;
     const all = await masters.refresh();
     const [best] = [...all].sort((a, b) => b.position - a.position);
@@ -141,7 +141,7 @@ export class LogRewriter implements LogAdmin {
 }
 
 /** Returns the same state with a higher version and log index than any known one. */
-function continued(state: MachineState): MachineState {
+function withVersionGap(state: MachineState): MachineState {
   const before = state.cluster;
   const after = { ...before, version: before.version + rewriteGapCount };
   const delta = itemDelta({ before, after, changes: [] });

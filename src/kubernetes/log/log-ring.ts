@@ -1,8 +1,9 @@
 /**
- * The log on the Kubernetes API: a ring of objects. Position p is stored in the object with number
- * p mod size and replaces position p - size. Each write names the `resourceVersion` that the writer
- * has read, so exactly one of several writers gets a position, however late their requests arrive.
- * No object is ever deleted: a delayed old request could create it again.
+ * The log on the Kubernetes API: a ring of objects. A position of this log holds one batch of
+ * entries. Position p is stored in the object with number p mod size (its place), and replaces
+ * position p - size. Each write names the `resourceVersion` that the writer has read, so exactly
+ * one of several writers gets a position, however late their requests arrive. No object is ever
+ * deleted: a delayed old request could create it again.
  */
 import { pause } from "../../host/pause.js";
 import { gunzipSync, gzipSync } from "node:zlib";
@@ -40,7 +41,7 @@ export type WriteResult =
 export interface RingSink {
   onSlot(slot: Slot): void;
   onDeleted(position: number): void;
-  /** `why` is the HTTP status of an error, or a reason for people. */
+  /** `why` is the HTTP status of an error, or a description. */
   onEnd(why: number | string, retryAfterMs: number): void;
 }
 
@@ -95,7 +96,8 @@ export class LogRing {
   }
 
   /**
-   * Writes `position` over version `over` of its object, or creates the object.
+   * Writes `position` if its object still has the `resourceVersion` `over`. Without `over`, creates
+   * the object.
    *
    * @throws MasterError `no_leader` if the result is unknown.
    */
@@ -212,8 +214,8 @@ interface Kept {
 /**
  * Keeps the log small, because etcd is shared. Each object keeps its text until its place in the
  * ring is reused, so after days of large batches, the log could have gigabytes. The leader empties
- * the largest objects that are covered by a snapshot. They keep their position, so that their place
- * is never free.
+ * the largest objects that are covered by a snapshot. An emptied object keeps its position, so that
+ * no writer mistakes it for unused.
  */
 export class RingCleaner {
   readonly #deps: RingCleanerDeps;
@@ -244,7 +246,7 @@ export class RingCleaner {
     const covered = [...this.#large].filter(([, { position }]) => position <= floor);
     for (const [place, { position }] of covered.sort(byLength)) {
       if (this.#textLength <= textMax / 2 || !leads()) return;
-      // Undefined if the place was reused or its version is unknown.
+      // Undefined if the object was reused or its version is unknown.
       const version = versionOf(position);
       const answer = version === undefined ? undefined : await ring.put(position, "", version);
       // An object whose update was rejected is emptied after the next snapshot.

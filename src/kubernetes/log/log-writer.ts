@@ -1,9 +1,10 @@
 /**
- * Writes the proposals of this member to the log. Any member can write: all waiting proposals
- * become the next position of the log. If another member takes that position first, this one
- * applies its entries and tries the next position, so that each entry is written for exactly the
- * state that it is applied to. A write without a response is repeated as long as its position is
- * free. The version of the object in the request ensures that it takes effect only once.
+ * Writes the proposals of this member to the log on the Kubernetes API. Any member can write: all
+ * waiting proposals become the next position of the log. If another member takes that position
+ * first, this one applies its entries and tries the next position, so that each entry is written
+ * for exactly the state that it is applied to. A write without a response is repeated as long as
+ * its position is free. The version of the object in the request ensures that it takes effect only
+ * once.
  *
  * The outcome of a proposal is unknown while a write with it may still take effect, that is, until
  * this member has applied its position or a later one. The error of a call that ends early says if
@@ -50,7 +51,9 @@ type Failure =
   | Exclude<WriteResult, { readonly kind: "written" }>
   | { readonly kind: "unknown"; readonly retryAfterMs: number };
 
-/** An entry to write. If `epoch` is set, only while this member leads in it. */
+/**
+ * An entry to write. If `epoch` is set, it is written only while this member leads in that epoch.
+ */
 export interface LogProposal {
   readonly kind: EnvelopeKind;
   readonly payload: Uint8Array;
@@ -98,7 +101,7 @@ export class LogWriter {
   /** By sequence number, so the oldest is first. */
   readonly #waiting = new Map<number, Waiting>();
   #sequence = 0;
-  /** All writes up to this position are decided. */
+  /** Last applied position. The outcome of all writes up to it is known. */
   #decided = 0;
   #isOpen = false;
   #isWriting = false;
@@ -176,7 +179,9 @@ export class LogWriter {
     this.#decided = position;
   }
 
-  /** A snapshot has replaced the state. The results of its entries are unknown. */
+  /**
+   * A snapshot has replaced the state. Proposals that it may include end with an unknown outcome.
+   */
   onRestored(position: number): void {
     const text = "a snapshot was installed; the outcome is unknown";
     const isHidden = (one: Waiting): boolean => one.offeredAt > this.#decided;
@@ -234,6 +239,7 @@ export class LogWriter {
     }
   }
 
+  /** Returns what the next write must wait for, or undefined if it can start now. */
   #obstacle(): Promise<unknown> | undefined {
     const { follower, limits, awaitSpace } = this.#deps;
     if (follower.damage !== undefined) return undefined;
@@ -282,7 +288,8 @@ export class LogWriter {
 
   /**
    * True if the cluster has an older feature version than the command needs. Its proposal then ends
-   * with an error. While the cluster is being formed, it waits for the feature version.
+   * with an error. While the cluster is being formed, the proposal waits for the feature version
+   * instead.
    */
   #isEarly(one: Waiting): boolean {
     if (one.kind !== "command") return false;
@@ -321,8 +328,9 @@ export class LogWriter {
       if (others.wroteWithin(yieldWindowMs)) await pause(this.#deps.clock, this.#courtesyMs());
       return;
     }
-    // This write did not take effect, but an earlier one without a response still may. A proxy may
-    // have sent the write twice, so the position must be read to know who has it.
+    // A rejected write did not take effect, but an earlier one without a response still may. A
+    // conflict proves nothing until the position is read, because a proxy may have sent the write
+    // twice.
     if (answer.kind === "refused" || answer.kind === "gone") {
       for (const [at, one] of batch.entries()) one.offeredAt = offeredBefore[at] ?? 0;
     }
@@ -428,8 +436,8 @@ function leftToLeader(): MasterError {
 
 /**
  * Measures how busy other masters keep the log. Masters that write at the same time take positions
- * from each other, which slows the leader down. So on a busy log, masters that lose leave their
- * proposals to the leader.
+ * from each other, which slows the leader down. So on a busy log, a master that loses positions
+ * rejects proposals, and their callers send them to the leader.
  */
 export class OtherWriters {
   readonly #clock: Pick<Clock, "monotonicMs">;

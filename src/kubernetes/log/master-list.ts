@@ -1,6 +1,6 @@
 /**
- * The list of masters. Each has an object with its addresses and log position. Administrators see
- * them with `kubectl get quidditchmasters`.
+ * The list of running masters in Kubernetes mode. Each master regularly renews an object with its
+ * addresses and log position. Administrators see them with `kubectl get quidditchmasters`.
  */
 import type { Clock, TimerHandle } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
@@ -23,7 +23,7 @@ export interface MasterIdentity {
 export interface ListedMaster extends MasterIdentity {
   /** Last log position that it had applied. */
   readonly position: number;
-  /** Time since the report, by the API server's clock. */
+  /** Time since its last renewal, by the API server's clock. */
   readonly silentMs: number;
 }
 
@@ -77,7 +77,7 @@ export class MasterList {
   async start(): Promise<void> {
     await this.#renew();
     await this.refresh();
-    this.#repeat();
+    this.#scheduleRenewal();
   }
 
   /** @throws MasterError `no_leader`. */
@@ -86,10 +86,10 @@ export class MasterList {
     const answer = await this.#deps.kube.call("GET", `${this.#path}?limit=500`, options);
     if (answer.status !== 200) throw failure(answer);
     const all = (answer.body.items ?? [])
-      .map((object) => ({ name: object.metadata?.name ?? "", master: this.#read(object) }))
+      .map((object) => ({ name: object.metadata?.name ?? "", master: this.#parse(object) }))
       // Another cluster may have its masters in the same namespace.
       .filter(({ name, master }) => name === this.#prefix + objectName(master.nodeId));
-    if (this.#deps.leads()) await this.#forget(all);
+    if (this.#deps.leads()) await this.#deleteExpired(all);
     this.#known = all
       .map(({ master }) => master)
       .filter(({ silentMs }) => silentMs < masterSilentMs)
@@ -104,7 +104,7 @@ export class MasterList {
     await this.#deps.kube.call("DELETE", `${this.#path}/${this.#name}`, options);
   }
 
-  #repeat(): void {
+  #scheduleRenewal(): void {
     if (this.#isStopped) return;
     this.#timer = this.#deps.clock.after(masterRenewMs, () => {
       this.#renew()
@@ -114,7 +114,7 @@ export class MasterList {
           this.#deps.logger.debug({ event: "masters-unknown", code }, message);
         })
         .finally(() => {
-          this.#repeat();
+          this.#scheduleRenewal();
         });
     });
   }
@@ -140,7 +140,7 @@ export class MasterList {
     if (answer.status !== 200 && answer.status !== 201) throw failure(answer);
   }
 
-  async #forget(
+  async #deleteExpired(
     all: readonly { readonly name: string; readonly master: ListedMaster }[],
   ): Promise<void> {
     for (const { name, master } of all) {
@@ -150,7 +150,7 @@ export class MasterList {
     }
   }
 
-  #read({ spec, status }: KubeBody): ListedMaster {
+  #parse({ spec, status }: KubeBody): ListedMaster {
     const self = spec as MasterIdentity;
     const { position = 0, renewedAt = "" } = (status ?? {}) as Partial<MasterStatus>;
     const silentMs = this.#deps.nowMs() - (Date.parse(renewedAt) || 0);

@@ -1,8 +1,8 @@
 /**
  * Moves a cluster from the Kubernetes API to Raft, seen from a master in Kubernetes mode. It closes
  * the log with an entry. The first Raft master waits for this and takes over the cluster
- * (moving/takeover.ts). If there is none, the move is cancelled after 10 s, so that a mistake costs
- * only seconds.
+ * (moving/takeover.ts). If no Raft master does so, the move is cancelled after 10 s, so that a
+ * mistake costs only seconds.
  */
 import type { Clock } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
@@ -31,13 +31,13 @@ export class MoveToRaft implements MoveAdmin {
   }
 
   get isMoving(): boolean {
-    return homeOf(this.#state.cluster) === "raft" && !this.#isTaken;
+    return homeOf(this.#state.cluster) === "raft" && !this.#isTakenOver;
   }
 
   async move(to: Home, { origin = "unknown", ...limits }: AdministerOptions): Promise<MoveView> {
     const { cluster } = this.#state;
     if (to === "kubernetes" && homeOf(cluster) === "kubernetes") return this.#view();
-    if (to === "kubernetes") throw new MasterError("wrong_state", awayText);
+    if (to === "kubernetes") throw new MasterError("wrong_state", movedAwayText);
     const { text, untilMs } = this.#cancelled;
     if (this.#deps.clock.monotonicMs() < untilMs) throw new MasterError("wrong_state", text);
     if (homeOf(cluster) === "raft") return this.#view();
@@ -45,14 +45,14 @@ export class MoveToRaft implements MoveAdmin {
     if (needed !== undefined) throw new MasterError(needed.code, needed.message, needed.details);
     await this.#propose("raft", { origin, ...limits });
     this.#deps.clock.after(takeoverMs, () => {
-      this.#cancelIfUnused();
+      this.#cancelUnlessTakenOver();
     });
     return this.#view();
   }
 
   async cancel({ origin = "unknown", ...limits }: AdministerOptions): Promise<MoveView> {
     if (homeOf(this.#state.cluster) === "kubernetes") return this.#view();
-    if (this.#isTaken) throw new MasterError("wrong_state", this.#view().text);
+    if (this.#isTakenOver) throw new MasterError("wrong_state", this.#view().text);
     await this.#propose("kubernetes", { origin, ...limits });
     this.#onCancelled("the move was cancelled: wait a few seconds before you start another one");
     return this.#view();
@@ -62,7 +62,7 @@ export class MoveToRaft implements MoveAdmin {
     return this.#deps.machine.state;
   }
 
-  get #isTaken(): boolean {
+  get #isTakenOver(): boolean {
     return homeOf(this.#state.leader) === "raft";
   }
 
@@ -72,18 +72,18 @@ export class MoveToRaft implements MoveAdmin {
     if (home === "kubernetes") {
       return { home, isDone: true, text: "the cluster is on the Kubernetes API" };
     }
-    const text = this.#isTaken
+    const text = this.#isTakenOver
       ? `master ${leader.nodeId} (${leader.grpcAddress}) leads the cluster in Raft mode`
       : "waiting for the master that was started with --from-kubernetes";
-    return { home, isDone: this.#isTaken, text };
+    return { home, isDone: this.#isTakenOver, text };
   }
 
   #onCancelled(text: string): void {
     this.#cancelled = { text, untilMs: this.#deps.clock.monotonicMs() + cancelledMoveMs };
   }
 
-  #cancelIfUnused(): void {
-    if (homeOf(this.#state.cluster) === "kubernetes" || this.#isTaken) return;
+  #cancelUnlessTakenOver(): void {
+    if (homeOf(this.#state.cluster) === "kubernetes" || this.#isTakenOver) return;
     this.#propose("kubernetes", { origin: "move", deadlineMs: undefined }).then(
       () => {
         this.#onCancelled(noMasterText);
@@ -109,7 +109,7 @@ export class MoveToRaft implements MoveAdmin {
   }
 }
 
-const awayText =
+const movedAwayText =
   "the cluster is moving to Raft or has moved: cancel the move with --cancel, or use the Raft masters";
 const noMasterText =
   "no Raft master has taken over the cluster, so it stays on the Kubernetes API: start the first one " +

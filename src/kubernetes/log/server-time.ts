@@ -1,6 +1,6 @@
 /**
- * The clock of the API server, from the `Date` header of its responses, which has whole seconds.
- * Masters use it for time stamps, so that a wrong clock on one master has no effect.
+ * Estimates the clock of the API server from the `Date` header of its responses, which has whole
+ * seconds. Masters use it for time stamps, so that a wrong clock on one master has no effect.
  */
 import type { Clock } from "../../base/clock.js";
 import type { KubeApi } from "../client/types.js";
@@ -8,17 +8,17 @@ import type { KubeApi } from "../client/types.js";
 export class ServerTime implements Pick<Clock, "wallMs" | "monotonicMs"> {
   readonly #clock: Clock;
   /** Difference between the server's clock and the monotonic clock of this process. */
-  #aheadMs: number;
+  #offsetMs: number;
 
   constructor(clock: Clock) {
     this.#clock = clock;
     // The clock of this machine is used until the first response.
-    this.#aheadMs = clock.wallMs() - clock.monotonicMs();
+    this.#offsetMs = clock.wallMs() - clock.monotonicMs();
   }
 
   /** The server's clock, in milliseconds since the Unix epoch. */
   wallMs(): number {
-    return Math.floor(this.#clock.monotonicMs() + this.#aheadMs);
+    return Math.floor(this.#clock.monotonicMs() + this.#offsetMs);
   }
 
   monotonicMs(): number {
@@ -29,9 +29,9 @@ export class ServerTime implements Pick<Clock, "wallMs" | "monotonicMs"> {
   following(kube: KubeApi): KubeApi {
     return {
       call: async (method, path, options) => {
-        const askedMs = this.#clock.monotonicMs();
+        const sentMs = this.#clock.monotonicMs();
         const answer = await kube.call(method, path, options);
-        if (answer.dateMs !== undefined) this.onAnswer(answer.dateMs, askedMs);
+        if (answer.dateMs !== undefined) this.onAnswer(answer.dateMs, sentMs);
         return answer;
       },
       watch: (path, resourceVersion, sink) => kube.watch(path, resourceVersion, sink),
@@ -42,13 +42,13 @@ export class ServerTime implements Pick<Clock, "wallMs" | "monotonicMs"> {
   }
 
   /**
-   * Updates the clock after a response to a request that was sent at `askedMs`. In between, the
-   * server's time was in the second that starts at `dateMs`. The current value is corrected only if
-   * it contradicts this.
+   * Updates the clock after a response to a request that was sent at `sentMs`. At some moment
+   * between request and response, the server's time was in the second that starts at `dateMs`. The
+   * current value is corrected only if it contradicts this.
    */
-  onAnswer(dateMs: number, askedMs: number): void {
+  onAnswer(dateMs: number, sentMs: number): void {
     const earliestMs = dateMs - this.#clock.monotonicMs();
-    const latestMs = dateMs + 999 - askedMs;
-    this.#aheadMs = Math.min(latestMs, Math.max(earliestMs, this.#aheadMs));
+    const latestMs = dateMs + 999 - sentMs;
+    this.#offsetMs = Math.min(latestMs, Math.max(earliestMs, this.#offsetMs));
   }
 }

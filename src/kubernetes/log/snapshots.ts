@@ -44,7 +44,9 @@ export interface Restored extends SnapshotPlace {
   readonly state: MachineState;
 }
 
-/** Content of the object that names the newest snapshot. `data` is a {@link Head} as JSON. */
+/**
+ * Content of the pointer object, which names the newest snapshot. `data` is a {@link Head} as JSON.
+ */
 interface Named {
   readonly position: number;
   readonly chunks: number;
@@ -64,14 +66,14 @@ export interface SnapshotsDeps {
   readonly kube: KubeApi;
   readonly clock: Pick<Clock, "after">;
   readonly pause: Pause;
-  /** Separates the chunks of several members at the same position. */
+  /** Part of the names of chunks, so that members that save the same position do not collide. */
   readonly writer: string;
   /** Waits until this many bytes may be written. */
   readonly beforeBytes: (count: number) => Promise<void>;
 }
 
 /**
- * A snapshot consists of immutable chunks. One more object names the newest snapshot, and is
+ * A snapshot consists of immutable chunks. A pointer object names the newest snapshot, and is
  * updated by compare-and-swap and only to newer positions. Chunks are deleted only after a newer
  * snapshot is named. So a writer that has lost its leadership can do no harm. Positions up to the
  * newest snapshot may be overwritten in the log.
@@ -128,7 +130,8 @@ export class Snapshots {
   async save({ position, base, state }: Restored): Promise<{ position: number; bytes: number }> {
     const { logIndex, term } = state;
     const { writer, pause, beforeBytes } = this.#deps;
-    // Reading the hash now is fast. Later, the hash of an older state must be computed again.
+    // Read the hash before the first `await`: once the state is outdated, its hash must be
+    // recomputed.
     const head: Head = {
       logIndex,
       term,
@@ -359,7 +362,7 @@ interface SnapshotKeeperDeps {
 
 /**
  * Decides when to write a snapshot, and which part of the ring may be overwritten. The leader
- * writes one when half of the ring is not covered, or when the log since the last snapshot is
+ * writes one when half of the ring is newer than the last snapshot, or when the log since then is
  * larger than that snapshot. If the ring is full, any member writes one.
  */
 export class SnapshotKeeper {
@@ -372,7 +375,7 @@ export class SnapshotKeeper {
   #saving: Promise<void> | undefined;
   #notBeforeMs = Number.NEGATIVE_INFINITY;
   #nextCheckMs = Number.NEGATIVE_INFINITY;
-  /** Delay between snapshots that the log waits for. */
+  /** Delay after a failed snapshot while the ring is full. */
   readonly #urgentBackoff = new Backoff({ minMs: retryMs, maxMs: patientRetryMs });
 
   constructor(deps: SnapshotKeeperDeps) {

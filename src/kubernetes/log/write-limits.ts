@@ -1,4 +1,7 @@
-/** Limits the writes of this member, because etcd is shared with all of Kubernetes. */
+/**
+ * Limits the rate at which this member writes log batches and snapshots, because etcd is shared
+ * with all of Kubernetes.
+ */
 import type { Clock } from "../../base/clock.js";
 import { pause } from "../../host/pause.js";
 import {
@@ -38,8 +41,8 @@ export class WriteLimits {
   }
 
   /**
-   * Waits until a part of a snapshot may be written. An urgent snapshot may use the share of the
-   * log.
+   * Waits until a part of a snapshot may be written. An urgent snapshot may also use the bytes that
+   * are reserved for the log.
    */
   async beforeSnapshotBytes(count: number, isUrgent: boolean): Promise<void> {
     for (;;) {

@@ -1,9 +1,9 @@
 /**
- * Lets Raft members read the log on the Kubernetes API and write a copy of the Raft log there. A
- * copy starts one round of the ring after everything written before, in the object for the next
- * position. So a master that still writes to the old log loses that position, and a reader finds a
- * snapshot instead. The first entry of a copy names the leader that writes it. A leader with an
- * earlier epoch stops when it reads that entry.
+ * Lets Raft members read the log on the Kubernetes API and write a copy of the Raft log there,
+ * during a move. A copy starts in the object where the old log would continue, but at least one
+ * round of the ring later. So a master that still writes to the old log loses that position, and a
+ * reader loads the snapshot of the copy. The first entry of a copy (the claim) names the leader
+ * that writes it. A leader with an earlier epoch stops when it reads that entry.
  */
 import type { Clock } from "../../base/clock.js";
 import { pause } from "../../host/pause.js";
@@ -62,7 +62,7 @@ export interface FoundLog extends Compared {
   readonly next: Slot | undefined;
 }
 
-const nothing = (): void => undefined;
+const ignore = (): void => undefined;
 
 export class ApiLog {
   readonly ring: LogRing;
@@ -103,10 +103,10 @@ export class ApiLog {
     return new LogFollower(
       { machine, ring, snapshots, clock, onFatal },
       {
-        onEntry: nothing,
-        onPosition: nothing,
-        onRestored: nothing,
-        onDamage: nothing,
+        onEntry: ignore,
+        onPosition: ignore,
+        onRestored: ignore,
+        onDamage: ignore,
         ...sink,
       },
     );
@@ -132,7 +132,7 @@ export class ApiLog {
     });
     budget.close();
     const { position, damage, trouble = "it did not respond in time" } = follower;
-    if (isRead !== true) throw unread(trouble);
+    if (isRead !== true) throw logUnusable(trouble);
     const next = await this.ring.get(position + 1);
     const claim = next === undefined || next.position <= position ? undefined : claimOf(next);
     if (damage !== undefined && claim === undefined) {
@@ -160,7 +160,7 @@ export class ApiLog {
     if (answer.kind === "taken") {
       throw new MasterError("version_conflict", "another process is writing to the log");
     }
-    if (answer.kind !== "written") throw unread(answer.why);
+    if (answer.kind !== "written") throw logUnusable(answer.why);
     const base = first - 1;
     await this.snapshots.save({ position: base, base, state: copied });
     return new LogCopy(this.ring, this.#deps.clock, first);
@@ -207,22 +207,22 @@ export class LogCopy {
     return this.#position;
   }
 
-  /** The size of the ring limits this number of positions. */
+  /** Number of written positions. It must stay below the size of the ring. */
   get length(): number {
     return this.#position - this.first + 1;
   }
 
   /**
-   * Returns false if another process has the position. Repeats failed writes while `isWanted`
+   * Returns false if another process has the position. Repeats failed writes while `shouldRetry`
    * returns true.
    */
-  async write(entries: readonly Uint8Array[], isWanted: () => boolean): Promise<boolean> {
+  async write(entries: readonly Uint8Array[], shouldRetry: () => boolean): Promise<boolean> {
     for (const batch of batchesOf(entries)) {
       const data = encodeBatch(batch);
       for (;;) {
         const outcome = await this.#put(data);
         if (outcome === "written") break;
-        if (outcome === "taken" || !isWanted()) return false;
+        if (outcome === "taken" || !shouldRetry()) return false;
         const delayMs = this.#backoff.nextMs();
         await pause(this.#clock, delayMs);
       }
@@ -270,6 +270,6 @@ function* batchesOf(entries: readonly Uint8Array[]): Generator<readonly Uint8Arr
   return undefined;
 }
 
-function unread(why: string): MasterError {
+function logUnusable(why: string): MasterError {
   return new MasterError("no_leader", `cannot use the log on the Kubernetes API: ${why}`);
 }

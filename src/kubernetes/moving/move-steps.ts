@@ -1,6 +1,7 @@
 /**
  * The steps of a move from Raft members to the Kubernetes API. The next step depends only on the
  * state of the members and on the log on the Kubernetes API, so that a new leader can continue.
+ * The home is the location of the log according to the cluster state.
  *
  *     home of the cluster | log on the API  | action of the leader
  *     --------------------+-----------------+----------------------------------------------------

@@ -1,6 +1,6 @@
 /**
- * Moves a cluster from Raft members to the Kubernetes API, in the steps of {@link steps}. The
- * leader does this, and a new leader continues. The state is copied while the cluster works
+ * Moves a cluster from Raft members to the Kubernetes API, as described in move-steps.ts. The Raft
+ * leader runs the move, and a new leader continues it. The state is copied while the cluster works
  * normally. Writes wait only from the entry that closes the Raft log until a master in Kubernetes
  * mode has read it.
  */
@@ -31,13 +31,16 @@ import { decodeEnvelope } from "../../cluster/machine/log-entry.js";
 import type { RaftMember } from "../../cluster/raft/raft-member.js";
 
 export interface Recording {
-  /** Entries since the last call, or undefined if another member has become the leader since. */
+  /**
+   * Raft entries that were applied since the last call, or undefined if another member has become
+   * the leader since.
+   */
   take(): readonly Uint8Array[] | undefined;
   stop(): void;
 }
 
 export interface RaftSide {
-  /** Epoch in which it leads and has applied the first entry, or undefined if it does not lead. */
+  /** Epoch of this member once it leads and has applied its first entry, otherwise undefined. */
   epoch(): number | undefined;
   state(): MachineState;
   record(): Recording;
@@ -53,7 +56,7 @@ export interface MoveToKubernetesDeps {
   readonly onFatal: (error: unknown) => void;
 }
 
-const here: MoveView = { home: "raft", isDone: true, text: "the cluster is on Raft masters" };
+const onRaftView: MoveView = { home: "raft", isDone: true, text: "the cluster is on Raft masters" };
 
 export class MoveToKubernetes implements MoveAdmin {
   readonly #deps: MoveToKubernetesDeps;
@@ -61,7 +64,7 @@ export class MoveToKubernetes implements MoveAdmin {
   #isRequested = false;
   #isFinished = false;
   #isStopped = false;
-  #text = "";
+  #progressText = "";
   /** Reason why a requested move did not start. Reported once. */
   #refusal: MasterError | undefined;
   /** After a cancelled move, requests for its progress must not start another one. */
@@ -90,16 +93,16 @@ export class MoveToKubernetes implements MoveAdmin {
   }
 
   move(to: Home): Promise<MoveView> {
-    return settled(() => {
+    return asPromise(() => {
       if (to === "raft") {
-        if (this.#home === "raft" && !this.#isRequested) return here;
-        throw new MasterError("wrong_state", movingAway);
+        if (this.#home === "raft" && !this.#isRequested) return onRaftView;
+        throw new MasterError("wrong_state", movedAwayText);
       }
       this.#requireLeadership();
       const needed = upgradeNeeded(this.#cluster, "move", "moving the cluster");
       if (needed !== undefined) throw new MasterError(needed.code, needed.message, needed.details);
       if (this.#deps.clock.monotonicMs() < this.#notBeforeMs) {
-        throw new MasterError("wrong_state", takenBackText);
+        throw new MasterError("wrong_state", cancelledText);
       }
       const refusal = this.#refusal;
       this.#refusal = undefined;
@@ -117,18 +120,18 @@ export class MoveToKubernetes implements MoveAdmin {
     this.#notBeforeMs = Number.POSITIVE_INFINITY;
     try {
       await this.#work;
-      if (this.#home === "raft") return here;
+      if (this.#home === "raft") return onRaftView;
       const epoch = this.#requireLeadership();
       const log = this.#open();
       const found = await log.read();
-      const standing = logStatusOf(this.#deps.side.state(), epoch, found);
-      if (standing === "ahead") throw new MasterError("wrong_state", begunText);
-      if (standing === "outranked") throw new MasterError("no_leader", outrankedText);
+      const logStatus = logStatusOf(this.#deps.side.state(), epoch, found);
+      if (logStatus === "ahead") throw new MasterError("wrong_state", alreadyMovedText);
+      if (logStatus === "outranked") throw new MasterError("no_leader", outrankedText);
       // This takes the position that a master in Kubernetes mode would need to start.
-      await log.begin(found, at(this.#deps.side.state(), "raft"));
+      await log.begin(found, withHome(this.#deps.side.state(), "raft"));
       await this.#propose("raft", epoch, origin);
       this.#deps.logger.warn({ event: "move-taken-back", origin }, "cancelled the move");
-      return here;
+      return onRaftView;
     } finally {
       this.#isStopped = false;
       this.#notBeforeMs = this.#deps.clock.monotonicMs() + cancelledMoveMs;
@@ -145,7 +148,7 @@ export class MoveToKubernetes implements MoveAdmin {
 
   #view(): MoveView {
     const isDone = this.#isFinished;
-    const text = isDone ? "the cluster is led by masters in Kubernetes mode" : this.#text;
+    const text = isDone ? "the cluster is led by masters in Kubernetes mode" : this.#progressText;
     return { home: this.#home, isDone, text };
   }
 
@@ -180,8 +183,9 @@ export class MoveToKubernetes implements MoveAdmin {
       return;
     }
     const { code, message } = thrown;
-    if (this.#text !== message) this.#deps.logger.warn({ event: "move-waits", code }, message);
-    this.#text = message;
+    if (this.#progressText !== message)
+      this.#deps.logger.warn({ event: "move-waits", code }, message);
+    this.#progressText = message;
     // Other errors are temporary. The next check tries again.
     if (code !== "wrong_state" || this.#home !== "raft") return;
     this.#isRequested = false;
@@ -203,10 +207,10 @@ export class MoveToKubernetes implements MoveAdmin {
       case "finish": {
         this.#report("copying the last entries");
         const copy = await log.begin(found, state);
-        return this.#awaitBegin(log, copy.position, epoch);
+        return this.#awaitNewLeader(log, copy.position, epoch);
       }
       case "wait":
-        return this.#awaitBegin(log, found.position, epoch);
+        return this.#awaitNewLeader(log, found.position, epoch);
       case "leave":
         this.#isFinished = true;
         return undefined;
@@ -231,7 +235,7 @@ export class MoveToKubernetes implements MoveAdmin {
     try {
       this.#report("copying the state");
       const copy = await log.begin(found, state);
-      if (!(await this.#followUntilReady(log, copy, { recording, goesOn }))) return;
+      if (!(await this.#copyUntilReady(log, copy, { recording, goesOn }))) return;
       this.#report("closing the Raft log");
       const closedAtMs = this.#deps.clock.monotonicMs();
       await this.#propose("kubernetes", epoch, "move");
@@ -242,13 +246,13 @@ export class MoveToKubernetes implements MoveAdmin {
         { event: "handed-over", position: copy.first, tookMs },
         "handed over the cluster",
       );
-      await this.#awaitBegin(log, copy.position, epoch);
+      await this.#awaitNewLeader(log, copy.position, epoch);
     } finally {
       recording.stop();
     }
   }
 
-  async #followUntilReady(
+  async #copyUntilReady(
     log: ApiLog,
     copy: LogCopy,
     { recording, goesOn }: { readonly recording: Recording; readonly goesOn: () => boolean },
@@ -268,7 +272,7 @@ export class MoveToKubernetes implements MoveAdmin {
     return false;
   }
 
-  async #awaitBegin(log: ApiLog, position: number, epoch: number): Promise<void> {
+  async #awaitNewLeader(log: ApiLog, position: number, epoch: number): Promise<void> {
     this.#report("waiting for a master in Kubernetes mode to lead the cluster");
     while (this.#mayContinue(epoch)) {
       const next = await log.ring.get(position + 1);
@@ -286,18 +290,18 @@ export class MoveToKubernetes implements MoveAdmin {
   }
 
   #report(text: string): void {
-    if (this.#text === text) return;
-    this.#text = text;
+    if (this.#progressText === text) return;
+    this.#progressText = text;
     this.#deps.logger.info({ event: "moving" }, text);
   }
 }
 
-const takenBackText = "the move was cancelled: wait a few seconds before you start another one";
+const cancelledText = "the move was cancelled: wait a few seconds before you start another one";
 const outrankedText = "another master is running the move; use the leader";
-const movingAway =
+const movedAwayText =
   "the cluster is moving to the Kubernetes API or has moved: cancel the move with --cancel, or use " +
   "the masters in Kubernetes mode";
-const begunText =
+const alreadyMovedText =
   "the cluster is already led by masters in Kubernetes mode: use those to move it (`--to raft`)";
 
 function foreignText({ cluster }: FoundLog): string {
@@ -308,14 +312,14 @@ function foreignText({ cluster }: FoundLog): string {
   );
 }
 
-function at(state: MachineState, home: Home): MachineState {
+function withHome(state: MachineState, home: Home): MachineState {
   const before = state.cluster;
   const cluster = { ...before, ...housed(home) };
   const hash = updateHash(state.hash, itemDelta({ before, after: cluster, changes: [] }), hashText);
   return { ...state, cluster, hash };
 }
 
-function settled<T>(answer: () => T): Promise<T> {
+function asPromise<T>(answer: () => T): Promise<T> {
   return Promise.resolve().then(answer);
 }
 
@@ -331,7 +335,10 @@ export function raftSideOf(member: RaftMember): RaftSide {
   };
 }
 
-/** Records commands and leaders. Membership entries have no meaning outside of Raft. */
+/**
+ * Records the applied commands and epoch entries. Membership entries have no meaning outside of
+ * Raft.
+ */
 function record({ running }: RaftMember): Recording {
   let entries: Uint8Array[] = [];
   let wasLedByOther = false;

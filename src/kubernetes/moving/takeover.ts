@@ -1,8 +1,8 @@
 /**
- * The first Raft member of a cluster on the Kubernetes API. It follows the log there until the
- * cluster is moved, takes it over by writing an entry, and starts a Raft log with the state. Other
- * members are added later. The entry decides who takes over: after a restart, the same member
- * continues, and no other.
+ * Moves a cluster from the Kubernetes API to Raft, seen from the first Raft member. This member
+ * follows the log on the API until the move is requested, takes over the cluster by writing an
+ * entry, and starts a Raft log with the state. Other members are added later. The entry decides who
+ * takes over: after a restart, the same member continues, and no other.
  */
 import type { Clock } from "../../base/clock.js";
 import { pause } from "../../host/pause.js";
@@ -42,11 +42,11 @@ export interface TakeoverDeps {
 
 /**
  * Waits until the cluster is moved, and takes it over. Resolves with the state, led by this member,
- * and the time at which it learned of the move. Until then, all changes are added to the copy, so
- * that writes are interrupted only briefly.
+ * and the time at which it learned of the move. Until then, all changes are added to a copy in the
+ * data directory, so that writes are interrupted only briefly.
  *
- * @throws FatalError 79 if another Raft member has taken it over.
- * @throws MasterError `stopping` if the signal is aborted.
+ * @throws FatalError 79 if another Raft member has taken it over. @throws MasterError `stopping` if
+ * the signal is aborted.
  */
 export async function takeOver(self: TakeoverMember, deps: TakeoverDeps): Promise<TakenOver> {
   const { log, signal, onWait, onFatal, clock, copy } = deps;

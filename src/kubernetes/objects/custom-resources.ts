@@ -1,7 +1,7 @@
 /**
  * Manages QuidditchIndex, QuidditchNode and QuidditchCluster objects, which show the cluster in
- * `kubectl` and allow users to create, change and delete indices. Only the leader does this, in
- * every mode.
+ * `kubectl` and allow users to create, change and delete indices. Only the leader does this, both
+ * in Raft mode and in Kubernetes mode.
  */
 import { WhileLeading } from "../../base/while-leading.js";
 import { MasterError } from "../../base/errors.js";
@@ -24,7 +24,7 @@ import type { Logger } from "../../base/log.js";
 import type { KubeApi } from "../client/types.js";
 
 export function startCustomResources(given: CustomResourcesDeps): { readonly close: () => void } {
-  // Shared by all sessions: a new leadership does not allow an earlier retry.
+  // Created once, so that `Retry-After` still applies when this member becomes the leader again.
   const deps = { ...given, kube: new RetryAfterApi(given.kube, given.clock) };
   return new WhileLeading(deps.controlPlane, (epoch) => {
     const controller = new ResourceController(epoch, deps);
@@ -58,12 +58,10 @@ class ResourceController {
   readonly #cluster: ViewReconciler;
   readonly #timers = new Map<Subject, TimerHandle>();
   readonly #failures = new Map<Subject, number>();
-  /**
-   * Subject that is being reconciled. After an update, a subject waits until `#restsUntilMs`, so
-   * that it does not delay the others.
-   */
+  /** Subject that is being reconciled. */
   #subject: Subject = "cluster";
-  readonly #restsUntilMs = new Map<Subject, number>();
+  /** After a status update, a subject waits until this time, so that it does not delay others. */
+  readonly #throttledUntilMs = new Map<Subject, number>();
   #rejectedCheck: TimerHandle | undefined;
   #watch: Subscription | undefined;
   #areViewsShown: boolean;
@@ -88,7 +86,7 @@ class ResourceController {
       }),
     };
     const onStatusWritten = (): void => {
-      this.#restsUntilMs.set(this.#subject, clock.monotonicMs() + limits.restMs);
+      this.#throttledUntilMs.set(this.#subject, clock.monotonicMs() + limits.restMs);
     };
     const writerOf = (kind: string, plural: CustomResource, mirror: ObjectMirror): KindWriter =>
       new KindWriter(kind, customPath(deps.namespace, plural), {
@@ -179,10 +177,10 @@ class ResourceController {
   }
 
   #onIndexObject(before: KubeObject | undefined, after: KubeObject | undefined): void {
-    const isOrder = after !== undefined && isWaiting(after as IndexObject);
+    const isUserChange = after !== undefined && hasPendingUserChange(after as IndexObject);
     for (const name of this.#claims.note(before, after)) {
       if (after === undefined && this.#areViewsShown) this.#indices.noteDeletion(name);
-      this.#add(`index/${name}`, isOrder);
+      this.#add(`index/${name}`, isUserChange);
     }
   }
 
@@ -209,11 +207,11 @@ class ResourceController {
     switch (change.kind) {
       case "index":
         this.#add(`index/${change.name}`);
-        this.#addHolders((change.before ?? change.after)?.shards ?? []);
+        this.#addNodesOf((change.before ?? change.after)?.shards ?? []);
         return;
       case "shard":
         this.#add(`index/${change.indexName}`);
-        this.#addHolders([change.before, change.after]);
+        this.#addNodesOf([change.before, change.after]);
         return;
       case "node":
         this.#add(`node/${change.nodeId}`);
@@ -232,7 +230,7 @@ class ResourceController {
     }
   }
 
-  #addHolders(shards: readonly (ShardRecord | undefined)[]): void {
+  #addNodesOf(shards: readonly (ShardRecord | undefined)[]): void {
     for (const copy of shards.flatMap((shard) => shard?.copies ?? [])) {
       if (copy.nodeId !== "") this.#add(`node/${copy.nodeId}`);
     }
@@ -244,8 +242,8 @@ class ResourceController {
     this.#areViewsShown = indicesCount <= max;
   }
 
-  #add(subject: Subject, isOrder = false): void {
-    this.#queue.add(subject, isOrder);
+  #add(subject: Subject, isUserChange = false): void {
+    this.#queue.add(subject, isUserChange);
     this.#process();
   }
 
@@ -292,7 +290,7 @@ class ResourceController {
   }
 
   async #reconcile(subject: Subject): Promise<void> {
-    if (this.#rests(subject)) return;
+    if (this.#deferIfThrottled(subject)) return;
     this.#subject = subject;
     try {
       if (subject === "cluster") await this.#reconcileCluster();
@@ -315,17 +313,17 @@ class ResourceController {
   }
 
   /**
-   * Limits the updates of subjects that change constantly. Users who wait for a result are not
-   * delayed.
+   * Returns true and retries later if the subject was updated too recently. Changes that a user
+   * waits for are never delayed.
    */
-  #rests(subject: Subject): boolean {
-    const restMs = (this.#restsUntilMs.get(subject) ?? 0) - this.#deps.clock.monotonicMs();
+  #deferIfThrottled(subject: Subject): boolean {
+    const waitMs = (this.#throttledUntilMs.get(subject) ?? 0) - this.#deps.clock.monotonicMs();
     const objects = subject.startsWith("index/") ? this.#claims.of(subject.slice(6)) : [];
-    if (restMs > 0 && !objects.some(isWaiting)) {
-      this.#retryLater(subject, restMs);
+    if (waitMs > 0 && !objects.some(hasPendingUserChange)) {
+      this.#retryLater(subject, waitMs);
       return true;
     }
-    this.#restsUntilMs.delete(subject);
+    this.#throttledUntilMs.delete(subject);
     return false;
   }
 
@@ -362,7 +360,7 @@ class ResourceController {
   }
 }
 
-function isWaiting(object: IndexObject): boolean {
+function hasPendingUserChange(object: IndexObject): boolean {
   if (isView(object)) return false;
   const { reason = "Pending" } = lastResultOf(object) ?? {};
   return object.metadata.deletionTimestamp !== undefined || reason === "Pending";
@@ -373,50 +371,50 @@ interface Entry<Key> {
   readonly serial: number;
 }
 
-/** Outdated entries are removed if there are more than this, and if they are the majority. */
-const voidCountMax = 1_000;
+/** Number of outdated queue entries that are tolerated in addition to one per valid entry. */
+const outdatedCountMax = 1_000;
 
 /**
  * Each subject is queued once, however often it changes. Changes by users come first, in order. All
  * others are handled newest first, so that a recent change shows quickly even during a backlog.
  */
 class WorkQueue<Key extends string> {
-  readonly #orders = new Set<Key>();
+  readonly #userChanges = new Set<Key>();
   /** Serial number of the newest entry for each key. */
-  readonly #views = new Map<Key, number>();
+  readonly #serials = new Map<Key, number>();
   #entries: Entry<Key>[] = [];
   #serial = 0;
 
-  add(key: Key, isOrder: boolean): void {
-    if (isOrder || this.#orders.has(key)) {
-      this.#views.delete(key);
-      this.#orders.add(key);
+  add(key: Key, isUserChange: boolean): void {
+    if (isUserChange || this.#userChanges.has(key)) {
+      this.#serials.delete(key);
+      this.#userChanges.add(key);
       return;
     }
     this.#serial += 1;
-    this.#views.set(key, this.#serial);
+    this.#serials.set(key, this.#serial);
     this.#entries.push({ key, serial: this.#serial });
-    if (this.#entries.length > voidCountMax + 2 * this.#views.size) {
+    if (this.#entries.length > outdatedCountMax + 2 * this.#serials.size) {
       this.#entries = this.#entries.filter((entry) => this.#isValid(entry));
     }
   }
 
   take(): Key | undefined {
-    const [order] = this.#orders;
-    if (order !== undefined) {
-      this.#orders.delete(order);
-      return order;
+    const [oldest] = this.#userChanges;
+    if (oldest !== undefined) {
+      this.#userChanges.delete(oldest);
+      return oldest;
     }
     for (let entry = this.#entries.pop(); entry !== undefined; entry = this.#entries.pop()) {
       if (!this.#isValid(entry)) continue;
-      this.#views.delete(entry.key);
+      this.#serials.delete(entry.key);
       return entry.key;
     }
     return undefined;
   }
 
   #isValid({ key, serial }: Entry<Key>): boolean {
-    return this.#views.get(key) === serial;
+    return this.#serials.get(key) === serial;
   }
 }
 

@@ -1,9 +1,10 @@
 /**
- * QuidditchIndex objects. An index has one object, of one of two types:
+ * QuidditchIndex objects, which represent indices in `kubectl`. Each index has one object, of one
+ * of two types:
  *
  * - **An object of a user.** The masters never write its `spec`, only its `status`, a finalizer and
- *   a label. Each new generation of the spec is applied once, as a whole. Later changes by other
- *   ways (quidditch-admin, gRPC) remain: the condition `Synced` becomes False and describes the
+ *   a label. Each new generation of the spec is applied once, as a whole. Later changes through
+ *   quidditch-admin or gRPC remain: the condition `Synced` becomes False and describes the
  *   difference, until the spec is changed again.
  * - **A view**, with the label `quidditch.io/view`. The leader creates it for an index without an
  *   object, and its `spec` follows the cluster. It becomes an object of a user when another client
@@ -15,11 +16,11 @@
  * forever.
  *
  * **Deletion.** `spec.deletionPolicy` decides. With `Delete`, the default for users, the index is
- * deleted with its object. With `Retain`, the default for views, which remains when a user takes
- * one over, the index stays and gets a new view. So `kubectl delete qidx --all` deletes only
- * indices that were created this way. An index also stays if its namespace or the definition of the
- * kind is being deleted, because uninstalling must not delete all documents. Only the index that
- * the object was accepted for is deleted, never a later one with the same name.
+ * deleted with its object. With `Retain`, the index stays and gets a new view. Views have `Retain`
+ * and keep it when a user takes them over, so by default `kubectl delete qidx --all` deletes only
+ * indices whose objects users created. An index also stays if its namespace or the CRD is being
+ * deleted, because uninstalling must not delete all documents. Only the index that the object was
+ * accepted for is deleted, never a later one with the same name.
  */
 import {
   clusterLabel,
@@ -85,7 +86,7 @@ export function isView(object: IndexObject): boolean {
   return object.metadata.labels?.[viewLabel] === "true" && !hasForeignSpec(object);
 }
 
-/** There should be one object per index, but users can create several. */
+/** Finds the objects of an index by its name. There should be one, but users can create several. */
 export class IndexClaims {
   readonly #clusterName: string;
   readonly #claims = new Map<string, Map<string, IndexObject>>();

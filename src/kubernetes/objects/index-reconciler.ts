@@ -41,7 +41,7 @@ export interface IndexReconcilerDeps {
   readonly queue: (indexName: string) => void;
 }
 
-interface Pair {
+interface IndexWithObject {
   readonly indexName: string;
   readonly object: IndexObject;
   readonly index: IndexRecord | undefined;
@@ -54,7 +54,7 @@ const kubectl = { name: "kubectl", via: "kubernetes", roles: [] };
 export class IndexReconciler {
   readonly #deps: IndexReconcilerDeps;
   readonly #rejected = new Set<string>();
-  /** Indices whose object was deleted since this process leads. */
+  /** Indices whose object was deleted since this process became the leader. */
   readonly #orphans = new Set<string>();
 
   constructor(deps: IndexReconcilerDeps) {
@@ -87,16 +87,16 @@ export class IndexReconciler {
     else await this.#reconcileSpec(pair);
   }
 
-  /** The next view of the index reports the deletion as an event. */
+  /** Notes a deleted object, so that the view that replaces it gets an event about the deletion. */
   noteDeletion(indexName: string): void {
     this.#orphans.add(indexName);
   }
 
   /** Deleting a second object for an index must not delete the index. */
-  async #rejectSecondObject(pair: Pair, owner: IndexObject): Promise<void> {
+  async #rejectSecondObject(pair: IndexWithObject, owner: IndexObject): Promise<void> {
     const { object, indexName } = pair;
     if (object.metadata.deletionTimestamp !== undefined) {
-      await this.#release(object);
+      await this.#removeFinalizer(object);
       return;
     }
     const text = `index [${indexName}] already has the object ${owner.name}`;
@@ -110,7 +110,7 @@ export class IndexReconciler {
     if (mirror.isCurrent(name)) await writer.create(name, viewSpecOf(name, index));
   }
 
-  async #reconcileView(pair: Pair): Promise<void> {
+  async #reconcileView(pair: IndexWithObject): Promise<void> {
     const { object, index } = pair;
     const { areViewsShown, writer } = this.#deps;
     if (object.metadata.deletionTimestamp !== undefined) return;
@@ -131,16 +131,16 @@ export class IndexReconciler {
     await writer.recordEvent(object, { type: "Normal", reason: "Retained", message });
   }
 
-  async #reconcileSpec(pair: Pair): Promise<void> {
+  async #reconcileSpec(pair: IndexWithObject): Promise<void> {
     const { object, index, state } = pair;
     const { writer } = this.#deps;
     if (object.metadata.deletionTimestamp !== undefined) {
       await this.#reconcileDeletion(pair);
       return;
     }
-    const claim = this.#missingMarks(object);
-    if (claim !== undefined) {
-      await writer.patch(object, { metadata: claim });
+    const metadataPatch = this.#missingMetadata(object);
+    if (metadataPatch !== undefined) {
+      await writer.patch(object, { metadata: metadataPatch });
       return;
     }
     const last = lastResultOf(object);
@@ -171,7 +171,7 @@ export class IndexReconciler {
     }
   }
 
-  #missingMarks({ metadata }: IndexObject): Fields | undefined {
+  #missingMetadata({ metadata }: IndexObject): Fields | undefined {
     const { labels = {}, finalizers = [] } = metadata;
     const marks = { [clusterLabel]: this.#deps.clusterName };
     const hasMarks = labels[clusterLabel] !== undefined && labels[viewLabel] === undefined;
@@ -183,7 +183,7 @@ export class IndexReconciler {
   }
 
   async #propose(
-    pair: Pair,
+    pair: IndexWithObject,
     command: Command,
     event: { readonly reason: string; readonly message: string },
   ): Promise<boolean> {
@@ -224,7 +224,7 @@ export class IndexReconciler {
    * Returns the reason if a command was rejected before and would be rejected again. It is not
    * proposed then, because rejected commands also take space in the log.
    */
-  #repeatedRejection({ object, state }: Pair, command: Command): string | undefined {
+  #repeatedRejection({ object, state }: IndexWithObject, command: Command): string | undefined {
     if (lastResultOf(object)?.reason !== "Refused") return undefined;
     const { controlPlane, epoch } = this.#deps;
     const nowMs = Math.max(0, Math.round(controlPlane.nowMs()));
@@ -232,15 +232,15 @@ export class IndexReconciler {
     return result.ok ? undefined : result.message;
   }
 
-  async #reportSpec(pair: Pair, outcome: SpecResult): Promise<void> {
+  async #reportSpec(pair: IndexWithObject, outcome: SpecResult): Promise<void> {
     const { writer } = this.#deps;
     const { object, indexName } = pair;
     const last = lastResultOf(object);
     if (outcome.reason === "Refused") this.#rejected.add(indexName);
     await this.#updateStatus(pair, outcome);
-    const isNews = last?.reason !== outcome.reason || last.message !== outcome.message;
+    const hasChanged = last?.reason !== outcome.reason || last.message !== outcome.message;
     if (last === undefined && outcome.reason === "InForce") await this.#reportTakeover(object);
-    if (!isNews || outcome.reason === "InForce") return;
+    if (!hasChanged || outcome.reason === "InForce") return;
     const { reason, message } = outcome;
     await writer.recordEvent(object, { type: "Warning", reason, message });
   }
@@ -249,12 +249,12 @@ export class IndexReconciler {
   async #reportTakeover(object: IndexObject): Promise<void> {
     const isFirst = (object.status?.conditions ?? []).every(({ type }) => type !== "Synced");
     if (!isFirst) return;
-    const fate = object.spec.deletionPolicy === "Retain" ? "stays" : "is also deleted";
-    const message = `this index now follows spec; it ${fate} when this object is deleted`;
+    const consequence = object.spec.deletionPolicy === "Retain" ? "stays" : "is also deleted";
+    const message = `this index now follows spec; it ${consequence} when this object is deleted`;
     await this.#deps.writer.recordEvent(object, { type: "Normal", reason: "TakenOver", message });
   }
 
-  async #updateStatus(pair: Pair, outcome: SpecResult | undefined): Promise<void> {
+  async #updateStatus(pair: IndexWithObject, outcome: SpecResult | undefined): Promise<void> {
     const { object, state } = pair;
     const status = indexStatusOf(object, { ...pair, outcome, wallMs: this.#deps.clock.wallMs() });
     // The version changes with every change of the cluster. That alone is no reason to write.
@@ -265,14 +265,14 @@ export class IndexReconciler {
   }
 
   /** Handles the deletion of an object, as described in index-object.ts. */
-  async #reconcileDeletion(pair: Pair): Promise<void> {
+  async #reconcileDeletion(pair: IndexWithObject): Promise<void> {
     const { object, index, indexName } = pair;
     const { log, writer } = this.#deps;
     if (object.metadata.finalizers?.includes(indexFinalizer) !== true) return;
     const isOwn =
       index !== undefined && (object.status?.uuid === index.uuid || isBeingCreated(object));
     if (!isOwn || object.spec.deletionPolicy === "Retain") {
-      await this.#release(object);
+      await this.#removeFinalizer(object);
       return;
     }
     const blocked = deleteBlock(pair.state, index);
@@ -291,14 +291,14 @@ export class IndexReconciler {
         { event: "index-retained", index: indexName, why },
         "kept an index whose object was deleted",
       );
-      await this.#release(object);
+      await this.#removeFinalizer(object);
       return;
     }
     const command = { kind: "index.delete", name: indexName, expectedUuid: index.uuid } as const;
     await this.#propose(pair, command, { reason: "Deleted", message: "the index was deleted" });
   }
 
-  async #release(object: IndexObject): Promise<void> {
+  async #removeFinalizer(object: IndexObject): Promise<void> {
     const finalizers = object.metadata.finalizers?.filter((one) => one !== indexFinalizer) ?? [];
     await this.#deps.writer.patch(object, { metadata: { finalizers } });
   }

@@ -35,7 +35,7 @@ import type { SpecResult } from "./index-status.js";
 
 export interface IndexChange {
   readonly command: IndexSettingsUpdate;
-  /** Settings without an effect, one sentence each. */
+  /** One warning for each setting that has no effect. */
   readonly warnings: readonly string[];
   /** The differences as text, for example `replicas 1 -> 2`. */
   readonly text: string;
@@ -53,12 +53,17 @@ export function creationOf(object: IndexObject, state: ClusterState): IndexCreat
   const settings = { fields: fieldsOf(spec, 0), named: namedSettingsOf(spec, {}) };
   const mappings = newMappingsOf(spec.mappings);
   const requested = { settings, mappings, aliases: {} };
-  const whole = withTemplates(name, requested, state);
-  const judged = newIndexSettings(whole.settings, state);
-  const command: IndexCreate = { kind: "index.create", name, ...whole, settings: judged.settings };
+  const merged = withTemplates(name, requested, state);
+  const validated = newIndexSettings(merged.settings, state);
+  const command: IndexCreate = {
+    kind: "index.create",
+    name,
+    ...merged,
+    settings: validated.settings,
+  };
   requireValid(command);
   requireTaker(state, command);
-  return { command, warnings: judged.warnings };
+  return { command, warnings: validated.warnings };
 }
 
 /**
@@ -139,12 +144,12 @@ function newMappingsOf(given: unknown): Mappings {
 /** An index may have more fields than its object: from a template, or added later. */
 function requireSameMappings(index: IndexRecord, given: unknown): void {
   const known = toMappingTree(toFieldMappings(index.mappings));
-  const isPart = (mappings: Mappings): boolean => {
+  const isSubset = (mappings: Mappings): boolean => {
     const both = mergeMappings(known, toMappingTree(mappings));
     return "merged" in both && mappingText(both.merged) === mappingText(known);
   };
   // Older releases stored names with dots and unknown types unchanged.
-  if (isPart(toMappings(given)) || isPart(newMappingsOf(given))) return;
+  if (isSubset(toMappings(given)) || isSubset(newMappingsOf(given))) return;
   const text =
     `spec.mappings cannot be changed after creation, and those of [${index.name}] differ; ` +
     "remove them from the spec, or create another index";
@@ -166,10 +171,10 @@ function differencesOf(settings: IndexSettings, patch: IndexSettingsPatch): stri
   ];
   return rows
     .filter(([, before, after]) => after !== undefined && before !== after)
-    .map(([name, before, after]) => `${name} ${shown(before)} -> ${shown(after)}`);
+    .map(([name, before, after]) => `${name} ${displayValue(before)} -> ${displayValue(after)}`);
 }
 
-function shown(value: unknown): string {
+function displayValue(value: unknown): string {
   return value === "" ? "(default)" : String(value);
 }
 
@@ -184,30 +189,34 @@ const fieldTypes: Readonly<Record<string, string>> = {
 /**
  * Converts `spec.mappings` from the format of OpenSearch.
  *
- * @throws MasterError `invalid_argument` for properties that would be lost.
+ * @throws MasterError `invalid_argument` for properties that the cluster state cannot store.
  */
 function toMappings(mappings: unknown): FieldMapping["properties"] {
   return toProperties(mappings ?? {}, { where: "spec.mappings", depth: 0 }, ["properties"]);
 }
 
-interface Place {
+interface MappingPath {
   readonly where: string;
   readonly depth: number;
 }
 
 function toProperties(
   holder: unknown,
-  place: Place,
+  path: MappingPath,
   known: readonly string[],
 ): FieldMapping["properties"] {
-  const { where, depth } = place;
+  const { where, depth } = path;
   if (depth > limits.mappingDepthMax) {
-    throw wrong(`spec.mappings has too many levels; use at most ${limits.mappingDepthMax}`);
+    throw invalidMappings(
+      `spec.mappings has too many levels; use at most ${limits.mappingDepthMax}`,
+    );
   }
   const fields = requireObject(holder, where);
   const unknownName = Object.keys(fields).find((name) => !known.includes(name));
   if (unknownName !== undefined) {
-    throw wrong(`${where} has the unsupported property [${unknownName}]; use ${known.join(", ")}`);
+    throw invalidMappings(
+      `${where} has the unsupported property [${unknownName}]; use ${known.join(", ")}`,
+    );
   }
   const properties = requireObject(fields["properties"] ?? {}, `${where}.properties`);
   const entries = Object.entries(properties).map(([name, field]) => {
@@ -217,17 +226,17 @@ function toProperties(
   return Object.fromEntries(entries);
 }
 
-function toField(given: unknown, place: Place): FieldMapping {
-  const { where } = place;
-  const properties = toProperties(given, place, Object.keys(fieldTypes));
+function toField(given: unknown, path: MappingPath): FieldMapping {
+  const { where } = path;
+  const properties = toProperties(given, path, Object.keys(fieldTypes));
   const field = requireObject(given, where);
   for (const [name, type] of Object.entries(fieldTypes)) {
     if (field[name] === undefined || typeof field[name] === type) continue;
-    throw wrong(`${where}.${name} must be a ${type}`);
+    throw invalidMappings(`${where}.${name} must be a ${type}`);
   }
   const isGroup = Object.keys(properties).length > 0;
   const { type = isGroup ? "object" : "", index, store, analyzer } = field as Partial<FieldMapping>;
-  if (type === "") throw wrong(`${where}.type is required`);
+  if (type === "") throw invalidMappings(`${where}.type is required`);
   return {
     type,
     index: index ?? true,
@@ -239,10 +248,10 @@ function toField(given: unknown, place: Place): FieldMapping {
 
 function requireObject(value: unknown, where: string): Fields {
   if (isJsonObject(value)) return value;
-  throw wrong(`${where} must be an object`);
+  throw invalidMappings(`${where} must be an object`);
 }
 
-function wrong(text: string): MasterError {
+function invalidMappings(text: string): MasterError {
   return new MasterError("invalid_argument", text, { field: "spec.mappings" });
 }
 

@@ -1,4 +1,6 @@
-/** The status of a QuidditchIndex: the state of its index, and the result for its `spec`. */
+/**
+ * Builds the `status` of a QuidditchIndex: the state of its index, and the result for its `spec`.
+ */
 import { indexHealth, whyUnassigned } from "../../state/health.js";
 import { assert } from "../../base/assert.js";
 import { sortedStrings } from "../../base/sorted.js";
@@ -8,7 +10,7 @@ import type { IndexObject, IndexObjectState, IndexStatus, ListedCopy } from "./i
 import { limits } from "./limits.js";
 
 export interface SpecResult {
-  /** With `Refused` and `DeletedElsewhere`, the requested index does not exist. */
+  /** `Refused` and `DeletedElsewhere` put the object into the state `ERROR`. */
   readonly reason: "InForce" | "Pending" | "Refused" | "ChangedElsewhere" | "DeletedElsewhere";
   readonly message: string;
 }
@@ -26,7 +28,7 @@ export function indexStatusOf(object: IndexObject, sources: StatusSources): Inde
   const { indexName, index, outcome, wallMs } = sources;
   const generation = object.metadata.generation ?? 0;
   const state = stateOf(index, outcome);
-  const findings = [readinessOf(sources, state), ...syncOf(outcome)].map((finding) => ({
+  const findings = [readinessOf(sources, state), ...syncedConditionOf(outcome)].map((finding) => ({
     ...finding,
     message: finding.message.slice(0, limits.messageLengthMax),
     observedGeneration: generation,
@@ -37,7 +39,7 @@ export function indexStatusOf(object: IndexObject, sources: StatusSources): Inde
     ...acceptedOf(object, index, outcome),
     state,
     message: findings.find(({ status }) => status !== "True")?.message ?? "",
-    ...(index === undefined ? {} : figuresOf(index)),
+    ...(index === undefined ? {} : shardStatusOf(index)),
     conditions: conditionsOf(object.status?.conditions, findings, wallMs),
   };
 }
@@ -66,18 +68,18 @@ function acceptedOf(
   }
 }
 
-type Found = Omit<Finding, "observedGeneration">;
+type ConditionDraft = Omit<Finding, "observedGeneration">;
 
 function stateOf(
   index: IndexRecord | undefined,
   outcome: SpecResult | undefined,
 ): IndexObjectState {
   if (outcome?.reason === "Refused" || outcome?.reason === "DeletedElsewhere") return "ERROR";
-  const isMade = index?.shards.every(({ everStarted }) => everStarted) === true;
-  return isMade ? "ACTIVE" : "CREATING";
+  const isCreated = index?.shards.every(({ everStarted }) => everStarted) === true;
+  return isCreated ? "ACTIVE" : "CREATING";
 }
 
-function readinessOf({ index, outcome }: StatusSources, state: IndexObjectState): Found {
+function readinessOf({ index, outcome }: StatusSources, state: IndexObjectState): ConditionDraft {
   const type = "Ready";
   if (outcome !== undefined && state === "ERROR") return { type, status: "False", ...outcome };
   if (index === undefined) {
@@ -101,14 +103,14 @@ function readinessOf({ index, outcome }: StatusSources, state: IndexObjectState)
   return { type, status: "False", reason, message };
 }
 
-function syncOf(outcome: SpecResult | undefined): Found[] {
+function syncedConditionOf(outcome: SpecResult | undefined): ConditionDraft[] {
   if (outcome === undefined) return [];
   const { reason, message } = outcome;
   const status = reason === "InForce" ? "True" : reason === "Pending" ? "Unknown" : "False";
   return [{ type: "Synced", status, reason, message }];
 }
 
-function figuresOf(index: IndexRecord): Partial<IndexStatus> {
+function shardStatusOf(index: IndexRecord): Partial<IndexStatus> {
   const { status, activeShards, totalShards } = indexHealth(index);
   const { numberOfShards: shards, numberOfReplicas: replicas } = index.settings;
   const copies = copiesOf(index);

@@ -1,4 +1,6 @@
-/** Objects of the Kubernetes API: their metadata, conditions, names and patches. */
+/**
+ * Helpers that all custom resources in this folder share: metadata, conditions, names and patches.
+ */
 import { isDeepStrictEqual } from "node:util";
 
 import { assertDefined } from "../../base/assert.js";
@@ -25,7 +27,7 @@ export interface KubeObject<Spec = unknown, Status = unknown> {
 /** Name under which the API server records the writes of masters. */
 export const fieldManager = "quidditch-master";
 
-/** Two clusters may share a namespace. */
+/** Names the cluster that owns an object, because two clusters may share a namespace. */
 export const clusterLabel = "quidditch.io/cluster";
 export const viewLabel = "quidditch.io/view";
 
@@ -37,7 +39,7 @@ export function toKubeObject(body: KubeBody): KubeObject {
   return { name, version, metadata, spec: body.spec, status: body.status };
 }
 
-/** Annotation with the last applied file, which exists even if that changed nothing. */
+/** `kubectl apply` sets this annotation even if it changes no field of the spec. */
 const appliedAnnotation = "kubectl.kubernetes.io/last-applied-configuration";
 
 /** True if anyone other than the masters has written the `spec`. */
@@ -101,14 +103,14 @@ const subdomain = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])
 const lengthMax = 253;
 
 /**
- * Name of an object that the leader creates: the name of the subject, unless Kubernetes does not
- * allow it or another object has it.
+ * Name of an object that the leader creates: the name of its index or node, unless Kubernetes does
+ * not allow it or another object has it.
  */
-export function viewNameOf(shown: string, isTaken: (name: string) => boolean): string {
-  const isAllowed = subdomain.test(shown) && shown.length <= lengthMax;
-  if (isAllowed && !isTaken(shown)) return shown;
-  // `#` is never allowed, so that digits which make the name unique are always added.
-  return objectName(`${shown}#`, lengthMax);
+export function viewNameOf(preferred: string, isTaken: (name: string) => boolean): string {
+  const isAllowed = subdomain.test(preferred) && preferred.length <= lengthMax;
+  if (isAllowed && !isTaken(preferred)) return preferred;
+  // The invalid character `#` forces `objectName` to add a hash, which makes the name unique.
+  return objectName(`${preferred}#`, lengthMax);
 }
 
 export function responseError({ status, body, retryAfterMs }: KubeResponse): MasterError {

@@ -9,7 +9,7 @@ export const limits = {
    * avoid constant changes.
    */
   shownAgainIndicesCount: 4_500,
-  /** Number of copies in the status of an index. */
+  /** Maximum number of shard copies in the status of an index. */
   listedCopiesCountMax: 256,
   pageObjectsCount: 50,
   /** Minimum time between two updates of the status of one object. */
@@ -23,6 +23,6 @@ export const limits = {
   rejectedCheckMs: 1_000,
   /** Length of a message in a status or an event, in characters. */
   messageLengthMax: 1_000,
-  /** Time after which other work continues. */
+  /** Time after which the controller yields to the event loop. */
   sliceMs: 5,
 };

@@ -1,7 +1,8 @@
 /**
- * Local copy of the objects of one kind, from a list and then a watch. If the watch fails, it
- * starts again with a list. Objects that this process has written are updated by the watch too.
- * Until then they are not current, and no decision is based on them.
+ * Local cache of the objects of one kind, filled by a list and then a watch, like an informer in
+ * client-go. If the server rejects the watch, except with 429, the cache is filled again. Writes of
+ * this process also reach the cache only through the watch. Until then the object is not current,
+ * and reconcilers skip it.
  */
 import type { Clock } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
@@ -132,7 +133,7 @@ export class ObjectMirror {
         const object = toKubeObject(body);
         ({ version } = object);
         this.#failures = 0;
-        this.#see(object, isDeleted);
+        this.#onEvent(object, isDeleted);
       },
       onEnd: (why, retryAfterMs) => {
         if (this.#deps.signal.aborted) return;
@@ -140,7 +141,7 @@ export class ObjectMirror {
         if (lastedMs > retryDelayMs(this.#failures)) this.#failures = 0;
         // Other errors can mean that the server no longer has this version.
         const hasVersion = typeof why === "string" || why === 429;
-        this.#later(() => {
+        this.#retryLater(() => {
           if (!hasVersion) return this.#list();
           this.#watch(version);
           return undefined;
@@ -149,7 +150,7 @@ export class ObjectMirror {
     });
   }
 
-  #see(object: KubeObject, isDeleted: boolean): void {
+  #onEvent(object: KubeObject, isDeleted: boolean): void {
     const { name, version } = object;
     const before = this.#objects.get(name);
     if (isDeleted) this.#objects.delete(name);
@@ -166,10 +167,10 @@ export class ObjectMirror {
     const fields = { event: "custom-resources-unreadable", path: this.#path, code, message };
     if (this.#failures === 0)
       this.#deps.log.warn(fields, "cannot read custom resources, so kubectl shows an old state");
-    this.#later(() => this.#list(), retryAfterMsOf(thrown));
+    this.#retryLater(() => this.#list(), retryAfterMsOf(thrown));
   }
 
-  #later(work: () => Promise<void> | undefined, retryAfterMs = 0): void {
+  #retryLater(work: () => Promise<void> | undefined, retryAfterMs = 0): void {
     const delayMs = Math.max(retryDelayMs(this.#failures), retryAfterMs);
     this.#failures += 1;
     this.#deps.clock.after(delayMs, () => {

@@ -110,8 +110,8 @@ export class KindWriter {
   readonly #kind: string;
   readonly #path: string;
   readonly #deps: KindWriterDeps;
-  /** Patches that had no effect, by object. An older definition of the kind can cause this. */
-  readonly #futile = new Map<string, string>();
+  /** Patches that had no effect, by object. An outdated CRD can cause this. */
+  readonly #ineffectivePatches = new Map<string, string>();
 
   constructor(kind: string, path: string, deps: KindWriterDeps) {
     this.#kind = kind;
@@ -122,7 +122,7 @@ export class KindWriter {
   async create(name: string, spec: object): Promise<void> {
     const labels = { [clusterLabel]: this.#deps.clusterName, [viewLabel]: "true" };
     const body = this.#bodyOf(name, { labels }, spec);
-    this.#note(name, "", await this.#write("POST", "", body));
+    this.#handleResponse(name, "", await this.#write("POST", "", body));
   }
 
   async patch(object: KubeObject, patch: Fields): Promise<void> {
@@ -138,7 +138,7 @@ export class KindWriter {
     const preconditions = { uid: metadata.uid, resourceVersion: version };
     const answer = await this.#write("DELETE", `/${name}`, { preconditions });
     if (answer?.status === 200) this.#deps.mirror.expect(name, deleted);
-    else this.#note(name, version, answer);
+    else this.#handleResponse(name, version, answer);
   }
 
   async recordEvent(object: KubeObject, event: ObjectEvent): Promise<void> {
@@ -147,8 +147,8 @@ export class KindWriter {
 
   /**
    * Returns the reason if the API server accepts no objects of this kind now, because their
-   * namespace or definition is being deleted. Checks this with a dry run that creates an existing
-   * object with a valid spec.
+   * namespace or CRD is being deleted. Checks this with a dry run that creates an existing object
+   * with a valid spec.
    */
   async whyClosed(name: string, spec: object): Promise<string | undefined> {
     const answer = await this.#write("POST", "?dryRun=All", this.#bodyOf(name, {}, spec));
@@ -162,17 +162,17 @@ export class KindWriter {
     throw responseError(answer);
   }
 
-  async #patch(object: KubeObject, where: string, patch: Fields): Promise<void> {
+  async #patch(object: KubeObject, subresource: string, patch: Fields): Promise<void> {
     const { name, version } = object;
     const { metadata } = patch as { readonly metadata?: Fields };
     const body = { ...patch, metadata: { ...metadata, resourceVersion: version } };
     const text = JSON.stringify(body);
-    if (this.#futile.get(name) === text) return;
-    const answer = await this.#write("PATCH", `/${name}${where}`, body);
-    const isFutile = answer?.body.metadata?.resourceVersion === version;
-    if (isFutile) this.#futile.set(name, text);
-    else this.#futile.delete(name);
-    this.#note(name, version, answer);
+    if (this.#ineffectivePatches.get(name) === text) return;
+    const answer = await this.#write("PATCH", `/${name}${subresource}`, body);
+    const hadNoEffect = answer?.body.metadata?.resourceVersion === version;
+    if (hadNoEffect) this.#ineffectivePatches.set(name, text);
+    else this.#ineffectivePatches.delete(name);
+    this.#handleResponse(name, version, answer);
   }
 
   #write(method: KubeMethod, path: string, body: unknown): Promise<KubeResponse | undefined> {
@@ -190,11 +190,12 @@ export class KindWriter {
   }
 
   /**
-   * A conflict means that a newer version will follow.
+   * Tells the mirror which version to expect. 404 and 409 are ignored, because the watch will
+   * report the newer state.
    *
    * @throws MasterError for all other errors.
    */
-  #note(name: string, before: string, answer: KubeResponse | undefined): void {
+  #handleResponse(name: string, before: string, answer: KubeResponse | undefined): void {
     if (answer === undefined) return;
     const { status, body } = answer;
     if (status === 200 || status === 201) {

@@ -1,4 +1,7 @@
-/** Objects that only show a part of the cluster: QuidditchNode and QuidditchCluster. */
+/**
+ * Builds and updates the views QuidditchNode and QuidditchCluster: read-only objects that show the
+ * cluster state in `kubectl`.
+ */
 import type { KindWriter } from "./object-writer.js";
 import {
   type Condition,
