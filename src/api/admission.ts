@@ -1,4 +1,6 @@
-/** Authenticates and authorizes requests to all servers, before their bodies are read. */
+/**
+ * Authenticates and authorizes each request of the gRPC and HTTP servers, before its body is read.
+ */
 import type { Duplex } from "node:stream";
 
 import type { AccessRole } from "../base/access-role.js";
@@ -19,15 +21,14 @@ import type { Clock } from "../base/clock.js";
 import { TokenBuckets } from "../base/token-buckets.js";
 import { changesPerCaller } from "./limits.js";
 
-/** Facts about a request that are known before its body. */
+/** The parts of a request that are known before its body is read. */
 export interface Asked {
   readonly socket: Duplex;
+  /** Returns a header. */
   readonly field: (name: string) => string | undefined;
+  /** Name of the method or route. */
   readonly name: string;
-  /**
-   * Undefined for methods and routes without an entry in the table of permissions. These are
-   * rejected.
-   */
+  /** Undefined if the table of permissions has no entry, in which case the request is rejected. */
   readonly permission: Permission | undefined;
   readonly requestId?: () => string;
 }
@@ -56,30 +57,30 @@ export interface Denied {
 
 export class Admission {
   readonly #deps: AdmissionDeps;
-  readonly #plain: Caller;
+  readonly #plainCaller: Caller;
   /** Bearer token of each caller. */
   readonly #secrets = new WeakMap<Caller, string>();
 
   constructor(deps: AdmissionDeps) {
     this.#deps = deps;
-    this.#plain = plainCaller(deps.plainRoles);
+    this.#plainCaller = plainCaller(deps.plainRoles);
   }
 
   /** @throws MasterError if the request is not allowed. */
-  admit(asked: Asked): Caller {
-    const { socket, name, permission } = asked;
-    const connected = connectionCaller(socket) ?? this.#plain;
+  admit(request: Asked): Caller {
+    const { socket, name, permission } = request;
+    const connected = connectionCaller(socket) ?? this.#plainCaller;
     if (permission === "open") return connected;
-    const caller = this.#tokenHolder(asked) ?? connected;
+    const caller = this.#tokenCaller(request) ?? connected;
     if (permission !== undefined) {
       if (isAllowed(caller, permission)) {
         const refused = this.#deps.rates?.refusalOf(caller, permission, socket);
         if (refused === undefined) return caller;
-        throw this.#deny(asked, caller, refused);
+        throw this.#deny(request, caller, refused);
       }
-      if (this.#isPassedOn(caller, asked)) return unsecuredMember;
+      if (this.#isForwardedWithoutTls(caller, request)) return unsecuredMember;
     }
-    throw this.#deny(asked, caller, refusal(caller, name, permission));
+    throw this.#deny(request, caller, refusal(caller, name, permission));
   }
 
   /** False if the token of a long call has expired or was revoked. */
@@ -98,8 +99,8 @@ export class Admission {
    * A valid token has priority over the connection's certificate. Other credentials are ignored,
    * because OpenSearch clients and scrapers send them to every server.
    */
-  #tokenHolder(asked: Asked): Caller | undefined {
-    const [, secret] = /^Bearer +(qm_\S*) *$/i.exec(asked.field("authorization") ?? "") ?? [];
+  #tokenCaller(request: Asked): Caller | undefined {
+    const [, secret] = /^Bearer +(qm_\S*) *$/i.exec(request.field("authorization") ?? "") ?? [];
     const { tokenOf } = this.#deps;
     if (secret === undefined || tokenOf === undefined) return undefined;
     const verdict = tokenOf(secret);
@@ -107,23 +108,23 @@ export class Admission {
       this.#secrets.set(verdict.caller, secret);
       return verdict.caller;
     }
-    const isOld = verdict.kind === "expired";
+    const isExpired = verdict.kind === "expired";
     const caller: Caller = {
-      name: isOld ? verdict.name : "unknown token",
+      name: isExpired ? verdict.name : "unknown token",
       via: "token",
       roles: [],
     };
-    const text = isOld
+    const text = isExpired
       ? `the token ${verdict.name} has expired: create a new one`
       : "this token is unknown: it was revoked, or belongs to another cluster";
-    throw this.#deny(asked, caller, new MasterError("unauthenticated", text));
+    throw this.#deny(request, caller, new MasterError("unauthenticated", text));
   }
 
-  #isPassedOn(caller: Caller, { socket, field }: Asked): boolean {
+  #isForwardedWithoutTls(caller: Caller, { socket, field }: Asked): boolean {
     const { isUnsecuredMember } = this.#deps;
     const { remoteAddress } = socket as { remoteAddress?: string };
     return (
-      caller === this.#plain &&
+      caller === this.#plainCaller &&
       remoteAddress !== undefined &&
       field(forwardedMarker) !== undefined &&
       isUnsecuredMember?.(remoteAddress) === true
@@ -148,7 +149,7 @@ function refusal(caller: Caller, name: string, permission: Permission | undefine
   return new MasterError("permission_denied", text);
 }
 
-const limited: readonly Permission[] = ["index", "operate", "administer"];
+const rateLimitedPermissions: readonly Permission[] = ["index", "operate", "administer"];
 
 /**
  * Limits the changes that each client can request. The limit is higher than what a cluster can
@@ -163,8 +164,8 @@ export class ChangeRates {
   }
 
   /**
-   * Returns the error for a request above the limit. `connection` identifies clients without a
-   * name.
+   * Counts the request, and returns an error if it exceeds the limit. Anonymous clients are
+   * identified by the remote address of `connection`.
    */
   refusalOf(
     { via, name, isMember }: Caller,
@@ -172,7 +173,7 @@ export class ChangeRates {
     connection: object,
   ): MasterError | undefined {
     // Members are not limited, because they forward the requests of many clients.
-    if (!limited.includes(permission) || isMember === true) return undefined;
+    if (!rateLimitedPermissions.includes(permission) || isMember === true) return undefined;
     const { remoteAddress } = connection as { readonly remoteAddress?: string };
     const isNamed = via === "certificate" || via === "token";
     const who = isNamed ? `${via} ${name}` : (remoteAddress ?? "an unknown client");

@@ -38,7 +38,9 @@ interface AuditedCall {
   readonly changeFacts?: ChangeFacts | undefined;
 }
 
-/** Clients repeat this call to follow the progress of a move. Repetitions are not recorded. */
+/**
+ * Clients poll this method while the cluster moves to or from Kubernetes. Polls are not recorded.
+ */
 const polledMethod = "MoveCluster";
 const pollIntervalMsMax = 10_000;
 

@@ -1,4 +1,4 @@
-/** Waits for a condition of the applied state. */
+/** Lets a request wait until the cluster state on this member meets a condition. */
 import type { CancelSignal } from "../base/cancel-signal.js";
 import type { Clock, TimerHandle } from "../base/clock.js";
 import type { ControlPlane, Subscription } from "../cluster/control-plane.js";
@@ -27,15 +27,15 @@ export function awaitState<T>(
 ): Promise<Awaited<T>> {
   return new Promise((resolve, reject) => {
     // The control plane can call back before it has returned the subscription.
-    const held: { settled: boolean; subscription?: Subscription; timer?: TimerHandle } = {
+    const wait: { settled: boolean; subscription?: Subscription; timer?: TimerHandle } = {
       settled: false,
     };
     const settle = (outcome: () => void): void => {
-      if (held.settled) return;
-      held.settled = true;
-      held.subscription?.close();
-      held.timer?.cancel();
-      limits.signal.removeEventListener("abort", onGone);
+      if (wait.settled) return;
+      wait.settled = true;
+      wait.subscription?.close();
+      wait.timer?.cancel();
+      limits.signal.removeEventListener("abort", onAbort);
       outcome();
     };
     const end = (kind: "expired" | "gone" | "ended"): void => {
@@ -43,11 +43,11 @@ export function awaitState<T>(
         resolve({ kind });
       });
     };
-    const onGone = (): void => {
+    const onAbort = (): void => {
       end("gone");
     };
-    const look = (state: ClusterState, delta?: StateDelta): void => {
-      if (held.settled) return;
+    const evaluate = (state: ClusterState, delta?: StateDelta): void => {
+      if (wait.settled) return;
       try {
         const value = judge(state, delta);
         if (value === undefined) return;
@@ -60,25 +60,25 @@ export function awaitState<T>(
         });
       }
     };
-    limits.signal.addEventListener("abort", onGone, { once: true });
-    if (limits.signal.aborted) onGone();
-    held.timer = deps.clock.after(Math.max(0, limits.deadlineMs - deps.clock.monotonicMs()), () => {
+    limits.signal.addEventListener("abort", onAbort, { once: true });
+    if (limits.signal.aborted) onAbort();
+    wait.timer = deps.clock.after(Math.max(0, limits.deadlineMs - deps.clock.monotonicMs()), () => {
       end("expired");
     });
-    held.subscription = deps.controlPlane.watch(undefined, {
+    wait.subscription = deps.controlPlane.watch(undefined, {
       onDelta: (delta) => {
-        look(delta.after, delta);
+        evaluate(delta.after, delta);
       },
       onSnapshot: (state) => {
-        look(state);
+        evaluate(state);
       },
       onEnd: () => {
         end("ended");
       },
     });
-    look(deps.controlPlane.local().state);
-    if (!held.settled) return;
-    held.subscription.close();
-    held.timer.cancel();
+    evaluate(deps.controlPlane.local().state);
+    if (!wait.settled) return;
+    wait.subscription.close();
+    wait.timer.cancel();
   });
 }

@@ -1,7 +1,8 @@
 /**
- * Gauges about the cluster and this member, computed from the applied state when they are read. The
- * number of series is limited: everything above a limit shares one. Metrics with thousands of
- * series are filled and printed in separate iterations of the event loop.
+ * Prometheus gauges about the cluster and this member, computed from the applied state for each
+ * scrape. The number of series is limited: indices, shards and versions above the limit share the
+ * label `_other`. Gauges with thousands of series yield to the event loop, so that a scrape does
+ * not block it.
  */
 import { Gauge } from "prom-client";
 
@@ -16,8 +17,7 @@ import { metricIndicesMax, metricShardsMax, metricVersionsMax } from "./limits.j
 import { canFinish } from "./upgrade.js";
 import { compareNumbers, compareStrings } from "../base/sorted.js";
 
-/** Label of the series that counts everything without a separate series. */
-const others = "_other";
+const otherLabel = "_other";
 
 type MemberLag = CareFigures["lags"][number];
 
@@ -36,7 +36,7 @@ type Deps = Pick<
   Required<Pick<ServerDeps, "findings">>;
 type RaftDeps = Pick<ServerDeps, "controlPlane" | "metrics"> & Required<Pick<Deps, "raftStatus">>;
 
-/** Also starts to measure elections. Call it once per process. */
+/** Call it once per process: it registers all gauges and starts to measure elections. */
 export function exposeCluster(deps: Deps): void {
   exposeHealth(deps);
   exposeFindings(deps);
@@ -44,11 +44,11 @@ export function exposeCluster(deps: Deps): void {
   exposeState(deps);
   exposeUpgrade(deps);
   exposeShards(deps);
-  // Metrics of the other control plane are omitted, because a zero would look like a measurement.
+  // A cluster has either Raft or Kubernetes metrics, because zeros would look like measurements.
   const { raftStatus, kubernetesFigures } = deps;
   if (raftStatus !== undefined) {
-    exposeMember({ ...deps, raftStatus });
-    exposeCare({ ...deps, raftStatus });
+    exposeRaft({ ...deps, raftStatus });
+    exposeMemberChecks({ ...deps, raftStatus });
   }
   if (kubernetesFigures !== undefined) exposeKubernetes({ ...deps, kubernetesFigures });
   measureElections(deps);
@@ -97,7 +97,10 @@ function exposeFindings({ metrics, findings }: Deps): void {
   });
 }
 
-/** Only a leader that has run its check exposes values. Expected harm does not count. */
+/**
+ * Only the leader has values, after its first simulation of losses (findings/loss-risks.ts). A loss
+ * does not count if the shards keep a copy in each remaining zone.
+ */
 function exposeLossRisks({ metrics, lossReport }: Deps): void {
   const perLoss = (
     name: string,
@@ -266,7 +269,7 @@ async function readShards(
   slicer: Slicer,
 ): Promise<readonly ShardSeries[]> {
   const each: ShardSeries[] = [];
-  const rest = { indexName: others, shard: others, docsCount: 0, sizeBytes: 0 };
+  const rest = { indexName: otherLabel, shard: otherLabel, docsCount: 0, sizeBytes: 0 };
   let restCount = 0;
   for (const ofIndex of figures) {
     for (const { indexName, shard, docsCount, sizeBytes } of ofIndex) {
@@ -283,7 +286,7 @@ async function readShards(
   return restCount === 0 ? each : [...each, rest];
 }
 
-function exposeMember({ controlPlane, raftStatus, metrics }: RaftDeps): void {
+function exposeRaft({ controlPlane, raftStatus, metrics }: RaftDeps): void {
   const registers = [metrics.registry];
   const of = (name: string, help: string, value: () => number): void => {
     gauge({ name: `quidditch_master_raft_${name}`, help, registers }, value);
@@ -315,10 +318,10 @@ function exposeMember({ controlPlane, raftStatus, metrics }: RaftDeps): void {
 }
 
 /**
- * Results of the checks that this member runs on itself and its peers. Only the leader knows the
- * lag of others.
+ * Exposes the health checks of a Raft member: its disk, its state and, on the leader, the lag of
+ * followers.
  */
-function exposeCare({ raftStatus, metrics }: RaftDeps): void {
+function exposeMemberChecks({ raftStatus, metrics }: RaftDeps): void {
   const registers = [metrics.registry];
   const of = (name: string, help: string, value: (care: CareFigures) => number): void => {
     gauge({ name: `quidditch_${name}`, help, registers }, () => {
@@ -395,7 +398,7 @@ function shardSeries(state: ClusterState): readonly (readonly [string, ShardCoun
     initializingShards: restOf("initializingShards"),
     unassignedShards: restOf("unassignedShards"),
   };
-  return [...series, [others, rest]];
+  return [...series, [otherLabel, rest]];
 }
 
 type ShardCounts = Pick<
@@ -425,18 +428,18 @@ function versionSeries(
   const sorted = [...counts].sort((a, b) => b[1] - a[1] || (a[0] < b[0] ? -1 : 1));
   const rest = sorted.slice(metricVersionsMax).reduce((sum, [, count]) => sum + count, 0);
   const shown = sorted.slice(0, metricVersionsMax);
-  return rest === 0 ? shown : [...shown, [others, rest]];
+  return rest === 0 ? shown : [...shown, [otherLabel, rest]];
 }
 
-interface Described {
+interface GaugeOptions {
   readonly name: string;
   readonly help: string;
   readonly registers: Deps["metrics"]["registry"][];
 }
 
-function gauge(described: Described, value: () => number): void {
+function gauge(options: GaugeOptions, value: () => number): void {
   new Gauge({
-    ...described,
+    ...options,
     collect() {
       this.set(value());
     },

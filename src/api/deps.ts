@@ -1,4 +1,4 @@
-/** Interfaces of the rest of the process that the gRPC and HTTP servers use. */
+/** Everything that the gRPC and HTTP servers need from the rest of the process. */
 import type { CancelSignal } from "../base/cancel-signal.js";
 import type { LeaderStats } from "../placement/view/leader-stats.js";
 import type { PlannedRelocation } from "../placement/explain/what-if.js";
@@ -50,7 +50,10 @@ export interface WhatIfRunner {
     question: { readonly state: ClusterState; readonly indexNames: readonly string[] },
     signal: CancelSignal,
   ): Promise<readonly PlannedRelocation[]>;
-  /** Simulates the loss of each node and zone. Any other computation prevents or cancels it. */
+  /**
+   * Simulates the loss of each node and zone. It yields to all other computations, and then
+   * rejects.
+   */
   losses(
     question: {
       readonly state: ClusterState;
@@ -61,22 +64,22 @@ export interface WhatIfRunner {
   ): Promise<LossReport>;
 }
 
-/** The numbers are for display only. */
+/** Status of this master, with numbers that are for display only. */
 export interface MemberStatus {
   readonly isLeader: boolean;
   readonly appliedIndex: number;
-  /** Number of voting masters. 0 if unknown. */
+  /** Number of voting masters, or 0 if unknown. */
   readonly votersCount: number;
   /**
-   * Hash of the applied state. Members with the same `appliedIndex` have the same hash. Empty at
-   * first.
+   * Hash of the applied state, or empty if there is none yet. Members with the same `appliedIndex`
+   * have the same hash.
    */
   readonly stateHash: string;
   /** True if the data of this member is damaged or outdated. It then serves no requests. */
   readonly isSuspect: boolean;
   /** Reason why this member cannot serve a cluster. Undefined if it can, or is starting. */
   readonly waitsBecause: string | undefined;
-  /** Undefined on Kubernetes, and before the member takes part in the cluster. */
+  /** Health checks of a Raft member. Undefined on Kubernetes, and before the member has joined. */
   readonly care: CareFigures | undefined;
 }
 
@@ -103,7 +106,7 @@ export interface WalFigures {
   readonly maxSyncMs: number;
 }
 
-/** This process, as OpenSearch clients see a node. */
+/** Identity of this master, which OpenSearch clients see as a node. */
 export interface SelfView {
   readonly nodeId: string;
   readonly version: string;
@@ -123,7 +126,6 @@ export interface LogLevels {
   setFor(level: (typeof loggedLevels)[number], forMs: number): void;
 }
 
-/** Shared by the gRPC and the HTTP server. */
 export interface ServerDeps {
   readonly self: SelfView;
   readonly controlPlane: ControlPlane;
@@ -135,23 +137,21 @@ export interface ServerDeps {
   readonly metrics: ClusterMetrics;
   /** Undefined if the audit log is off. */
   readonly audit?: Audit | undefined;
-  /**
-   * Conditions of this member that only the rest of the process knows, such as its certificates.
-   */
+  /** Problems of this member that are detected outside the API, such as expired certificates. */
   readonly ownFindings?: () => readonly Finding[];
   /**
-   * Findings about the cluster. `isForwarded` is true if another member asks, which
-   * takes this one for the leader.
+   * Returns the problems of the cluster that `status` shows. `isForwarded` is true if the caller is
+   * another member that assumes that this one is the leader.
    */
   readonly findings?: (isForwarded: boolean) => Promise<FindingsReport>;
-  /** Returns undefined on other members than the leader, and before its first check. */
+  /** Last simulation of node and zone losses. Undefined on followers, and before the first run. */
   readonly lossReport?: () => LossReport | undefined;
   /** Warnings about this member, in sentences. */
   readonly warnings?: () => readonly string[];
-  /** The warnings that explain why other masters cannot connect. */
+  /** The warnings about masters to which this one cannot connect because of their certificates. */
   readonly distrustedPeers?: () => readonly string[];
   readonly refusedNodes?: Pick<RefusedNodes, "add" | "resolve">;
-  /** True if the gRPC API accepts plain text. Data nodes with TLS then do the same. */
+  /** True if the gRPC API accepts plain text. Data nodes with TLS then accept it, too. */
   readonly acceptsPlainText?: boolean;
   /** Time until the first certificate of this member expires. */
   readonly certificateLeftMs?: () => number;

@@ -1,9 +1,9 @@
-/** Limits on requests, responses and connections of clients. */
+/** Limits and timeouts of the gRPC and HTTP APIs. */
 import { assert } from "../base/assert.js";
 import type { CacheOptions } from "../base/cache.js";
 import type { BucketSize } from "../base/token-buckets.js";
 
-/** Commands above 1 MiB are rejected in any case. */
+/** Enough for any valid request, because commands above 1 MiB are rejected. */
 export const requestBytesMax: number = 1.25 * 1024 * 1024;
 /** Existing clients reject larger messages. */
 export const answerBytesMax: number = 4 * 1024 * 1024;
@@ -21,7 +21,7 @@ export const indexNamesPerRequestMax = 10_000;
 export const fieldsOfNamesMax: number = indexNamesPerRequestMax + 32;
 /** A page token contains a version and an index name in base64url. */
 export const pageTokenLengthMax = 1024;
-/** Time for all long tasks together in one iteration of the event loop. */
+/** Time for all long tasks together in one iteration of the event loop: see grpc/slicer.ts. */
 export const encodeSliceMs: number = 2;
 /** The same, during writes. */
 export const sliceBesideWritesMs: number = 0.4;
@@ -35,14 +35,11 @@ export const restMs = 1;
  */
 export const restBesideCollectionMs = 20;
 export const restsBesideCollectionCountMax = 25;
-/**
- * Number of slices after a write during which long tasks still pause. This takes about half a
- * second.
- */
+/** Number of slices after a write during which long tasks still pause: about half a second. */
 export const slicesWithRestCount = 200;
 /** Minimum length of the first slice of a task, even if other tasks have used up the time. */
 export const firstSliceMs: number = 0.3;
-/** Time in which further tasks can start after the time of an iteration is used up. */
+/** Extra time in which new tasks can still start after an iteration has used up its time. */
 export const beginnersMs: number = 1;
 /** Precision of `last_seen`. A cached response stays valid for this time. */
 export const lastSeenStepMs = 10_000;
@@ -51,7 +48,10 @@ export const lastSeenStepMs = 10_000;
 export const rightsLookMs = 500;
 /** Time for a call without a deadline. */
 export const callBudgetDefaultMs: number = 8_000;
-/** Clients set 0 to fail at once without a leader, but with one, the request needs some time. */
+/**
+ * Minimum time for an HTTP request. Clients set a timeout of 0 to fail at once without a leader,
+ * but even with a leader, a request takes some time.
+ */
 export const callBudgetMinMs = 1_000;
 /** Maximum time for a call, even if its deadline is later. */
 export const callBudgetMaxMs: number = 60_000;
@@ -104,13 +104,13 @@ export const dataNodesPerPageCount: number = 500;
 export const recoveriesListedCount: number = 200;
 export const indicesPerPageCount: number = 500;
 /**
- * Number of shards at which a page of figures is complete. The shards of an index are on one page.
+ * Number of shards at which a page of ListShardFigures ends. An index is never split across pages.
  */
 export const shardFiguresPerPageCount = 2_000;
 export const figuresKeptMs: number = 5_000;
-/** Time after which a list is shown without figures from the leader. */
+/** Time after which an HTTP list is sent without the statistics from the leader. */
 export const figuresWaitMs: number = 2_000;
-/** Responses with more data nodes would take too long to decode. */
+/** Page size with which HTTP routes list data nodes. Larger pages take too long to decode. */
 export const nodesPerQuestionCount = 100;
 /** Each backup that is being sent keeps a version of the state in memory. */
 export const backupsMax = 4;
@@ -128,9 +128,9 @@ export const peerAddressLengthMax = 259;
 
 /** Each connection to the gRPC API uses a file descriptor. */
 export const connectionsMax: number = 8_192;
-/** Enough for a proxy, and a faulty client cannot use up all connections. */
+/** Enough for a proxy, but a faulty client cannot use up all connections. */
 export const connectionsPerHostMax = 4_096;
-/** A cluster can make one or two thousand changes per second. */
+/** Rate limit for changes, of which a cluster can commit one or two thousand per second. */
 export const changesPerCaller: BucketSize = { burst: 20_000, perSecond: 2_000 };
 export const streamsPerConnectionMax = 1_000;
 /** Maximum memory of an HTTP/2 session: 60 responses of the maximum size. */
@@ -154,16 +154,16 @@ export const keepaliveTimeoutMs = 5_000;
 export const connectionIdleMaxMs = 1_800_000;
 /**
  * Maximum lifetime of a connection. Watches on it end, and clients resume them on another one. With
- * the usual hour, coordination nodes would reconnect during searches every hour.
+ * the usual limit of one hour, coordination nodes would reconnect during searches every hour.
  */
 export const connectionAgeMaxMs = 43_200_000;
 /** Time that calls have to finish after `connectionAgeMaxMs`. */
 export const connectionAgeGraceMs = 300_000;
-/** Additional time to close connections after the time to finish their calls. */
+/** Time for closing connections after the grace period of a shutdown. */
 export const shutdownSlackMs = 100;
 /** Minimum interval between two log lines about the disconnected clients of one host. */
 export const disconnectLogMs: number = 60_000;
-/** Maximum number of hosts for which the time of the last line is kept. */
+/** Maximum number of hosts for which the time of that log line is remembered. */
 export const disconnectHostsMax = 256;
 /** Longer error details are omitted from the trailer. */
 export const errorDetailsBytesMax = 2_048;
@@ -171,9 +171,9 @@ export const errorDetailsBytesMax = 2_048;
 export const watchersCountMax: number = 256;
 /** Lower than the total, so that a faulty client cannot use up all watches. */
 export const watchersPerHostMax: number = 128;
-/** New versions only: the initial history does not count. */
+/** Maximum number of versions that wait for a watcher, not counting the initial history. */
 export const watcherEventsMax = 4_096;
-/** A watcher with more waiting events is ended. */
+/** A watch is ended if its waiting events exceed this size. */
 export const watcherBytesMax: number = 8 * 1024 * 1024;
 /** Estimated size of a change in an event, before it is encoded. */
 export const watchChangeBytes = 256;
@@ -189,7 +189,6 @@ export const watcherInFlightBytesMax: number = 512 * 1024;
 export const eventBytesTarget: number = 128 * 1024;
 export const eventBytesMax: number = 1024 * 1024;
 
-/** Further heartbeats are dropped, because the next one follows soon. */
 export const heartbeatsForwardedMax = 256;
 export const heartbeatForwardMs = 2_000;
 
@@ -204,9 +203,7 @@ export const bodyLevelsCountMax = 100;
 export const yamlBodyBytesMax: number = 64 * 1024;
 /** Maximum number of indices that one request changes at the same time. */
 export const indexChangesCountMax = 32;
-/**
- * Time without contact after which a master does not count as running when another one is to stop.
- */
+/** A voting exclusion counts a master as running if its last contact is at most this old. */
 export const exclusionHeardMs = 2_000;
 export const httpConnectionsMax = 1_024;
 export const httpConnectionsPerHostMax = 512;
@@ -229,7 +226,7 @@ export const sortedRowsMax = 10_000;
 export const rowsPerRunCount = 16;
 /** Compressing a shorter response takes longer than sending it. */
 export const compressedLengthMin = 8_192;
-/** Length of the text that is sent at once. */
+/** Length of a portion: the part of a long HTTP response that is sent at once. */
 export const answerPortionLength: number = 64 * 1024;
 /**
  * Spare capacity for the text that completes a portion. A longer text is copied to a larger buffer.
@@ -237,13 +234,13 @@ export const answerPortionLength: number = 64 * 1024;
 export const portionSpareLength: number = 16 * 1024;
 /** Length of the text that is collected before it is encoded. */
 export const portionTextLength = 4096;
-/** Maximum number of longer responses that are sent at the same time. */
+/** Maximum number of long HTTP responses that are sent at the same time. */
 export const longAnswersMax = 4;
 export const longAnswersWaitingCountMax: number = 64;
 export const longAnswerMs: number = 60_000;
 /** Total length of the cached parts of long responses. */
 export const keptTextsLengthMax: number = 64 * 1024 * 1024;
-/** Minimum time for which an unused part is kept. The maximum is twice as long. */
+/** Minimum time for which an unused part stays in that cache. The maximum is twice as long. */
 export const textsKeptMs: number = 30_000;
 /** Number of shard copies in a part, which is built without a pause. */
 export const keptTextCopiesMax = 128;

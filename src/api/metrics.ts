@@ -1,6 +1,6 @@
 /**
- * All metrics of the process. Dashboards and alerts depend on their names. The servers update
- * counters and histograms. Gauges are computed when they are read: see cluster-gauges.ts.
+ * The Prometheus registry of the process, with the counters and histograms that the servers update.
+ * Dashboards and alerts depend on their names. Most gauges are in cluster-gauges.ts.
  */
 import { readdir } from "node:fs/promises";
 
@@ -55,7 +55,10 @@ export function exposeWarnings(registry: Registry, warnings: () => readonly stri
   });
 }
 
-/** The default metric lists the files synchronously, and a leader has one for each data node. */
+/**
+ * Replaces the default metric, which lists the open files synchronously. A leader has a socket for
+ * each data node, so that would block the event loop.
+ */
 function countOpenFiles(registry: Registry): void {
   const name = "process_open_fds";
   if (registry.getSingleMetric(name) === undefined) return;

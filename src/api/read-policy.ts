@@ -1,7 +1,8 @@
 /**
- * Consistency of reads. A default read is linearizable while there is a leader. After
- * `staleAfterMs` without one, it returns the last state that this member has applied, marked as
- * stale, because searches must continue. Members without a cluster state still return an error.
+ * Reads the cluster state for API requests with the requested consistency. A default read is
+ * linearizable while there is a leader. After `staleAfterMs` without one, it returns the last state
+ * that this member has applied, marked as stale, because searches must continue. Members without a
+ * cluster state still return an error.
  */
 import type { Clock } from "../base/clock.js";
 import { MasterError } from "../base/errors.js";
@@ -11,8 +12,7 @@ import { callBudgetDefaultMs, staleAfterMs, staleRetryMs, timerEarlyMs } from ".
 export type ReadMode = "default" | "linearizable" | "local";
 
 /**
- * Use one instance for all servers of a process, so that their reads share the time without a
- * leader.
+ * Use one instance per process, so that a read does not wait long if earlier ones found no leader.
  */
 export class Reader {
   readonly #controlPlane: ControlPlane;
@@ -49,12 +49,12 @@ export class Reader {
     const startedMs = this.#clock.monotonicMs();
     // A gap between reads ends the series: there may have been a leader meanwhile.
     if (startedMs - this.#leaderlessUntilMs > staleAfterMs) this.#leaderlessSinceMs = undefined;
-    const knownMs = startedMs - (this.#leaderlessSinceMs ?? startedMs);
+    const leaderlessMs = startedMs - (this.#leaderlessSinceMs ?? startedMs);
     // Without any state, there is no stale response: the read waits until its deadline.
-    const patienceMs = this.#hasState()
-      ? Math.max(staleRetryMs, staleAfterMs - knownMs)
+    const waitMaxMs = this.#hasState()
+      ? Math.max(staleRetryMs, staleAfterMs - leaderlessMs)
       : callBudgetDefaultMs;
-    const untilMs = startedMs + patienceMs;
+    const untilMs = startedMs + waitMaxMs;
     const { signal } = options;
     const deadlineMs = Math.min(untilMs, options.deadlineMs ?? untilMs);
     try {

@@ -7,24 +7,24 @@ import type { Caller } from "../security/access/callers.js";
 /** Metadata of a forwarded call. The value names the original client. */
 export const forwardedMarker = "quidditch-forwarded";
 
-/** Returns the text for records. `peer` is the host:port of the connection. */
+/** Names the client for logs and histories. `peer` is the host:port of the connection. */
 export function originOf(caller: Caller, peer: string, marker: string | undefined): string {
   const { via, name } = caller;
-  const believed = believedMarker(caller, marker);
-  if (believed !== undefined) return `${believed} by ${peer}`;
+  const originalClient = believedMarker(caller, marker);
+  if (originalClient !== undefined) return `${originalClient} by ${peer}`;
   return via === "plain" || via === "nobody" ? peer : `${name} at ${peer}`;
 }
 
 /**
- * Returns the original client of a forwarded call. Only members are trusted to name it, and clients
- * in clusters where everyone is an administrator.
+ * Returns the original client of a forwarded call, if the caller is trusted to name it. Members are
+ * trusted, and so are plain-text callers if they have the role `admin`.
  */
 export function believedMarker(
   { via, roles, isMember }: Caller,
   marker: string | undefined,
 ): string | undefined {
-  const isOpen = via === "plain" && roles.includes("admin");
-  return isMember === true || isOpen ? marker : undefined;
+  const isPlainAdmin = via === "plain" && roles.includes("admin");
+  return isMember === true || isPlainAdmin ? marker : undefined;
 }
 /**
  * Header with the ID of a request, in requests and responses. Log lines and audit lines contain the
@@ -36,15 +36,14 @@ export const opaqueIdField = "x-opaque-id";
 
 /** The IDs are unique within the process, and start with the name of the member. */
 export function requestIdMaker(nodeId: string, startedMs: number): () => string {
-  const before = `${nodeId}-${startedMs.toString(36)}`;
+  const prefix = `${nodeId}-${startedMs.toString(36)}`;
   let count = 0;
   return () => {
     count += 1;
-    return `${before}-${count.toString(36)}`;
+    return `${prefix}-${count.toString(36)}`;
   };
 }
 
-/** Returns the ID that the client has sent, if it is valid. */
 export function givenRequestId(field: (name: string) => string | undefined): string | undefined {
   const given = field(requestIdField) ?? field(opaqueIdField);
   return given !== undefined && /^[!-~]{1,128}$/.test(given) ? given : undefined;

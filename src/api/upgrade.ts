@@ -1,4 +1,7 @@
-/** The cluster's feature version in responses. */
+/**
+ * Reports the progress of a rolling upgrade in responses. The feature version of the cluster can be
+ * raised once all members support a newer one.
+ */
 import type { UpgradeView } from "../cluster/member.js";
 import type { Upgrade } from "../net/protocol/gen/quidditch/master/Upgrade.js";
 
@@ -14,7 +17,6 @@ export function toUpgrade({ featureVersion, newest, waitsFor }: UpgradeView): Up
   };
 }
 
-/** True if all members support a newer feature version. */
 export function canFinish({ featureVersion, newest, waitsFor }: UpgradeView): boolean {
   return newest > featureVersion && waitsFor.length === 0;
 }

@@ -1,4 +1,7 @@
-/** Collects all findings about the cluster, the most important first. */
+/**
+ * Turns the facts that monitor.ts collects into findings (problems that `status` shows, with
+ * advice), the most severe first.
+ */
 import type { Finding, Severity } from "../../base/finding.js";
 import { noClusterYetPrefix } from "../../cluster/member.js";
 import { clusterHealth } from "../../state/health.js";
@@ -16,7 +19,7 @@ const ranks: Readonly<Record<Severity, number>> = { critical: 0, warning: 1, inf
 
 export function clusterFindings(facts: ClusterFacts): Finding[] {
   const { state, movedTo, waitsBecause } = facts;
-  if (movedTo !== undefined) return [elsewhereFinding(movedTo)];
+  if (movedTo !== undefined) return [clusterMovedFinding(movedTo)];
   if (state.clusterUuid === "") return [noClusterFinding(waitsBecause)];
   const findings = [
     ...masterFindings(facts),
@@ -45,7 +48,7 @@ function redShardsFinding(redShardsCount: number): Finding {
   };
 }
 
-function elsewhereFinding(movedTo: string): Finding {
+function clusterMovedFinding(movedTo: string): Finding {
   return {
     kind: "cluster_moved",
     subjects: [],
@@ -73,10 +76,13 @@ function noClusterFinding(waitsBecause: string | undefined): Finding {
 const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;
 
-/** Number of usual intervals without a backup after which it is overdue. */
+/** A backup is overdue after this multiple of the usual interval between backups. */
 const overdueIntervalsCount = 3;
-/** With fewer known intervals, the estimate is at least a day: first backups are often manual. */
-const knownIntervalsCount = 10;
+/**
+ * With fewer intervals than this, the usual interval is taken to be at least a day. The first
+ * backups are often manual, and say little about the schedule.
+ */
+const reliableIntervalsCountMin = 10;
 
 /** A cluster that never had a backup has no finding. */
 export function backupFindings({
@@ -117,5 +123,5 @@ function usualIntervalMs(times: readonly number[]): number {
   const intervals = times.slice(1).map((atMs, at) => atMs - (times[at] ?? atMs));
   intervals.sort((a, b) => a - b);
   const percentile = intervals[Math.ceil(0.9 * intervals.length) - 1] ?? 0;
-  return Math.max(percentile, intervals.length < knownIntervalsCount ? dayMs : hourMs);
+  return Math.max(percentile, intervals.length < reliableIntervalsCountMin ? dayMs : hourMs);
 }

@@ -1,5 +1,6 @@
 /**
- * Reports missing copies, except those of lost nodes, and describes the effects of missing copies.
+ * Findings (problems that `status` shows) about missing shard copies. node-findings.ts reports the
+ * copies of lost nodes, with the descriptions of their effects from this file.
  */
 import type { Finding } from "../../base/finding.js";
 import { compareStrings } from "../../base/sorted.js";
@@ -15,7 +16,7 @@ export function consequencesOf(groups: readonly CauseGroup[]): string[] {
   const unusable: string[] = [];
   const partly: string[] = [];
   const missing: string[] = [];
-  const others = sumOfOthers(groups);
+  const others = sumOfUnlisted(groups);
   let missingCount = others.missingCopiesCount;
   for (const [name, index] of missingByIndex(groups)) {
     const { shardsCount, unusableCount } = index;
@@ -44,7 +45,7 @@ export function consequencesOf(groups: readonly CauseGroup[]): string[] {
   return consequences;
 }
 
-function sumOfOthers(groups: readonly CauseGroup[]): OtherIndices {
+function sumOfUnlisted(groups: readonly CauseGroup[]): OtherIndices {
   const sum = (count: (others: OtherIndices) => number): number =>
     groups.reduce((total, { others }) => total + count(others), 0);
   return {
@@ -55,7 +56,6 @@ function sumOfOthers(groups: readonly CauseGroup[]): OtherIndices {
   };
 }
 
-/** Adds up the groups by index, and sorts the indices with the most missing copies first. */
 function missingByIndex(groups: readonly CauseGroup[]): (readonly [string, MissingOfIndex])[] {
   const sums = new Map<string, MissingOfIndex>();
   for (const [name, { shardsCount, unusableCount, missingCount }] of groups.flatMap((group) => [
@@ -92,14 +92,14 @@ const causeTexts: Readonly<
   }),
   allocation_disabled: (group, { state }) => {
     const value = allocationSettings(state.settings).allocationEnable;
-    const isOfCluster = value !== "all";
+    const isClusterWide = value !== "all";
     return {
-      kind: isOfCluster ? "allocation_disabled" : "index_allocation_disabled",
-      text: isOfCluster
+      kind: isClusterWide ? "allocation_disabled" : "index_allocation_disabled",
+      text: isClusterWide
         ? `Allocation is switched off: ${enableKey} is ${value}`
         : "Allocation is switched off for some indices: see index.routing.allocation.enable",
       advice: "",
-      commands: isOfCluster ? [`settings unset ${enableKey}`] : [explainCommand(group)],
+      commands: isClusterWide ? [`settings unset ${enableKey}`] : [explainCommand(group)],
     };
   },
   copy_failed: (group) => ({
@@ -110,12 +110,12 @@ const causeTexts: Readonly<
   }),
   too_few_nodes: (group, { state }) => {
     const names = [...group.indices.keys()];
-    const mostCount = Math.max(
+    const replicasMax = Math.max(
       ...names.map((name) => state.indices.get(name)?.settings.numberOfReplicas ?? 0),
     );
     return {
       kind: "too_few_nodes",
-      text: `There are too few data nodes for ${counted(mostCount, "replica")} of a shard`,
+      text: `There are too few data nodes for ${counted(replicasMax, "replica")} of a shard`,
       advice: "Add data nodes, or reduce number_of_replicas",
       commands: [`index settings ${names[0] ?? ""} number_of_replicas=N`, "node list"],
     };
@@ -181,8 +181,8 @@ function emptyClusterFindings({ state, missing }: ClusterFacts): Finding[] {
 /** Warns that allocation is disabled even if no copy is missing yet. */
 function settingFindings({ state }: ClusterFacts, findings: readonly Finding[]): Finding[] {
   const { allocationEnable } = allocationSettings(state.settings);
-  const isKnown = findings.some(({ kind }) => kind === "allocation_disabled");
-  if (allocationEnable === "all" || isKnown) return [];
+  const isReported = findings.some(({ kind }) => kind === "allocation_disabled");
+  if (allocationEnable === "all" || isReported) return [];
   return [
     {
       kind: "allocation_disabled",

@@ -1,4 +1,7 @@
-/** Facts from which the findings about the cluster are computed. */
+/**
+ * Input for the findings (problems that `status` shows). monitor.ts collects these facts, and
+ * cluster-findings.ts evaluates them.
+ */
 import type { Finding } from "../../base/finding.js";
 import type { DiskFigures, NodeConnectionProblem } from "../../placement/view/leader-stats.js";
 import type { ClusterState, Home } from "../../state/model.js";
@@ -9,13 +12,16 @@ import type { ShardAdvice } from "./shard-advice.js";
 export interface MasterFacts {
   readonly nodeId: string;
   readonly isVoter: boolean;
-  /** True for a spare that is ready to take the vote of a lost master, and never lost its own. */
+  /** True for a spare: a learner that can replace a lost voter, and that is not a former voter. */
   readonly isSpare: boolean;
-  /** True if the leader or, without a leader, this member receives its messages. */
+  /**
+   * True if the leader hears from this master. Without a leader, the member that collects the facts
+   * must hear from it.
+   */
   readonly isAnswering: boolean;
   /** Reason why it does not answer, as a clause, or empty if unknown. */
   readonly silence: string;
-  /** True if it answers the other masters, but not calls of its API. */
+  /** True if the master is in contact with the other masters, but its gRPC API does not respond. */
   readonly hasSilentApi: boolean;
   /** True for a placeholder that a restored backup reserves for a former member. */
   readonly isKeptPlace: boolean;
@@ -34,7 +40,7 @@ export interface NodeAccess {
   readonly heartbeatAgeMs: number | undefined;
   /** True if the leader has received a heartbeat from its process. */
   readonly hasSentHeartbeat: boolean;
-  /** Masters and data nodes that it cannot call, as it reports. */
+  /** Failed connections to masters and other data nodes, as this node reports them. */
   readonly connectionProblems: readonly NodeConnectionProblem[];
 }
 
@@ -71,7 +77,7 @@ export interface ClusterFacts {
   /** Wall clock time at which this member lost the leader, if it ever had one. */
   readonly leaderLostMs: number | undefined;
   readonly home: Home;
-  /** Undefined while the cluster is here. */
+  /** Message that names the new location of the cluster. Undefined unless the cluster has moved. */
   readonly movedTo: string | undefined;
   /** Reason why this member is not serving a cluster yet. */
   readonly waitsBecause: string | undefined;
@@ -79,9 +85,12 @@ export interface ClusterFacts {
   /** Known to the leader only. */
   readonly dataNodes: ReadonlyMap<string, DataNodeFacts>;
   readonly missing: readonly CauseGroup[];
-  /** Reason and remedy for a shard of a group. Known to the leader only. */
+  /** Reason and remedy for the example shard of a group. Known to the leader only. */
   readonly advice: ReadonlyMap<CauseGroup, ShardAdvice>;
-  /** End of the wait for each node of a mass loss, on the clock of `nowMs`. Known to the leader only. */
+  /**
+   * For each node of a mass loss (see state/mass-loss.ts), the time until which its copies wait for
+   * it, on the clock of `nowMs`. Known to the leader only.
+   */
   readonly massLossEndsMs?: ReadonlyMap<string, number>;
   /** Known to the leader only. */
   readonly losses?: LossResult | undefined;

@@ -1,6 +1,6 @@
 /**
- * Simulates the loss of data nodes and zones once an hour, and reports the risks as findings. The
- * simulation runs in a worker thread of the leader.
+ * Simulates the loss of each data node and zone once an hour, in a worker thread of the leader. If
+ * shards would lose all copies or could not be rebuilt, `status` shows a finding.
  */
 import { MasterError } from "../../base/errors.js";
 import type { Finding } from "../../base/finding.js";
@@ -14,13 +14,13 @@ import { counted, listed } from "./words.js";
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
 const dayMs = 24 * hourMs;
-/** A new leader has more urgent work, and does not know the shard sizes yet. */
+/** Delay of the first check. A new leader has more urgent work, and no shard sizes yet. */
 const firstCheckMs = 5 * minuteMs;
-/** Minimum interval of checks during a warning, so that it clears soon after a repair. */
+/** Minimum interval of checks while a risk is reported, so that it clears soon after a repair. */
 const recheckMs = 5 * minuteMs;
 /** Maximum share of one CPU core for these rechecks. */
 const recheckShare = 0.01;
-/** Maximum wait for nodes that may return. A check without them would warn briefly. */
+/** Maximum delay of a check while nodes may return. Their absence would cause a false warning. */
 const unsettledWaitMs = 30 * minuteMs;
 
 export interface LossResult extends LossReport {
@@ -50,7 +50,7 @@ export class LossChecks {
     return isSelf && this.#term?.epoch === epoch ? this.#term.result : undefined;
   }
 
-  /** Runs a check if one is due. Must be called every few seconds. */
+  /** Must be called every few seconds. */
   async tick(): Promise<void> {
     const { controlPlane, leaderQueries, clock } = this.#deps;
     const { isSelf, epoch } = controlPlane.leader();

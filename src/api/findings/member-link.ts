@@ -1,5 +1,6 @@
 /**
- * Calls the gRPC API of other masters to learn what they report about themselves and the cluster.
+ * Calls the gRPC API of other masters for monitor.ts, to fetch their findings (problems that
+ * `status` shows).
  */
 import { Metadata, status, type MethodDefinition, type ServiceError } from "@grpc/grpc-js";
 
@@ -13,7 +14,6 @@ import type { OutgoingSecurity } from "../../net/protocol/security.js";
 import { LeaderConnection } from "../grpc/leader-calls.js";
 import { forwardedMarker } from "../request-origin.js";
 
-/** Findings of a master about itself, or the reason why it did not answer. */
 export type MemberReport =
   { readonly findings: readonly Finding__Output[] } | { readonly silence: string };
 
@@ -46,9 +46,9 @@ export class GrpcMemberLink implements MemberLink {
         method,
         { local: true },
       );
-      return { findings: response.own_findings?.findings ?? olderFindings(response) };
+      return { findings: response.own_findings?.findings ?? legacyFindings(response) };
     } catch (thrown) {
-      return { silence: silenceOf(thrown as ServiceError) };
+      return { silence: failureReason(thrown as ServiceError) };
     }
   }
 
@@ -90,7 +90,7 @@ export class GrpcMemberLink implements MemberLink {
 }
 
 /** Converts the plain messages that members of older releases send instead of findings. */
-function olderFindings({ troubles, warnings }: ListMembersResponse__Output): Finding__Output[] {
+function legacyFindings({ troubles, warnings }: ListMembersResponse__Output): Finding__Output[] {
   return [...new Set([...troubles, ...warnings])].map((text) => ({
     kind: "master_report",
     subjects: [],
@@ -105,7 +105,7 @@ function olderFindings({ troubles, warnings }: ListMembersResponse__Output): Fin
 }
 
 /** Explains why the member did not respond, or returns "" if the cause could be on this side. */
-function silenceOf({ code, details }: ServiceError): string {
+function failureReason({ code, details }: ServiceError): string {
   if (code === status.DEADLINE_EXCEEDED) return "its machine or the network does not respond";
   const known = [
     [/ECONNREFUSED/, "its machine responds, but no master runs there"],

@@ -1,6 +1,6 @@
 /**
- * Groups missing shard copies by their cause, so that the loss of one node is one finding. It only
- * needs the cluster state, so every member can run it, with or without a leader.
+ * Groups missing shard copies by their cause, so that `status` reports the loss of one node as one
+ * problem. The grouping needs only the cluster state, so every member can run it without a leader.
  */
 import {
   allocationSettings,
@@ -36,7 +36,7 @@ export type Cause =
 
 export interface MissingOfIndex {
   readonly shardsCount: number;
-  /** Shards that have no usable copy, although their primary should have started. */
+  /** Shards without a usable copy. New shards whose primary is still starting do not count. */
   unusableCount: number;
   missingCount: number;
 }
@@ -59,7 +59,7 @@ export interface OtherIndices {
   unusableCount: number;
   /** Indices in which some shards have no usable copy. */
   partlyUsableCount: number;
-  /** Indices with other missing copies. */
+  /** Indices with missing copies besides the primaries of unusable shards. */
   incompleteCount: number;
   missingCopiesCount: number;
 }
@@ -77,13 +77,16 @@ export interface CauseGroup {
   sinceMs: number;
   /** Number of copies that wait longer if their node is part of a mass loss. */
   canWaitCount: number;
-  /** Last error that a data node reported, if any. */
+  /** Last error that a data node reported, or empty. */
   detail: string;
   /** One failure for each pair of nodes. */
   readonly failures: Map<string, CopyFailure>;
 }
 
-/** Findings process the list in one iteration of the event loop, and name only a few indices. */
+/**
+ * Maximum number of indices that a group lists. The list is processed without yielding to the event
+ * loop, and a finding names only a few indices.
+ */
 export const indicesListedMax = 1_000;
 
 /** Time that the leader normally needs to assign a copy. */
@@ -113,18 +116,17 @@ export function* groupMissingCopies(
   for (const index of state.indices.values()) {
     yield;
     if (indexHealth(index).status === "GREEN") continue;
-    const touched = new Set<CauseGroup>();
-    for (const shard of index.shards) addShard(context, index, shard, touched);
-    for (const group of touched) shorten(group, index.name);
+    const changedGroups = new Set<CauseGroup>();
+    for (const shard of index.shards) addShard(context, index, shard, changedGroups);
+    for (const group of changedGroups) moveExcessToTotals(group, index.name);
   }
   return [...context.groups.values()];
 }
 
-/** If the list is too long, moves its newest index into the totals. */
-function shorten({ indices, others }: CauseGroup, newest: string): void {
-  const index = indices.get(newest);
+function moveExcessToTotals({ indices, others }: CauseGroup, addedName: string): void {
+  const index = indices.get(addedName);
   if (index === undefined || indices.size <= indicesListedMax) return;
-  indices.delete(newest);
+  indices.delete(addedName);
   const { shardsCount, unusableCount, missingCount } = index;
   if (unusableCount === shardsCount) others.unusableCount += 1;
   else if (unusableCount > 0) others.partlyUsableCount += 1;
@@ -136,7 +138,7 @@ function addShard(
   context: Context,
   index: IndexRecord,
   shard: ShardRecord,
-  touched: Set<CauseGroup>,
+  changedGroups: Set<CauseGroup>,
 ): void {
   // Without a data node, a new index cannot become usable either.
   const isUnusable = shardHealth(shard) === "RED" || context.dataNodesCount === 0;
@@ -144,7 +146,7 @@ function addShard(
     if (isActive(copy) || isRelocationTarget(copy)) continue;
     const cause = causeOf(context, index, shard, copy);
     const group = groupOf(context, cause, cause === "node_lost" ? copy.nodeId : "");
-    touched.add(group);
+    changedGroups.add(group);
     const missing = group.indices.get(index.name) ?? {
       shardsCount: index.shards.length,
       unusableCount: 0,

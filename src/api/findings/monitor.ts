@@ -1,7 +1,7 @@
 /**
- * Computes the findings about the cluster on the leader, from which the other members fetch them.
- * Without a leader, each member computes them from its own state. Background checks record when
- * each condition began.
+ * Collects the facts about the cluster and computes the findings (problems that `status` shows)
+ * from them. The leader does this, and followers fetch its report. Without a leader, each member
+ * computes a report from its own state. Periodic checks record when each problem began.
  */
 import { Cache } from "../../base/cache.js";
 import type { TimerHandle } from "../../base/clock.js";
@@ -45,10 +45,10 @@ type Deps = Pick<
 
 const firstCheckMs = 1_000;
 const checkIntervalMs = 5_000;
-/** Caching a report makes many readers as cheap as one. */
-const reportKeptMs = 1_000;
-const memberBudgetMs = 1_000;
-/** Age of its last message at which a member counts as not answering. */
+/** Time for which a report is cached, so that many readers cause only one computation. */
+const reportTtlMs = 1_000;
+const memberTimeoutMs = 1_000;
+/** A member counts as not answering if its last message is older than this. */
 const memberSilentMs = 3_000;
 /** On Kubernetes, masters renew their entry in the list of masters every few seconds. */
 const kubernetesMasterSilentMs = 25_000;
@@ -74,7 +74,7 @@ export class FindingsMonitor {
     this.#deps = deps;
     this.#link = link;
     this.losses = new LossChecks(deps);
-    this.#reports = new Cache(deps.clock, { ttlMs: reportKeptMs });
+    this.#reports = new Cache(deps.clock, { ttlMs: reportTtlMs });
     this.#subscription = deps.controlPlane.onLeaderChange((leader) => {
       this.#onLeader(leader);
     });
@@ -96,9 +96,9 @@ export class FindingsMonitor {
 
   /** @param isForwarded True if the caller is another member that assumes that this one leads. */
   report(isForwarded: boolean): Promise<FindingsReport> {
-    // A forwarded request must not wait for one that this member forwards itself.
+    // Bypasses the cache, where the request could wait for one that this member has forwarded.
     if (isForwarded && !this.#reports.isFresh("")) return this.#compute();
-    return this.#reports.get("", () => this.#newest());
+    return this.#reports.get("", () => this.#fetchOrCompute());
   }
 
   close(): void {
@@ -116,10 +116,10 @@ export class FindingsMonitor {
     if (nodeId !== "" && !isSelf) this.#startTimes.reset();
   }
 
-  async #newest(): Promise<FindingsReport> {
+  async #fetchOrCompute(): Promise<FindingsReport> {
     const { isSelf, movedTo, grpcAddress } = this.#deps.controlPlane.leader();
     if (isSelf || movedTo !== undefined || grpcAddress === "") return this.#compute();
-    const response = await this.#link.clusterFindings(grpcAddress, 2 * memberBudgetMs);
+    const response = await this.#link.clusterFindings(grpcAddress, 2 * memberTimeoutMs);
     if (response === undefined) return this.#compute();
     const { findings, seen_by: seenBy, now_ms: nowMs } = response;
     return { findings: findings.map(fromTimedMessage), seenBy, nowMs };
@@ -127,29 +127,29 @@ export class FindingsMonitor {
 
   async #compute(): Promise<FindingsReport> {
     const { clock, self } = this.#deps;
-    const facts = await this.#gather();
+    const facts = await this.#collectFacts();
     const nowMs = clock.wallMs();
     const findings = this.#startTimes.stamp(clusterFindings(facts), nowMs);
     return { findings, seenBy: self.nodeId, nowMs };
   }
 
-  async #gather(): Promise<ClusterFacts> {
+  async #collectFacts(): Promise<ClusterFacts> {
     const { controlPlane, memberStatus, upgradeAdmin, clock } = this.#deps;
     const { state, leader } = controlPlane.local();
     const { movedTo } = leader;
-    const isLed = leader.nodeId !== "" && (!leader.isSelf || (await this.#isConfirmed(leader)));
-    const view = await this.#members(isLed);
+    const hasLeader = leader.nodeId !== "" && (!leader.isSelf || (await this.#isConfirmed(leader)));
+    const view = await this.#members(hasLeader);
     const upgrade = upgradeAdmin?.upgrade();
     const nowMs = controlPlane.nowMs();
     const [masters, dangling, missing] = await Promise.all([
-      this.#survey(view),
+      this.#collectMasterFacts(view),
       new Slicer(clock).runAll(findDanglingShards(state)),
       new Slicer(clock).runAll(groupMissingCopies(state, nowMs)),
     ]);
     return {
       ...{ state, nowMs, masters, dangling, missing },
       advice: leader.isSelf ? await this.#advice(missing) : new Map(),
-      leaderId: isLed ? leader.nodeId : "",
+      leaderId: hasLeader ? leader.nodeId : "",
       leaderLostMs: this.#leaderLostMs,
       home: homeOf(state),
       movedTo: movedTo && livesElsewhere(movedTo).message,
@@ -163,12 +163,10 @@ export class FindingsMonitor {
     };
   }
 
-  /**
-   * A leader that is partitioned from the other members notices it late, so a quorum must confirm.
-   */
+  /** Confirms the leadership with a quorum, because a partitioned leader steps down late. */
   async #isConfirmed({ epoch }: LeaderView): Promise<boolean> {
     const { controlPlane, clock } = this.#deps;
-    const deadlineMs = clock.monotonicMs() + memberBudgetMs;
+    const deadlineMs = clock.monotonicMs() + memberTimeoutMs;
     try {
       return await controlPlane.confirmLeadership(epoch, { deadlineMs });
     } catch {
@@ -176,7 +174,7 @@ export class FindingsMonitor {
     }
   }
 
-  /** Explains one shard of each cause that the state alone does not explain. */
+  /** Runs the placement rules for one shard of each group that the state alone does not explain. */
   async #advice(missing: readonly CauseGroup[]): Promise<ReadonlyMap<CauseGroup, ShardAdvice>> {
     const { advisor } = this.#deps;
     const unclear = missing
@@ -195,31 +193,31 @@ export class FindingsMonitor {
   }
 
   /** The members as the leader sees them or, without a leader, as this member knows them. */
-  async #members(isLed: boolean): Promise<MembersView | undefined> {
+  async #members(hasLeader: boolean): Promise<MembersView | undefined> {
     const { memberAdmin, clock } = this.#deps;
-    if (!isLed) return memberAdmin?.known();
+    if (!hasLeader) return memberAdmin?.known();
     try {
-      return await memberAdmin?.members({ deadlineMs: clock.monotonicMs() + memberBudgetMs });
+      return await memberAdmin?.members({ deadlineMs: clock.monotonicMs() + memberTimeoutMs });
     } catch {
       return memberAdmin?.known();
     }
   }
 
-  async #survey(view: MembersView | undefined): Promise<MasterFacts[]> {
+  async #collectMasterFacts(view: MembersView | undefined): Promise<MasterFacts[]> {
     if (view === undefined) return [];
     const selfId = this.#deps.memberAdmin?.known()?.seenBy;
     return Promise.all(
       view.members.map(async (member) => {
         const isSelf = member.nodeId === selfId;
         const report = isSelf
-          ? { findings: this.#own() }
+          ? { findings: this.#ownFindings() }
           : await this.#reportOf(member.grpcAddress);
         return this.#masterFacts(member, { report, isSelf }, view);
       }),
     );
   }
 
-  #own(): readonly Finding[] {
+  #ownFindings(): readonly Finding[] {
     return ownFindings(this.#deps);
   }
 
@@ -227,7 +225,7 @@ export class FindingsMonitor {
     address: string,
   ): Promise<{ readonly findings: readonly Finding[] } | { readonly silence: string }> {
     if (address === "") return { silence: "" };
-    const report: MemberReport = await this.#link.report(address, memberBudgetMs);
+    const report: MemberReport = await this.#link.report(address, memberTimeoutMs);
     return "findings" in report ? { findings: report.findings.map(fromMessage) } : report;
   }
 
@@ -246,8 +244,9 @@ export class FindingsMonitor {
     const { spare = false, promotes } = member;
     const silentMs = home === "kubernetes" ? kubernetesMasterSilentMs : memberSilentMs;
     const isReporting = "findings" in report;
-    const isHeard = seenBy === undefined ? (lastContactMs ?? Infinity) < silentMs : isReporting;
-    const isAnswering = isSelf || isHeard || (isLeader && seenBy === undefined);
+    const hasRecentContact =
+      seenBy === undefined ? (lastContactMs ?? Infinity) < silentMs : isReporting;
+    const isAnswering = isSelf || hasRecentContact || (isLeader && seenBy === undefined);
     return {
       ...{ nodeId, lagEntriesCount, isAnswering },
       isVoter: suffrage === "voter",
@@ -302,7 +301,7 @@ function diskOf({ diskLow, diskCritical }: MemberView): MasterFacts["disk"] {
   return diskLow ? "low" : "ok";
 }
 
-interface Seen {
+interface FirstSeen {
   readonly sinceMs: number;
   readonly isOlder: boolean;
 }
@@ -310,7 +309,7 @@ interface Seen {
 /** Remembers when each finding was first seen, because most conditions have no recorded start. */
 export class StartTimes {
   /** By kind and subject. Undefined before the first check. */
-  #seen: Map<string, Seen> | undefined;
+  #seen: Map<string, FirstSeen> | undefined;
 
   reset(): void {
     this.#seen = undefined;
@@ -318,8 +317,8 @@ export class StartTimes {
 
   stamp(findings: readonly Finding[], nowMs: number): TimedFinding[] {
     const before = this.#seen;
-    const seen = new Map<string, Seen>();
-    const first: Seen = { sinceMs: nowMs, isOlder: before === undefined };
+    const seen = new Map<string, FirstSeen>();
+    const first: FirstSeen = { sinceMs: nowMs, isOlder: before === undefined };
     const timed = findings.map(({ startedMs, ...finding }): TimedFinding => {
       // A finding about several nodes began when the first of them was affected.
       const times = keysOf(finding).map((key) => {

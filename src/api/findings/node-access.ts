@@ -1,4 +1,7 @@
-/** Findings about data nodes that cannot register, report, or copy shards from another node. */
+/**
+ * Findings (problems that `status` shows) about data nodes that cannot register, send heartbeats,
+ * or copy shards from another node.
+ */
 import type { NodeConnectionProblem } from "../../placement/view/leader-stats.js";
 import { connectionErrorText } from "../../base/status-text.js";
 import { durationText } from "../../base/text.js";
@@ -25,20 +28,20 @@ const heartbeatAgeMaxMs = 15_000;
 const currentHeartbeatAgeMaxMs = 4_000;
 /** Longer than the restart of a data node. */
 const copyProblemAgeMinMs = 10_000;
-/** A data node checks its other masters one after the other, and notices late that one is back. */
+/** A data node checks the masters one after the other, so it notices late that one is back. */
 const masterProblemAgeMinMs = 60_000;
 
 export function nodeAccessFindings(facts: NodeAccessFacts): Finding[] {
-  const reports = dataNodesOf(facts).flatMap((node) => reportFindings(facts, node));
-  const named = new Set(reports.flatMap(({ subjects }) => subjects));
-  return [...reports, ...refusalFindings(facts, named), ...copyAccessFindings(facts)];
+  const reports = dataNodesOf(facts).flatMap((node) => heartbeatFindings(facts, node));
+  const reportedNodeIds = new Set(reports.flatMap(({ subjects }) => subjects));
+  return [...reports, ...refusalFindings(facts, reportedNodeIds), ...copyAccessFindings(facts)];
 }
 
 /**
  * Returns the remedy if the leader receives heartbeats from the nodes, but cannot call them.
  *
- * @param lostForMs Time since their copies were lost, within which a stopped process cannot have
- *   sent a heartbeat.
+ * @param lostForMs Time since their copies were lost. Only a later heartbeat shows that a node is
+ *   still running.
  */
 export function unreachableAdvice(
   { dataNodes }: Pick<NodeAccessFacts, "dataNodes">,
@@ -64,7 +67,10 @@ function dataNodesOf({ state }: NodeAccessFacts): NodeRecord[] {
   return sortedBy(nodes, ({ nodeId }) => nodeId);
 }
 
-function reportFindings(facts: NodeAccessFacts, { nodeId, statusReason }: NodeRecord): Finding[] {
+function heartbeatFindings(
+  facts: NodeAccessFacts,
+  { nodeId, statusReason }: NodeRecord,
+): Finding[] {
   const access = facts.dataNodes.get(nodeId)?.access;
   if (access === undefined) return [];
   const problems = access.connectionProblems.filter(({ isMaster }) => isMaster);
@@ -81,7 +87,7 @@ function reportFindings(facts: NodeAccessFacts, { nodeId, statusReason }: NodeRe
   }
   if (!access.isReachable) return [];
   const ageMs = access.heartbeatAgeMs ?? 0;
-  if (ageMs <= heartbeatAgeMaxMs) return partialFindings(facts, nodeId, problems);
+  if (ageMs <= heartbeatAgeMaxMs) return partialAccessFindings(facts, nodeId, problems);
   const { reason, advice } = causeOf(facts, nodeId, problems);
   const age = durationText(ageMs);
   return [
@@ -96,14 +102,17 @@ function reportFindings(facts: NodeAccessFacts, { nodeId, statusReason }: NodeRe
   ];
 }
 
-/** Returns the cause and remedy that the node or a master reports, with `reason` as a suffix. */
+/**
+ * Returns the cause and remedy that the node or a master reports. `reason` includes the punctuation
+ * that joins it to a sentence.
+ */
 function causeOf(
   { masters }: NodeAccessFacts,
   nodeId: string,
   problems: readonly NodeConnectionProblem[],
 ): { readonly reason: string; readonly advice: string } {
   const [first] = problems;
-  if (first !== undefined) return { reason: `: ${reasonsOf(problems)}`, advice: sentence(first) };
+  if (first !== undefined) return { reason: `: ${reasonsOf(problems)}`, advice: adviceOf(first) };
   for (const master of masters) {
     const refusal = master.own?.find(
       ({ kind, subjects }) => kind === refusalKind && subjects.includes(nodeId),
@@ -117,7 +126,7 @@ function causeOf(
 }
 
 /** Reports a node that reaches only some masters, unless a master is down anyway. */
-function partialFindings(
+function partialAccessFindings(
   { masters }: NodeAccessFacts,
   nodeId: string,
   problems: readonly NodeConnectionProblem[],
@@ -129,18 +138,21 @@ function partialFindings(
     warning("node_cannot_report", [nodeId], {
       text: `Data node ${nodeId} can only use some of the masters: ${reasonsOf(lasting)}`,
       consequences: ["If the other masters fail, it cannot report"],
-      advice: sentence(first),
+      advice: adviceOf(first),
     }),
   ];
 }
 
 /** Reports refused nodes that have no finding yet, merging identical reports of several masters. */
-function refusalFindings({ masters }: NodeAccessFacts, named: ReadonlySet<string>): Finding[] {
+function refusalFindings(
+  { masters }: NodeAccessFacts,
+  reportedNodeIds: ReadonlySet<string>,
+): Finding[] {
   const groups = new Map<string, { readonly finding: Finding; readonly names: string[] }>();
   for (const { nodeId, own } of masters) {
     for (const finding of own ?? []) {
       if (finding.kind !== refusalKind) continue;
-      if (finding.subjects.every((subject) => named.has(subject))) continue;
+      if (finding.subjects.every((subject) => reportedNodeIds.has(subject))) continue;
       const key = JSON.stringify([finding.subjects, finding.text]);
       const group = groups.get(key) ?? { finding, names: [] };
       groups.set(key, group);
@@ -169,10 +181,10 @@ function copyAccessFindings(facts: NodeAccessFacts): Finding[] {
   for (const { nodeId } of nodes) {
     for (const problem of facts.dataNodes.get(nodeId)?.access?.connectionProblems ?? []) {
       const other = byAddress.get(problem.address);
-      const isCurrent = !problem.isMaster && problem.lastsMs >= copyProblemAgeMinMs;
-      if (!isCurrent || other === undefined || other.nodeId === nodeId) continue;
+      const isLasting = !problem.isMaster && problem.lastsMs >= copyProblemAgeMinMs;
+      if (!isLasting || other === undefined || other.nodeId === nodeId) continue;
       const text = `${nodeId} reports that ${problem.reason}`;
-      add([nodeId, other.nodeId], { text, advice: sentence(problem) });
+      add([nodeId, other.nodeId], { text, advice: adviceOf(problem) });
     }
   }
   for (const failure of facts.missing.flatMap(({ failures }) => [...failures.values()])) {
@@ -185,7 +197,7 @@ function copyAccessFindings(facts: NodeAccessFacts): Finding[] {
   return [...findings.values()];
 }
 
-/** Error texts of released data nodes for connections that failed, besides those of grpc-js. */
+/** Texts with which data nodes report a failed connection, in addition to those of grpc-js. */
 const failedConnection =
   /the connection was closed at once|takes no new connection|Deadline exceeded|Cancelled on client/;
 
@@ -221,6 +233,6 @@ function reasonsOf(problems: readonly NodeConnectionProblem[]): string {
   return sortedStrings(new Set(problems.map(({ reason }) => reason))).join("; ");
 }
 
-function sentence({ remedy }: Pick<NodeConnectionProblem, "remedy">): string {
+function adviceOf({ remedy }: Pick<NodeConnectionProblem, "remedy">): string {
   return remedy.charAt(0).toUpperCase() + remedy.slice(1);
 }

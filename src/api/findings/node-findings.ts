@@ -1,6 +1,7 @@
 /**
- * Findings about data nodes: lost ones with the effects on their shards, full disks, dangling
- * shards.
+ * Findings (problems that `status` shows) about data nodes: lost nodes and their shards, full
+ * disks, dangling shards, and intents. An intent is an operator's order to drain, replace, restart
+ * or exclude a node.
  */
 import { durationText } from "../../base/text.js";
 import type { Finding, Severity } from "../../base/finding.js";
@@ -75,13 +76,13 @@ function massLossFindings({ state, missing, massLossEndsMs, nowMs }: ClusterFact
         `${counted(waitingCount, "copy waits", "copies wait")} for ${counted(groups.length, "data node")} to return`,
         "Shards with only one copy left do not wait longer than usual",
       ],
-      ...endOfDelay(state),
+      ...adviceToEndDelay(state),
       startedMs: Math.min(...groups.map(({ sinceMs }) => sinceMs)),
     },
   ];
 }
 
-function endOfDelay(state: ClusterState): Pick<Finding, "advice" | "commands"> {
+function adviceToEndDelay(state: ClusterState): Pick<Finding, "advice" | "commands"> {
   const { key } = requestSettings.massLossDelay;
   const advice = "If the nodes will not return, end the delay now";
   if (!isEnabled(state, "settingsHistory")) {
@@ -187,13 +188,13 @@ function conditionOf(
   if (unreachable !== "") return { kind: "node_lost", text, advice: unreachable };
   const isDrained = names.every((name) => facts.state.intents.has(intentKey("drain", name)));
   const advice = isDrained
-    ? `If ${it} will not return, ${removalOf(names)}`
+    ? `If ${it} will not return, ${removalAdvice(names)}`
     : `Start ${it}: the log of the node says why it stopped. If ${it === "it" ? "it is" : "they are"} ` +
-      `lost for good, ${removalOf(names)}`;
+      `lost for good, ${removalAdvice(names)}`;
   return { kind: "node_lost", text, advice };
 }
 
-function removalOf([name = "", ...others]: readonly string[]): string {
+function removalAdvice([name = "", ...others]: readonly string[]): string {
   return others.length === 0
     ? `remove it with 'quidditch-admin node remove ${name}'`
     : "remove each of them with 'quidditch-admin node remove NODE'";
@@ -307,7 +308,7 @@ const oldAfterMs: Readonly<Record<NodeIntentKind, number>> = {
   exclude: 7 * 24 * hourMs,
 };
 
-const states: Readonly<Record<NodeIntentKind, string>> = {
+const intentTexts: Readonly<Record<NodeIntentKind, string>> = {
   drain: "drained",
   replace: "being replaced",
   restart: "marked for a restart",
@@ -321,8 +322,9 @@ export function intentFindings(facts: ClusterFacts): Finding[] {
     const node = facts.state.nodes.get(nodeId);
     // The finding about a lost node already mentions its restart.
     const isLost = facts.missing.some((group) => group.nodeId === nodeId);
-    const isNamed = node === undefined ? kind === "restart" && isLost : node.status !== "healthy";
-    return isNamed ? [] : [intentFinding(facts, intent)];
+    const isReported =
+      node === undefined ? kind === "restart" && isLost : node.status !== "healthy";
+    return isReported ? [] : [intentFinding(facts, intent)];
   });
 }
 
@@ -334,12 +336,12 @@ function intentFinding(facts: ClusterFacts, intent: NodeIntent): Finding {
   const node = facts.state.nodes.get(nodeId);
   const text =
     node === undefined
-      ? `Data node ${nodeId} is ${states[kind]}${by}${why}, but is not registered`
-      : `Data node ${nodeId} is ${states[kind]}${by}${why}`;
-  const empties = kind === "drain" || kind === "replace";
+      ? `Data node ${nodeId} is ${intentTexts[kind]}${by}${why}, but is not registered`
+      : `Data node ${nodeId} is ${intentTexts[kind]}${by}${why}`;
+  const isEmptying = kind === "drain" || kind === "replace";
   const copiesCount = facts.dataNodes.get(nodeId)?.copiesCount;
   // An empty node needs action: the operator must stop it or cancel the intent.
-  const isDone = empties && copiesCount === 0;
+  const isDone = isEmptying && copiesCount === 0;
   const isOld = ageMs >= oldAfterMs[kind] || isDone;
   const severity: Severity = isOld ? "warning" : "info";
   return {
@@ -349,14 +351,14 @@ function intentFinding(facts: ClusterFacts, intent: NodeIntent): Finding {
     text,
     consequences: [
       "It gets no new copies",
-      ...(empties && copiesCount !== undefined && copiesCount > 0
+      ...(isEmptying && copiesCount !== undefined && copiesCount > 0
         ? [`${counted(copiesCount, "copy has", "copies have")} not left yet`]
         : []),
     ],
     advice: isOld
       ? `This was ordered ${durationText(ageMs)} ago. If the node stays in the cluster, end it`
       : "",
-    commands: [empties ? `node undrain ${nodeId}` : `node include ${nodeId}`],
+    commands: [isEmptying ? `node undrain ${nodeId}` : `node include ${nodeId}`],
     startedMs: sinceMs,
   };
 }

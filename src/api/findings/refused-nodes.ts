@@ -1,4 +1,7 @@
-/** Remembers data nodes whose connections or calls this master refuses. */
+/**
+ * Remembers data nodes whose connections or calls this master refuses, so that `status` can show
+ * why a node does not join.
+ */
 import type { Clock } from "../../base/clock.js";
 import type { Finding } from "../../base/finding.js";
 import { sortedStrings } from "../../base/sorted.js";
@@ -27,8 +30,8 @@ interface Refusal extends RefusedNode {
   readonly seenMs: number;
 }
 
-/** Data nodes repeat their attempts every second or faster. */
-const refusalKeptMs = 30_000;
+/** Data nodes retry at least once per second, so an older refusal has ended. */
+const refusalTtlMs = 30_000;
 /** Fewer refusals could be a port scan. */
 const refusalsCountMin = 3;
 const refusalsKeptMax = 256;
@@ -50,6 +53,7 @@ export class RefusedNodes {
     this.#refusals.set(key, { ...refused, count, seenMs: this.#clock.monotonicMs() });
   }
 
+  /** Forgets the refused registrations of a node that has now registered. */
   resolve(host: string, nodeId: string): void {
     for (const [key, refusal] of this.#refusals) {
       const isSame = refusal.host === host && refusal.nodeId === nodeId;
@@ -106,7 +110,7 @@ export class RefusedNodes {
   }
 
   #forgetOld(): void {
-    const oldestMs = this.#clock.monotonicMs() - refusalKeptMs;
+    const oldestMs = this.#clock.monotonicMs() - refusalTtlMs;
     for (const [key, { seenMs }] of this.#refusals) {
       if (seenMs < oldestMs) this.#refusals.delete(key);
     }
@@ -121,7 +125,7 @@ function connectionReason(reason: string): string {
 
 function findingFor(refusal: RefusedNode, nodes: readonly NodeRecord[]): Finding {
   const { cause, host, nodeId, reason, remedy } = refusal;
-  if (nodeId === undefined) return unnamedFinding(refusal, nodes);
+  if (nodeId === undefined) return anonymousPeerFinding(refusal, nodes);
   const what = cause === "registration" ? "The registration" : "The certificate";
   return {
     kind: refusalKind,
@@ -135,12 +139,12 @@ function findingFor(refusal: RefusedNode, nodes: readonly NodeRecord[]): Finding
 }
 
 /** Without a certificate, only the address identifies the peer, which may be another program. */
-function unnamedFinding(
+function anonymousPeerFinding(
   { cause, host, reason, remedy }: RefusedNode,
   nodes: readonly NodeRecord[],
 ): Finding {
-  const suspects = nodes.filter((node) => node.bindAddr === host && !hasCapability(node, "tls"));
-  const names = sortedStrings(suspects.map(({ nodeId }) => nodeId));
+  const candidates = nodes.filter((node) => node.bindAddr === host && !hasCapability(node, "tls"));
+  const names = sortedStrings(candidates.map(({ nodeId }) => nodeId));
   const isKnown = names.length > 0;
   const who = isKnown ? `${host}, the address of ${listed(names)},` : host;
   return {

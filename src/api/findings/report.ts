@@ -1,5 +1,6 @@
 /**
- * The report of findings that all interfaces show, and its conversion to and from gRPC messages.
+ * The report of findings (problems of the cluster) that `status`, the dashboard and the metrics
+ * show, and its conversion to and from gRPC messages.
  */
 import type { Finding, Severity } from "../../base/finding.js";
 import type {
@@ -17,7 +18,7 @@ export interface TimedFinding extends Omit<Finding, "startedMs"> {
 export interface FindingsReport {
   /** The most important first. */
   readonly findings: readonly TimedFinding[];
-  /** Node ID of the member that computed them. */
+  /** Node ID of the member that computed the findings. */
   readonly seenBy: string;
   /** Wall clock time of that member. */
   readonly nowMs: number;
@@ -62,7 +63,7 @@ function contentMessage(finding: Content): Message {
   };
 }
 
-/** A severity of a later release counts as a warning. */
+/** An unknown severity, sent by a newer release, counts as a warning. */
 function contentOf(message: Finding__Output): Content {
   const { kind, subjects, severity, text, consequences, advice, commands } = message;
   return {

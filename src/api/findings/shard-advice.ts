@@ -1,5 +1,6 @@
 /**
- * Uses the placement rules of the leader to explain why a shard lacks copies, and how to fix it.
+ * Explains why a shard has unassigned copies and how to fix it, for `status` and the dashboard.
+ * Calls ExplainShard on the leader and caches the result.
  */
 import { Metadata } from "@grpc/grpc-js";
 
@@ -23,11 +24,11 @@ export interface ShardAdvice {
   readonly commands: readonly string[];
 }
 
-const keptMs = 5_000;
+const cacheTtlMs = 5_000;
 /** With more data nodes, an explanation blocks the leader for tens of milliseconds. */
 const fastNodesMax = 200;
-const slowKeptMs = 60_000;
-const shardsKeptMax = 12;
+const slowCacheTtlMs = 60_000;
+const cachedShardsMax = 12;
 const budgetMs = 1_500;
 
 const caller: Caller = { name: "findings", via: "plain", roles: ["reader"] };
@@ -46,7 +47,7 @@ export class ShardAdvisor {
     readonly api: LocalApi;
   }) {
     this.#deps = deps;
-    this.#answers = new Cache(deps.clock, { ttlMs: keptMs, countMax: shardsKeptMax });
+    this.#answers = new Cache(deps.clock, { ttlMs: cacheTtlMs, countMax: cachedShardsMax });
   }
 
   /** True if explanations are so slow that few should be requested. */
@@ -60,7 +61,7 @@ export class ShardAdvisor {
     const request = { index_name: shard.indexName, shard_id: shard.shard, nodes_max: 1 };
     const isRed = clusterHealth(controlPlane.local().state).redShards > 0;
     const key = JSON.stringify([controlPlane.leader().epoch, isRed, request]);
-    const ask = (): Promise<ExplainShardResponse__Output> =>
+    const explain = (): Promise<ExplainShardResponse__Output> =>
       api.call("ExplainShard", request, {
         ...{ peerHost: "", origin: caller.name, caller, metadata: new Metadata(), requestId: "" },
         signal: signal ?? new AbortController().signal,
@@ -68,7 +69,9 @@ export class ShardAdvisor {
         callerDeadlineMs: undefined,
       });
     try {
-      return toAdvice(await this.#answers.get(key, ask, this.isSlow ? slowKeptMs : keptMs));
+      return toAdvice(
+        await this.#answers.get(key, explain, this.isSlow ? slowCacheTtlMs : cacheTtlMs),
+      );
     } catch {
       return undefined;
     }
@@ -85,10 +88,10 @@ function toAdvice({
   const [, reason = "", setting = ""] =
     /^(.*?)(?: \[([^\]=]+=[^\]]*)\])?$/s.exec(advice?.why?.text ?? "") ?? [];
   const remedy = advice?.text ?? "";
-  const isNamed = setting === "" || remedy.includes(setting.split("=")[0] ?? "");
+  const mentionsSetting = setting === "" || remedy.includes(setting.split("=")[0] ?? "");
   return {
     reason,
-    advice: isNamed ? remedy : [remedy, `Setting: ${setting}`].filter(Boolean).join(". "),
+    advice: mentionsSetting ? remedy : [remedy, `Setting: ${setting}`].filter(Boolean).join(". "),
     commands: commands.length > 0 ? commands : [`shard explain ${index} ${String(shard)}`],
   };
 }

@@ -1,4 +1,4 @@
-/** Parts of sentences that several findings share. */
+/** Formats counts and lists of names for the texts that `status` shows. */
 
 const namesMax = 5;
 

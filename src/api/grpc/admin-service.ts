@@ -1,4 +1,7 @@
-/** AdminService: operations on masters, which every member accepts. */
+/**
+ * Handlers of the gRPC service AdminService, with which `quidditch-admin` manages the masters:
+ * membership, upgrades, backups, tokens and log levels. Every member accepts these calls.
+ */
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 
 import { MasterError } from "../../base/errors.js";
@@ -49,7 +52,7 @@ import type { MoveClusterResponse } from "../../net/protocol/gen/quidditch/maste
 
 export const adminServiceName = "quidditch.master.AdminService";
 
-function ownWords(
+function selfReport(
   deps: ServerDeps,
 ): Pick<
   ListMembersResponse,
@@ -65,7 +68,7 @@ function ownWords(
   };
 }
 
-/** The responses of all changes have the same fields. */
+/** The responses of all membership changes have the same fields. */
 type ChangeResponse = AddMemberResponse;
 
 export function adminService(deps: WriteDeps, gate: Gate): UntypedServiceImplementation {
@@ -132,15 +135,15 @@ function listMembers(
   return unary<ListMembersRequest__Output, ListMembersResponse>(
     "ListMembers",
     async ({ local }, context) => {
-      const admin = capabilityOf(deps);
-      const view = await orDistrust(deps, () =>
-        local ? knownTo(admin) : admin.members(optionsOf(context)),
+      const admin = requireMemberAdmin(deps);
+      const view = await withCertificateProblems(deps, () =>
+        local ? localMembers(admin) : admin.members(optionsOf(context)),
       );
       const upgrade = deps.upgradeAdmin?.upgrade();
       const { movedTo } = deps.controlPlane.leader();
       const answer = {
         members: toMembers(view),
-        ...ownWords(deps),
+        ...selfReport(deps),
         ...(movedTo !== undefined && { moved: livesElsewhere(movedTo).message }),
       };
       return {
@@ -181,7 +184,7 @@ function logMethods(
       "RewriteLog",
       async (_request, context) => {
         const { origin } = context;
-        const { position, version } = await logOf(deps).rewriteLog({
+        const { position, version } = await requireLogAdmin(deps).rewriteLog({
           ...optionsOf(context),
           origin,
         });
@@ -233,12 +236,12 @@ function upgradeMethods(
  * Adds the certificate problems between members to the error, because they can be the reason why
  * there is no leader.
  */
-async function orDistrust(
+async function withCertificateProblems(
   { distrustedPeers }: Pick<ServerDeps, "distrustedPeers">,
-  ask: () => MembersView | Promise<MembersView>,
+  read: () => MembersView | Promise<MembersView>,
 ): Promise<MembersView> {
   try {
-    return await ask();
+    return await read();
   } catch (thrown) {
     const reasons = distrustedPeers?.() ?? [];
     if (!(thrown instanceof MasterError) || thrown.code !== "no_leader" || reasons.length === 0) {
@@ -249,7 +252,7 @@ async function orDistrust(
   }
 }
 
-function knownTo(admin: MemberAdmin): MembersView {
+function localMembers(admin: MemberAdmin): MembersView {
   const view = admin.known();
   if (view !== undefined) return view;
   throw new MasterError("no_leader", "this member is in no cluster, or does not trust its data");
@@ -261,18 +264,21 @@ async function administer(
   deps: ServerDeps,
 ): Promise<ChangeResponse> {
   const { origin, requestId } = context;
-  const asked = { operation: operation.kind, ...operandsOf(operation), origin, requestId };
-  const admin = capabilityOf(deps);
+  const logFields = { operation: operation.kind, ...operandsOf(operation), origin, requestId };
+  const admin = requireMemberAdmin(deps);
   try {
     const { memberId, after } = await admin.administer(operation, {
       ...optionsOf(context),
       origin,
     });
-    deps.log.info({ event: "members-changed", ...asked, outcomeId: memberId }, "members changed");
+    deps.log.info(
+      { event: "members-changed", ...logFields, outcomeId: memberId },
+      "members changed",
+    );
     return { member_id: memberId, members: toMembers(after) };
   } catch (thrown) {
     const { code, message: reason } = MasterError.from(thrown);
-    const fields = { event: "members-not-changed", ...asked, code, reason };
+    const fields = { event: "members-not-changed", ...logFields, code, reason };
     deps.log.info(fields, "the members were not changed, or the outcome is unknown");
     throw thrown;
   }
@@ -292,13 +298,13 @@ function operandsOf(operation: MemberOperation): Record<string, string | number>
   }
 }
 
-function capabilityOf(deps: ServerDeps): MemberAdmin {
+function requireMemberAdmin(deps: ServerDeps): MemberAdmin {
   if (deps.memberAdmin !== undefined) return deps.memberAdmin;
   const text = "this program does not manage the members of this cluster";
   throw new MasterError("unimplemented", text);
 }
 
-function logOf({ logAdmin }: ServerDeps): LogAdmin {
+function requireLogAdmin({ logAdmin }: ServerDeps): LogAdmin {
   if (logAdmin !== undefined) return logAdmin;
   const text =
     "the masters of this cluster keep its log on their own disks: for a cluster that lost most of " +
@@ -373,14 +379,14 @@ function logLevelMethod(
   return {
     SetLogLevel: unary<SetLogLevelRequest__Output, SetLogLevelResponse>(
       "SetLogLevel",
-      ({ level: asked, for_ms: forMs }, { origin, requestId }) => {
+      ({ level: given, for_ms: forMs }, { origin, requestId }) => {
         const { logLevels, log, clock, self } = deps;
         if (logLevels === undefined) {
           throw new MasterError("unimplemented", "the level of this log cannot be changed");
         }
-        const level = loggedLevels.find((one) => one === asked);
+        const level = loggedLevels.find((one) => one === given);
         if (level === undefined) {
-          const text = `level is ${JSON.stringify(asked)}; use one of ${loggedLevels.join(", ")}`;
+          const text = `level is ${JSON.stringify(given)}; use one of ${loggedLevels.join(", ")}`;
           throw new MasterError("invalid_argument", text, { field: "level" });
         }
         if (forMs < 1 || forMs > logLevelMsMax) {
@@ -406,7 +412,8 @@ function logLevelMethod(
 }
 
 /**
- * Only the leader of the Raft members can move the cluster, so other members return its address.
+ * Moves the cluster between Raft and Kubernetes. Only the Raft leader can do that, so other members
+ * return its address in `ask`.
  */
 function moveCluster(
   deps: ServerDeps,
@@ -416,12 +423,12 @@ function moveCluster(
     "MoveCluster",
     async (request, context) => {
       try {
-        const { home, isDone, text } = await moved(request, context, deps);
+        const { home, isDone, text } = await moveOrCancel(request, context, deps);
         return { message: { home, is_done: isDone, text } };
       } catch (thrown) {
-        const ask = leaderOf(deps);
-        const isElsewhere = thrown instanceof MasterError && thrown.code === "not_leader";
-        if (!isElsewhere || ask === "") throw thrown;
+        const ask = raftLeaderAddress(deps);
+        const isNotLeader = thrown instanceof MasterError && thrown.code === "not_leader";
+        if (!isNotLeader || ask === "") throw thrown;
         return { message: { ask } };
       }
     },
@@ -430,7 +437,7 @@ function moveCluster(
   );
 }
 
-async function moved(
+async function moveOrCancel(
   { to, cancel }: MoveClusterRequest__Output,
   { deadlineMs, signal, origin }: CallContext,
   { moveAdmin: admin, log }: ServerDeps,
@@ -448,11 +455,8 @@ async function moved(
   throw new MasterError("invalid_argument", text, { field: "to" });
 }
 
-/**
- * Returns the host:port of the leader of the Raft members, even if the cluster has moved to
- * Kubernetes.
- */
-function leaderOf({ memberAdmin }: ServerDeps): string {
+/** Returns the host:port of the Raft leader, even if the cluster has moved to Kubernetes. */
+function raftLeaderAddress({ memberAdmin }: ServerDeps): string {
   const leader = memberAdmin?.known()?.members.find((one) => one.isLeader);
   return leader?.grpcAddress ?? "";
 }

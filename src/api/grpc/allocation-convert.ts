@@ -1,6 +1,7 @@
 /**
- * Converts intents, decisions and advice to messages. Times of the leader's monotonic clock become
- * durations from now, because clients do not have this clock.
+ * Converts node intents (such as a drain), placement decisions and advice to the messages of
+ * AllocationAdmin. Times of the leader's monotonic clock become durations from now, because clients
+ * do not have this clock.
  */
 import { type Change, describeChange } from "../../placement/explain/changes.js";
 import type { Advice } from "../../placement/explain/advice.js";
@@ -48,7 +49,7 @@ export function intentKindOf(name: NodeIntentKind__Output): NodeIntentKind | und
 }
 
 export function toIntent(intent: NodeIntent): NodeIntentMessage {
-  const isNoted = intent.copiesAtStart >= 0;
+  const hasStartFigures = intent.copiesAtStart >= 0;
   return {
     node_id: intent.nodeId,
     kind: kindNames[intent.kind],
@@ -57,21 +58,21 @@ export function toIntent(intent: NodeIntent): NodeIntentMessage {
     reason: intent.reason,
     since_ms: intent.sinceMs,
     expires_at_ms: intent.expiresAtMs,
-    ...(isNoted
+    ...(hasStartFigures
       ? { copies_at_start: intent.copiesAtStart, bytes_at_start: Math.max(0, intent.bytesAtStart) }
       : {}),
   };
 }
 
 /** `decider` names the rule that made the decision, if a single rule did. */
-export function toDecision(made: Decision, nowMs: number, decider = ""): AllocationDecision {
+export function toDecision(decision: Decision, nowMs: number, decider = ""): AllocationDecision {
   return {
-    code: made.code,
-    verdict: verdictNames[made.verdict],
-    text: made.text,
-    setting: made.setting ?? "",
+    code: decision.code,
+    verdict: verdictNames[decision.verdict],
+    text: decision.text,
+    setting: decision.setting ?? "",
     decider,
-    ...(made.atMs === undefined ? {} : { retry_in_ms: spanMs(made.atMs, nowMs) }),
+    ...(decision.atMs === undefined ? {} : { retry_in_ms: spanMs(decision.atMs, nowMs) }),
   };
 }
 
@@ -124,9 +125,9 @@ export function spanMs(atMs: number, nowMs: number): number {
   return Number.isFinite(atMs) ? Math.max(0, Math.ceil(atMs - nowMs)) : 0;
 }
 
-type ShardOf = Parameters<typeof toAdvice>[1];
+type ShardName = Parameters<typeof toAdvice>[1];
 
-function toAdvisedChange(change: Change, ref: ShardOf, why: Decision): AdvisedChange {
+function toAdvisedChange(change: Change, ref: ShardName, why: Decision): AdvisedChange {
   const details = Object.entries(change).flatMap(([name, value]): [string, string][] => {
     if (name === "kind" || value === undefined || value === null) return [];
     const text = typeof value === "object" ? JSON.stringify(value) : String(value);
@@ -140,15 +141,17 @@ function toAdvisedChange(change: Change, ref: ShardOf, why: Decision): AdvisedCh
   };
 }
 
-function fixText({ text, changes, why }: Extract<Advice, { kind: "fix" }>, ref: ShardOf): string {
+function fixText({ text, changes, why }: Extract<Advice, { kind: "fix" }>, ref: ShardName): string {
   return changes.reduce(
     (all, one) => all.replace(describeChange(one, ref.indexName), () => changeText(one, ref, why)),
     text,
   );
 }
 
-/** A node that rejected a shard is running, so the advice points to its log instead of a start. */
-function changeText(change: Change, { indexName }: ShardOf, why: Decision): string {
+/**
+ * If a node has rejected a shard, it is running, so the advice is to read its log, not to start it.
+ */
+function changeText(change: Change, { indexName }: ShardName, why: Decision): string {
   const isRefusal =
     change.kind === "return_node" &&
     why.code === "refused" &&
@@ -161,7 +164,7 @@ function changeText(change: Change, { indexName }: ShardOf, why: Decision): stri
 }
 
 /** Arguments for `quidditch-admin`, or empty if it cannot make the change. */
-function commandLineOf(change: Change, ref: ShardOf): string {
+function commandLineOf(change: Change, ref: ShardName): string {
   const shard = `${ref.indexName} ${String(ref.shard)}`;
   switch (change.kind) {
     case "retry":

@@ -18,8 +18,8 @@ export interface AllocationDeps extends WriteDeps {
 }
 
 /**
- * Adds the objects that the gRPC and HTTP servers share, such as the cache of plans. Without
- * `security`, calls to the leader use plain text.
+ * Adds the objects that the gRPC and HTTP servers share. Without `security`, calls to the leader
+ * use plain text.
  */
 export function withSharedCalls<Deps extends ServerDeps & { readonly reader: Reader }>(
   deps: Deps,
@@ -35,31 +35,31 @@ export function withSharedCalls<Deps extends ServerDeps & { readonly reader: Rea
 }
 
 /**
- * The last plans that this member has computed, by ID. An evicted plan is outdated anyway, and is
- * fast to compute again.
+ * The plans that PlanAllocation has computed on this member, by ID, for ApplyPlan. Evicting a plan
+ * does little harm: it is probably outdated, and is fast to compute again.
  */
 export class PlanCache {
   readonly #clock: Clock;
   /** Oldest first. */
-  readonly #kept = new Map<string, { readonly plan: WhatIfPlan; readonly untilMs: number }>();
+  readonly #entries = new Map<string, { readonly plan: WhatIfPlan; readonly untilMs: number }>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
   keep(plan: WhatIfPlan): void {
-    this.#kept.delete(plan.id);
-    this.#kept.set(plan.id, { plan, untilMs: this.#clock.monotonicMs() + planKeptMs });
-    for (const id of this.#kept.keys()) {
-      if (this.#kept.size <= plansKeptCountMax) return;
-      this.#kept.delete(id);
+    this.#entries.delete(plan.id);
+    this.#entries.set(plan.id, { plan, untilMs: this.#clock.monotonicMs() + planKeptMs });
+    for (const id of this.#entries.keys()) {
+      if (this.#entries.size <= plansKeptCountMax) return;
+      this.#entries.delete(id);
     }
   }
 
   find(id: string): WhatIfPlan | undefined {
-    const kept = this.#kept.get(id);
-    if (kept === undefined || kept.untilMs > this.#clock.monotonicMs()) return kept?.plan;
-    this.#kept.delete(id);
+    const entry = this.#entries.get(id);
+    if (entry === undefined || entry.untilMs > this.#clock.monotonicMs()) return entry?.plan;
+    this.#entries.delete(id);
     return undefined;
   }
 }

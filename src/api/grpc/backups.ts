@@ -1,7 +1,8 @@
 /**
- * ReadBackup and ReportBackup. A backup is sent in parts, as fast as the client reads them.
- * Meanwhile, the member keeps this version of the state in memory, so a client that reads too
- * slowly is disconnected.
+ * Handlers of ReadBackup, which streams the cluster state, and ReportBackup, which records that the
+ * client has stored it. A backup is sent in parts, as fast as the client reads them. Meanwhile, the
+ * member keeps this version of the state in memory, so a client that reads too slowly is
+ * disconnected.
  */
 import type { ServerWritableStream } from "@grpc/grpc-js";
 
@@ -53,7 +54,7 @@ export function readBackup(deps: ServerDeps, gate: Gate): (call: BackupCall) => 
         }
         running.count += 1;
         try {
-          await new Sending(call, context, { deps, gate }).run();
+          await new BackupSender(call, context, { deps, gate }).run();
         } finally {
           running.count -= 1;
         }
@@ -77,7 +78,7 @@ export function readBackup(deps: ServerDeps, gate: Gate): (call: BackupCall) => 
   };
 }
 
-class Sending {
+class BackupSender {
   readonly #call: BackupCall;
   readonly #context: CallContext;
   readonly #deps: ServerDeps;
@@ -108,7 +109,7 @@ class Sending {
     if (changeFacts !== undefined) changeFacts.version = version;
     let bytes = 0;
     for (const piece of backup.pieces) {
-      this.#checkOn();
+      this.#throwIfEnded();
       await this.#send(messageOf(piece, bytes === 0 ? backup : undefined));
       bytes += piece.bytes.byteLength;
     }
@@ -116,7 +117,7 @@ class Sending {
     log.info({ event: "backup-sent", version, bytes, elapsedMs, origin }, "a backup was sent");
   }
 
-  #checkOn(): void {
+  #throwIfEnded(): void {
     if (this.#context.signal.aborted)
       throw new MasterError("cancelled", "the client cancelled the call");
     if (this.#gate.stopping) {
@@ -133,22 +134,22 @@ class Sending {
     await new Promise<void>((resolve, reject) => {
       const end = (error?: MasterError): void => {
         timer.cancel();
-        signal.removeEventListener("abort", onGone);
+        signal.removeEventListener("abort", onAbort);
         if (error === undefined) resolve();
         else reject(error);
       };
-      const onGone = (): void => {
+      const onAbort = (): void => {
         end(new MasterError("cancelled", "the client cancelled the call"));
       };
       const timer = this.#deps.clock.after(backupSilenceMs, () => {
         const text = `the client has read nothing of the backup for ${String(backupSilenceMs / 1000)} s`;
         end(new MasterError("leader_lost", text));
       });
-      signal.addEventListener("abort", onGone, { once: true });
+      signal.addEventListener("abort", onAbort, { once: true });
       this.#call.write(message, () => {
         end();
       });
-      if (signal.aborted) onGone();
+      if (signal.aborted) onAbort();
     });
   }
 }

@@ -1,4 +1,7 @@
-/** Common parts of all gRPC calls: deadline, cancellation, limits, errors, metrics and logs. */
+/**
+ * Wraps gRPC handlers with what all calls need: deadline, cancellation, limits, error conversion,
+ * metrics and logs.
+ */
 import {
   type handleUnaryCall,
   Metadata,
@@ -47,7 +50,7 @@ export interface CallContext {
   readonly peerHost: string;
   /** host:port of the client, if known. */
   readonly peer?: string;
-  /** Origin of the call, for records of its changes. */
+  /** Name and address of the client, as logs and the history of changes show it. */
   readonly origin: string;
   readonly metadata: Metadata;
   /** ID for logs, or empty if there is none. */
@@ -56,13 +59,13 @@ export interface CallContext {
   readonly signal: CancelSignal;
   /** Monotonic time at which the response must be ready. */
   readonly deadlineMs: number;
-  /** The client's own deadline, without a maximum, if it has set one. */
+  /** The client's deadline, if it has set one. Unlike `deadlineMs`, it is not capped. */
   readonly callerDeadlineMs: number | undefined;
   /** Facts for the audit log, which the handler fills in. */
   readonly changeFacts?: ChangeFacts | undefined;
 }
 
-/** The message can already be encoded if the method allows it: see {@link withReadyBytes}. */
+/** Response of a handler. The message may be an encoded Buffer: see {@link withReadyBytes}. */
 export interface Answer<T> {
   readonly message: T;
   readonly trailer?: Metadata;
@@ -86,13 +89,13 @@ export type Handler<Request, Response> = (
   context: CallContext,
 ) => Promise<Answer<Response>>;
 
-/** The caller must pass a request of the right type. */
+/** Handlers by method name, whose callers must pass a request of the right type. */
 export type Methods = Readonly<Record<string, Handler<never, unknown>>>;
 
+/** State of the server that all calls share. */
 export interface Gate {
   stopping: boolean;
   readonly largeAnswers: Pick<LargeAnswers, "turnOf">;
-  /** Ends long calls whose token has become invalid. */
   readonly watchOver?: WatchOver;
 }
 
@@ -103,13 +106,13 @@ interface MetadataCall {
 }
 
 /** `NativeServer` combines concurrent identical calls into one. */
-interface SharedCall<Response> extends CallEnd {
+interface SharedCall<Response> extends CancellableCall {
   readonly callsCount?: number;
   /** Returns a separate call for each client that still waits. */
-  apart?(): readonly (CallEnd & { readonly respond: sendUnaryData<Response> })[];
+  apart?(): readonly (CancellableCall & { readonly respond: sendUnaryData<Response> })[];
 }
 
-interface CallEnd {
+interface CancellableCall {
   getPeer(): string;
   on(event: "cancelled", listener: () => void): unknown;
 }
@@ -125,11 +128,11 @@ export function unary<Request, Response>(
   deps: ServerDeps,
   gate: Gate,
 ): handleUnaryCall<Request, Response> {
-  const owned: Handler<Request, Response> = (request, context) => {
+  const checked: Handler<Request, Response> = (request, context) => {
     requireOwnNode(request, context.caller);
     return handler(request, context);
   };
-  const served = auditedHandler(method, owned, deps);
+  const audited = auditedHandler(method, checked, deps);
   const isRecorded = deps.audit !== undefined && auditRule(method)?.lines === "all";
   return (call, callback) => {
     const startedMs = deps.clock.monotonicMs();
@@ -138,7 +141,7 @@ export function unary<Request, Response>(
       const seconds = (deps.clock.monotonicMs() - startedMs) / 1000;
       deps.metrics.grpcCall({ method, status: statusName(status), seconds, count });
     };
-    answerOf(call, context, served).then(
+    runHandler(call, context, audited).then(
       (answer) => {
         // Creates a request ID only for recorded calls.
         const requestId = isRecorded ? context.requestId : context.givenRequestId;
@@ -150,7 +153,7 @@ export function unary<Request, Response>(
       },
       (thrown: unknown) => {
         const status = fail({ method, thrown, deps, context }, callback);
-        done(status, countOf(call));
+        done(status, callsCountOf(call));
       },
     );
   };
@@ -194,13 +197,13 @@ export function contextOf(
   const deadline = call.getDeadline();
   const deadlineMs = deadline instanceof Date ? deadline.getTime() : deadline;
   const hasDeadline = Number.isFinite(deadlineMs);
-  const askedMs = deadlineMs - deps.clock.wallMs() - callBudgetMarginMs;
-  const leftMs = hasDeadline ? Math.min(askedMs, callBudgetMaxMs) : callBudgetDefaultMs;
+  const requestedMs = deadlineMs - deps.clock.wallMs() - callBudgetMarginMs;
+  const leftMs = hasDeadline ? Math.min(requestedMs, callBudgetMaxMs) : callBudgetDefaultMs;
   const startMs = deps.clock.monotonicMs();
   const limits = {
     signal,
     deadlineMs: startMs + leftMs,
-    callerDeadlineMs: hasDeadline ? startMs + askedMs : undefined,
+    callerDeadlineMs: hasDeadline ? startMs + requestedMs : undefined,
   };
   return new ServedContext(call, limits, deps.newRequestId);
 }
@@ -305,7 +308,7 @@ function callerOf(call: { readonly caller?: unknown }): Caller {
 }
 
 /** Aborted at the end of the call. */
-function signalOf(call: CallEnd): CancelSignal {
+function signalOf(call: CancellableCall): CancelSignal {
   const signal = new Cancellation();
   call.on("cancelled", () => {
     signal.abort();
@@ -313,12 +316,13 @@ function signalOf(call: CallEnd): CancelSignal {
   return signal;
 }
 
-function countOf({ callsCount = 1 }: SharedCall<never>): number {
+function callsCountOf({ callsCount = 1 }: SharedCall<never>): number {
   return callsCount;
 }
 
 /**
- * Calls `send` once for all clients. If the response is large, it calls it for one after the other.
+ * Calls `send` once for all clients that share the call. A large response is sent to each client
+ * separately, within the limits of {@link LargeAnswers}.
  */
 function deliver<Response>(
   message: Response,
@@ -331,7 +335,7 @@ function deliver<Response>(
   send: (respond: sendUnaryData<Response>, count: number) => void,
 ): void {
   const { call, context, gate, respond } = to;
-  const count = countOf(call);
+  const count = callsCountOf(call);
   if (!isLarge(message)) {
     send(respond, count);
     return;
@@ -341,16 +345,16 @@ function deliver<Response>(
   for (const caller of callers ?? [{ respond, signal: context.signal }]) {
     const { signal } = caller;
     const turn = gate.largeAnswers.turnOf(message, { origin: call.getPeer(), signal });
-    const go = (): void => {
+    const sendNow = (): void => {
       send(caller.respond, 1);
     };
-    if (turn === undefined) go();
+    if (turn === undefined) sendNow();
     // The promise never rejects: it resolves when the response can be sent, or when the call ends.
-    else turn.then(go, () => undefined);
+    else turn.then(sendNow, () => undefined);
   }
 }
 
-async function answerOf<Request, Response>(
+async function runHandler<Request, Response>(
   call: MetadataCall & { readonly request: Request },
   context: CallContext,
   handler: Handler<Request, Response>,
@@ -408,10 +412,10 @@ export function watchingOver(
     const { caller, signal } = context;
     if (caller.via !== "token") return;
     let timer: TimerHandle;
-    const lookLater = (): void => {
+    const scheduleCheck = (): void => {
       timer = clock.after(rightsLookMs, () => {
         if (admission.isValid(caller)) {
-          lookLater();
+          scheduleCheck();
           return;
         }
         const text = `the token ${caller.name} has expired or was revoked`;
@@ -421,7 +425,7 @@ export function watchingOver(
         );
       });
     };
-    lookLater();
+    scheduleCheck();
     signal.addEventListener(
       "abort",
       () => {
@@ -483,12 +487,12 @@ export function fromStatus(thrown: unknown, address: string): MasterError {
   if (!isServiceError(thrown)) return MasterError.from(thrown);
   const code = thrown.metadata.get(errorCodeTrailer)[0]?.toString() ?? "";
   if (isErrorCode(code)) return new MasterError(code, thrown.details, detailsOf(thrown));
-  const said = `the leader at ${address} did not answer`;
+  const noResponse = `the leader at ${address} did not answer`;
   switch (thrown.code) {
     case grpcCodes.CANCELLED:
       return new MasterError("cancelled", "the client cancelled the call");
     case grpcCodes.DEADLINE_EXCEEDED:
-      return new MasterError("deadline", `${said} in time`);
+      return new MasterError("deadline", `${noResponse} in time`);
     case grpcCodes.RESOURCE_EXHAUSTED:
       return new MasterError(
         "limit_exceeded",
@@ -499,7 +503,7 @@ export function fromStatus(thrown: unknown, address: string): MasterError {
       return new MasterError("unimplemented", text);
     }
     default:
-      return new MasterError("leader_lost", `${said}: ${thrown.details}`);
+      return new MasterError("leader_lost", `${noResponse}: ${thrown.details}`);
   }
 }
 
@@ -516,7 +520,6 @@ function isErrorCode(code: string): code is ErrorCode {
   return Object.hasOwn(errorTable, code);
 }
 
-/** Only strings, numbers and booleans are kept. */
 function detailsOf(error: ServiceError): ErrorDetails {
   try {
     const parsed: unknown = JSON.parse(

@@ -1,4 +1,4 @@
-/** The methods for cluster settings and their history, OpenIndex and CloseIndex. */
+/** Handlers of OpenIndex, CloseIndex, and the methods for cluster settings and their history. */
 import { MasterError } from "../../base/errors.js";
 import { ownValue } from "../../base/own-value.js";
 import { sortedStrings } from "../../base/sorted.js";
@@ -136,7 +136,7 @@ function matcherOf(prefixes: readonly string[]): (key: string) => boolean {
 }
 
 export function setIndexState(
-  wanted: IndexState,
+  targetState: IndexState,
 ): (
   request: OpenIndexRequest__Output,
   context: CallContext,
@@ -145,10 +145,10 @@ export function setIndexState(
   return async (request, context, deps) => {
     const name = requireText(request.index_name, "index_name");
     const { version } = await deps.writer.write(
-      { kind: "index.state", name, state: wanted, ...toPrecondition(request) },
+      { kind: "index.state", name, state: targetState, ...toPrecondition(request) },
       writeOptions(context),
     );
-    const fields = { event: "index-state-set", index: name, state: wanted };
+    const fields = { event: "index-state-set", index: name, state: targetState };
     deps.log.info({ ...fields, origin: context.origin }, "an index was opened or closed");
     return { acknowledged: true, cluster_version: version };
   };

@@ -1,4 +1,7 @@
-/** GetClusterState and GetIndexMetadata, which clients call for every search and every document. */
+/**
+ * Handlers of GetClusterState and GetIndexMetadata. Clients call them for every search and every
+ * document, so responses are assembled from cached bytes.
+ */
 import { Metadata } from "@grpc/grpc-js";
 
 import { MasterError } from "../../base/errors.js";
@@ -178,7 +181,7 @@ export class StateAnswers {
    * @throws MasterError `limit_exceeded` if it is too large for existing clients.
    */
   async answer(view: ReadView, query: StateQuery): Promise<Buffer> {
-    if (query.names.length > 0 || query.pageAfter !== undefined) return this.#make(view, query);
+    if (query.names.length > 0 || query.pageAfter !== undefined) return this.#encode(view, query);
     const { routing, nodes, indices, copies } = query;
     const { state, leader, stale } = view;
     const key =
@@ -187,7 +190,7 @@ export class StateAnswers {
     const known = this.#cache.get(key);
     const isCurrent = known?.state === state && known.step === step;
     if (isCurrent && isSameLeader(known.leader, leader)) return known.answer;
-    const answer = this.#make(view, query);
+    const answer = this.#encode(view, query);
     this.#store(key, { state, leader, step, answer, bytes: 0 });
     return answer;
   }
@@ -217,7 +220,7 @@ export class StateAnswers {
     }
   }
 
-  async #make(view: ReadView, query: StateQuery): Promise<Buffer> {
+  async #encode(view: ReadView, query: StateQuery): Promise<Buffer> {
     const slicer = new Slicer(this.#deps.clock);
     const lists = await this.#collect(view.state, query, slicer);
     const answer = new BufferList();

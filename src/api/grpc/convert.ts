@@ -1,4 +1,7 @@
-/** Converts requests to commands, and the cluster state to responses. */
+/**
+ * Converts between gRPC messages and the types of the cluster state, and validates fields of
+ * requests.
+ */
 import {
   type Capability,
   type CopyRole,
@@ -229,9 +232,8 @@ export function requireCount(value: number, field: string): number {
   });
 }
 
-/** Returns `defaultCount` if `asked` is 0. */
-export function pageSizeOf(asked: number, defaultCount: number): number {
-  const count = requireCount(asked, "page_size");
+export function pageSizeOf(requested: number, defaultCount: number): number {
+  const count = requireCount(requested, "page_size");
   return count === 0 ? defaultCount : Math.min(count, entriesPerPageCountMax);
 }
 
@@ -285,7 +287,6 @@ export function toNodeType(type: NodeType__Output): NodeType {
   return known[type] ?? "unknown";
 }
 
-/** Without attributes, a node has no tier and no limit. */
 export function toAttributes(attributes: NodeAttributes__Output | null): NodeAttributes {
   return {
     storageTier: attributes?.storage_tier ?? "",
@@ -309,26 +310,25 @@ export function toCapabilities(names: readonly string[]): Capability[] {
   return capabilityNames.filter((known) => names.includes(known)).sort();
 }
 
-/** Returns at most 10 unknown names. */
 export function unknownCapabilities(names: readonly string[]): string[] {
   const known: readonly string[] = capabilityNames;
   return [...new Set(names)].filter((name) => !known.includes(name)).slice(0, 10);
 }
 
 export function toStats(stats: NodeStats__Output | null): ReportedStats {
-  const of = (value: number | undefined): number =>
+  const finite = (value: number | undefined): number =>
     value !== undefined && Number.isFinite(value) ? value : 0;
   return {
-    totalShards: of(stats?.total_shards),
-    docsCount: of(stats?.docs_count),
-    storeSizeBytes: of(stats?.store_size_bytes),
-    cpuUsagePercent: of(stats?.cpu_usage_percent),
-    memoryUsagePercent: of(stats?.memory_usage_percent),
-    diskUsagePercent: of(stats?.disk_usage_percent),
-    searchQueriesPerSec: of(stats?.search_queries_per_sec),
-    indexingRatePerSec: of(stats?.indexing_rate_per_sec),
+    totalShards: finite(stats?.total_shards),
+    docsCount: finite(stats?.docs_count),
+    storeSizeBytes: finite(stats?.store_size_bytes),
+    cpuUsagePercent: finite(stats?.cpu_usage_percent),
+    memoryUsagePercent: finite(stats?.memory_usage_percent),
+    diskUsagePercent: finite(stats?.disk_usage_percent),
+    searchQueriesPerSec: finite(stats?.search_queries_per_sec),
+    indexingRatePerSec: finite(stats?.indexing_rate_per_sec),
     disk: toDisk(stats),
-    // A heartbeat without load reports zeros. Only the response to a probe can omit it.
+    // The load comes from the leader's probes: in a heartbeat, an unknown load looks like zero.
     heat: undefined,
   };
 }

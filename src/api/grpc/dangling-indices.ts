@@ -1,6 +1,6 @@
 /**
- * AdoptIndex and DiscardIndex: recover or delete shards on data nodes that the cluster does not
- * use.
+ * Handlers of AdoptIndex and DiscardIndex. They act on dangling shards, which are on data nodes but
+ * not in the cluster state. AdoptIndex creates an index from them, and DiscardIndex deletes them.
  */
 import { MasterError } from "../../base/errors.js";
 import type {
@@ -42,21 +42,26 @@ export async function adoptIndex(
   deps: AllocationDeps,
 ): Promise<AdoptIndexResponse> {
   const { view } = leader;
-  const early = upgradeNeeded(view.state, "adoption", "taking over an index with its documents");
-  if (early !== undefined) throw new MasterError(early.code, early.message, early.details);
+  const rejection = upgradeNeeded(
+    view.state,
+    "adoption",
+    "taking over an index with its documents",
+  );
+  if (rejection !== undefined)
+    throw new MasterError(rejection.code, rejection.message, rejection.details);
   const name = requireText(request.index_name, "index_name");
   const given = request.settings === null ? undefined : toAskedSettings(request.settings);
   const { settings } = newIndexSettings(given ?? { fields: {}, named: {} }, view.state);
-  await firstReports(request.node_ids, context, deps);
+  await waitForFirstReports(request.node_ids, context, deps);
   const shownShards = deps.leaderQueries.shownShards.bind(deps.leaderQueries);
-  const wanted = {
+  const requested = {
     name,
     uuid: request.index_uuid,
     nodeIds: request.node_ids,
     shardsCount: request.settings?.number_of_shards ?? 0,
     acceptDataLoss: request.accept_data_loss,
   };
-  const found = findIndex(wanted, { state: view.state, shownShards, newId: deps.newId });
+  const found = findIndex(requested, { state: view.state, shownShards, newId: deps.newId });
   const command: IndexAdopt = {
     kind: "index.adopt",
     name,
@@ -71,31 +76,31 @@ export async function adoptIndex(
     }),
   };
   if (request.dry_run) {
-    requireAppliable(command, view.state, deps);
+    requireDryRunSucceeds(command, view.state, deps);
     return toAnswer(found, view.state.version);
   }
   const { version } = await deps.writer.write(command, writeOptions(context));
-  const asked = { index: name, shards: found.shards.length, origin: context.origin };
-  deps.log.info({ event: "index-adopted", ...asked }, "adopted an index with its documents");
+  const logFields = { index: name, shards: found.shards.length, origin: context.origin };
+  deps.log.info({ event: "index-adopted", ...logFields }, "adopted an index with its documents");
   return toAnswer(found, version);
 }
 
 /** Waits briefly until newly registered nodes have reported their shards, unless they are down. */
-async function firstReports(
+async function waitForFirstReports(
   nodeIds: readonly string[],
   { deadlineMs, signal }: CallContext,
   { clock, leaderQueries }: AllocationDeps,
 ): Promise<void> {
   const endMs = Math.min(clock.monotonicMs() + firstReportWaitMs, deadlineMs);
-  const isDue = (nodeId: string): boolean =>
+  const isPending = (nodeId: string): boolean =>
     leaderQueries.nodeFigures(nodeId)?.isReachable === true &&
     leaderQueries.shownShards(nodeId, "") === undefined;
-  while ([...new Set(nodeIds)].some(isDue) && clock.monotonicMs() < endMs && !signal.aborted) {
+  while ([...new Set(nodeIds)].some(isPending) && clock.monotonicMs() < endMs && !signal.aborted) {
     await pause(clock, firstReportRetryMs);
   }
 }
 
-function requireAppliable(command: Command, state: ClusterState, deps: AllocationDeps): void {
+function requireDryRunSucceeds(command: Command, state: ClusterState, deps: AllocationDeps): void {
   const { epoch } = deps.controlPlane.leader();
   const { result } = dryRun(state, command, { nowMs: nowMsOf(deps), uuid: deps.newId(), epoch });
   if (!result.ok) throw new MasterError(result.code, result.message, result.details);
@@ -115,7 +120,7 @@ function toAnswer({ uuid, shards }: FoundIndex, version: number): AdoptIndexResp
   };
 }
 
-interface WantedIndex {
+interface RequestedIndex {
   readonly name: string;
   /** Empty for the UUID that the data nodes report. */
   readonly uuid: string;
@@ -127,6 +132,7 @@ interface WantedIndex {
 }
 
 interface FoundShard extends AdoptedShard {
+  /** True if the node does not respond, so it is unknown whether it has the shard. */
   readonly isAway: boolean;
 }
 
@@ -140,25 +146,25 @@ interface Sources extends Pick<LeaderQueries, "shownShards"> {
   readonly newId: () => string;
 }
 
-interface Shown {
+interface ReportedCopy {
   readonly node: NodeRecord;
   readonly copy: ShownShard;
 }
 
 /**
- * If several nodes have the same shard, the copy with the highest primary term is used. If that is
- * unclear, the operator has to accept that documents may be missing.
+ * Chooses a copy for each shard: the one with the highest primary term. If several copies have that
+ * term, the operator must accept that documents may be missing.
  *
  * @throws MasterError if a shard is missing or ambiguous.
  */
-function findIndex(wanted: WantedIndex, sources: Sources): FoundIndex {
-  const { name, nodeIds } = wanted;
-  const uuid = wanted.uuid === "" ? uuidOf(wanted, sources) : wanted.uuid;
-  const asked = { ...wanted, uuid };
+function findIndex(requested: RequestedIndex, sources: Sources): FoundIndex {
+  const { name, nodeIds } = requested;
+  const uuid = requested.uuid === "" ? uuidOf(requested, sources) : requested.uuid;
+  const withUuid = { ...requested, uuid };
   const shards =
     nodeIds.length > 0
-      ? nodeIds.map((nodeId, shard) => shardOn(asked, { nodeId, shard }, sources))
-      : shownAnywhere(asked, sources);
+      ? nodeIds.map((nodeId, shard) => findOnNode(withUuid, { nodeId, shard }, sources))
+      : findOnAllNodes(withUuid, sources);
   if (shards.length === 0) {
     const text = `no data node shows a dangling shard of an index [${name}]; GET /_dangling lists them`;
     throw new MasterError("index_not_found", text, { index: name });
@@ -167,13 +173,13 @@ function findIndex(wanted: WantedIndex, sources: Sources): FoundIndex {
 }
 
 /** Returns the UUID under which data nodes know the index. Empty if they know none. */
-function uuidOf({ name, nodeIds }: WantedIndex, { state, shownShards }: Sources): string {
+function uuidOf({ name, nodeIds }: RequestedIndex, { state, shownShards }: Sources): string {
   const uuids = new Set<string>();
   for (const node of state.nodes.values()) {
     const { nodeId, dangling } = node;
     if (nodeIds.length > 0 && !nodeIds.includes(nodeId)) continue;
     for (const one of dangling) if (one.indexName === name) uuids.add(one.indexUuid);
-    for (const shard of unlistedOn(node)) {
+    for (const shard of unlistedShardNumbers(node)) {
       for (const one of shownShards(nodeId, shardKey(name, shard)) ?? []) uuids.add(one.indexUuid);
     }
   }
@@ -186,22 +192,22 @@ function uuidOf({ name, nodeIds }: WantedIndex, { state, shownShards }: Sources)
   });
 }
 
-function shardOn(
-  wanted: WantedIndex,
+function findOnNode(
+  requested: RequestedIndex,
   { nodeId, shard }: { readonly nodeId: string; readonly shard: number },
   { state, shownShards, newId }: Sources,
 ): FoundShard {
-  const where = `shard [${wanted.name}][${String(shard)}]`;
+  const where = `shard [${requested.name}][${String(shard)}]`;
   const node = state.nodes.get(nodeId);
-  const details = { index: wanted.name, shard, nodeId };
+  const details = { index: requested.name, shard, nodeId };
   if (node === undefined) {
     const text = `${where}: node [${nodeId}] is not registered; start it, or register it`;
     throw new MasterError("node_not_found", text, details);
   }
-  const shown = shownShards(nodeId, shardKey(wanted.name, shard));
-  if (shown !== undefined) {
-    const copy = shown.find((one) => isOf(one, wanted));
-    if (copy !== undefined) return placeOf({ node, copy }, newId);
+  const reported = shownShards(nodeId, shardKey(requested.name, shard));
+  if (reported !== undefined) {
+    const copy = reported.find((one) => isUsableCopyOf(one, requested));
+    if (copy !== undefined) return toFoundShard({ node, copy }, newId);
     const text = `${where} is not on node [${nodeId}], so that its documents are not there`;
     throw new MasterError("wrong_state", text, details);
   }
@@ -212,38 +218,38 @@ function shardOn(
   throw new MasterError("wrong_state", text, details);
 }
 
-function shownAnywhere(wanted: WantedIndex, sources: Sources): FoundShard[] {
-  const byShard = new Map<number, Shown[]>();
+function findOnAllNodes(requested: RequestedIndex, sources: Sources): FoundShard[] {
+  const byShard = new Map<number, ReportedCopy[]>();
   for (const node of sources.state.nodes.sortedValues()) {
-    const listed = node.dangling.filter(({ indexName }) => indexName === wanted.name);
-    for (const shard of [...listed.map((one) => one.shard), ...unlistedOn(node)]) {
-      const copies = sources.shownShards(node.nodeId, shardKey(wanted.name, shard)) ?? [];
-      const copy = copies.find((one) => isOf(one, wanted));
+    const listed = node.dangling.filter(({ indexName }) => indexName === requested.name);
+    for (const shard of [...listed.map((one) => one.shard), ...unlistedShardNumbers(node)]) {
+      const copies = sources.shownShards(node.nodeId, shardKey(requested.name, shard)) ?? [];
+      const copy = copies.find((one) => isUsableCopyOf(one, requested));
       const known = byShard.get(shard) ?? [];
       if (copy === undefined || known.some((one) => one.node === node)) continue;
       byShard.set(shard, [...known, { node, copy }]);
     }
   }
   if (byShard.size === 0) return [];
-  const count = shardsCountOf(wanted, [...byShard.keys()]);
-  const silent = [...sources.state.nodes.sortedValues()].filter(
+  const count = shardsCountOf(requested, [...byShard.keys()]);
+  const unresponsive = [...sources.state.nodes.sortedValues()].filter(
     ({ nodeId, dangling }) => dangling.length > 0 && sources.shownShards(nodeId, "") === undefined,
   );
   return Array.from({ length: count }, (_, shard) => {
-    const best = bestOf(wanted, shard, byShard.get(shard) ?? []);
-    requireAll(wanted, shard, silent);
-    return placeOf(best, sources.newId);
+    const best = newestCopy(requested, shard, byShard.get(shard) ?? []);
+    requireHoldersRespond(requested, shard, unresponsive);
+    return toFoundShard(best, sources.newId);
   });
 }
 
 /** Rejects the adoption if a node that does not respond may have a newer copy. */
-function requireAll(
-  { name, uuid, acceptDataLoss }: WantedIndex,
+function requireHoldersRespond(
+  { name, uuid, acceptDataLoss }: RequestedIndex,
   shard: number,
-  silent: readonly NodeRecord[],
+  unresponsive: readonly NodeRecord[],
 ): void {
   if (acceptDataLoss) return;
-  const holder = silent.find(({ dangling }) =>
+  const holder = unresponsive.find(({ dangling }) =>
     dangling.some(
       (one) =>
         one.indexName === name &&
@@ -258,21 +264,21 @@ function requireAll(
   throw new MasterError("wrong_state", text, { index: name, shard, nodeId: holder.nodeId });
 }
 
-const allNumbers = Array.from({ length: limits.shardsPerIndexCountMax }, (_, shard) => shard);
+const allShardNumbers = Array.from({ length: limits.shardsPerIndexCountMax }, (_, shard) => shard);
 
 /**
- * The state lists a limited number of dangling shards for each node. If a list is full, all shard
- * numbers are searched.
+ * Returns further shard numbers to search on a node. The state lists a limited number of dangling
+ * shards per node, so a full list may be incomplete.
  */
-function unlistedOn({ dangling }: NodeRecord): readonly number[] {
-  return dangling.length < limits.danglingShardsPerNodeMax ? [] : allNumbers;
+function unlistedShardNumbers({ dangling }: NodeRecord): readonly number[] {
+  return dangling.length < limits.danglingShardsPerNodeMax ? [] : allShardNumbers;
 }
 
 function shardsCountOf(
-  { name, shardsCount, acceptDataLoss }: WantedIndex,
-  shown: number[],
+  { name, shardsCount, acceptDataLoss }: RequestedIndex,
+  reported: number[],
 ): number {
-  const least = Math.max(...shown) + 1;
+  const least = Math.max(...reported) + 1;
   const details = { index: name };
   if (shardsCount >= least) return shardsCount;
   if (shardsCount > 0) {
@@ -286,11 +292,11 @@ function shardsCountOf(
   throw new MasterError("invalid_argument", text, details);
 }
 
-function bestOf(
-  { name, acceptDataLoss }: WantedIndex,
+function newestCopy(
+  { name, acceptDataLoss }: RequestedIndex,
   shard: number,
-  all: readonly Shown[],
-): Shown {
+  all: readonly ReportedCopy[],
+): ReportedCopy {
   const [best, next] = [...all].sort(
     (a, b) =>
       b.copy.primaryTerm - a.copy.primaryTerm ||
@@ -312,13 +318,13 @@ function bestOf(
   throw new MasterError("wrong_state", text, details);
 }
 
-function placeOf({ node, copy }: Shown, newId: () => string): FoundShard {
+function toFoundShard({ node, copy }: ReportedCopy, newId: () => string): FoundShard {
   const { allocationId, primaryTerm } = copy;
   const { nodeId } = node;
   return { nodeId, allocationId: allocationId || newId(), primaryTerm, isAway: false };
 }
 
-function isOf({ indexUuid, failure }: ShownShard, { uuid }: WantedIndex): boolean {
+function isUsableCopyOf({ indexUuid, failure }: ShownShard, { uuid }: RequestedIndex): boolean {
   return failure === "" && (indexUuid === "" || uuid === "" || indexUuid === uuid);
 }
 
@@ -328,44 +334,45 @@ export async function discardIndex(
   deps: AllocationDeps,
 ): Promise<DiscardIndexResponse> {
   const { state } = leader.view;
-  const early = upgradeNeeded(state, "discarding", "deleting dangling shards");
-  if (early !== undefined) throw new MasterError(early.code, early.message, early.details);
+  const rejection = upgradeNeeded(state, "discarding", "deleting dangling shards");
+  if (rejection !== undefined)
+    throw new MasterError(rejection.code, rejection.message, rejection.details);
   const index = requireText(request.index_name, "index_name");
   const { node_ids: nodeIds, accept_data_loss: isAccepted, dry_run: isDryRun } = request;
   if (!isAccepted && !isDryRun) {
     const text = "accept_data_loss must be set to true: the documents are deleted for good";
     throw new MasterError("invalid_argument", text, { index });
   }
-  const command = discardOf({ index, nodeIds }, state, deps.leaderQueries);
+  const command = discardCommand({ index, nodeIds }, state, deps.leaderQueries);
   const { uuid, shards } = command;
   const answer = {
     index_uuid: uuid,
     shards: shards.map(({ nodeId, shard }) => ({ node_id: nodeId, shard_id: shard })),
   };
   if (isDryRun) {
-    requireAppliable(command, state, deps);
+    requireDryRunSucceeds(command, state, deps);
     return { ...answer, cluster_version: state.version };
   }
   const { version } = await deps.writer.write(command, writeOptions(context));
-  const asked = { index: command.name, uuid, shards: shards.length, origin: context.origin };
-  deps.log.info({ event: "index-discarded", ...asked }, "deleting dangling shards");
+  const logFields = { index: command.name, uuid, shards: shards.length, origin: context.origin };
+  deps.log.info({ event: "index-discarded", ...logFields }, "deleting dangling shards");
   return { ...answer, cluster_version: version };
 }
 
-interface Asked {
+interface DiscardTarget {
   /** Name or UUID. */
   readonly index: string;
   readonly nodeIds: readonly string[];
 }
 
-interface Found {
+interface DanglingCopy {
   readonly node: NodeRecord;
   readonly dangling: DanglingShard;
 }
 
 /** @throws MasterError if there are no such shards, or if they belong to several indices. */
-function discardOf(
-  { index, nodeIds }: Asked,
+function discardCommand(
+  { index, nodeIds }: DiscardTarget,
   state: ClusterState,
   queries: Pick<LeaderQueries, "shownShards">,
 ): IndexDiscard {
@@ -387,35 +394,43 @@ function discardOf(
     throw new MasterError("invalid_argument", `${text}: ${uuids.filter(Boolean).join(", ")}`);
   }
   const { indexName: name, indexUuid: uuid } = first.dangling;
-  if (uuid === "") throw keepsFiles(first);
-  return { kind: "index.discard", name, uuid, shards: found.map((one) => strayOf(one, queries)) };
+  if (uuid === "") throw cannotDeleteError(first);
+  return {
+    kind: "index.discard",
+    name,
+    uuid,
+    shards: found.map((one) => toStrayShard(one, queries)),
+  };
 }
 
 /** True if the copy was adopted, and its node has not reported since. */
-function isInUse({ node, dangling }: Found, { indices }: ClusterState): boolean {
+function isInUse({ node, dangling }: DanglingCopy, { indices }: ClusterState): boolean {
   const index = indices.get(dangling.indexName);
   if (index === undefined || index.uuid !== dangling.indexUuid) return false;
   const copies = index.shards[dangling.shard]?.copies ?? [];
   return copies.some((copy) => copy.nodeId === node.nodeId && copy.state !== "UNASSIGNED");
 }
 
-function strayOf(
-  { node: { nodeId }, dangling }: Found,
+function toStrayShard(
+  { node: { nodeId }, dangling }: DanglingCopy,
   queries: Pick<LeaderQueries, "shownShards">,
 ): StrayShard {
   const { indexName, indexUuid, shard } = dangling;
-  const shown = queries.shownShards(nodeId, shardKey(indexName, shard));
-  const copy = shown?.find((one) => one.indexUuid === indexUuid);
+  const reported = queries.shownShards(nodeId, shardKey(indexName, shard));
+  const copy = reported?.find((one) => one.indexUuid === indexUuid);
   if (copy !== undefined) return { nodeId, shard, allocationId: copy.allocationId };
   const where = `shard [${indexName}][${String(shard)}]`;
   const text =
-    shown === undefined
+    reported === undefined
       ? `${where}: node [${nodeId}] does not answer; start it, or name the nodes that are meant`
       : `${where}: node [${nodeId}] no longer holds it; ask again in a moment`;
   throw new MasterError("wrong_state", text, { index: indexName, shard, nodeId });
 }
 
-function keepsFiles({ node: { nodeId }, dangling: { indexName } }: Found): MasterError {
+function cannotDeleteError({
+  node: { nodeId },
+  dangling: { indexName },
+}: DanglingCopy): MasterError {
   const text =
     `node [${nodeId}] tells shards apart by their names and keeps their files; stop it, move the ` +
     `folder ${indexName} out of its data directory, and start it again`;

@@ -1,4 +1,7 @@
-/** ListDeletedIndices, UndeleteIndex and PurgeIndex. */
+/**
+ * Handlers of ListDeletedIndices, UndeleteIndex and PurgeIndex. Data nodes keep the files of a
+ * deleted index for a while, so that it can be restored. Purging deletes the files now.
+ */
 import { MasterError } from "../../base/errors.js";
 import type { DeletedIndex__Output as DeletedIndex } from "../../net/protocol/gen/quidditch/master/DeletedIndex.js";
 import type { ListDeletedIndicesRequest__Output } from "../../net/protocol/gen/quidditch/master/ListDeletedIndicesRequest.js";
@@ -35,12 +38,12 @@ export async function undeleteIndex(
   const [index, ...earlier] = await findDeleted(request.index, context, deps);
   const { index_name: name, index_uuid: uuid } = index;
   // Data nodes may still be deleting the files of a later, purged index with this name.
-  const isFree = (state: ClusterState): true | undefined => {
+  const isPurgeDone = (state: ClusterState): true | undefined => {
     const later = laterIndexOf(state, uuid);
     return later === undefined || later.kept !== undefined || undefined;
   };
   const deadlineMs = Math.min(deps.clock.monotonicMs() + purgeWaitMs, context.deadlineMs);
-  await awaitState(isFree, { deadlineMs, signal: context.signal }, deps);
+  await awaitState(isPurgeDone, { deadlineMs, signal: context.signal }, deps);
   const { version } = await deps.writer.write(
     { kind: "index.undelete", uuid, withoutAliases: request.without_aliases },
     writeOptions(context),

@@ -22,7 +22,7 @@ const keyTag = 0x0a;
 /** Number 1: IndexMetadataResponse.metadata. */
 const metadataTag = 0x0a;
 
-/** Use one instance per process. */
+/** Cache of encoded parts of responses, of which a process needs only one. */
 export class Fragments {
   readonly #metadata = new WeakMap<IndexRecord, Buffer>();
   readonly #fullMetadata = new WeakMap<IndexRecord, Buffer>();
@@ -32,13 +32,13 @@ export class Fragments {
 
   /** Part of a ClusterStateResponse with one index, without its mappings. */
   listedIndex(record: IndexRecord): Buffer {
-    return remembered(this.#metadata, record, () =>
+    return cached(this.#metadata, record, () =>
       messages.ClusterStateResponse.serialize({ indices: [toIndexMetadata(record, false)] }),
     );
   }
 
   fullIndex(record: IndexRecord): Buffer {
-    return remembered(this.#fullMetadata, record, () => {
+    return cached(this.#fullMetadata, record, () => {
       const bytes = messages.IndexMetadata.serialize(toIndexMetadata(record, true));
       return Buffer.concat([fieldHead(metadataTag, bytes.length), bytes]);
     });
@@ -46,8 +46,8 @@ export class Fragments {
 
   /** Part of a RoutingTable with one index: only its primaries, or all its copies. */
   routing(record: IndexRecord, withCopies: boolean): Buffer {
-    if (!withCopies) return remembered(this.#routing, record, () => routingEntryBytes(record));
-    return remembered(this.#copies, record, () => {
+    if (!withCopies) return cached(this.#routing, record, () => routingEntryBytes(record));
+    return cached(this.#copies, record, () => {
       const value = messages.IndexRoutingTable.serialize(toIndexRouting(record));
       const name = Buffer.from(record.name);
       const entry = [fieldHead(keyTag, name.length), name, fieldHead(entryTag, value.length)];
@@ -69,16 +69,12 @@ export class Fragments {
   }
 }
 
-function remembered<K extends object>(
-  cache: WeakMap<K, Buffer>,
-  key: K,
-  make: () => Buffer,
-): Buffer {
+function cached<K extends object>(cache: WeakMap<K, Buffer>, key: K, make: () => Buffer): Buffer {
   const known = cache.get(key);
   if (known !== undefined) return known;
-  const made = make();
-  cache.set(key, made);
-  return made;
+  const encoded = make();
+  cache.set(key, encoded);
+  return encoded;
 }
 
 /** Field tags: number << 3 | wire type (0 = varint, 2 = length-delimited). */
@@ -102,7 +98,6 @@ const stateNumbers: Readonly<Record<RoutingState, number>> = {
   UNASSIGNED: 4,
 };
 
-/** Size at which the cache of `tailOf` is cleared. */
 const tailsMax = 8_192;
 const tails = new Map<string, Buffer>();
 
@@ -134,9 +129,8 @@ export function fieldHead(fieldTag: number, length: number): Buffer {
 }
 
 /**
- * Encodes the primaries of an index as an entry of `RoutingTable.indices`. Every search of existing
- * coordination nodes requests the routing of all indices, and the general encoder takes ten times
- * as long.
+ * Encodes the primaries of an index as an entry of `RoutingTable.indices`, ten times as fast as the
+ * general encoder. Existing coordination nodes request the routing of all indices for every search.
  */
 export function routingEntryBytes(record: IndexRecord): Buffer {
   const shardTails = record.shards.map((shard) => {
@@ -145,12 +139,12 @@ export function routingEntryBytes(record: IndexRecord): Buffer {
   });
   let shardsBytes = 0;
   for (const [number, tail] of shardTails.entries()) {
-    shardsBytes += sized(shardEntryLength(number, tail));
+    shardsBytes += fieldSize(shardEntryLength(number, tail));
   }
   const name = Buffer.from(record.name);
-  const valueBytes = sized(name.length) + shardsBytes;
-  const entryBytes = sized(name.length) + sized(valueBytes);
-  const out = Buffer.allocUnsafe(sized(entryBytes));
+  const valueBytes = fieldSize(name.length) + shardsBytes;
+  const entryBytes = fieldSize(name.length) + fieldSize(valueBytes);
+  const out = Buffer.allocUnsafe(fieldSize(entryBytes));
   let at = writeHead(out, tag.second, entryBytes, 0);
   at = writeText(out, name, at);
   at = writeHead(out, tag.second, valueBytes, at);
@@ -166,8 +160,8 @@ function tailOf(nodeId: string, state: RoutingState): Buffer {
   const known = tails.get(key);
   if (known !== undefined) return known;
   const id = Buffer.from(nodeId);
-  const allocationBytes = (id.length === 0 ? 0 : sized(id.length)) + 2;
-  const out = Buffer.allocUnsafe(2 + sized(allocationBytes));
+  const allocationBytes = (id.length === 0 ? 0 : fieldSize(id.length)) + 2;
+  const out = Buffer.allocUnsafe(2 + fieldSize(allocationBytes));
   out[0] = tag.secondNumber;
   out[1] = 1;
   let at = writeHead(out, tag.third, allocationBytes, 2);
@@ -179,7 +173,7 @@ function tailOf(nodeId: string, state: RoutingState): Buffer {
   return out;
 }
 
-function sized(length: number): number {
+function fieldSize(length: number): number {
   return 1 + varintLength(length) + length;
 }
 
@@ -189,7 +183,7 @@ function shardValueLength(number: number, tail: Buffer): number {
 }
 
 function shardEntryLength(number: number, tail: Buffer): number {
-  return 1 + varintLength(number) + sized(shardValueLength(number, tail));
+  return 1 + varintLength(number) + fieldSize(shardValueLength(number, tail));
 }
 
 function writeShard(out: Buffer, number: number, tail: Buffer, offset: number): number {

@@ -1,5 +1,7 @@
 /**
- * ExplainShard and SafeToRestart. They use the placement rules of the leader and change nothing.
+ * Handlers of ExplainShard, which explains where the copies of a shard are and why, and
+ * SafeToRestart, which lists the nodes that can be stopped. Both run the placement rules on the
+ * leader and change nothing.
  */
 import { surveyAdvice } from "../../placement/explain/advice.js";
 import {
@@ -41,10 +43,6 @@ interface ExplainDeps extends Pick<AllocationDeps, "clock"> {
   readonly leaderQueries: Pick<LeaderQueries, "shownShards">;
 }
 
-/**
- * Returns the location of all copies of a shard, with the reasons, and the remedy for a missing
- * copy.
- */
 export async function explainShard(
   request: ExplainShardRequest__Output,
   { leader }: Pick<AtLeader, "leader">,
@@ -137,10 +135,10 @@ function mostUrgent(view: ClusterView): ShardName {
 }
 
 /** Returns the number of nodes to list for each copy. */
-function nodesMaxOf(asked: number, copiesCount: number): number {
-  const given = requireCount(asked, "nodes_max");
-  const wanted = given === 0 ? explainedNodesDefault : Math.min(given, explainedNodesMax);
-  return Math.min(wanted, Math.max(1, Math.floor(explainedRowsMax / Math.max(1, copiesCount))));
+function nodesMaxOf(requested: number, copiesCount: number): number {
+  const given = requireCount(requested, "nodes_max");
+  const perCopy = given === 0 ? explainedNodesDefault : Math.min(given, explainedNodesMax);
+  return Math.min(perCopy, Math.max(1, Math.floor(explainedRowsMax / Math.max(1, copiesCount))));
 }
 
 function toCopy(explained: CopyExplanation, nowMs: number): CopyMessage {

@@ -1,4 +1,7 @@
-/** CreateIndex, DeleteIndex and UpdateIndexSettings, and the writer that all changes use. */
+/**
+ * Handlers of CreateIndex, DeleteIndex and UpdateIndexSettings. Also has {@link Writer}, through
+ * which handlers propose commands to the cluster.
+ */
 import type { CancelSignal } from "../../base/cancel-signal.js";
 import { counted } from "../../base/counted.js";
 import { MasterError } from "../../base/errors.js";
@@ -76,7 +79,6 @@ export interface NewIndex {
   readonly waitMaxMs?: number | undefined;
 }
 
-/** Index setting that stores `providedName`. */
 export const providedNameKey = "index.provided_name";
 
 export async function createIndex(
@@ -88,7 +90,7 @@ export async function createIndex(
   const { fields, named } = toAskedSettings(requireSettings(request.settings));
   const { numberOfReplicas, ...others } = fields;
   const isDefault = request.default_replicas === true;
-  const asked = {
+  const requested = {
     settings: { fields: isDefault ? others : fields, named },
     mappings: toMappings(request.mappings),
     aliases: request.aliases,
@@ -96,10 +98,16 @@ export async function createIndex(
   // Coordination nodes of the Go release omit the number if it is 0.
   const replicasIfAbsent = isDefault ? undefined : (numberOfReplicas ?? 0);
   const copiesMin = requireCount(request.wait_for_active_shards ?? 1, "wait_for_active_shards");
-  return { message: await makeIndex({ name, asked, copiesMin, replicasIfAbsent }, context, deps) };
+  return {
+    message: await makeIndex(
+      { name, asked: requested, copiesMin, replicasIfAbsent },
+      context,
+      deps,
+    ),
+  };
 }
 
-function requireFreeNames(
+function requireAliasesNotIndices(
   { aliases }: Pick<RequestedIndex, "aliases">,
   { indices }: ClusterState,
 ): void {
@@ -114,18 +122,23 @@ function requireFreeNames(
  * not start in time, the response says so.
  */
 export async function makeIndex(
-  { name, asked, copiesMin: wanted, replicasIfAbsent, ...others }: NewIndex,
+  { name, asked, copiesMin: requestedCopies, replicasIfAbsent, ...others }: NewIndex,
   context: CallContext,
   deps: WriteDeps,
 ): Promise<CreateIndexResponse & { readonly warnings: readonly string[] }> {
-  const { checkAliases = requireFreeNames, providedName, rollover, waitMaxMs = Infinity } = others;
+  const {
+    checkAliases = requireAliasesNotIndices,
+    providedName,
+    rollover,
+    waitMaxMs = Infinity,
+  } = others;
   const { state } = deps.controlPlane.local();
-  const { settings: given, ...whole } = withTemplates(name, asked, state);
-  checkAliases(whole, state);
+  const { settings: given, ...merged } = withTemplates(name, asked, state);
+  checkAliases(merged, state);
   const isAbsent = replicasIfAbsent !== undefined && !hasReplicas(given);
   const fields = isAbsent ? { ...given.fields, numberOfReplicas: replicasIfAbsent } : given.fields;
   const { settings, warnings } = newIndexSettings({ ...given, fields }, state);
-  const copiesMin = wanted === "all" ? settings.numberOfReplicas + 1 : wanted;
+  const copiesMin = requestedCopies === "all" ? settings.numberOfReplicas + 1 : requestedCopies;
   if (copiesMin > settings.numberOfReplicas + 1) {
     const copies = counted(settings.numberOfReplicas + 1, "copy", "copies");
     const text = `wait_for_active_shards is ${String(copiesMin)}, but a shard has ${copies}`;
@@ -139,7 +152,7 @@ export async function makeIndex(
     kind: "index.create",
     name,
     settings: named,
-    ...whole,
+    ...merged,
     ...(rollover && { rollover }),
   } as const;
   const check = (state: ClusterState): void => {
@@ -182,10 +195,10 @@ export async function updateIndexSettings(
   deps: WriteDeps,
 ): Promise<Answer<UpdateIndexSettingsResponse>> {
   const name = requireText(request.index_name, "index_name");
-  const asked = toAskedSettings(requireSettings(request.settings));
+  const requested = toAskedSettings(requireSettings(request.settings));
   const { state } = deps.controlPlane.local();
   const stored = state.indices.get(name)?.settings;
-  const { patch, shardCounts, warnings } = changedIndexSettings(asked, stored, state);
+  const { patch, shardCounts, warnings } = changedIndexSettings(requested, stored, state);
   for (const count of shardCounts) await requireSameShards({ name, count }, context, deps);
   const { version } = await deps.writer.write(
     { kind: "index.settings", name, patch, ...toPrecondition(request) },
@@ -193,26 +206,26 @@ export async function updateIndexSettings(
   );
   const changed = deps.controlPlane.local().state;
   const barred = indexBarredWarnings(changed, name, patch);
-  const outlook = barred.length > 0 ? [] : changedOutlook(changed, name, patch);
+  const outlook = barred.length > 0 ? [] : unassignableWarnings(changed, name, patch);
   return {
     message: { acknowledged: true, version, warnings: [...warnings, ...barred, ...outlook] },
   };
 }
 
 /**
- * Warns of copies that no node can take, after a change of their number or of the allowed nodes.
+ * Warns of copies that no node can take after a change of the replica count or the allowed nodes.
  */
-function changedOutlook(
+function unassignableWarnings(
   state: ClusterState,
   name: string,
   { numberOfReplicas, tiering, custom = {} }: IndexSettingsPatch,
 ): readonly string[] {
   const index = state.indices.get(name);
-  const isAbout =
+  const affectsPlacement =
     numberOfReplicas !== undefined ||
     tiering !== undefined ||
     Object.keys(custom).some((key) => key.startsWith("index.routing.allocation."));
-  return index === undefined || !isAbout ? [] : replicaOutlook(state, index);
+  return index === undefined || !affectsPlacement ? [] : replicaOutlook(state, index);
 }
 
 export function writeOptions(context: CallContext): WriteOptions & { readonly deadlineMs: number } {
@@ -220,7 +233,7 @@ export function writeOptions(context: CallContext): WriteOptions & { readonly de
   return { origin, deadlineMs, signal, changeFacts };
 }
 
-/** Old clients send all settings back, with the unchanged number of shards. */
+/** Accepts the number of shards in an update if it is unchanged: old clients send all settings. */
 async function requireSameShards(
   index: { readonly name: string; readonly count: number },
   context: CallContext,
@@ -291,8 +304,8 @@ export class Writer {
   }
 
   /**
-   * Checks the local state first, and reads from the leader only if that possibly stale state
-   * fails.
+   * Checks the local state first. That state may be stale, so after a failure the check is repeated
+   * on the newest state.
    */
   async #check(check: StateCheck, { deadlineMs, signal }: WriteOptions): Promise<void> {
     const { controlPlane, reader } = this.#deps;
@@ -328,8 +341,8 @@ export async function waitForActiveShards(
 ): Promise<boolean> {
   const end = await awaitState(
     (state, delta) => {
-      if (delta !== undefined && !concerns(delta, awaited.indexName)) return undefined;
-      return verdictOn(state, awaited);
+      if (delta !== undefined && !affectsIndex(delta, awaited.indexName)) return undefined;
+      return waitOutcome(state, awaited);
     },
     limits,
     deps,
@@ -337,7 +350,7 @@ export async function waitForActiveShards(
   return end.kind === "met" && end.value === "started";
 }
 
-function concerns(delta: StateDelta, indexName: string): boolean {
+function affectsIndex(delta: StateDelta, indexName: string): boolean {
   return delta.changes.some(
     (change) =>
       change.kind === "node" ||
@@ -347,11 +360,12 @@ function concerns(delta: StateDelta, indexName: string): boolean {
   );
 }
 
-function verdictOn(state: ClusterState, awaited: AwaitedShards): "started" | "never" | undefined {
+function waitOutcome(state: ClusterState, awaited: AwaitedShards): "started" | "never" | undefined {
   const index = state.indices.get(awaited.indexName);
   if (index?.uuid !== awaited.indexUuid) return "never";
   if (hasActiveCopies(index, awaited.copiesMin)) return "started";
-  const isHopeless = isRefused(index) || !isAllowed(state, index, awaited.copiesMin);
+  const isHopeless =
+    hasUnplaceablePrimary(index) || !isAllocationEnabled(state, index, awaited.copiesMin);
   return isHopeless || !hasTaker(state, index) ? "never" : undefined;
 }
 
@@ -359,13 +373,13 @@ export function hasActiveCopies(index: IndexRecord, copiesMin: number): boolean 
   return index.shards.every((shard) => shard.copies.filter(isActive).length >= copiesMin);
 }
 
-function isAllowed(state: ClusterState, index: IndexRecord, copiesMin: number): boolean {
+function isAllocationEnabled(state: ClusterState, index: IndexRecord, copiesMin: number): boolean {
   const ofIndex = indexAllocationSettings(index.settings).allocationEnable;
   const enable = ofIndex ?? allocationSettings(state.settings).allocationEnable;
   return enable === "all" || (enable !== "none" && copiesMin <= 1);
 }
 
-function isRefused(index: IndexRecord): boolean {
+function hasUnplaceablePrimary(index: IndexRecord): boolean {
   return index.shards.some(({ copies }) =>
     copies.some((copy) => copy.state === "UNASSIGNED" && copy.noPlace === true),
   );
@@ -398,8 +412,10 @@ function indexBarredWarnings(
   { custom = {} }: IndexSettingsPatch,
 ): string[] {
   const index = indices.get(name);
-  const isAbout = Object.keys(custom).some((key) => key.startsWith("index.routing.allocation."));
-  if (index === undefined || !isAbout) return [];
+  const affectsPlacement = Object.keys(custom).some((key) =>
+    key.startsWith("index.routing.allocation."),
+  );
+  if (index === undefined || !affectsPlacement) return [];
   let first: string | undefined;
   for (const node of dataNodes(nodes)) {
     const why = indexFiltersAgainst(index, node);

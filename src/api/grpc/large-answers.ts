@@ -1,8 +1,8 @@
 /**
- * Limits the large responses that are sent at the same time. The server copies each response, and
- * keeps the copy until the client has read it. Without a limit, many concurrent calls would block
- * the event loop, and clients that do not read would fill the memory. A waiting response costs
- * nothing, because all calls for the same state share its bytes.
+ * Limits the large gRPC responses that are sent at the same time. The server copies each response,
+ * and keeps the copy until the client has read it. Without a limit, many concurrent calls would
+ * block the event loop, and clients that do not read would fill the memory. A waiting response
+ * needs no extra memory, because all calls for the same state share its bytes.
  */
 import type { CancelSignal } from "../../base/cancel-signal.js";
 import type { Clock, TimerHandle } from "../../base/clock.js";
@@ -42,17 +42,17 @@ export function isLarge(answer: unknown): answer is Buffer {
  */
 export class LargeAnswers {
   readonly #clock: Clock;
-  readonly #cut: (peer: string) => void;
+  readonly #disconnect: (peer: string) => void;
   /** By host:port of the client, least recently served first. */
   readonly #connections = new Map<string, Connection>();
   #unsentBytes = 0;
   /** Size of the responses that were sent in this iteration of the event loop. */
-  #turnBytes = 0;
+  #iterationBytes = 0;
 
-  /** `cut` closes the connection of a client, given as host:port. */
-  constructor(clock: Clock, cut: (peer: string) => void) {
+  /** `disconnect` closes the connection of a client, given as host:port. */
+  constructor(clock: Clock, disconnect: (peer: string) => void) {
     this.#clock = clock;
-    this.#cut = cut;
+    this.#disconnect = disconnect;
   }
 
   /**
@@ -72,15 +72,15 @@ export class LargeAnswers {
         this.#end(peer, connection, large);
       };
       signal.addEventListener("abort", end, { once: true });
-      this.#next();
+      this.#sendWaiting();
     });
   }
 
   /** Sends all responses that are within the limits, one per connection in turn. */
-  #next(): void {
+  #sendWaiting(): void {
     for (const [peer, connection] of this.#connections) {
       const [first] = connection.waiting;
-      if (first === undefined || !this.#hasRoom(connection, first.bytes)) continue;
+      if (first === undefined || !this.#isWithinLimits(connection, first.bytes)) continue;
       // Moves the connection to the end of the map, where this loop reaches it again.
       this.#connections.delete(peer);
       this.#connections.set(peer, connection);
@@ -88,27 +88,27 @@ export class LargeAnswers {
     }
   }
 
-  #hasRoom({ unsentBytes }: Connection, bytes: number): boolean {
+  #isWithinLimits({ unsentBytes }: Connection, bytes: number): boolean {
     return (
-      this.#turnBytes + bytes <= answerBytesMax &&
+      this.#iterationBytes + bytes <= answerBytesMax &&
       this.#unsentBytes + bytes <= unsentBytesMax &&
       unsentBytes + bytes <= unsentPerConnectionBytesMax
     );
   }
 
   #start(peer: string, connection: Connection, large: LargeAnswer): void {
-    if (this.#turnBytes === 0) {
+    if (this.#iterationBytes === 0) {
       setImmediate(() => {
-        this.#turnBytes = 0;
-        this.#next();
+        this.#iterationBytes = 0;
+        this.#sendWaiting();
       });
     }
-    this.#turnBytes += large.bytes;
+    this.#iterationBytes += large.bytes;
     this.#unsentBytes += large.bytes;
     connection.unsentBytes += large.bytes;
     connection.waiting.delete(large);
     large.unread = this.#clock.after(answerUnreadMaxMs, () => {
-      this.#cut(peer);
+      this.#disconnect(peer);
     });
     large.go();
   }
@@ -125,6 +125,6 @@ export class LargeAnswers {
     if (connection.waiting.size === 0 && connection.unsentBytes === 0) {
       this.#connections.delete(peer);
     }
-    this.#next();
+    this.#sendWaiting();
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Runs calls at the leader: locally while this member leads, otherwise over gRPC. During an
- * election, a call waits for the next leader until its deadline.
+ * Runs API calls on the leader: locally while this member leads, otherwise by forwarding them over
+ * gRPC. During an election, a call waits for the next leader until its deadline.
  */
 import { Metadata, type MethodDefinition } from "@grpc/grpc-js";
 
@@ -124,14 +124,14 @@ export class LeaderCalls {
         const response = await this.#forward(leader.grpcAddress, call, isRetry);
         if (response !== undefined) return response;
       }
-      await this.#pause(context);
+      await this.#waitBeforeRetry(context);
     }
   }
 
   /**
-   * Runs `handle`, or the whole call at the leader if this member cannot apply new log entries
-   * because its disk is full. Existing clients know no other member. The leader's response is
-   * returned as encoded bytes.
+   * Runs `handle` on this member. If a full disk keeps it from applying new log entries, it
+   * forwards the call to the leader, because existing clients cannot switch to another member. The
+   * leader's response is returned as encoded bytes.
    */
   async hereOrAtLeader<Request, Response>(
     call: Pick<LeaderCall<Request, Response>, "method" | "request" | "context">,
@@ -170,8 +170,8 @@ export class LeaderCalls {
   }
 
   /**
-   * Returns undefined if the call can be repeated. That includes a retry that exceeds its deadline:
-   * earlier attempts without a leader have used up the time, so the error is `no_leader`.
+   * Returns undefined if the caller should retry. It does so even if a retry exceeds the deadline:
+   * earlier attempts without a leader have used up the time, so the client should get `no_leader`.
    */
   async #forward<Request, Response>(
     address: string,
@@ -201,7 +201,7 @@ export class LeaderCalls {
     }
   }
 
-  async #pause(context: CallContext): Promise<void> {
+  async #waitBeforeRetry(context: CallContext): Promise<void> {
     if (context.signal.aborted) throw new MasterError("cancelled", "the client cancelled the call");
     if (context.deadlineMs - this.#deps.clock.monotonicMs() <= leaderRetryMs) {
       throw new MasterError("no_leader", "no leader responded before the deadline: try again");

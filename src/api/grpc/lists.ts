@@ -1,4 +1,7 @@
-/** ListDataNodes, ListShardFigures, ListRecoveries, ListIndices and ListMoves. */
+/**
+ * Handlers of the gRPC methods that return paged lists: ListDataNodes, ListShardFigures,
+ * ListRecoveries, ListIndices and ListMoves.
+ */
 import { type ClusterView, shardKey } from "../../placement/view/cluster-view.js";
 import type { NodeFigures, ShardFigures } from "../../placement/view/leader-stats.js";
 import { causesOfHighWorkload } from "../../placement/rules/workload.js";
@@ -71,7 +74,7 @@ export function listDataNodes(
   const rest = sortedBy(view.dataNodes, (node) => node.nodeId).filter((one) => one.nodeId > after);
   const page = rest.slice(0, pageSize);
   const last = page.at(-1);
-  const ofAll: ListDataNodesResponse = {
+  const summary: ListDataNodesResponse = {
     next_page_token: rest.length > page.length && last !== undefined ? last.nodeId : "",
     cluster_version: view.state.version,
     versions: Object.fromEntries(leaderQueries.versionCounts()),
@@ -83,7 +86,7 @@ export function listDataNodes(
       const workload = workloadOf(figures, means.get(node.attributes.storageTier));
       yield { nodes: [{ ...toDataNode(node, view, figures), ...workload }] };
     }
-    yield ofAll;
+    yield summary;
     return undefined;
   }
   const { responseSerialize } = wire.AllocationAdmin.service.ListDataNodes;
@@ -141,7 +144,7 @@ function toDataNode(
     incoming_count: incoming.size,
     outgoing_count: outgoing,
     intents: view.intentsOf(node.nodeId).map(toIntent),
-    ...conditionOf(figures),
+    ...livenessOf(figures),
     ...figuresOfNode(node.nodeId, view, figures),
   };
 }
@@ -169,26 +172,26 @@ function figuresOfNode(
   };
 }
 
-function conditionOf(figures: NodeFigures | undefined): Partial<DataNode> {
+function livenessOf(figures: NodeFigures | undefined): Partial<DataNode> {
   if (figures === undefined) return { is_reachable: false, is_ready: false };
   const { lastSeenMs } = figures;
   return {
     is_reachable: figures.isReachable,
     is_ready: figures.isReady,
-    silent_ms: whole(figures.silentMs),
-    suspect_after_ms: whole(figures.suspectAfterMs),
-    lost_after_ms: whole(figures.lostAfterMs),
+    silent_ms: wholeMs(figures.silentMs),
+    suspect_after_ms: wholeMs(figures.suspectAfterMs),
+    lost_after_ms: wholeMs(figures.lostAfterMs),
     ...(lastSeenMs === undefined ? {} : { last_seen_ms: Math.round(lastSeenMs) }),
   };
 }
 
-function whole(ms: number): number {
+function wholeMs(ms: number): number {
   return Number.isFinite(ms) ? Math.max(0, Math.round(ms)) : 0;
 }
 
 /**
- * Returns the documents and sizes that data nodes have reported to the leader, as a page by index
- * name. Pages are small enough to be encoded without a pause.
+ * Returns a page of the document counts and sizes that data nodes have reported to the leader,
+ * sorted by index name. Pages are small enough to be encoded without yielding to the event loop.
  */
 export function listShardFigures(
   { page_token: after }: ListShardFiguresRequest__Output,
@@ -219,7 +222,6 @@ function toFigures(indexName: string, reports: readonly ShardFigures[]): IndexFi
   };
 }
 
-/** Returns up to one page of running recoveries, and their total number. */
 export function listRecoveries(
   request: ListRecoveriesRequest__Output,
   { leader: { view, leaderStats } }: AtLeader,
@@ -230,7 +232,7 @@ export function listRecoveries(
   for (const { nodeId } of view.dataNodes) {
     const { incoming } = view.load(nodeId);
     if (recoveries.length >= countMax || incoming.size === 0) continue;
-    for (const { indexName, shard, copy } of copiesOf(incoming, nodeId, view)) {
+    for (const { indexName, shard, copy } of incomingCopies(incoming, nodeId, view)) {
       const key = shardKey(indexName, shard.number);
       const done = leaderQueries.recoveredBytes(nodeId, { key, allocationId: copy.allocationId });
       const total = leaderStats.shardBytes(key);
@@ -262,7 +264,7 @@ interface Incoming {
   readonly copy: InitializingCopy;
 }
 
-function copiesOf(keys: ReadonlySet<string>, nodeId: string, view: ClusterView): Incoming[] {
+function incomingCopies(keys: ReadonlySet<string>, nodeId: string, view: ClusterView): Incoming[] {
   return sortedStrings(keys).flatMap((key) => {
     const place = view.place(key);
     const copy = place?.shard.copies.find(
@@ -280,16 +282,17 @@ export async function listIndices(
   context: CallContext,
   deps: Pick<AllocationDeps, "reader" | "clock">,
 ): Promise<Buffer> {
-  const { index_names: asked, page_token: after } = request;
+  const { index_names: requested, page_token: after } = request;
   const pageSize = pageSizeOf(request.page_size, indicesPerPageCount);
-  if (asked.length > indexNamesPerRequestMax) {
+  if (requested.length > indexNamesPerRequestMax) {
     const most = String(indexNamesPerRequestMax);
     throw new MasterError("invalid_argument", `index_names has more than ${most} entries`);
   }
   const { state } = await deps.reader.read("linearizable", writeOptions(context));
-  const missing = asked.find((name) => !state.indices.has(name));
+  const missing = requested.find((name) => !state.indices.has(name));
   if (missing !== undefined) throw indexNotFound(missing);
-  const names = asked.length === 0 ? state.indices.sortedKeys() : sortedStrings(new Set(asked));
+  const names =
+    requested.length === 0 ? state.indices.sortedKeys() : sortedStrings(new Set(requested));
   const rest = names.filter((name) => name > after);
   const page = rest.slice(0, pageSize);
   const next = rest.length > page.length ? (page.at(-1) ?? "") : "";
@@ -342,24 +345,24 @@ export async function listMoves(
   if (request.index_name === "") {
     const page = movesSince(state, since, pageSize, cursor);
     const token = page.nextCursor === 0 ? "" : tokenOf(page.nextCursor);
-    const ofAll = { ...common, next_page_token: token, is_truncated: page.truncated };
-    return encodedParts(moveParts(page.moves, ofAll), encodeMoves, clock);
+    const summary = { ...common, next_page_token: token, is_truncated: page.truncated };
+    return encodedParts(moveParts(page.moves, summary), encodeMoves, clock);
   }
   const ref = { indexName: request.index_name, shard: request.shard_id };
   requireShard(state.indices, ref);
   const found = movesOfShard(state, ref, pageSize);
   const moves = (found?.moves ?? []).filter((move) => move.version > since);
-  const isWhole = moves.length < (found?.moves.length ?? 0) || found?.truncated === "no";
-  const ofAll = { ...common, is_truncated: !isWhole };
-  return encodedParts(moveParts(moves, ofAll), encodeMoves, clock);
+  const isComplete = moves.length < (found?.moves.length ?? 0) || found?.truncated === "no";
+  const summary = { ...common, is_truncated: !isComplete };
+  return encodedParts(moveParts(moves, summary), encodeMoves, clock);
 }
 
 function* moveParts(
   moves: readonly MoveRecord[],
-  ofAll: ListMovesResponse,
+  summary: ListMovesResponse,
 ): Generator<ListMovesResponse, undefined> {
   for (const move of moves) yield { moves: [toEntry(move)] };
-  yield ofAll;
+  yield summary;
   return undefined;
 }
 

@@ -1,4 +1,7 @@
-/** MasterService: the handler of each method. Every member runs them. */
+/**
+ * Maps each method of MasterService, the gRPC service for data nodes and coordination nodes, to its
+ * handler. Every member serves these methods.
+ */
 import type { ServiceDefinition, UntypedServiceImplementation } from "@grpc/grpc-js";
 
 import type { SharedAnswers } from "../../net/grpc/server.js";
@@ -22,7 +25,7 @@ export const serviceName = "quidditch.master.MasterService";
 /** Every search sends the same request, so concurrent calls share a response. */
 const shared: SharedAnswers = { isShared: true };
 
-/** Stops decoding a list of names as soon as it is too long. */
+/** Returns the service definition, with decoders that stop early if a list of names is too long. */
 export function masterServiceDefinition(): ServiceDefinition {
   const { GetClusterState, GetIndexMetadata, RebalanceShards, ...others } =
     wire.MasterService.service;

@@ -1,4 +1,7 @@
-/** SetNodeIntent, ClearNodeIntent, ListNodeIntents and WatchDrain. */
+/**
+ * Handlers of SetNodeIntent, ClearNodeIntent, ListNodeIntents and WatchDrain. An intent is an
+ * operator's order to drain, replace, restart or exclude a data node.
+ */
 import { Metadata, type ServerWritableStream } from "@grpc/grpc-js";
 
 import { isEmptying } from "../../placement/rules/node-selection.js";
@@ -76,8 +79,9 @@ export async function setNodeIntent(
 const conditionalWrites = new WeakMap<ControlPlane, Promise<unknown>>();
 
 /**
- * The condition is not part of the command, because members of older releases must compute the same
- * state. So the leader runs these writes one at a time, and only in its epoch.
+ * Sets the intent unless the node has one of this kind with a reason other than `replaces` or the
+ * new one. The condition is not part of the command, because members of older releases must compute
+ * the same state. So the leader runs these writes one at a time, and only in its epoch.
  */
 function writeIfUnclaimed(
   command: NodeIntentSet,
@@ -132,14 +136,14 @@ export async function listNodeIntents(
   const { epoch } = deps.controlPlane.leader();
   const slicer = new Slicer(deps.clock);
   const intents: NodeIntentStatus[] = [];
-  let shownCount = 0;
+  let withProgressCount = 0;
   for (const intent of sortedBy(listed, (one) => `${one.nodeId} ${one.kind}`)) {
-    const shows = isEmptying(intent) && shownCount < intentsWithProgressMax;
-    if (shows) shownCount += 1;
+    const hasProgress = isEmptying(intent) && withProgressCount < intentsWithProgressMax;
+    if (hasProgress) withProgressCount += 1;
     intents.push({
       intent: toIntent(intent),
       is_registered: state.nodes.has(intent.nodeId),
-      progress: shows
+      progress: hasProgress
         ? await deps.progress.get(JSON.stringify([epoch, intent]), () =>
             progressOf(intent, leader, deps),
           )
@@ -242,8 +246,8 @@ export type DrainCall = ServerWritableStream<WatchDrainRequest__Output, WatchDra
 
 const method = "WatchDrain";
 
-/** Errors during a change of the leader. The next check can succeed. */
-const passing: readonly ErrorCode[] = ["no_leader", "not_leader", "deadline", "leader_lost"];
+/** Errors during a change of the leader, after which the next poll can succeed. */
+const transientCodes: readonly ErrorCode[] = ["no_leader", "not_leader", "deadline", "leader_lost"];
 
 /**
  * Polls the leader for the progress of drains, and sends changes to the client. The end of a watch
@@ -253,7 +257,7 @@ export class DrainWatches {
   readonly #deps: AllocationDeps;
   readonly #gate: Gate;
   /** Functions that end the watches when this member stops. */
-  readonly #enders = new Set<() => void>();
+  readonly #cancellers = new Set<() => void>();
 
   constructor(deps: AllocationDeps, gate: Gate) {
     this.#deps = deps;
@@ -286,13 +290,13 @@ export class DrainWatches {
 
   /** Ends all watches, which clients then resume on another member. */
   endAll(): void {
-    for (const end of [...this.#enders]) end();
+    for (const end of [...this.#cancellers]) end();
   }
 
   async #run(call: DrainCall, context: CallContext): Promise<void> {
     admitStream(call, this.#gate);
     const nodeId = requireText(call.request.node_id, "node_id");
-    if (this.#enders.size >= drainWatchesMax) {
+    if (this.#cancellers.size >= drainWatchesMax) {
       const text = `this master watches ${String(drainWatchesMax)} drains, the maximum: use another one`;
       throw new MasterError("overloaded", text);
     }
@@ -301,12 +305,12 @@ export class DrainWatches {
       aborter.abort("the watch has ended");
     };
     context.signal.addEventListener("abort", end, { once: true });
-    this.#enders.add(end);
+    this.#cancellers.add(end);
     try {
       call.sendMetadata(new Metadata());
       await this.#follow(nodeId, call, withLimits(context, { signal: aborter.signal }));
     } finally {
-      this.#enders.delete(end);
+      this.#cancellers.delete(end);
       context.signal.removeEventListener("abort", end);
     }
     if (this.#gate.stopping) {
@@ -316,19 +320,19 @@ export class DrainWatches {
 
   async #follow(nodeId: string, call: DrainCall, context: CallContext): Promise<void> {
     const { clock } = this.#deps;
-    let toldMs = -Infinity;
-    let told = "";
+    let sentMs = -Infinity;
+    let sentText = "";
     let isFirst = true;
     while (!context.signal.aborted) {
-      const event = await this.#look(nodeId, context, isFirst);
+      const event = await this.#pollEvent(nodeId, context, isFirst);
       if (event === undefined) return;
       if (event.event !== "EVENT_NO_ANSWER") isFirst = false;
       const text = JSON.stringify(event);
-      const isDue = clock.monotonicMs() - toldMs >= drainWatchSilenceMs;
-      if (text !== told || isDue) {
+      const isDue = clock.monotonicMs() - sentMs >= drainWatchSilenceMs;
+      if (text !== sentText || isDue) {
         await write(call, event, context.signal);
-        toldMs = clock.monotonicMs();
-        told = text;
+        sentMs = clock.monotonicMs();
+        sentText = text;
       }
       if (event.event === "EVENT_EMPTY" || event.event === "EVENT_ENDED") return;
       await pause(clock, drainWatchIntervalMs, context.signal);
@@ -336,13 +340,13 @@ export class DrainWatches {
   }
 
   /** Returns undefined if the watch was cancelled. */
-  async #look(
+  async #pollEvent(
     nodeId: string,
     context: CallContext,
     isFirst: boolean,
   ): Promise<WatchDrainResponse | undefined> {
     try {
-      const status = await this.#ask(nodeId, context);
+      const status = await this.#fetchStatus(nodeId, context);
       if (status === undefined && isFirst) {
         const text = `node ${nodeId} is not being drained: call SetNodeIntent first`;
         throw new MasterError("wrong_state", text, { nodeId });
@@ -350,12 +354,12 @@ export class DrainWatches {
       return eventOf(nodeId, status?.progress ?? undefined);
     } catch (thrown) {
       if (context.signal.aborted) return undefined;
-      if (!(thrown instanceof MasterError) || !passing.includes(thrown.code)) throw thrown;
+      if (!(thrown instanceof MasterError) || !transientCodes.includes(thrown.code)) throw thrown;
       return { event: "EVENT_NO_ANSWER", text: thrown.message };
     }
   }
 
-  async #ask(nodeId: string, context: CallContext): Promise<NodeIntentStatus | undefined> {
+  async #fetchStatus(nodeId: string, context: CallContext): Promise<NodeIntentStatus | undefined> {
     const { clock, leaderCalls } = this.#deps;
     const request = { node_id: nodeId };
     const deadlineMs = clock.monotonicMs() + drainWatchCallMs;

@@ -1,4 +1,7 @@
-/** RegisterNode, UnregisterNode, NodeHeartbeat and RemoveNode. */
+/**
+ * Handlers of the calls with which nodes join, leave and send heartbeats, and of RemoveNode, with
+ * which an operator removes a lost node.
+ */
 import { isIPv4, isIPv6 } from "node:net";
 
 import { type ErrorCode, MasterError } from "../../base/errors.js";
@@ -46,7 +49,7 @@ export interface NodeDeps extends WriteDeps {
   readonly advertiseHost: string;
 }
 
-function plainTextRule({
+function plainTextField({
   acceptsPlainText,
 }: NodeDeps): Pick<NodeHeartbeatResponse, "accepts_plain_text"> {
   return acceptsPlainText === undefined ? {} : { accepts_plain_text: acceptsPlainText };
@@ -64,14 +67,14 @@ export async function registerNode(
     deps.refusedNodes?.resolve(host, nodeId);
     return answer;
   } catch (thrown) {
-    if (thrown instanceof MasterError && lastingCodes.includes(thrown.code)) {
+    if (thrown instanceof MasterError && permanentCodes.includes(thrown.code)) {
       deps.refusedNodes?.add({ cause: "registration", host, nodeId, reason: thrown.message });
     }
     throw thrown;
   }
 }
 
-const lastingCodes: readonly ErrorCode[] = ["wrong_state", "invalid_argument"];
+const permanentCodes: readonly ErrorCode[] = ["wrong_state", "invalid_argument"];
 
 async function tryToRegister(
   request: RegisterNodeRequest__Output,
@@ -82,7 +85,7 @@ async function tryToRegister(
   requireValid(command);
   requireUsable(request, command);
   deps.onArrival?.(command);
-  requireKnownToAll(command, deps);
+  requireTlsSupport(command, deps);
   const tls = command.capabilities.includes("tls") && ({ tls: true } as const);
   const address = { host: command.bindAddr, port: command.grpcPort, ...tls };
   if (!(await deps.nodeReports.mayRegister(command.nodeId, address))) {
@@ -95,10 +98,10 @@ async function tryToRegister(
   }
   // If the call is forwarded, the leader would mistake the address of this member for the node's.
   const named = { ...request, bind_addr: command.bindAddr };
-  const answer = await patiently(context, deps, (each) => {
-    const call = { method: "RegisterNode", request: named, context: each } as const;
+  const answer = await withRetries(context, deps, (attempt) => {
+    const call = { method: "RegisterNode", request: named, context: attempt } as const;
     return deps.leaderCalls.hereOrAtLeader(call, async () => {
-      const message = await register(command, each, deps);
+      const message = await register(command, attempt, deps);
       return { message: { ...message, warnings: warningsFor(request, deps) } };
     });
   });
@@ -118,8 +121,11 @@ function requireUsable(request: RegisterNodeRequest__Output, { bindAddr }: NodeR
   throw new MasterError("invalid_argument", problem, { field: "bind_addr" });
 }
 
-/** Masters of an older release would connect in plain text, and cannot decode the state. */
-function requireKnownToAll({ capabilities }: NodeRegister, { controlPlane }: NodeDeps): void {
+/**
+ * Rejects a node with TLS until the cluster is upgraded. Older masters would connect to it in plain
+ * text, and could not decode its record.
+ */
+function requireTlsSupport({ capabilities }: NodeRegister, { controlPlane }: NodeDeps): void {
   if (!capabilities.includes("tls")) return;
   const { state } = controlPlane.local();
   if (state.clusterUuid === "") {
@@ -148,14 +154,17 @@ async function register(
 ): Promise<RegisterNodeResponse> {
   const { origin, signal, callerDeadlineMs: deadlineMs, changeFacts } = context;
   const options = { origin, deadlineMs, signal, changeFacts };
-  const { version } = await deps.writer.write(await decodable(command, options, deps), options);
+  const { version } = await deps.writer.write(
+    await withDecodableCapabilities(command, options, deps),
+    options,
+  );
   const { state, leader } = deps.controlPlane.local();
   return {
     acknowledged: true,
     cluster_version: version,
     cluster_uuid: state.clusterUuid,
     epoch: leader.epoch,
-    ...plainTextRule(deps),
+    ...plainTextField(deps),
   };
 }
 
@@ -164,12 +173,12 @@ async function register(
  * registers again: see {@link LateCapabilities}. The newest state is read, because a new member
  * does not know the feature version yet.
  */
-async function decodable(
+async function withDecodableCapabilities(
   command: NodeRegister,
   options: CallOptions,
   { reader }: NodeDeps,
 ): Promise<NodeRegister> {
-  if (!command.capabilities.some((name) => featuresOf.has(name))) return command;
+  if (!command.capabilities.some((name) => featureByCapability.has(name))) return command;
   const { state } = await reader.read("linearizable", options);
   // The feature version is unknown until the first leader sets it together with the UUID.
   if (state.clusterUuid === "") throw new MasterError("no_leader", "the cluster is being formed");
@@ -178,13 +187,13 @@ async function decodable(
 }
 
 /** Capabilities that are omitted until their feature is enabled. */
-const featuresOf: ReadonlyMap<string, Feature> = new Map([
+const featureByCapability: ReadonlyMap<string, Feature> = new Map([
   ["empty_replicas", "emptyReplicas"],
   ["index_uuids", "undelete"],
 ]);
 
 function isDecodable(state: Pick<ClusterState, "featureVersion">, capability: string): boolean {
-  const feature = featuresOf.get(capability);
+  const feature = featureByCapability.get(capability);
   return feature === undefined || isEnabled(state, feature);
 }
 
@@ -215,7 +224,7 @@ export async function nodeHeartbeat(
   if (!leader.isSelf && context.metadata.get(forwardedMarker).length === 0) {
     deps.forwarder.forward(request, leader.grpcAddress);
   }
-  const state = await stateWith(request, context, deps);
+  const state = await stateForHeartbeat(request, context, deps);
   const known = state.nodes.get(nodeId);
   requireRegisteredProcess(known, request);
   const registered = known !== undefined;
@@ -227,7 +236,7 @@ export async function nodeHeartbeat(
       acknowledged: registered && !deps.lateCapabilities.takeDue(known, state),
       cluster_version: state.version,
       cluster_uuid: state.clusterUuid,
-      ...plainTextRule(deps),
+      ...plainTextField(deps),
     },
   };
 }
@@ -254,11 +263,11 @@ function toRegister(
 }
 
 /**
- * Repeats `tryOnce` after temporary errors, because old data nodes try to register only once. A
- * repeated registration of the same process has no effect. Each attempt gets the usual time of a
- * call.
+ * Repeats `tryOnce` after transient errors, because old data nodes try to register only once. A
+ * repeated registration of the same process has no effect. Each attempt has the default timeout of
+ * a call.
  */
-async function patiently<T>(
+async function withRetries<T>(
   context: CallContext,
   deps: NodeDeps,
   tryOnce: (context: CallContext) => Promise<T>,
@@ -270,18 +279,18 @@ async function patiently<T>(
       const deadlineMs = Math.min(endMs, callerDeadlineMs);
       return await tryOnce(withLimits(context, { deadlineMs }));
     } catch (thrown) {
-      const lateForMore = callerDeadlineMs - deps.clock.monotonicMs() <= registerRetryMs;
-      if (lateForMore || !isPassing(thrown)) throw thrown;
+      const isOutOfTime = callerDeadlineMs - deps.clock.monotonicMs() <= registerRetryMs;
+      if (isOutOfTime || !isTransient(thrown)) throw thrown;
     }
     await pause(deps.clock, registerRetryMs);
     if (context.signal.aborted) throw new MasterError("cancelled", "the client cancelled the call");
   }
 }
 
-const passing: readonly ErrorCode[] = ["leader_lost", "no_leader", "overloaded", "deadline"];
+const transientCodes: readonly ErrorCode[] = ["leader_lost", "no_leader", "overloaded", "deadline"];
 
-function isPassing(thrown: unknown): boolean {
-  return thrown instanceof MasterError && passing.includes(thrown.code);
+function isTransient(thrown: unknown): boolean {
+  return thrown instanceof MasterError && transientCodes.includes(thrown.code);
 }
 
 /**
@@ -292,7 +301,7 @@ function requireRegisteredProcess(
   known: NodeRecord | undefined,
   request: NodeHeartbeatRequest__Output,
 ): void {
-  if (known === undefined || isOf(known, request)) return;
+  if (known === undefined || isSameProcess(known, request)) return;
   const { node_id: nodeId } = request;
   throw new MasterError(
     "wrong_state",
@@ -301,7 +310,7 @@ function requireRegisteredProcess(
   );
 }
 
-function isOf(
+function isSameProcess(
   known: NodeRecord,
   { process_uuid: uuid = "" }: NodeHeartbeatRequest__Output,
 ): boolean {
@@ -313,10 +322,10 @@ function isOf(
  * leader. The process may have registered through another member, or this member may have just
  * started.
  *
- * @throws MasterError `no_leader` if no leader responds in time, which must not make the node
- *   register again.
+ * @throws MasterError `no_leader` if no leader responds in time. A negative response instead would
+ *   make the node register again.
  */
-async function stateWith(
+async function stateForHeartbeat(
   request: NodeHeartbeatRequest__Output,
   context: CallContext,
   deps: NodeDeps,
@@ -328,7 +337,7 @@ async function stateWith(
 }> {
   const local = deps.controlPlane.local().state;
   const known = local.nodes.get(request.node_id);
-  if (known !== undefined && isOf(known, request)) return local;
+  if (known !== undefined && isSameProcess(known, request)) return local;
   const waitMaxMs = deps.clock.monotonicMs() + heartbeatForwardMs;
   const deadlineMs = Math.min(waitMaxMs, context.deadlineMs);
   const { signal } = context;
@@ -388,7 +397,7 @@ export class LateCapabilities {
   readonly #reported = new Map<string, { processUuid: string; names: readonly string[] }>();
 
   registered(nodeId: string, processUuid: string, capabilities: readonly string[]): void {
-    const names = [...featuresOf.keys()].filter((name) => capabilities.includes(name));
+    const names = [...featureByCapability.keys()].filter((name) => capabilities.includes(name));
     this.#reported.set(nodeId, { processUuid, names });
   }
 
@@ -396,7 +405,7 @@ export class LateCapabilities {
     this.#reported.delete(nodeId);
   }
 
-  /** True once for each registration if the node must register again. */
+  /** True if the node must register again now. Returns true at most once per registration. */
   takeDue(node: NodeRecord, state: Pick<ClusterState, "featureVersion">): boolean {
     const reported = this.#reported.get(node.nodeId);
     if (reported?.processUuid !== node.processUuid) return false;
@@ -421,9 +430,10 @@ export async function removeNode(
     const text = `node not found: ${nodeId}; 'node list' shows those that are registered`;
     throw new MasterError("node_not_found", text, { nodeId });
   }
-  requireGone(node);
-  requireSpare(leader.view, nodeId);
-  if (await deps.nodeReports.answers(nodeId)) throw alive(nodeId, "it answers at its address");
+  requireOffline(node);
+  requireNoLastCopy(leader.view, nodeId);
+  if (await deps.nodeReports.answers(nodeId))
+    throw stillAliveError(nodeId, "it answers at its address");
   const { incarnation, processUuid } = node;
   const { state } = leader.view;
   const command = {
@@ -442,22 +452,22 @@ export async function removeNode(
  * Rejects the removal of a data node that is not offline. The leader does not monitor other nodes,
  * so their status is not checked.
  */
-function requireGone({ nodeId, nodeType, status }: NodeRecord): void {
+function requireOffline({ nodeId, nodeType, status }: NodeRecord): void {
   if (nodeType !== "data" || status === "offline") return;
-  throw alive(nodeId, `it is ${status}, not offline`);
+  throw stillAliveError(nodeId, `it is ${status}, not offline`);
 }
 
-function alive(nodeId: string, how: string): MasterError {
+function stillAliveError(nodeId: string, how: string): MasterError {
   const text = `node [${nodeId}] is not gone: ${how}; stop it first, and try again in a moment`;
   return new MasterError("wrong_state", text, { nodeId });
 }
 
 /** The cluster must not forget where the last complete copy of a shard is. */
-function requireSpare(view: ClusterView, nodeId: string): void {
+function requireNoLastCopy(view: ClusterView, nodeId: string): void {
   const shards: string[] = [];
   for (const key of view.load(nodeId).returning) {
     const place = view.place(key);
-    if (place === undefined || !isLastPlace(place.shard, nodeId)) continue;
+    if (place === undefined || !holdsLastCompleteCopy(place.shard, nodeId)) continue;
     shards.push(`[${place.index.name}][${String(place.shard.number)}]`);
   }
   if (shards.length === 0) return;
@@ -470,7 +480,7 @@ function requireSpare(view: ClusterView, nodeId: string): void {
   throw new MasterError("wrong_state", text, { nodeId, shardsCount: shards.length });
 }
 
-function isLastPlace({ copies, inSync }: ShardRecord, nodeId: string): boolean {
+function holdsLastCompleteCopy({ copies, inSync }: ShardRecord, nodeId: string): boolean {
   const complete = copies.filter((copy) => inSync.includes(copy.allocationId));
   return complete.length > 0 && complete.every((copy) => !isActive(copy) && copy.nodeId === nodeId);
 }

@@ -1,4 +1,7 @@
-/** PlanAllocation and ApplyPlan: preview a change, then apply it. */
+/**
+ * Handlers of PlanAllocation and ApplyPlan. The first simulates a change, such as a drain or a new
+ * setting, and returns the resulting moves. The second makes that change.
+ */
 import {
   applyPlan as applicationOf,
   type PlanApplication,
@@ -31,15 +34,14 @@ import { sortedStrings } from "../../base/sorted.js";
 import { indexFields, indexSettings } from "../../state/settings-table.js";
 import type { LastingChange } from "../../net/protocol/gen/quidditch/master/LastingChange.js";
 
-/** Caches the plan for ApplyPlan. */
 export async function planAllocation(
   request: PlanAllocationRequest__Output,
   { context, leader: { view, leaderStats } }: AtLeader,
   deps: Pick<AllocationDeps, "plans" | "whatIf">,
 ): Promise<PlanAllocationResponse> {
   const { state } = view;
-  const hypothetical = judged(toHypothetical(request.hypothetical), state);
-  requireSensible(hypothetical, state);
+  const hypothetical = withCheckedSettings(toHypothetical(request.hypothetical), state);
+  requireValidHypothetical(hypothetical, state);
   const answer = await deps.whatIf.plan({ state, leaderStats, hypothetical }, context.signal);
   if (!answer.ok) throw new MasterError("invalid_argument", answer.problem);
   deps.plans.keep(answer.plan);
@@ -64,7 +66,7 @@ export async function applyPlan(
   const changes = lastingChanges(plan.hypothetical, leader.view.state);
   let { version } = leader.view.state;
   for (const command of application.commands) {
-    version = Math.max(version, await makeTrue(command, { plan, request, context }, deps));
+    version = Math.max(version, await applyAssumption(command, { plan, request, context }, deps));
   }
   const answers: RerouteAnswer[] = [];
   let acceptedCount = 0;
@@ -80,11 +82,11 @@ export async function applyPlan(
     ({ version } = committed);
     for (const [position, item] of committed.items.entries()) {
       if (item.ok) acceptedCount += 1;
-      else answers.push(tooLate(item, assignments[position]));
+      else answers.push(toRejectedAnswer(item, assignments[position]));
     }
   }
-  const asked = { planId, accepted: acceptedCount, origin: context.origin };
-  deps.log.info({ event: "plan-applied", ...asked }, "an operator applied a plan");
+  const logFields = { planId, accepted: acceptedCount, origin: context.origin };
+  deps.log.info({ event: "plan-applied", ...logFields }, "an operator applied a plan");
   return {
     plan_id: planId,
     accepted_count: acceptedCount,
@@ -95,11 +97,8 @@ export async function applyPlan(
   };
 }
 
-/**
- * Proposes a change that the plan has assumed, in the name of the operator. Returns the cluster
- * version after it.
- */
-async function makeTrue(
+/** Proposes an assumed change in the name of the operator, and returns the cluster version. */
+async function applyAssumption(
   command: Command,
   by: {
     readonly plan: WhatIfPlan;
@@ -112,8 +111,10 @@ async function makeTrue(
   const { state } = deps.controlPlane.local();
   if (command.kind !== "node.intent") {
     const isRecorded = command.kind === "cluster.settings" && isEnabled(state, "settingsHistory");
-    const whole = isRecorded ? { ...command, author: authorOf(request.owner, context) } : command;
-    return (await deps.writer.write(whole, writeOptions(context))).version;
+    const withAuthor = isRecorded
+      ? { ...command, author: authorOf(request.owner, context) }
+      : command;
+    return (await deps.writer.write(withAuthor, writeOptions(context))).version;
   }
   if (state.intents.has(intentKey(command.intent, command.nodeId))) return 0;
   const owner = request.owner === "" ? command.owner : request.owner;
@@ -121,7 +122,7 @@ async function makeTrue(
   return (await deps.writer.write(intent, writeOptions(context))).version;
 }
 
-function isReal({ addNodes, removeNodes, removeZone }: Hypothetical): boolean {
+function canBeApplied({ addNodes, removeNodes, removeZone }: Hypothetical): boolean {
   return addNodes.length === 0 && removeNodes.length === 0 && removeZone === undefined;
 }
 
@@ -145,7 +146,7 @@ function staleError(
   return new MasterError("version_conflict", text, { planId, shards: stale.length });
 }
 
-function tooLate(
+function toRejectedAnswer(
   item: Extract<ItemResult, { ok: false }>,
   assignment: { readonly indexName: string; readonly shard: number } | undefined,
 ): RerouteAnswer {
@@ -199,8 +200,11 @@ function toHypothetical(given: Hypothetical__Output | null): Hypothetical {
   };
 }
 
-/** Returns the plan with the full names of all settings. */
-function judged(given: Hypothetical, state: LeaderContext["view"]["state"]): Hypothetical {
+/** Validates the assumed settings, and expands their names. */
+function withCheckedSettings(
+  given: Hypothetical,
+  state: LeaderContext["view"]["state"],
+): Hypothetical {
   const indexSettings = Object.entries(given.indexSettings).map(([name, changes]) => {
     const { index } = requireShard(state.indices, { indexName: name, shard: 0 });
     return [name, checkSupposedSettings(changes, index.settings, state)] as const;
@@ -212,7 +216,10 @@ function judged(given: Hypothetical, state: LeaderContext["view"]["state"]): Hyp
   };
 }
 
-function requireSensible(hypothetical: Hypothetical, state: LeaderContext["view"]["state"]): void {
+function requireValidHypothetical(
+  hypothetical: Hypothetical,
+  state: LeaderContext["view"]["state"],
+): void {
   const { drain, removeNodes, settings, indexSettings } = hypothetical;
   for (const nodeId of [...drain, ...removeNodes]) {
     if (state.nodes.has(nodeId)) continue;
@@ -277,13 +284,13 @@ function toPlan(plan: WhatIfPlan, nowMs: number): AllocationPlan {
     imbalance_before: plan.imbalanceBefore,
     imbalance_after: plan.imbalanceAfter,
     is_complete: plan.isComplete,
-    can_be_applied: isReal(plan.hypothetical),
+    can_be_applied: canBeApplied(plan.hypothetical),
   };
 }
 
 /**
- * Returns the settings and drains that applying the plan changes permanently. Clients show them
- * before and after that.
+ * Returns the settings and drains that remain after the plan is applied, each with the command that
+ * undoes it. Clients show them in the preview and in the result.
  */
 function lastingChanges(
   { settings, indexSettings: ofIndices, drain }: Hypothetical,
@@ -307,11 +314,11 @@ function lastingChanges(
       });
     }
   }
-  const real = changes.filter(({ from, to }) => from !== to);
+  const effective = changes.filter(({ from, to }) => from !== to);
   const drains = drain
     .filter((nodeId) => !state.intents.has(intentKey("drain", nodeId)))
     .map((of) => ({ what: "drain", of, from: "", to: "", undo: `node undrain ${of}` }));
-  return [...real, ...drains];
+  return [...effective, ...drains];
 }
 
 function sortedChanges(

@@ -1,6 +1,7 @@
 /**
- * Server reflection, with the descriptors that the protobuf compiler wrote during the build. The
- * descriptors of the loader lack imports and rename map entries, so strict clients reject them.
+ * gRPC server reflection for tools such as grpcurl, with the descriptors that the protobuf compiler
+ * wrote during the build. The descriptors of @grpc/proto-loader lack imports and rename map
+ * entries, so strict clients reject them.
  */
 import { readFileSync } from "node:fs";
 
@@ -35,12 +36,12 @@ export function addReflection(server: Server, file: string, names: readonly stri
   const files = splitDescriptorSet(readDescriptors(file), file);
   // Lists only the public services, although the file also describes internal ones.
   const services = [...names, "grpc.health.v1.Health"];
-  let made: ReadonlyMap<string, Reflection> | undefined;
+  let byPath: ReadonlyMap<string, Reflection> | undefined;
   for (const version of versions) {
     const path = `/grpc.reflection.${version}.ServerReflection/${methodName}`;
     const reflection = (): Reflection => {
-      made ??= reflectionsOf(files, services);
-      return assertDefined(made.get(path), "the library has both versions");
+      byPath ??= reflectionsOf(files, services);
+      return assertDefined(byPath.get(path), "the library has both versions");
     };
     const method: MethodDefinition<object, object> = {
       ...{ path, requestStream: true, responseStream: true },
@@ -61,23 +62,22 @@ function reflectionsOf(
   files: readonly Buffer[],
   services: string[],
 ): ReadonlyMap<string, Reflection> {
-  const made = new Map<string, Reflection>();
+  const byPath = new Map<string, Reflection>();
   const addService = (
     { [methodName]: method }: ServiceDefinition,
     { [methodName]: handle }: UntypedServiceImplementation,
   ): void => {
     const reflection = { method, handle } as Reflection;
-    made.set(reflection.method.path, reflection);
+    byPath.set(reflection.method.path, reflection);
   };
   // The library uses only the descriptors of a definition.
   const definition = { api: { fileDescriptorProtos: files } } as unknown as PackageDefinition;
   new ReflectionService(definition, { services }).addToServer({ addService });
-  return made;
+  return byPath;
 }
 
 /**
- * Returns the files of a FileDescriptorSet. They are its only field: number 1, repeated,
- * length-delimited.
+ * Returns the files of a FileDescriptorSet, which are the repeated field number 1.
  *
  * @throws FatalError if the bytes have another format.
  */
@@ -89,19 +89,19 @@ function splitDescriptorSet(bytes: Buffer, file: string): Buffer[] {
     let length = 0;
     for (let shift = 0; ; shift += 7) {
       const byte = bytes[at];
-      if (byte === undefined || shift > 28) throw notDescriptors(file);
+      if (byte === undefined || shift > 28) throw invalidDescriptorsError(file);
       at += 1;
       length += (byte & 0x7f) << shift;
       if (byte < 0x80) break;
     }
-    if (!isFile || at + length > bytes.length) throw notDescriptors(file);
+    if (!isFile || at + length > bytes.length) throw invalidDescriptorsError(file);
     files.push(bytes.subarray(at, at + length));
     at += length;
   }
   return files;
 }
 
-function notDescriptors(file: string): FatalError {
+function invalidDescriptorsError(file: string): FatalError {
   return new FatalError(exitCode.bug, `${file} is no descriptor set; run "npm run build"`, {
     file,
   });

@@ -1,4 +1,7 @@
-/** Reroute and RetryFailed: commands of operators about single copies. */
+/**
+ * Handlers of Reroute and RetryFailed, with which operators move, allocate or retry single shard
+ * copies.
+ */
 import {
   OrderJudge,
   type OrderResult,
@@ -40,27 +43,30 @@ export async function reroute(
 ): Promise<RerouteResponse> {
   const orders = toOrders(request.commands);
   const judge = new OrderJudge(leader.view, leader.leaderStats, deps.newId);
-  const judged = orders.map((order) => judge.judge(order));
-  const command = commandOf(judged, request);
-  const outcomes = tried(judged, command, leader.view.state, deps);
+  const checked = orders.map((order) => judge.judge(order));
+  const command = commandOf(checked, request);
+  const outcomes = dryRunOutcomes(checked, command, leader.view.state, deps);
   const isAccepted = outcomes.every((outcome) => outcome.ok);
   const { nowMs } = leader.leaderStats;
   const wallMs = deps.controlPlane.nowMs();
   const toAnswer = (one: OrderResult, outcome: Outcome | undefined): RerouteAnswer =>
-    answerOf(one, outcome, { nowMs, losses: lossesOf(one.order, leader.view.state, wallMs) });
+    answerOf(one, outcome, {
+      nowMs,
+      losses: dataLossWarnings(one.order, leader.view.state, wallMs),
+    });
   if (request.dry_run || !isAccepted) {
     return {
-      answers: judged.map((one, position) => toAnswer(one, outcomes[position])),
+      answers: checked.map((one, position) => toAnswer(one, outcomes[position])),
       is_accepted: isAccepted,
       dry_run: request.dry_run,
       cluster_version: leader.view.state.version,
     };
   }
   const { version, items } = await deps.writer.write(command, writeOptions(context));
-  const asked = { reason: command.reason, orders: orders.length, origin: context.origin };
-  deps.log.info({ event: "copies-ordered", ...asked }, "manual reroute accepted");
+  const logFields = { reason: command.reason, orders: orders.length, origin: context.origin };
+  deps.log.info({ event: "copies-ordered", ...logFields }, "manual reroute accepted");
   return {
-    answers: judged.map((one, position) => toAnswer(one, items[position])),
+    answers: checked.map((one, position) => toAnswer(one, items[position])),
     is_accepted: items.every((item) => item.ok),
     dry_run: false,
     cluster_version: version,
@@ -94,17 +100,17 @@ export async function retryFailed(
     );
     ({ version } = committed);
   }
-  const asked = { shards: failed.length, origin: context.origin };
-  deps.log.info({ event: "failed-copies-retried", ...asked }, "failed copies are tried again");
+  const logFields = { shards: failed.length, origin: context.origin };
+  deps.log.info({ event: "failed-copies-retried", ...logFields }, "failed copies are tried again");
   return { shards_count: failed.length, cluster_version: version };
 }
 
 /**
- * Returns the result that each command would have, including those that the placement rules have
- * rejected.
+ * Applies the commands to a copy of the state, and returns one outcome for each. Commands that the
+ * placement rules have rejected get that rejection.
  */
-function tried(
-  judged: readonly OrderResult[],
+function dryRunOutcomes(
+  checked: readonly OrderResult[],
   command: ShardAssign,
   state: ClusterState,
   deps: Pick<AllocationDeps, "newId" | "controlPlane">,
@@ -114,7 +120,7 @@ function tried(
   const { result } = dryRun(state, command, { nowMs, uuid: deps.newId(), epoch });
   const items: readonly ItemResult[] = result.ok ? result.items : [];
   let position = 0;
-  return judged.map((one) => {
+  return checked.map((one) => {
     if (one.assignment === undefined) return { ok: false, message: one.text };
     if (!result.ok) return result;
     const item = items[position];
@@ -125,7 +131,7 @@ function tried(
 
 type Outcome = { readonly ok: true } | { readonly ok: false; readonly message: string };
 
-function commandOf(judged: readonly OrderResult[], request: RerouteRequest__Output): ShardAssign {
+function commandOf(checked: readonly OrderResult[], request: RerouteRequest__Output): ShardAssign {
   const { owner, reason } = request;
   return {
     kind: "shard.assign",
@@ -133,7 +139,9 @@ function commandOf(judged: readonly OrderResult[], request: RerouteRequest__Outp
     reason: reason === "" ? "ordered by hand" : requireShort(reason, "reason"),
     plan: "",
     origin: originOf(owner),
-    assignments: judged.flatMap(({ assignment }) => (assignment === undefined ? [] : [assignment])),
+    assignments: checked.flatMap(({ assignment }) =>
+      assignment === undefined ? [] : [assignment],
+    ),
   };
 }
 
@@ -150,10 +158,10 @@ function requireShort(text: string, field: string): string {
 }
 
 /**
- * Warns of complete copies that the replacement of a lost primary would give up, although their
- * nodes can return.
+ * Returns a warning for each complete copy that a forced primary would discard, although its node
+ * can still return.
  */
-function lossesOf(order: Order, state: ClusterState, wallMs: number): readonly string[] {
+function dataLossWarnings(order: Order, state: ClusterState, wallMs: number): readonly string[] {
   if (order.kind !== "stalePrimary" && order.kind !== "emptyPrimary") return [];
   const shard = state.indices.get(order.indexName)?.shards[order.shard];
   if (shard === undefined) return [];
@@ -179,11 +187,11 @@ function ageText(ms: number): string {
 }
 
 function answerOf(
-  judged: OrderResult,
+  checked: OrderResult,
   outcome: Outcome | undefined,
   { nowMs, losses }: { readonly nowMs: number; readonly losses: readonly string[] },
 ): RerouteAnswer {
-  const { order, answers, text, fromNode, toNode } = judged;
+  const { order, answers, text, fromNode, toNode } = checked;
   const isAccepted = outcome?.ok === true;
   const warned = [...losses, text].filter((part) => part !== "").join("; ");
   const why = outcome === undefined || outcome.ok ? warned : outcome.message;

@@ -1,5 +1,6 @@
 /**
- * The gRPC server: MasterService, AdminService, AllocationAdmin, health and reflection on one port.
+ * Creates the gRPC server, which serves MasterService, AdminService, AllocationAdmin, health and
+ * reflection on one port.
  */
 import type { Server } from "@grpc/grpc-js";
 import { HealthImplementation } from "grpc-health-check";
@@ -57,12 +58,9 @@ export interface GrpcServerOptions {
   readonly port: number;
   readonly advertiseHost: string;
   readonly descriptorSetFile: string;
-  /**
-   * Certificates for the server, and for heartbeats that are forwarded to the leader. If undefined,
-   * both use plain text.
-   */
+  /** TLS for the server and for forwarded heartbeats, or undefined for plain text. */
   readonly security?: ConnectionSecurity | undefined;
-  /** Path of the socket for administrators of this machine. */
+  /** Path of the Unix socket for administrators of this machine. */
   readonly localSocket?: string | undefined;
 }
 
@@ -105,7 +103,7 @@ export function createGrpcServer(options: GrpcServerOptions, deps: GrpcServerDep
   const fragments = new Fragments();
   const forwarder = new HeartbeatForwarder(deps.clock, security);
   const watches = new Watches(deps, gate);
-  const all = {
+  const serviceDeps = {
     ...deps,
     fragments,
     forwarder,
@@ -114,9 +112,9 @@ export function createGrpcServer(options: GrpcServerOptions, deps: GrpcServerDep
     answers: new StateAnswers({ ...deps, fragments }),
     advertiseHost: options.advertiseHost,
   };
-  server.addService(masterServiceDefinition(), masterService(all, gate));
+  server.addService(masterServiceDefinition(), masterService(serviceDeps, gate));
   server.addService(wire.AdminService.service, adminService(deps, gate));
-  const allocation = allocationService(all, gate);
+  const allocation = allocationService(serviceDeps, gate);
   server.addService(withReadyBytes(wire.AllocationAdmin.service), allocation.implementation);
   const health = new HealthImplementation();
   const setServing = (serving: boolean): void => {
@@ -129,7 +127,7 @@ export function createGrpcServer(options: GrpcServerOptions, deps: GrpcServerDep
   return {
     bind: async () => {
       const port = await bind(listener, options);
-      if (local) await open(local, options, deps);
+      if (local) await openLocalSocket(local, options, deps);
       return port;
     },
     setServing,
@@ -174,7 +172,7 @@ function nativeServer({ networkClock }: GrpcServerOptions, deps: GrpcServerDeps)
       ageMsMax: connectionAgeMaxMs,
       ageGraceMs: connectionAgeGraceMs,
     },
-    admit: admitting(deps),
+    admit: admissionCheck(deps),
     onMisbehaviour: (peer, reason) => {
       disconnects.add(peer, reason);
     },
@@ -208,7 +206,7 @@ async function bind(listener: BoundedListener, options: GrpcServerOptions): Prom
 }
 
 /** Only logs a failure, because clients can still use the ports. */
-async function open(
+async function openLocalSocket(
   local: LocalListener,
   { localSocket: path }: GrpcServerOptions,
   { log }: Pick<ServerDeps, "log">,
@@ -242,7 +240,7 @@ function shutDown(
 
 type Admit = (call: ArrivingCall) => Caller;
 
-function admitting(
+function admissionCheck(
   deps: Pick<ServerDeps, "metrics" | "controlPlane" | "log" | "newRequestId"> & {
     readonly admission: Admission;
   },

@@ -1,4 +1,7 @@
-/** AllocateShard, RebalanceShards, ReportShardStarted and ReportShardFailed. */
+/**
+ * Handlers of AllocateShard and RebalanceShards, which place copies on request, and of the reports
+ * from data nodes that a copy has started or failed.
+ */
 import {
   type PlacementAnswer,
   type PlacementRequest,
@@ -28,20 +31,20 @@ export async function allocateShard(
   context: CallContext,
   deps: WriteDeps & { readonly leaderCalls: LeaderCalls },
 ): Promise<Answer<AllocateShardResponse>> {
-  const asked: PlacementRequest = {
+  const requested: PlacementRequest = {
     indexName: requireText(request.index_name, "index_name"),
     shard: requireCount(request.shard_id, "shard_id"),
     primary: request.is_primary,
     preferredNodeId: request.preferred_node_id,
   };
   const serve = (leader: LeaderContext): Promise<AllocateShardResponse> =>
-    placeShard(asked, { leader, context, deps });
+    placeShard(requested, { leader, context, deps });
   const call = { method: "AllocateShard", request, context, isRepeatable: false, serve } as const;
   return { message: await deps.leaderCalls.run(call) };
 }
 
 async function placeShard(
-  asked: PlacementRequest,
+  requested: PlacementRequest,
   at: {
     readonly leader: LeaderContext;
     readonly context: CallContext;
@@ -51,12 +54,12 @@ async function placeShard(
   const { context, deps } = at;
   let leader: LeaderContext | undefined = at.leader;
   for (let attempt = 1; leader !== undefined; attempt += 1) {
-    const answer = plan(leader, asked, deps.newId);
-    if (answer.kind === "assigned") return placed(answer.copy);
+    const answer = plan(leader, requested, deps.newId);
+    if (answer.kind === "assigned") return alreadyPlacedResponse(answer.copy);
     try {
       return await assign(answer, context, deps);
     } catch (thrown) {
-      if (attempt >= allocateAttemptsMax || !isOutrun(thrown)) throw thrown;
+      if (attempt >= allocateAttemptsMax || !isVersionConflict(thrown)) throw thrown;
     }
     leader = await deps.leaderCalls.leader(context);
   }
@@ -109,17 +112,17 @@ export async function rebalanceShards(
 
 function plan(
   leader: LeaderContext,
-  asked: PlacementRequest,
+  requested: PlacementRequest,
   newId: () => string,
 ): Exclude<PlacementAnswer, { kind: "not_found" | "refused" }> {
   const { state } = leader.view;
-  if (!state.indices.has(asked.indexName)) throw indexNotFound(asked.indexName);
-  if (asked.preferredNodeId !== "" && !state.nodes.has(asked.preferredNodeId)) {
-    const nodeId = asked.preferredNodeId;
+  if (!state.indices.has(requested.indexName)) throw indexNotFound(requested.indexName);
+  if (requested.preferredNodeId !== "" && !state.nodes.has(requested.preferredNodeId)) {
+    const nodeId = requested.preferredNodeId;
     throw new MasterError("node_not_found", `node not found: ${nodeId}`, { nodeId });
   }
-  const answer = preferredOrBest(leader, asked, newId);
-  const shard = `shard [${asked.indexName}][${String(asked.shard)}]`;
+  const answer = preferredOrBest(leader, requested, newId);
+  const shard = `shard [${requested.indexName}][${String(requested.shard)}]`;
   switch (answer.kind) {
     case "not_found":
       throw new MasterError("shard_not_found", `${shard} not found: ${answer.text}`);
@@ -134,18 +137,17 @@ function plan(
 }
 
 /**
- * If the preferred node cannot take the copy, or if the copy is already placed, the best node is
- * used.
+ * Ignores the preferred node if it cannot take the copy, or if the copy is already on another node.
  */
 function preferredOrBest(
   leader: LeaderContext,
-  asked: PlacementRequest,
+  requested: PlacementRequest,
   newId: () => string,
 ): PlacementAnswer {
-  const answer = planPlacement(leader, asked, newId);
+  const answer = planPlacement(leader, requested, newId);
   const isMove = answer.kind === "assign" && answer.assignment.action === "relocate";
-  if (asked.preferredNodeId === "" || (answer.kind !== "refused" && !isMove)) return answer;
-  return planPlacement(leader, { ...asked, preferredNodeId: "" }, newId);
+  if (requested.preferredNodeId === "" || (answer.kind !== "refused" && !isMove)) return answer;
+  return planPlacement(leader, { ...requested, preferredNodeId: "" }, newId);
 }
 
 async function assign(
@@ -173,11 +175,11 @@ async function assign(
   };
 }
 
-function placed(copy: Parameters<typeof toAllocation>[0]): AllocateShardResponse {
+function alreadyPlacedResponse(copy: Parameters<typeof toAllocation>[0]): AllocateShardResponse {
   return { acknowledged: true, node_id: copy.nodeId, allocation: toAllocation(copy) };
 }
 
-function isOutrun(thrown: unknown): boolean {
+function isVersionConflict(thrown: unknown): boolean {
   return thrown instanceof MasterError && thrown.code === "version_conflict";
 }
 
@@ -228,11 +230,11 @@ export async function reportShardFailed(
   let check: ((state: ClusterState) => void) | undefined;
   if (byPrimary === undefined) {
     const { state } = await deps.reader.read("linearizable", writeOptions(context));
-    item = { reason: ownFailure(state, { nodeId, ...report }) };
+    item = { reason: failureReason(state, { nodeId, ...report }) };
   } else {
-    const speaker = { ...report, nodeId, allocationId: byPrimary.allocationId };
+    const primaryReport = { ...report, nodeId, allocationId: byPrimary.allocationId };
     check = (state) => {
-      requireHolder(state, speaker);
+      requireHolder(state, primaryReport);
     };
     item = { reason: "primary_failed", byPrimary };
   }
@@ -244,8 +246,11 @@ export async function reportShardFailed(
   return { message: { acknowledged: true, cluster_version: version } };
 }
 
-/** A started copy has lost its documents, whereas any other copy was never built. */
-function ownFailure(state: ClusterState, report: Report): "allocation_failed" | "copy_missing" {
+/**
+ * Returns the reason for a failure that the copy's own node reports. An active copy has lost its
+ * documents, whereas any other copy could not be built.
+ */
+function failureReason(state: ClusterState, report: Report): "allocation_failed" | "copy_missing" {
   requireHolder(state, report);
   const copy = shardOf(state, report)?.copies.find(
     ({ allocationId }) => allocationId === report.allocationId,
@@ -256,7 +261,7 @@ function ownFailure(state: ClusterState, report: Report): "allocation_failed" | 
 function requireHolder(state: ClusterState, report: Report): void {
   const holder = holderOf(state, report);
   if (holder === undefined || holder === report.nodeId) return;
-  throw stranger(report, [holder]);
+  throw wrongReporterError(report, [holder]);
 }
 
 /**
@@ -270,7 +275,7 @@ function requireHolderOrPrimary(state: ClusterState, report: Report): void {
   const primary = shard === undefined ? undefined : primaryOf(shard);
   const isPrimaryThere = primary !== undefined && isActive(primary);
   if (isPrimaryThere && primary.nodeId === report.nodeId) return;
-  throw stranger(report, isPrimaryThere ? [holder, primary.nodeId] : [holder]);
+  throw wrongReporterError(report, isPrimaryThere ? [holder, primary.nodeId] : [holder]);
 }
 
 /**
@@ -291,7 +296,10 @@ function shardOf(state: ClusterState, report: Report): ShardRecord | undefined {
   return index?.uuid === report.indexUuid ? index.shards[report.shard] : undefined;
 }
 
-function stranger({ nodeId, allocationId }: Report, nodeIds: readonly string[]): MasterError {
+function wrongReporterError(
+  { nodeId, allocationId }: Report,
+  nodeIds: readonly string[],
+): MasterError {
   const who = [...new Set(nodeIds)].map((id) => `[${id}]`).join(" or ");
   const text = `node [${nodeId}] may not report copy ${allocationId}: only node ${who} may`;
   return new MasterError("wrong_state", text, { nodeId });

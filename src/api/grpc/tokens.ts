@@ -1,6 +1,6 @@
 /**
- * CreateToken, ListTokens and RevokeToken. A secret is sent to the client once. The cluster state
- * has only its hash.
+ * Handlers of CreateToken, ListTokens and RevokeToken, which manage access tokens. A secret is sent
+ * to the client once. The cluster state has only its hash.
  */
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 
@@ -84,7 +84,6 @@ async function createToken(
   };
 }
 
-/** Returns the time after `durationMs`. 0 stays 0. */
 function endOf(durationMs: number, field: string, nowMs: number): number {
   return requireCount(durationMs, field) === 0 ? 0 : requireCount(nowMs + durationMs, field);
 }

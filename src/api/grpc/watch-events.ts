@@ -1,6 +1,6 @@
 /**
- * Encodes applied versions as events of WatchClusterState. All watchers share the events of a
- * version.
+ * Encodes changes and snapshots of the cluster state as events of WatchClusterState, for watch.ts.
+ * All watchers share the events of a version.
  */
 import type { Change, PastDelta, StateHead } from "../../state/changes.js";
 import {
@@ -25,7 +25,7 @@ import type { Template } from "../../state/template.js";
 import { settingsInEffect } from "../../state/transient-settings.js";
 import { flatSettingsOf } from "../http/settings.js";
 
-interface Seen {
+interface TypedPiece {
   readonly type: EventType;
   readonly piece: Buffer;
 }
@@ -37,7 +37,7 @@ interface Progress {
   events: readonly Buffer[] | undefined;
 }
 
-/** By the list of changes, which is unique for each version. */
+/** The key is the `changes` array of a version, which all watchers share. */
 const progressOf = new WeakMap<readonly Change[], Progress>();
 
 /**
@@ -95,7 +95,7 @@ function* snapshotPieces(state: ClusterState): Generator<Buffer, undefined> {
 }
 
 function addChange(groups: Map<EventType, Buffer[]>, change: Change, delta: PastDelta): void {
-  for (const { type, piece } of seenOf(change, delta)) {
+  for (const { type, piece } of piecesOf(change, delta)) {
     const group = groups.get(type);
     if (group === undefined) groups.set(type, [piece]);
     else group.push(piece);
@@ -108,21 +108,21 @@ function encodeGroups(
 ): readonly Buffer[] {
   const parts: { type: EventType; pieces: Buffer[] }[] = [];
   for (const [type, pieces] of groups) {
-    for (const cut of cutToSize(pieces)) parts.push({ type, pieces: cut });
+    for (const chunk of splitBySize(pieces)) parts.push({ type, pieces: chunk });
   }
   if (parts.length === 0) parts.push({ type: "EVENT_TYPE_BOOKMARK", pieces: [] });
   return parts.map((part, at) => encodeEvent({ version, ...part, last: at === parts.length - 1 }));
 }
 
-function seenOf(change: Change, delta: PastDelta): Seen[] {
-  const seen = seenOfState(change, delta.after);
+function piecesOf(change: Change, delta: PastDelta): TypedPiece[] {
+  const typedPieces = statePieces(change, delta.after);
   const differences = [...differencesOf(change, delta)];
-  if (differences.length === 0) return seen;
-  const type = seen[0]?.type ?? "EVENT_TYPE_BOOKMARK";
-  return [...seen, { type, piece: encodeChange({ differences }) }];
+  if (differences.length === 0) return typedPieces;
+  const type = typedPieces[0]?.type ?? "EVENT_TYPE_BOOKMARK";
+  return [...typedPieces, { type, piece: encodeChange({ differences }) }];
 }
 
-function seenOfState(change: Change, after: StateHead): Seen[] {
+function statePieces(change: Change, after: StateHead): TypedPiece[] {
   switch (change.kind) {
     case "cluster":
       return [{ type: "EVENT_TYPE_SETTINGS_UPDATED", piece: encodeChange(clusterChange(after)) }];
@@ -134,11 +134,13 @@ function seenOfState(change: Change, after: StateHead): Seen[] {
       return [{ type: "EVENT_TYPE_SETTINGS_UPDATED", piece }];
     }
     case "node":
-      return [seenOfNode(change)];
+      return [nodeChangePiece(change)];
     case "index":
-      return seenOfIndex(change);
+      return indexChangePieces(change);
     case "shard":
-      return change.after === undefined ? [] : [seenOfShard({ ...change, after: change.after })];
+      return change.after === undefined
+        ? []
+        : [shardChangePiece({ ...change, after: change.after })];
     case "backups":
     case "tombstone":
     case "intent":
@@ -149,7 +151,7 @@ function seenOfState(change: Change, after: StateHead): Seen[] {
   }
 }
 
-function seenOfNode(change: Extract<Change, { kind: "node" }>): Seen {
+function nodeChangePiece(change: Extract<Change, { kind: "node" }>): TypedPiece {
   const { before, after, nodeId } = change;
   if (after === undefined) {
     return { type: "EVENT_TYPE_NODE_LEFT", piece: encodeChange({ left_nodes: [nodeId] }) };
@@ -158,25 +160,25 @@ function seenOfNode(change: Extract<Change, { kind: "node" }>): Seen {
   return { type, piece: nodePiece(after) };
 }
 
-function seenOfIndex(change: Extract<Change, { kind: "index" }>): Seen[] {
+function indexChangePieces(change: Extract<Change, { kind: "index" }>): TypedPiece[] {
   const { before, after, name } = change;
   if (after === undefined) {
     return [{ type: "EVENT_TYPE_INDEX_DELETED", piece: encodeChange({ deleted_indices: [name] }) }];
   }
-  const seen: Seen[] = [];
+  const typedPieces: TypedPiece[] = [];
   const isNew = before?.uuid !== after.uuid;
   const type = isNew ? "EVENT_TYPE_INDEX_CREATED" : "EVENT_TYPE_INDEX_UPDATED";
-  seen.push({ type, piece: metadataPiece(after) });
-  if (isNew) seen.push({ type, piece: routingPiece(after) });
-  return seen;
+  typedPieces.push({ type, piece: metadataPiece(after) });
+  if (isNew) typedPieces.push({ type, piece: routingPiece(after) });
+  return typedPieces;
 }
 
-function seenOfShard(change: {
+function shardChangePiece(change: {
   readonly indexName: string;
   readonly indexUuid: string;
   readonly before: ShardRecord | undefined;
   readonly after: ShardRecord;
-}): Seen {
+}): TypedPiece {
   const piece = encodeChange({
     shards: [
       {
@@ -196,14 +198,14 @@ function seenOfShard(change: {
 function shardEventType(before: ShardRecord | undefined, after: ShardRecord): EventType {
   if (before === undefined) return "EVENT_TYPE_SHARD_ALLOCATED";
   if (movesOf(before) !== movesOf(after)) return "EVENT_TYPE_SHARD_RELOCATED";
-  const grown = after.copies.some((copy) => {
+  const isAllocated = after.copies.some((copy) => {
     const old = before.copies.find((other) => other.slot === copy.slot);
     const wasOn = old !== undefined && old.state !== "UNASSIGNED";
     const assigned = copy.state !== "UNASSIGNED" && !wasOn;
     const started = isActive(copy) && (old === undefined || !isActive(old));
     return assigned || started;
   });
-  return grown ? "EVENT_TYPE_SHARD_ALLOCATED" : "EVENT_TYPE_SHARD_UPDATED";
+  return isAllocated ? "EVENT_TYPE_SHARD_ALLOCATED" : "EVENT_TYPE_SHARD_UPDATED";
 }
 
 function movesOf(shard: ShardRecord): string {
@@ -237,20 +239,20 @@ function routingPiece(record: IndexRecord): Buffer {
   return encodeChange({ routing: [toIndexRouting(record)] });
 }
 
-function cutToSize(pieces: readonly Buffer[]): Buffer[][] {
-  const cuts: Buffer[][] = [];
+function splitBySize(pieces: readonly Buffer[]): Buffer[][] {
+  const chunks: Buffer[][] = [];
   let bytes = 0;
   for (const piece of pieces) {
-    const open = cuts.at(-1);
+    const open = chunks.at(-1);
     if (open === undefined || bytes + piece.length > eventBytesTarget) {
-      cuts.push([piece]);
+      chunks.push([piece]);
       bytes = piece.length;
     } else {
       open.push(piece);
       bytes += piece.length;
     }
   }
-  return cuts;
+  return chunks;
 }
 
 /** Callers concatenate the results, which Protocol Buffers decode as one merged message. */
@@ -283,7 +285,7 @@ export function differencesOf(change: Change, delta: PastDelta): readonly string
     case "node": {
       const { nodeId, before, after } = change;
       if (before === undefined || after === undefined) return [];
-      return compared(`node ${nodeId}: `, valuesOfNode(before), valuesOfNode(after));
+      return describeDifferences(`node ${nodeId}: `, valuesOfNode(before), valuesOfNode(after));
     }
     case "index": {
       const { name, before, after } = change;
@@ -291,7 +293,7 @@ export function differencesOf(change: Change, delta: PastDelta): readonly string
       const mappings =
         before.mappings === after.mappings ? [] : [`index ${name}: mappings changed`];
       return [
-        ...compared(`index ${name}: `, valuesOfIndex(before), valuesOfIndex(after)),
+        ...describeDifferences(`index ${name}: `, valuesOfIndex(before), valuesOfIndex(after)),
         ...mappings,
       ];
     }
@@ -315,7 +317,7 @@ function differencesOfSettings({ before, after }: PastDelta): readonly string[] 
       ...Object.entries(settingsInEffect(settings)),
     ]);
   };
-  return compared("", valuesOf(before), valuesOf(after));
+  return describeDifferences("", valuesOf(before), valuesOf(after));
 }
 
 function valuesOfNode(node: NodeRecord): Values {
@@ -353,27 +355,27 @@ function differencesOfTemplate({
   const subject = `${kind} template ${name}`;
   if (before === undefined) return [`${subject} created`];
   if (after === undefined) return [`${subject} deleted`];
-  return compared(`${subject}: `, valuesOfTemplate(before), valuesOfTemplate(after));
+  return describeDifferences(`${subject}: `, valuesOfTemplate(before), valuesOfTemplate(after));
 }
 
 function valuesOfTemplate({ body }: Template): Values {
-  return new Map(valuesBelow("", parseJson(body)));
+  return new Map(flattenedValues("", parseJson(body)));
 }
 
-function* valuesBelow(name: string, value: unknown): Generator<readonly [string, string]> {
+function* flattenedValues(name: string, value: unknown): Generator<readonly [string, string]> {
   if (isJsonObject(value)) {
     for (const [field, inside] of Object.entries(value)) {
-      yield* valuesBelow(name === "" ? field : `${name}.${field}`, inside);
+      yield* flattenedValues(name === "" ? field : `${name}.${field}`, inside);
     }
   } else yield [name, typeof value === "string" ? value : JSON.stringify(value)];
 }
 
-function compared(subject: string, before: Values, after: Values): string[] {
+function describeDifferences(subject: string, before: Values, after: Values): string[] {
   const names = sortedStrings(new Set([...before.keys(), ...after.keys()]));
   const changed = names.filter((name) => (before.get(name) ?? "") !== (after.get(name) ?? ""));
   const lines = changed.slice(0, differencesCountMax).map((name) => {
-    const [was, is] = [before, after].map((values) => shown(name, values.get(name) ?? ""));
-    return `${subject}${cut(name)}: ${was ?? ""} -> ${is ?? ""}`;
+    const [was, is] = [before, after].map((values) => displayValue(name, values.get(name) ?? ""));
+    return `${subject}${truncated(name)}: ${was ?? ""} -> ${is ?? ""}`;
   });
   const moreCount = changed.length - lines.length;
   return moreCount === 0 ? lines : [...lines, `${subject}${String(moreCount)} more changed`];
@@ -383,12 +385,12 @@ function compared(subject: string, before: Values, after: Values): string[] {
 const secretName =
   /secret|passw|passphrase|credential|private|(access|api|auth)[._-]?key|(^|[._-])token($|[._-])/i;
 
-function shown(name: string, value: string): string {
+function displayValue(name: string, value: string): string {
   if (value === "") return "-";
-  return secretName.test(name) ? "(not shown)" : cut(value);
+  return secretName.test(name) ? "(not shown)" : truncated(value);
 }
 
-function cut(text: string): string {
+function truncated(text: string): string {
   const line = text.slice(0, differenceLengthMax).replace(/\p{Cc}/gu, " ");
   return text.length > differenceLengthMax ? `${line}…` : line;
 }

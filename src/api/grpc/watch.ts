@@ -1,6 +1,6 @@
 /**
- * WatchClusterState. Events are encoded and sent between other tasks, as fast as the client reads
- * them.
+ * Serves WatchClusterState, which streams the changes of the cluster state to a client. Events are
+ * encoded in short time slices, and only as fast as the client reads them.
  */
 import { Metadata, type ServerWritableStream } from "@grpc/grpc-js";
 
@@ -103,13 +103,13 @@ export class Watches {
     call.sendMetadata(new Metadata());
     const uuid = call.request.cluster_uuid;
     // There is no reason to wait for a version of another cluster.
-    if (!this.#isOther(uuid)) await this.#reach(fromVersion, context);
+    if (!this.#isOtherCluster(uuid)) await this.#waitForVersion(fromVersion, context);
     if (context.signal.aborted) return;
-    watcher.run(this.#isOther(uuid) ? 0 : fromVersion);
+    watcher.run(this.#isOtherCluster(uuid) ? 0 : fromVersion);
   }
 
-  /** True if the client has watched another cluster. Without a state, this is unknown. */
-  #isOther(uuid: string | undefined): boolean {
+  /** False while this member has no state to compare with. */
+  #isOtherCluster(uuid: string | undefined): boolean {
     const { clusterUuid } = this.#deps.controlPlane.local().state;
     return uuid !== undefined && clusterUuid !== "" && uuid !== clusterUuid;
   }
@@ -117,13 +117,13 @@ export class Watches {
   /**
    * Waits until this member has applied `version`. @throws MasterError `no_leader` at the deadline.
    */
-  async #reach(version: number, context: CallContext): Promise<void> {
+  async #waitForVersion(version: number, context: CallContext): Promise<void> {
     const { controlPlane } = this.#deps;
     const limits = { deadlineMs: context.deadlineMs, signal: context.signal };
-    const isThere = (state: ClusterState): true | undefined =>
+    const isApplied = (state: ClusterState): true | undefined =>
       (state.clusterUuid !== "" && state.version >= version) || undefined;
-    if (isThere(controlPlane.local().state) === true) return;
-    const end = await awaitState(isThere, limits, this.#deps);
+    if (isApplied(controlPlane.local().state) === true) return;
+    const end = await awaitState(isApplied, limits, this.#deps);
     switch (end.kind) {
       case "met":
       case "gone":
@@ -144,12 +144,12 @@ export class Watches {
  * Work that waits for a watcher: a version to encode, or a snapshot whose events are encoded one by
  * one.
  */
-type Waiting =
+type QueuedWork =
   | {
       readonly kind: "delta";
       readonly delta: PastDelta;
       /**
-       * Estimated size of the events. 0 for old versions, which are kept for all watchers anyway.
+       * Estimated size of the events, or 0 for a version from the history, which is kept anyway.
        */
       readonly weightBytes: number;
     }
@@ -168,9 +168,10 @@ class Watcher {
   #ended = false;
   #scheduled = false;
   /** Versions that are not encoded yet, in order. */
-  #waiting: Waiting[] = [];
+  #waiting: QueuedWork[] = [];
   #waitingBytes = 0;
-  #waitingLive = 0;
+  /** Number of waiting versions that were applied after the watch began. */
+  #waitingLiveCount = 0;
   /** Encoded events that are not sent yet, in order. */
   #ready: Buffer[] = [];
   #readyBytes = 0;
@@ -235,17 +236,17 @@ class Watcher {
     this.#onEnd(status);
   }
 
-  #enqueue(waiting: Waiting): void {
+  #enqueue(waiting: QueuedWork): void {
     if (this.#ended) return;
     this.#waiting.push(waiting);
     this.#count(waiting, 1);
     this.#schedule();
   }
 
-  #count(waiting: Waiting, sign: 1 | -1): void {
+  #count(waiting: QueuedWork, sign: 1 | -1): void {
     if (waiting.kind !== "delta" || waiting.weightBytes === 0) return;
     this.#waitingBytes += sign * waiting.weightBytes;
-    this.#waitingLive += sign;
+    this.#waitingLiveCount += sign;
   }
 
   /**
@@ -257,11 +258,11 @@ class Watcher {
     this.#scheduled = true;
     setImmediate(() => {
       this.#scheduled = false;
-      this.#turn();
+      this.#flush();
     });
   }
 
-  #turn(): void {
+  #flush(): void {
     if (this.#ended) return;
     try {
       if (this.#isTooSlow()) return;
@@ -303,9 +304,9 @@ class Watcher {
 
   #isTooSlow(): boolean {
     const bytes = this.#readyBytes + this.#waitingBytes;
-    if (this.#waitingLive <= watcherEventsMax && bytes <= watcherBytesMax) return false;
+    if (this.#waitingLiveCount <= watcherEventsMax && bytes <= watcherBytesMax) return false;
     this.#deps.metrics.watcherSlow();
-    const waiting = counted(this.#waitingLive, "version waits", "versions wait");
+    const waiting = counted(this.#waitingLiveCount, "version waits", "versions wait");
     const text = `the client reads this watch too slowly: ${waiting}, about ${String(bytes)} bytes`;
     this.fail(new MasterError("overloaded", `${text}: resume from the last complete version`));
     return true;
@@ -320,10 +321,10 @@ class Watcher {
         this.#send(event);
         continue;
       }
-      const made = this.#snapshot?.next();
-      if (made === undefined) return;
-      if (made.value === undefined) this.#snapshot = undefined;
-      else this.#send(made.value);
+      const step = this.#snapshot?.next();
+      if (step === undefined) return;
+      if (step.value === undefined) this.#snapshot = undefined;
+      else this.#send(step.value);
       this.#schedule();
       return;
     }
@@ -338,7 +339,7 @@ class Watcher {
   }
 }
 
-/** Must be fast, because it delays the state machine. */
+/** Estimates the size of the events of a version. Must be fast: it delays the state machine. */
 function weightOf(delta: PastDelta): number {
   let bytes = 0;
   for (const change of delta.changes) {
