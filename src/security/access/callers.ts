@@ -15,7 +15,7 @@ export const localAdministrator: Caller = {
   roles: ["admin"],
 };
 
-/** The operator chooses the roles of callers in plain text. */
+/** A caller without TLS, which has the configured `roles`. */
 export function plainCaller(roles: readonly AccessRole[]): Caller {
   return { name: "anonymous", via: "plain", roles };
 }
@@ -62,10 +62,7 @@ export type Permission =
 
 export interface Caller {
   readonly name: string;
-  /**
-   * Method of authentication. The last two values are anonymous callers, in plain text and over
-   * TLS.
-   */
+  /** Method of authentication. The last two values mean anonymous, without and with TLS. */
   readonly via: "certificate" | "token" | "socket" | "plain" | "nobody";
   readonly roles: readonly AccessRole[];
   /** For certificates and tokens of data nodes: the only node that the caller may act as. */
@@ -83,6 +80,7 @@ const permissionsOf: Readonly<Record<AccessRole, ReadonlySet<Permission>>> = {
   metrics: new Set(["metrics"]),
 };
 
+/** False if the caller is a data node with another ID. */
 export function speaksFor({ nodeId: own }: Caller, nodeId: string): boolean {
   return own === undefined || own === nodeId;
 }
@@ -97,19 +95,19 @@ export function leastRoleFor(permission: Exclude<Permission, "open">): AccessRol
 
 const callerKey = Symbol("caller");
 
-interface Marked {
+interface WithCaller {
   [callerKey]?: Caller;
 }
 
 /**
- * Call it before any data is read. The caller is a property of the socket, because the HTTP/2
- * server of Node wraps the socket in another object.
+ * Call it before any data is read. The caller is stored as a property of the socket, not in a map,
+ * because the HTTP/2 server of Node wraps the socket in another object.
  */
 export function setConnectionCaller(connection: Duplex, caller: Caller): void {
-  (connection as Marked)[callerKey] = caller;
+  (connection as WithCaller)[callerKey] = caller;
 }
 
 /** Returns undefined for plain text. */
 export function connectionCaller(connection: Duplex): Caller | undefined {
-  return (connection as Marked)[callerKey];
+  return (connection as WithCaller)[callerKey];
 }

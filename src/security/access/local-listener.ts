@@ -1,7 +1,7 @@
 /**
- * Accepts connections on a Unix socket, which only its owner and root can open. They do not count
- * towards the limits of the other listeners, so an administrator can connect even if those are
- * full.
+ * Serves the gRPC API on a Unix socket, for administrators of this machine. Only its owner and root
+ * can open the socket. These connections do not count towards the limits of the other listeners, so
+ * an administrator can connect even if those are full.
  */
 import { chmodSync, lstatSync, mkdirSync, unlinkSync } from "node:fs";
 import { connect, createServer, type Server as PipeServer, type Socket } from "node:net";
@@ -24,15 +24,15 @@ export class LocalListener {
   readonly #path: string;
   readonly #listener: PipeServer;
   readonly #injector: ReturnType<Server["createConnectionInjector"]>;
-  /** By the peer name that identifies the connection in calls. */
+  /** The key is a made-up host:port, which calls on the connection report as their peer. */
   readonly #connections = new Map<string, Socket>();
-  #takenCount = 0;
+  #acceptedCount = 0;
 
   constructor(path: string, server: Server) {
     this.#path = path;
     this.#injector = server.createConnectionInjector(ServerCredentials.createInsecure());
     this.#listener = createServer((connection) => {
-      this.#take(connection);
+      this.#accept(connection);
     });
     this.#listener.maxConnections = localConnectionsMax;
   }
@@ -50,7 +50,7 @@ export class LocalListener {
     }
     try {
       makeFolder(dirname(this.#path));
-      if (!isFree(this.#path)) await this.#removeStale();
+      if (!isAbsent(this.#path)) await this.#removeStale();
       await this.#bind();
     } catch (thrown) {
       if (thrown instanceof NoSocketError) throw thrown;
@@ -68,12 +68,12 @@ export class LocalListener {
     this.#connections.get(peer)?.destroy();
   }
 
-  #take(connection: Socket): void {
-    this.#takenCount += 1;
-    const name = `${localPeerHost}:${String(this.#takenCount)}`;
+  #accept(connection: Socket): void {
+    this.#acceptedCount += 1;
+    const name = `${localPeerHost}:${String(this.#acceptedCount)}`;
     Object.defineProperties(connection, {
       remoteAddress: { value: localPeerHost },
-      remotePort: { value: this.#takenCount },
+      remotePort: { value: this.#acceptedCount },
     });
     setConnectionCaller(connection, localAdministrator);
     this.#connections.set(name, connection);
@@ -87,7 +87,7 @@ export class LocalListener {
     if (!lstatSync(this.#path).isSocket()) {
       throw new NoSocketError("another file has this name: move it");
     }
-    if (await isAnswered(this.#path)) throw new NoSocketError("another process listens on it");
+    if (await hasListener(this.#path)) throw new NoSocketError("another process listens on it");
     unlinkSync(this.#path);
   }
 
@@ -101,7 +101,7 @@ export class LocalListener {
           this.#listener.off("error", reject);
           resolve();
         });
-        if (!isFree(this.#path)) chmodSync(this.#path, 0o600);
+        if (!isAbsent(this.#path)) chmodSync(this.#path, 0o600);
       } finally {
         process.umask(mask);
       }
@@ -111,16 +111,16 @@ export class LocalListener {
 
 /** Without Raft, a master has no data directory, so the folder can be missing. */
 function makeFolder(path: string): void {
-  if (!isFree(path)) return;
+  if (!isAbsent(path)) return;
   makeFolder(dirname(path));
   mkdirSync(path, 0o700);
 }
 
-function isFree(path: string): boolean {
+function isAbsent(path: string): boolean {
   return lstatSync(path, { throwIfNoEntry: false }) === undefined;
 }
 
-function isAnswered(path: string): Promise<boolean> {
+function hasListener(path: string): Promise<boolean> {
   return new Promise((resolve, reject) => {
     const socket = connect({ path });
     socket.once("connect", () => {

@@ -6,16 +6,16 @@ import type { Permission } from "./callers.js";
 
 /** Keys are the full paths of the methods. */
 export const grpcPermissions: ReadonlyMap<string, Permission> = new Map([
-  ...below("grpc.health.v1.Health", { open: "Check List Watch" }),
-  ...below("grpc.reflection.v1.ServerReflection", { read: "ServerReflectionInfo" }),
-  ...below("grpc.reflection.v1alpha.ServerReflection", { read: "ServerReflectionInfo" }),
-  ...below("quidditch.master.MasterService", {
+  ...methodsOf("grpc.health.v1.Health", { open: "Check List Watch" }),
+  ...methodsOf("grpc.reflection.v1.ServerReflection", { read: "ServerReflectionInfo" }),
+  ...methodsOf("grpc.reflection.v1alpha.ServerReflection", { read: "ServerReflectionInfo" }),
+  ...methodsOf("quidditch.master.MasterService", {
     read: "GetClusterState GetIndexMetadata WatchClusterState",
     index: "CreateIndex DeleteIndex UpdateIndexSettings",
     node: "RegisterNode UnregisterNode NodeHeartbeat ReportShardStarted ReportShardFailed",
     operate: "AllocateShard RebalanceShards",
   }),
-  ...below("quidditch.master.AllocationAdmin", {
+  ...methodsOf("quidditch.master.AllocationAdmin", {
     read: `ListNodeIntents WatchDrain SafeToRestart ExplainShard PlanAllocation ListMoves
       GetClusterSettings ListDataNodes ListIndices ListRecoveries
       ListShardFigures ListSettingsHistory ListDeletedIndices`,
@@ -24,7 +24,7 @@ export const grpcPermissions: ReadonlyMap<string, Permission> = new Map([
       RemoveNode AdoptIndex DiscardIndex SetExpiringSettings RevertSettings UndeleteIndex
       PurgeIndex`,
   }),
-  ...below("quidditch.master.AdminService", {
+  ...methodsOf("quidditch.master.AdminService", {
     read: "ListMembers ListFindings GetUpgrade",
     operate: "TransferLeadership",
     administer: `AddMember PromoteMember RemoveMember ReplaceMember UpdateMember FinishUpgrade
@@ -33,7 +33,7 @@ export const grpcPermissions: ReadonlyMap<string, Permission> = new Map([
   }),
 ]);
 
-function below(
+function methodsOf(
   service: string,
   methods: Partial<Record<Permission, string>>,
 ): (readonly [string, Permission])[] {

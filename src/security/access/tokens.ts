@@ -18,23 +18,23 @@ export type TokenVerdict =
 
 interface KnownSecret {
   readonly hash: Buffer;
-  /** Expiry in the cluster state. 0 means never. */
+  /** Expiry in the cluster state, or 0 for never. */
   readonly expiresAtMs: number;
   /** Expiry on the monotonic clock, calculated when this process first read the secret. */
   readonly dueAtMs: number;
   readonly token: AccessToken;
 }
 
-const secretForm = /^qm_[A-Za-z0-9_-]{43}$/;
+const secretPattern = /^qm_[A-Za-z0-9_-]{43}$/;
 const secretBytes = 32;
-/** The prefix of a hash finds a secret. The whole hashes are compared in constant time. */
+/** Secrets are looked up by a prefix of their hash. Whole hashes are compared in constant time. */
 const prefixLength = 8;
 
 /**
- * Time after the expiry at which the wall clock ends a token, even if the monotonic clock has not.
- * The monotonic clock stops while a machine is suspended.
+ * Tokens expire by the monotonic clock, which stops while a machine is suspended. So a token also
+ * expires once the wall clock is this far past its expiry.
  */
-const doubtMs = 24 * 3_600_000;
+const wallClockGraceMs = 24 * 3_600_000;
 
 export function newSecret(): string {
   return `qm_${randomBytes(secretBytes).toString("base64url")}`;
@@ -56,40 +56,40 @@ export class TokenReader {
 
   /** Fast enough for every call. */
   tokenOf({ tokens }: Pick<ClusterState, "tokens">, secret: string): TokenVerdict {
-    if (tokens.size === 0 || !secretForm.test(secret)) return { kind: "unknown" };
-    if (tokens !== this.#tokens) this.#follow(tokens);
-    const digits = hashOfSecret(secret);
-    const known = this.#find(digits);
+    if (tokens.size === 0 || !secretPattern.test(secret)) return { kind: "unknown" };
+    if (tokens !== this.#tokens) this.#rebuildIndex(tokens);
+    const hexHash = hashOfSecret(secret);
+    const known = this.#find(hexHash);
     if (known === undefined) return { kind: "unknown" };
     const { name, role } = known.token;
-    if (this.#isOver(known)) return { kind: "expired", name };
+    if (this.#isExpired(known)) return { kind: "expired", name };
     const caller: Caller = { name, via: "token", roles: [role] };
     return { kind: "caller", caller: role === "node" ? { ...caller, nodeId: name } : caller };
   }
 
-  #find(digits: string): KnownSecret | undefined {
-    const shown = Buffer.from(digits, "hex");
-    const candidates = this.#byPrefix.get(digits.slice(0, prefixLength)) ?? [];
-    return candidates.find((one) => timingSafeEqual(one.hash, shown));
+  #find(hexHash: string): KnownSecret | undefined {
+    const presented = Buffer.from(hexHash, "hex");
+    const candidates = this.#byPrefix.get(hexHash.slice(0, prefixLength)) ?? [];
+    return candidates.find((one) => timingSafeEqual(one.hash, presented));
   }
 
-  #isOver({ expiresAtMs, dueAtMs }: KnownSecret): boolean {
+  #isExpired({ expiresAtMs, dueAtMs }: KnownSecret): boolean {
     if (expiresAtMs === 0) return false;
     const clock = this.#clock;
-    return clock.monotonicMs() >= dueAtMs || clock.wallMs() >= expiresAtMs + doubtMs;
+    return clock.monotonicMs() >= dueAtMs || clock.wallMs() >= expiresAtMs + wallClockGraceMs;
   }
 
-  #follow(tokens: PersistentMap<AccessToken>): void {
+  #rebuildIndex(tokens: PersistentMap<AccessToken>): void {
     const byPrefix = new Map<string, KnownSecret[]>();
     for (const token of tokens.values()) {
-      for (const { hash: digits, expiresAtMs } of token.former === undefined
+      for (const { hash: hexHash, expiresAtMs } of token.former === undefined
         ? [token]
         : [token, token.former]) {
-        const before = this.#find(digits);
+        const before = this.#find(hexHash);
         const isSame = before?.expiresAtMs === expiresAtMs;
         const dueAtMs = isSame ? before.dueAtMs : this.#dueAtMs(expiresAtMs, token.createdAtMs);
-        const secret = { hash: Buffer.from(digits, "hex"), expiresAtMs, dueAtMs, token };
-        const prefix = digits.slice(0, prefixLength);
+        const secret = { hash: Buffer.from(hexHash, "hex"), expiresAtMs, dueAtMs, token };
+        const prefix = hexHash.slice(0, prefixLength);
         byPrefix.set(prefix, [...(byPrefix.get(prefix) ?? []), secret]);
       }
     }

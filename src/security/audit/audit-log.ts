@@ -1,8 +1,8 @@
 /**
- * The audit log has a line for each requested change, whether it succeeded or not. Callers never
- * wait for the disk. While the file cannot be written, lines wait in memory. If there are too many,
- * new ones are lost and counted. Depending on `audit.required`, changes then continue or are
- * rejected.
+ * Writes the audit log, which has a JSON line for each requested change, whether it succeeded or
+ * not. Callers do not wait until their line is written. While the file cannot be written, lines
+ * wait in memory. If there are too many, new ones are lost and counted. Depending on
+ * `audit.required`, changes then continue or are rejected.
  */
 import { type FileHandle, open, rename, stat, statfs } from "node:fs/promises";
 import { dirname } from "node:path";
@@ -22,19 +22,18 @@ export const waitingBytesMax: number = 1024 * 1024;
 const writtenAtOnceBytesMax: number = 64 * 1024;
 export const retryMs = 1_000;
 /** With less free space, changes are rejected if `audit.required` is set. */
-const roomBytesMin: number = 1024 * 1024;
+const freeBytesMin: number = 1024 * 1024;
 const nameLengthMax = 256;
-/** Further names are only counted. */
+/** Maximum number of names that a line shows of a list. Further names are only counted. */
 const namesCountMax = 10;
-/** Burst of lines for denied requests. */
+/** Rate limit for lines about denied requests, so that a client cannot fill the log. */
 export const deniedBurstCount = 1_000;
-/** Without this limit, a client could fill the log with denied requests. */
 export const deniedPerSecondCount = 10;
 /** Maximum time for writing the last lines when the daemon stops. */
 export const lastLinesMs = 200;
 
 assert(writtenAtOnceBytesMax <= waitingBytesMax, "what is written waited before");
-assert(waitingBytesMax <= roomBytesMin, "there is room for what waits");
+assert(waitingBytesMax <= freeBytesMin, "there is room for what waits");
 
 export interface AuditEntry {
   readonly caller: {
@@ -48,11 +47,11 @@ export interface AuditEntry {
   /** ID that the response and other log lines contain, too. */
   readonly requestId?: string | undefined;
   readonly call: string;
-  /** The line only contains the names in the request. */
+  /** Only the names of indices, nodes and so on are logged: see {@link namesIn}. */
   readonly request?: unknown;
   readonly outcome: "allowed" | "denied" | "failed";
   readonly code?: string | undefined;
-  /** Reason for an unidentified caller. One of a fixed set of texts. */
+  /** Reason why the caller was not authenticated. One of a fixed set of texts. */
   readonly reason?: string | undefined;
   readonly version?: number | undefined;
 }
@@ -86,11 +85,11 @@ export class AuditLog implements Audit {
   #waiting: string[] = [];
   #waitingBytes = 0;
   #lostCount = 0;
-  /** Number of denied requests without a line since the last denied request with a line. */
-  #leftOutCount = 0;
+  /** Number of denied requests that the rate limit has suppressed since the last logged one. */
+  #suppressedCount = 0;
   #failure: string | undefined;
   #isWriting = false;
-  #isMoved = false;
+  #mustReopen = false;
   #written: Promise<void> = Promise.resolve();
 
   constructor(options: AuditOptions, deps: AuditDeps) {
@@ -107,11 +106,11 @@ export class AuditLog implements Audit {
     const { caller, from, onBehalfOf, requestId, call, request } = entry;
     const { outcome, code, reason, version } = entry;
     if (outcome === "denied" && !this.#denied.take(this.#deps.clock.monotonicMs())) {
-      this.#leftOutCount += 1;
+      this.#suppressedCount += 1;
       return;
     }
     const { name, via, roles } = caller;
-    const leftOutCount = outcome === "denied" ? this.#takeLeftOut() : undefined;
+    const suppressedCount = outcome === "denied" ? this.#takeSuppressedCount() : undefined;
     this.#add({
       caller: name,
       via,
@@ -125,12 +124,12 @@ export class AuditLog implements Audit {
       code,
       reason,
       version,
-      denied_without_line: leftOutCount,
+      denied_without_line: suppressedCount,
     });
   }
 
   beforeChange(): Promise<void> | undefined {
-    return this.#options.isRequired ? this.#checkRoom() : undefined;
+    return this.#options.isRequired ? this.#requireWritable() : undefined;
   }
 
   get trouble(): string | undefined {
@@ -144,8 +143,8 @@ export class AuditLog implements Audit {
 
   /** Must be called after the file was moved. */
   reopen(): void {
-    this.#isMoved = true;
-    this.#begin();
+    this.#mustReopen = true;
+    this.#startWriting();
   }
 
   async close(): Promise<void> {
@@ -178,9 +177,9 @@ export class AuditLog implements Audit {
     });
   }
 
-  #takeLeftOut(): number | undefined {
-    const count = this.#leftOutCount;
-    this.#leftOutCount = 0;
+  #takeSuppressedCount(): number | undefined {
+    const count = this.#suppressedCount;
+    this.#suppressedCount = 0;
     return count === 0 ? undefined : count;
   }
 
@@ -193,11 +192,11 @@ export class AuditLog implements Audit {
     }
     this.#waiting.push(line);
     this.#waitingBytes += line.length;
-    if (this.#failure === undefined) this.#begin();
+    if (this.#failure === undefined) this.#startWriting();
   }
 
   /** Writes in the background, including the lines that arrive in the meantime. */
-  #begin(): void {
+  #startWriting(): void {
     if (this.#isWriting) return;
     this.#isWriting = true;
     this.#written = this.#writeAll();
@@ -205,9 +204,9 @@ export class AuditLog implements Audit {
 
   async #writeAll(): Promise<void> {
     try {
-      while (this.#isMoved || this.#waiting.length > 0) {
-        if (this.#isMoved) await this.#file.close();
-        this.#isMoved = false;
+      while (this.#mustReopen || this.#waiting.length > 0) {
+        if (this.#mustReopen) await this.#file.close();
+        this.#mustReopen = false;
         await this.#writeSome();
       }
       this.#onWritten();
@@ -240,9 +239,9 @@ export class AuditLog implements Audit {
   #onFailed(thrown: unknown): void {
     const { clock, log } = this.#deps;
     const reason = thrown instanceof Error ? thrown.message : String(thrown);
-    const isNews = this.#failure === undefined;
+    const isFirstFailure = this.#failure === undefined;
     this.#failure = reason;
-    if (isNews) {
+    if (isFirstFailure) {
       const { path, isRequired } = this.#options;
       const text = isRequired
         ? "the audit log cannot be written, so changes are rejected"
@@ -250,14 +249,14 @@ export class AuditLog implements Audit {
       log.error({ event: "audit-not-written", path, reason }, text);
     }
     clock.after(retryMs, () => {
-      this.#begin();
+      this.#startWriting();
     });
   }
 
-  async #checkRoom(): Promise<void> {
+  async #requireWritable(): Promise<void> {
     const { path } = this.#options;
     const freeBytes = await this.#file.freeBytes().catch(() => undefined);
-    const isFull = freeBytes !== undefined && freeBytes < roomBytesMin;
+    const isFull = freeBytes !== undefined && freeBytes < freeBytesMin;
     const why = this.#failure ?? (isFull ? `${String(freeBytes)} bytes are free there` : undefined);
     if (why === undefined) return;
     throw new MasterError(
@@ -343,12 +342,13 @@ class AuditFile {
   /** After an error, the file contains none of the lines. */
   async append(lines: Buffer): Promise<void> {
     const { fileBytesMax } = this.#options;
-    if (this.#opened !== undefined && !(await this.#isInPlace(this.#opened))) await this.close();
+    if (this.#opened !== undefined && !(await this.#isStillAtPath(this.#opened)))
+      await this.close();
     this.#opened ??= await this.#open();
     const isFull = this.#opened.bytes + lines.length > fileBytesMax && this.#opened.bytes > 0;
     if (isFull && this.#opened.inode !== undefined) {
       await this.close();
-      await this.#makeRoom();
+      await this.#rotate();
       this.#opened = await this.#open();
     }
     await write(this.#opened, lines);
@@ -381,7 +381,7 @@ class AuditFile {
     }
   }
 
-  async #isInPlace({ inode }: Opened): Promise<boolean> {
+  async #isStillAtPath({ inode }: Opened): Promise<boolean> {
     try {
       const facts = await stat(this.#options.path);
       return facts.isFile() ? facts.ino === inode : inode === undefined;
@@ -390,7 +390,7 @@ class AuditFile {
     }
   }
 
-  async #makeRoom(): Promise<void> {
+  async #rotate(): Promise<void> {
     const { path, filesCountMax } = this.#options;
     for (let n = filesCountMax - 1; n >= 1; n -= 1) {
       const from = n === 1 ? path : `${path}.${String(n - 1)}`;

@@ -11,15 +11,17 @@ export interface ChangeFacts {
 }
 
 export interface RequestedChange extends Omit<AuditEntry, "outcome" | "code" | "version"> {
-  /** `denied` is for requests that are too frequent to log them all. */
+  /** With `denied`, only denials are logged. This is for requests that are very frequent. */
   readonly lines: "all" | "denied";
-  /** True if the change is rejected when the operator requires a line and none can be written. */
+  /**
+   * True if the change must be rejected when `audit.required` is set and the log is not writable.
+   */
   readonly isRefusable: boolean;
   readonly facts: ChangeFacts;
 }
 
 const denials: readonly ErrorCode[] = ["permission_denied", "unauthenticated"];
-/** The change was not made, and the master that forwarded the request sends it to another one. */
+/** After these errors, nothing has changed, and the forwarding master retries elsewhere. */
 const transientCodes: readonly ErrorCode[] = ["not_leader", "no_leader", "stopping"];
 
 export async function audited<T>(

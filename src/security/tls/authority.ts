@@ -49,7 +49,7 @@ export interface CertificateRequest {
   readonly days: number;
 }
 
-interface Record {
+interface Inventory {
   readonly cluster: string;
   readonly certificates: readonly IssuedCertificate[];
 }
@@ -59,17 +59,17 @@ const authorityDays = 3650;
 /** Certificates are valid from this time in the past, because other clocks may be behind. */
 const skewMs = 3_600_000;
 const keyFile = "ca.key";
-const recordFile = "certificates.json";
+const inventoryFile = "certificates.json";
 
 export class CertificateAuthority {
   readonly #directory: string;
   readonly #nowMs: () => number;
-  #record: Record;
+  #inventory: Inventory;
 
-  private constructor(directory: string, nowMs: () => number, record: Record) {
+  private constructor(directory: string, nowMs: () => number, inventory: Inventory) {
     this.#directory = directory;
     this.#nowMs = nowMs;
-    this.#record = record;
+    this.#inventory = inventory;
   }
 
   /** @throws FatalError if the folder already has a CA. */
@@ -90,28 +90,28 @@ export class CertificateAuthority {
       },
       { subject, ...keys },
     );
-    const made = new CertificateAuthority(directory, nowMs, { cluster, certificates: [] });
-    made.#write(fileNames.authority, certificate);
-    made.#write(keyFile, pemOf(keys.privateKey));
-    made.#keep([]);
-    return made;
+    const authority = new CertificateAuthority(directory, nowMs, { cluster, certificates: [] });
+    authority.#write(fileNames.authority, certificate);
+    authority.#write(keyFile, pemOf(keys.privateKey));
+    authority.#save([]);
+    return authority;
   }
 
   /** @throws FatalError if the folder has no CA. */
   static open(directory: string, nowMs: () => number): CertificateAuthority {
-    const path = join(directory, recordFile);
+    const path = join(directory, inventoryFile);
     if (!existsSync(path)) {
       throw refusal(`${directory} has no CA: create one with 'quidditch-admin tls init'`);
     }
     return new CertificateAuthority(
       directory,
       nowMs,
-      JSON.parse(readFileSync(path, "utf8")) as Record,
+      JSON.parse(readFileSync(path, "utf8")) as Inventory,
     );
   }
 
   get certificates(): readonly IssuedCertificate[] {
-    return this.#record.certificates;
+    return this.#inventory.certificates;
   }
 
   /**
@@ -125,11 +125,11 @@ export class CertificateAuthority {
     if (last !== undefined && last.role !== role) {
       throw refusal(`${name} is already the name of a ${last.role}: choose another name`);
     }
-    if ([...Object.values<string>(fileNames), keyFile, recordFile].includes(name)) {
+    if ([...Object.values<string>(fileNames), keyFile, inventoryFile].includes(name)) {
       throw refusal(`${name} is the name of a file of the CA: choose another name`);
     }
-    const known = hosts.length > 0 ? hosts : (last?.hosts ?? [name]);
-    const { cluster } = this.#record;
+    const allHosts = hosts.length > 0 ? hosts : (last?.hosts ?? [name]);
+    const { cluster } = this.#inventory;
     const keys = newKeys();
     const serial = newSerial();
     const times = validity(this.#nowMs(), days);
@@ -139,7 +139,7 @@ export class CertificateAuthority {
         subject: name,
         publicKey: keys.publicKey,
         ...times,
-        names: { uri: identityUri({ cluster, role, name }), hosts: known },
+        names: { uri: identityUri({ cluster, role, name }), hosts: allHosts },
       },
       {
         subject: `${cluster} authority`,
@@ -151,7 +151,7 @@ export class CertificateAuthority {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     const expires = times.notAfter.toISOString();
     // Records the certificate before writing it, because an unrecorded one could not be revoked.
-    this.#keep([...this.certificates, { name, role, hosts: known, serial, expires }]);
+    this.#save([...this.certificates, { name, role, hosts: allHosts, serial, expires }]);
     this.#write(join(name, fileNames.authority), this.#read(fileNames.authority));
     this.#write(join(name, fileNames.key), pemOf(keys.privateKey));
     this.#write(join(name, fileNames.certificate), certificate);
@@ -159,9 +159,9 @@ export class CertificateAuthority {
   }
 
   /**
-   * Revokes all certificates of a name.
+   * Revokes all certificates of a name, and returns the path of the file with the revoked serial
+   * numbers, which listeners read.
    *
-   * @returns the file with the revoked serial numbers, which listeners read.
    * @throws FatalError if there is no certificate.
    */
   revoke(name: string): string {
@@ -169,14 +169,14 @@ export class CertificateAuthority {
     if (!this.certificates.some((one) => one.name === name)) {
       throw refusal(`there is no certificate for ${name}; see 'quidditch-admin tls list'`);
     }
-    this.#keep(this.certificates.map((one) => (one.name === name ? { revoked, ...one } : one)));
+    this.#save(this.certificates.map((one) => (one.name === name ? { revoked, ...one } : one)));
     return join(this.#directory, fileNames.revoked);
   }
 
-  /** Writes the record, and the list of revoked certificates to each folder. */
-  #keep(certificates: readonly IssuedCertificate[]): void {
-    this.#record = { ...this.#record, certificates };
-    this.#write(recordFile, `${JSON.stringify(this.#record, null, 2)}\n`);
+  /** Writes the list of issued certificates, and copies the revocation list to each folder. */
+  #save(certificates: readonly IssuedCertificate[]): void {
+    this.#inventory = { ...this.#inventory, certificates };
+    this.#write(inventoryFile, `${JSON.stringify(this.#inventory, null, 2)}\n`);
     const lines = certificates
       .filter((one) => one.revoked !== undefined)
       .map((one) => `${one.serial} # ${one.role} ${one.name}, ${one.revoked ?? ""}\n`);

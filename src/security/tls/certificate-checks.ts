@@ -1,6 +1,6 @@
 /**
- * Checks certificates before others would reject them: the path to a trusted CA, the permitted
- * usage, revocation and the time of validity.
+ * Checks the certificates of this process, to report problems before peers reject them: the path to
+ * a trusted CA, the permitted usage, revocation and the time of validity.
  *
  * An expired certificate does not prevent a start. So `checkMasterCertificate` and
  * `checkHttpCertificate` ignore the time, and `validityProblems` reports it.
@@ -53,9 +53,9 @@ export async function checkMasterCertificate(
   const untrusted = trustProblem(paths, material, nowMs);
   if (untrusted !== undefined) throw new RejectedFile(path, { commands, ...untrusted });
   const { certificates } = pathToCa(chain, cas, nowMs);
-  const lack = lackOfUsage(certificates, ["serverAuth", "clientAuth"]);
-  if (lack !== undefined) {
-    const reason = `${lack}, which ports 9300 (Raft) and 9301 (gRPC) require`;
+  const missingUsage = missingUsageText(certificates, ["serverAuth", "clientAuth"]);
+  if (missingUsage !== undefined) {
+    const reason = `${missingUsage}, which ports 9300 (Raft) and 9301 (gRPC) require`;
     const advice = "issue a certificate with the extended key usages serverAuth and clientAuth";
     throw new RejectedFile(path, { reason, advice, commands });
   }
@@ -88,8 +88,8 @@ export async function checkHttpCertificate(paths: TlsPaths, material: Material):
 }
 
 /**
- * Empty means success. Time errors are accepted, because the clock of OpenSSL differs from that of
- * a test.
+ * Results of the trial handshake that pass, where empty means success. Time errors pass, because
+ * `validityProblems` reports them by the injected clock, which OpenSSL does not use.
  */
 const acceptedCodes: ReadonlySet<string> = new Set(["", "CERT_HAS_EXPIRED", "CERT_NOT_YET_VALID"]);
 
@@ -103,7 +103,7 @@ function rejectionBy(code: string): Problem {
   };
 }
 
-function lackOfUsage(
+function missingUsageText(
   [leaf, ...cas]: readonly X509Certificate[],
   usages: readonly Usage[],
 ): string | undefined {
@@ -132,8 +132,8 @@ export function trustProblem(
   if (isTrusted) return undefined;
   const last = certificates.at(-1) ?? certificates[0];
   const issuer = nameOf({ subject: last.issuer });
-  const forbidden = [...cas, ...chain].find((one) => one !== last && hasSigned(one, last));
-  if (forbidden !== undefined) {
+  const nonCaSigner = [...cas, ...chain].find((one) => one !== last && hasSigned(one, last));
+  if (nonCaSigner !== undefined) {
     return {
       reason: `${issuer} has issued this certificate, but it is not a CA: its key usage lacks keyCertSign`,
       advice: "create a CA with this key usage, and issue the certificates of all masters from it",
@@ -195,8 +195,8 @@ function pathToCa(
   let isTrusted = isPinned;
   while (!isTrusted && path.length < pathLengthMax) {
     const last = path.at(-1) ?? certificate;
-    const ca = bestOf(issuersOf(last, cas), nowMs);
-    const issuer = ca ?? bestOf(issuersOf(last, intermediates), nowMs);
+    const ca = preferValid(issuersOf(last, cas), nowMs);
+    const issuer = ca ?? preferValid(issuersOf(last, intermediates), nowMs);
     if (issuer === undefined || areEqual(issuer, last)) break;
     path.push(issuer);
     isTrusted = ca !== undefined;
@@ -227,7 +227,7 @@ function issuersOf(
   );
 }
 
-function bestOf(
+function preferValid(
   certificates: readonly X509Certificate[],
   nowMs: number,
 ): X509Certificate | undefined {
@@ -252,8 +252,8 @@ const noticeMsMax = 30 * dayMs;
 const ifClockIsRight = "if the clock of this machine is right, ";
 
 /**
- * Remaining validity below which a renewal is overdue. Renewal usually happens when a third of the
- * lifetime is left, so at a fifth it has failed.
+ * Returns the remaining validity at which a warning starts. Renewal usually happens when a third of
+ * the lifetime is left, so at a fifth it has probably failed.
  */
 function noticeMs(lifetimeMs: number): number {
   return Math.min(lifetimeMs / 5, noticeMsMax);
@@ -294,9 +294,9 @@ export function clientProblem(
   nowMs: number,
 ): FileProblem | undefined {
   const { chain, identity } = material;
-  const lack = lackOfUsage(chain?.slice(0, 1) ?? [], ["clientAuth"]);
-  if (lack !== undefined) {
-    const reason = `${lack}, which masters require from clients`;
+  const missingUsage = missingUsageText(chain?.slice(0, 1) ?? [], ["clientAuth"]);
+  if (missingUsage !== undefined) {
+    const reason = `${missingUsage}, which masters require from clients`;
     const commands = identity === undefined ? [] : [renewalOf(identity)];
     return { path: paths.cert ?? "", reason, advice: "issue a certificate with it", commands };
   }

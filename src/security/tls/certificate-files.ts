@@ -1,6 +1,7 @@
 /**
- * The certificate files of a listener. They are read again every 10 s and on request. New
- * connections use the newest files that were accepted.
+ * Loads the certificate files of a listener, and reloads them every 10 s and on request. New
+ * connections use the newest files that passed the checks. `status` shows the problems of the
+ * files.
  */
 import type { Clock, TimerHandle } from "../../base/clock.js";
 import type { Finding } from "../../base/finding.js";
@@ -57,7 +58,6 @@ export class CertificateFiles {
   readonly #listeners: (() => void)[] = [];
   #material: Material;
   #rejection: Rejection | undefined;
-  /** Problems that were already logged. */
   #logged: ReadonlySet<string> = new Set();
   /** Days before the end of the certificate at which the last warning was logged. */
   #warnedDays = Infinity;
@@ -132,7 +132,7 @@ export class CertificateFiles {
     } catch (thrown) {
       if (!(thrown instanceof RejectedFile)) throw thrown;
       this.#reject(thrown.problem);
-      await this.#takeRevocations();
+      await this.#reloadRevocations();
     }
     this.#logProblems();
   }
@@ -149,7 +149,7 @@ export class CertificateFiles {
     ) {
       throw new RejectedFile(problem.path, problem);
     }
-    this.#take(material);
+    this.#use(material);
     this.#warnedDays = Infinity;
     const expires = material.chain?.[0].validToDate.toISOString();
     const fields = { event: "tls-files-read", file: this.paths.cert, expires };
@@ -161,16 +161,16 @@ export class CertificateFiles {
     return problems.filter(({ kind }) => kind !== "certificate_expires_soon");
   }
 
-  #take(material: Material): void {
+  #use(material: Material): void {
     this.#material = material;
     for (const listener of this.#listeners) listener();
   }
 
   /** A revocation takes effect even if another file is rejected. */
-  async #takeRevocations(): Promise<void> {
+  async #reloadRevocations(): Promise<void> {
     try {
       const material = await withNewRevocations(this.paths, this.#material);
-      if (material !== this.#material) this.#take(material);
+      if (material !== this.#material) this.#use(material);
     } catch (thrown) {
       if (!(thrown instanceof RejectedFile)) throw thrown;
     }
@@ -188,7 +188,7 @@ export class CertificateFiles {
   }
 
   #logProblems(): void {
-    this.#warnOfEnd();
+    this.#warnOfExpiry();
     // The expiry of the certificate has its own log lines.
     const distrust = this.#blockingProblems(this.#material).filter(
       ({ kind }) => kind !== "certificate_expired",
@@ -201,7 +201,7 @@ export class CertificateFiles {
     this.#logged = new Set(distrust.map(({ reason }) => reason));
   }
 
-  #warnOfEnd(): void {
+  #warnOfExpiry(): void {
     const leftDays = this.leftMs / dayMs;
     const due = expiryWarningDays.findLast((days) => leftDays <= days);
     if (due === undefined) return;
@@ -232,7 +232,7 @@ function areSame(texts: TlsTexts, other: TlsTexts): boolean {
 
 type Audience = "members" | "http";
 
-const rejects: Readonly<Record<Audience, string>> = {
+const rejectionTexts: Readonly<Record<Audience, string>> = {
   members: "other masters, data nodes and clients reject this master",
   http: "HTTP clients reject this master",
 };
@@ -248,7 +248,7 @@ export function certificateFindings(
   const end = new Date(files.endMs).toISOString();
   return [
     {
-      ...common(problem),
+      ...findingFields(problem),
       kind: "certificate_rejected",
       text: `A renewed certificate file was not accepted: ${problem.reason} (${problem.path})`,
       consequences: [
@@ -265,15 +265,17 @@ function validityFinding(problem: ValidityProblem, audience: Audience): Finding 
   const { kind, reason, path, startedMs } = problem;
   const isSoon = kind === "certificate_expires_soon";
   return {
-    ...common(problem),
+    ...findingFields(problem),
     kind,
     text: `${capitalized(reason)} (${path})`,
-    consequences: [isSoon ? `After that, ${rejects[audience]}` : capitalized(rejects[audience])],
+    consequences: [
+      isSoon ? `After that, ${rejectionTexts[audience]}` : capitalized(rejectionTexts[audience]),
+    ],
     ...(startedMs !== undefined && { startedMs }),
   };
 }
 
-function common({
+function findingFields({
   path,
   advice,
   commands,
@@ -307,7 +309,10 @@ export function checkerOf(
     checkMasterCertificate(paths, material, { clusterName, nodeId, nowMs: nowMs() });
 }
 
-/** Listeners with the same key share their files and the check of the first one. */
+/**
+ * Returns a cache key. Listeners with the same paths share the files, which are checked as the
+ * first of these listeners requires.
+ */
 export function keyOf(paths: TlsPaths): string {
   return JSON.stringify({ ...paths, namedBy: undefined });
 }

@@ -1,5 +1,6 @@
 /**
- * Opens connections with TLS. Each connection uses the current certificate files.
+ * Opens outgoing TLS connections, also as gRPC channel credentials. Each connection uses the
+ * current certificate files.
  *
  * If `tls.mode` is `optional`, and the other end does not speak TLS, the dialer connects in plain
  * text. It never does so if the other end speaks TLS, even with an invalid certificate. So
@@ -33,7 +34,7 @@ export interface DialerOptions {
   readonly trustsHostNames: boolean;
   /** Called before a connection continues in plain text. Undefined if plain text is not allowed. */
   readonly onPlain: ((address: string) => void) | undefined;
-  /** Receives the result of each handshake, with the address from the caller. */
+  /** Receives the result of each handshake, with the address that was dialled. */
   readonly watcher?: {
     onOpened(address: string): void;
     onFailed(address: string, thrown: unknown): void;
@@ -65,7 +66,8 @@ export class Dialer extends ChannelCredentials implements OutgoingSecurity {
     return {
       secureContext: this.#material().context,
       ...(isIP(host) === 0 && { servername: host }),
-      checkServerIdentity: (_name, shown) => this.#mistakeOf(new X509Certificate(shown.raw), host),
+      checkServerIdentity: (_name, presented) =>
+        this.#identityError(new X509Certificate(presented.raw), host),
     };
   }
 
@@ -128,15 +130,15 @@ export class Dialer extends ChannelCredentials implements OutgoingSecurity {
     }
   }
 
-  #mistakeOf(certificate: X509Certificate, host: string): Error | undefined {
+  #identityError(certificate: X509Certificate, host: string): Error | undefined {
     const { expected, trustsHostNames } = this.#options;
     const refusal = refusalOf(certificate, expected, this.#material());
     if (refusal === undefined) return undefined;
-    const isOfHost =
+    const matchesHostName =
       trustsHostNames &&
       refusal.subject === certificate.subject &&
       checkServerIdentity(host, certificate.toLegacyObject()) === undefined;
-    if (isOfHost) return undefined;
+    if (matchesHostName) return undefined;
     return new Error(`${host} is not trusted: ${refusal.reason}`, { cause: refusal });
   }
 }
@@ -163,9 +165,9 @@ function isNotTls(thrown: unknown): boolean {
 }
 
 /**
- * Creates a dialer for programs that call masters: data nodes and `quidditch-admin`. It accepts the
- * masters of the cluster that is in the certificate, at any address. `material` is called for each
- * connection.
+ * Creates a dialer for programs that call masters: data nodes and `quidditch-admin`. It accepts
+ * masters at any address if they belong to the cluster that the client's own certificate names.
+ * `material` is called for each connection.
  */
 export function dialerOfClient(material: () => Material, clock: Pick<Clock, "after">): Dialer {
   const expected = { cluster: material().identity?.cluster, roles: ["master"] } as const;

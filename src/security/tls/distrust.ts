@@ -1,4 +1,6 @@
-/** Explains why certificates of peers are rejected, and logs it. */
+/**
+ * Translates rejected certificates of peers into a reason and a remedy, for the log and `status`.
+ */
 import type { X509Certificate } from "node:crypto";
 
 import type { Clock } from "../../base/clock.js";
@@ -8,24 +10,24 @@ import type { TlsRefusal } from "./identity.js";
 import { distrustedCountMax, distrustKeptMs, refusalLogMs } from "./limits.js";
 import type { Material } from "./material.js";
 
-/** `reason` and `remedy` are clauses without a full stop, from a small set of texts. */
+/** Explanation for a rejected certificate, as clauses without a full stop, from a small set. */
 export interface Distrust {
   readonly reason: string;
   readonly remedy: string;
 }
 
-const oneCa =
+const useOneCa =
   "issue the certificates of all masters from one CA, or put both CAs into tls.ca_file of every master";
 const appendIntermediate =
   "append the intermediate certificate to the file with the certificate of that peer";
 
 const unknownCa: Distrust = {
   reason: "its certificate is from a CA that is not in tls.ca_file of this master",
-  remedy: oneCa,
+  remedy: useOneCa,
 };
 const unknownIssuer: Distrust = {
   reason: `${unknownCa.reason}, or the intermediate certificate is missing`,
-  remedy: `${oneCa}; if the CA is an intermediate CA, ${appendIntermediate}`,
+  remedy: `${useOneCa}; if the CA is an intermediate CA, ${appendIntermediate}`,
 };
 const missingIntermediate: Distrust = {
   reason: "the intermediate certificate is missing",
@@ -34,7 +36,7 @@ const missingIntermediate: Distrust = {
 const recreatedCa: Distrust = {
   reason:
     "its certificate is from another CA with the same name as one in tls.ca_file of this master",
-  remedy: oneCa,
+  remedy: useOneCa,
 };
 const selfSigned: Distrust = {
   reason: "its certificate is self-signed, and not in tls.ca_file of this master",
@@ -49,7 +51,7 @@ function lackOfUsage(usage: "serverAuth" | "clientAuth"): Distrust {
 }
 
 /** Keys are codes of OpenSSL and Node. */
-const known: ReadonlyMap<string, Distrust> = new Map([
+const distrustByCode: ReadonlyMap<string, Distrust> = new Map([
   ["CERT_SIGNATURE_FAILURE", unknownCa],
   ["CERT_UNTRUSTED", unknownCa],
   ["SELF_SIGNED_CERT_IN_CHAIN", unknownCa],
@@ -82,7 +84,7 @@ const known: ReadonlyMap<string, Distrust> = new Map([
 ]);
 
 function distrustOf(code: string): Distrust | undefined {
-  return known.get(code);
+  return distrustByCode.get(code);
 }
 
 export function distrustOfClient(
@@ -90,7 +92,7 @@ export function distrustOfClient(
   certificate: X509Certificate,
   { cas, chain }: Pick<Material, "cas" | "chain">,
 ): Distrust | undefined {
-  const distrust = known.get(code);
+  const distrust = distrustByCode.get(code);
   if (code === "INVALID_PURPOSE") {
     const isLeaf = !hasUsage(certificate, "clientAuth");
     return isLeaf
@@ -150,7 +152,7 @@ export class DistrustedPeers {
       addresses.set(why, [...(addresses.get(why) ?? []), address]);
     }
     return [...addresses].map(
-      ([why, those]) => `no connection to the master at ${those.sort().join(" and ")}: ${why}`,
+      ([why, peers]) => `no connection to the master at ${peers.sort().join(" and ")}: ${why}`,
     );
   }
 

@@ -38,7 +38,7 @@ export function identityOf(certificate: X509Certificate): Identity | undefined {
   return { cluster, role: known, name };
 }
 
-/** Command that issues a new certificate for the same holder, without `quidditch-admin`. */
+/** Returns the arguments of `quidditch-admin` that issue a new certificate for this holder. */
 export function renewalOf({ role, name }: Pick<Identity, "role" | "name">): string {
   if (role === "master" || role === "node" || role === "client") return `tls issue ${role} ${name}`;
   return `tls issue client ${name} --role ${role}`;
@@ -70,11 +70,11 @@ export function refusalOf(
   if (revokedSerials.has(comparableSerial(certificate.serialNumber))) {
     return { reason: "its certificate was revoked", subject };
   }
-  const reason = mistakeIn(identity, expected);
+  const reason = identityMismatch(identity, expected);
   return reason === undefined ? undefined : { reason, subject };
 }
 
-function mistakeIn(identity: Identity | undefined, expected: Expected): string | undefined {
+function identityMismatch(identity: Identity | undefined, expected: Expected): string | undefined {
   if (identity === undefined) return "its certificate names no role in a cluster";
   const { cluster, roles, name } = expected;
   if (cluster !== undefined && identity.cluster !== cluster) {
@@ -86,7 +86,6 @@ function mistakeIn(identity: Identity | undefined, expected: Expected): string |
     : "its certificate is for another name";
 }
 
-/** Upper case, without leading zeros. */
 export function comparableSerial(serial: string): string {
   return serial.toUpperCase().replace(/^0+(?=.)/, "");
 }

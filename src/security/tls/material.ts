@@ -1,4 +1,7 @@
-/** Reads the files of a listener or client, and checks them before the first connection. */
+/**
+ * Reads and parses the TLS files of a listener or client: CAs, certificate, key and revoked serial
+ * numbers. The result is a {@link Material}. Errors say which file is wrong and how to repair it.
+ */
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { open } from "node:fs/promises";
 import type { SecureContext } from "node:tls";
@@ -26,7 +29,7 @@ export type TlsTexts = Readonly<Record<TlsFile, string>>;
 
 export interface Material extends TlsTexts {
   readonly cas: readonly X509Certificate[];
-  /** The certificate, then intermediate certificates. Undefined for a client that shows none. */
+  /** The certificate, then intermediate certificates. Undefined for a client without one. */
   readonly chain: readonly [X509Certificate, ...X509Certificate[]] | undefined;
   readonly identity: Identity | undefined;
   readonly revokedSerials: ReadonlySet<string>;
@@ -78,7 +81,12 @@ export async function readText(path: string, { isSecret, namedBy }: TextFile): P
   }
 }
 
-/** @throws RejectedFile if a file has the wrong content, or if the key and certificate differ. */
+/**
+ * Parses the files.
+ *
+ * @throws RejectedFile if a file has the wrong content, or if the key does not match the
+ *   certificate.
+ */
 export function judge(paths: TlsPaths, texts: TlsTexts): Material {
   const cas = certificatesIn(paths.ca, texts.ca);
   const revokedSerials = serialsIn(paths.revoked ?? "", texts.revoked);
@@ -121,11 +129,7 @@ export function unsupported(path: string, thrown: unknown): RejectedFile {
   return new RejectedFile(path, { reason, advice: strongKeys });
 }
 
-/**
- * Replaces only the revoked serial numbers in `material`.
- *
- * @throws RejectedFile if the file cannot be read or has other content.
- */
+/** @throws RejectedFile if the file cannot be read or has other content. */
 export async function withNewRevocations(paths: TlsPaths, material: Material): Promise<Material> {
   const revoked = await readFile(paths, "revoked");
   if (revoked === material.revoked) return material;
@@ -177,7 +181,7 @@ function certificatesIn(path: string, text: string): [X509Certificate, ...X509Ce
     }
   });
   if (first !== undefined) return [first, ...others];
-  throw new RejectedFile(path, lackOf("certificate", path, text));
+  throw new RejectedFile(path, missingContentProblem("certificate", path, text));
 }
 
 /** @throws RejectedFile if the file has no private key, or one with a password. */
@@ -185,7 +189,7 @@ function privateKeyIn(path: string, text: string): KeyObject {
   try {
     return createPrivateKey(pemLines(text));
   } catch {
-    throw new RejectedFile(path, lackOf("key", path, text));
+    throw new RejectedFile(path, missingContentProblem("key", path, text));
   }
 }
 
@@ -195,14 +199,14 @@ function pemLines(text: string): string {
   return `${lines.filter((line) => line !== "").join("\n")}\n`;
 }
 
-function lackOf(
+function missingContentProblem(
   content: Content,
   path: string,
   text: string,
 ): Pick<FileProblem, "reason" | "advice"> {
   const name = content === "key" ? "private key" : "certificate";
   if (text.trim() === "") return { reason: "the file is empty", advice: copyAgain };
-  // A decoder replaces bytes that are not text.
+  // Decoding has replaced invalid bytes with U+FFFD.
   if (/[\0-\x08\x0e-\x1f\uFFFD]/.test(text)) {
     const convert = `openssl ${content === "key" ? "pkey" : "x509"} -inform der`;
     return {

@@ -12,8 +12,8 @@ import {
 } from "node:tls";
 
 /**
- * Creates a context that trusts every certificate in `cas`, also that of an intermediate CA without
- * its root CA.
+ * Creates a context that trusts every certificate in `cas`, even an intermediate CA whose root CA
+ * is not listed.
  *
  * @throws an error of OpenSSL if it does not support the key.
  */
@@ -66,7 +66,7 @@ export async function tryHandshake(
   server: SecureContext,
   client: SecureContext,
 ): Promise<TrialResult> {
-  const [near, far] = duplexPair();
+  const [clientEnd, serverEnd] = duplexPair();
   const listener = newTlsServer(server);
   const opened: TLSSocket[] = [];
   try {
@@ -75,7 +75,7 @@ export async function tryHandshake(
     });
     const connected = new Promise<TLSSocket>((resolve, reject) => {
       const socket = connect({
-        socket: near,
+        socket: clientEnd,
         secureContext: client,
         rejectUnauthorized: false,
         checkServerIdentity: () => undefined,
@@ -85,7 +85,7 @@ export async function tryHandshake(
         resolve(socket);
       });
     });
-    listener.emit("connection", far);
+    listener.emit("connection", serverEnd);
     const ends = await Promise.allSettled([accepted, connected]);
     const [atServer, atClient] = ends;
     if (atServer.status === "fulfilled") opened.push(atServer.value);

@@ -1,6 +1,7 @@
 /**
- * Decides which connections of a listener are served. The first byte of a connection shows whether
- * it uses TLS. If it does, the certificate of the client is checked.
+ * Accepts or refuses the incoming connections of a listener, before its server sees them. The first
+ * byte of a connection shows whether it uses TLS. If it does, the certificate of the client is
+ * checked, and determines the caller.
  */
 import type { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
@@ -38,8 +39,8 @@ export interface GateOptions {
   readonly isRequired: boolean;
   /**
    * Treatment of TLS clients without a certificate, which are refused if this is undefined. With
-   * `plain`, they have the same permissions as in plain text. Otherwise, they must authenticate in
-   * another way, such as with a token.
+   * `plain`, they have the same permissions as in plain text. With the other value, they have no
+   * role unless they send a token.
    */
   readonly uncertified: "nobody" | "plain" | undefined;
   readonly expected: Expected;
@@ -56,8 +57,8 @@ export class TlsGate implements Gate {
   readonly #serve: (connection: Duplex) => void;
   readonly #onMisuse: FilesDeps["onMisuse"];
   readonly #clock: Pick<Clock, "monotonicMs">;
-  readonly #handshakes = new TokenBuckets(handshakesPerHost);
-  readonly #halfOpen: HalfOpen;
+  readonly #handshakeRates = new TokenBuckets(handshakesPerHost);
+  readonly #pendingHandshakes: PendingHandshakes;
   readonly #refusals: RefusalLog;
   readonly #server: Server;
   readonly #holders: CertificateHolders;
@@ -73,7 +74,7 @@ export class TlsGate implements Gate {
     this.#serve = deps.serve;
     this.#onMisuse = deps.onMisuse;
     this.#clock = deps.clock;
-    this.#halfOpen = new HalfOpen(deps.clock);
+    this.#pendingHandshakes = new PendingHandshakes(deps.clock);
     this.#holders = new CertificateHolders(deps.clock);
     this.#refusals = new RefusalLog(options.listener, deps);
     const { protocol } = options;
@@ -94,9 +95,9 @@ export class TlsGate implements Gate {
   }
 
   take(socket: Socket): void {
-    // The reader of a connection reports its errors.
+    // Prevents an unhandled error. The server that later reads the connection reports errors.
     socket.on("error", () => undefined);
-    this.#halfOpen.add(socket);
+    this.#pendingHandshakes.add(socket);
     const onReadable = (): void => {
       const piece = socket.read() as Buffer | null;
       if (piece === null) return;
@@ -113,22 +114,22 @@ export class TlsGate implements Gate {
   }
 
   close(): void {
-    this.#halfOpen.close();
+    this.#pendingHandshakes.close();
   }
 
   #onHandshake(socket: Socket): void {
     const { remoteAddress = "" } = socket;
-    if (this.#handshakes.take(remoteAddress, this.#clock.monotonicMs())) {
+    if (this.#handshakeRates.take(remoteAddress, this.#clock.monotonicMs())) {
       this.#server.emit("connection", socket);
       return;
     }
     this.#refusals.add(remoteAddress, { reason: "its host starts too many handshakes per second" });
-    this.#halfOpen.settle(socket);
+    this.#pendingHandshakes.settle(socket);
     socket.destroy();
   }
 
   #onPlain(socket: Socket): void {
-    this.#halfOpen.settle(socket);
+    this.#pendingHandshakes.settle(socket);
     if (!this.#options.isRequired) {
       this.#plain.add(socket);
       socket.once("close", () => {
@@ -142,9 +143,9 @@ export class TlsGate implements Gate {
   }
 
   #onSecured(connection: TLSSocket): void {
-    const opening = this.#halfOpen.find(connection.remoteAddress, connection.remotePort);
-    if (opening !== undefined) this.#halfOpen.settle(opening);
-    const refusal = this.#judge(connection);
+    const opening = this.#pendingHandshakes.find(connection.remoteAddress, connection.remotePort);
+    if (opening !== undefined) this.#pendingHandshakes.settle(opening);
+    const refusal = this.#authenticate(connection);
     if (refusal !== undefined) {
       this.#refusals.add(connection.remoteAddress, refusal);
       const { reason, subject } = refusal;
@@ -158,7 +159,7 @@ export class TlsGate implements Gate {
     this.#serve(connection);
   }
 
-  #judge(connection: TLSSocket): TlsRefusal | undefined {
+  #authenticate(connection: TLSSocket): TlsRefusal | undefined {
     const certificate = connection.getPeerX509Certificate();
     if (certificate === undefined) {
       const { uncertified } = this.#options;
@@ -192,7 +193,7 @@ interface Opening {
  * Limits the duration and number of incomplete handshakes. A host that opens too many loses its own
  * oldest connection, so it cannot block other clients.
  */
-class HalfOpen {
+class PendingHandshakes {
   readonly #clock: Pick<Clock, "after">;
   /** Oldest first. */
   readonly #openings = new Map<Socket, Opening>();
@@ -243,7 +244,7 @@ class HalfOpen {
   }
 }
 
-interface Shown {
+interface CertifiedConnection {
   /** All connections with the same certificate share a limit. */
   readonly serial: string;
   readonly endsMs: number;
@@ -253,7 +254,7 @@ interface Shown {
 /** Closes connections when their certificate expires or is revoked. */
 class CertificateHolders {
   readonly #clock: Pick<Clock, "after" | "wallMs">;
-  readonly #shown = new Map<TLSSocket, Shown>();
+  readonly #connections = new Map<TLSSocket, CertifiedConnection>();
 
   constructor(clock: Pick<Clock, "after" | "wallMs">) {
     this.#clock = clock;
@@ -263,30 +264,34 @@ class CertificateHolders {
   add(connection: TLSSocket, certificate: X509Certificate): boolean {
     const endsMs = certificate.validToDate.getTime();
     const serial = comparableSerial(certificate.serialNumber);
-    const shared = [...this.#shown.values()].filter((one) => one.serial === serial);
+    const shared = [...this.#connections.values()].filter((one) => one.serial === serial);
     if (shared.length >= connectionsPerHolderMax) return false;
-    this.#shown.set(connection, { serial, endsMs, timer: this.#waitFor(connection, endsMs) });
+    this.#connections.set(connection, {
+      serial,
+      endsMs,
+      timer: this.#closeAtExpiry(connection, endsMs),
+    });
     connection.once("close", () => {
-      this.#shown.get(connection)?.timer.cancel();
-      this.#shown.delete(connection);
+      this.#connections.get(connection)?.timer.cancel();
+      this.#connections.delete(connection);
     });
     return true;
   }
 
   endRevoked({ revokedSerials }: Pick<Material, "revokedSerials">): void {
-    for (const [connection, { serial }] of this.#shown) {
+    for (const [connection, { serial }] of this.#connections) {
       if (revokedSerials.has(serial)) connection.destroy();
     }
   }
 
   /** The timer restarts, because most certificates are valid for longer than a timer can run. */
-  #waitFor(connection: TLSSocket, endsMs: number): TimerHandle {
+  #closeAtExpiry(connection: TLSSocket, endsMs: number): TimerHandle {
     const leftMs = endsMs - this.#clock.wallMs();
     return this.#clock.after(Math.min(Math.max(leftMs, 0), timerMsMax), () => {
-      const shown = this.#shown.get(connection);
-      if (shown === undefined) return;
+      const entry = this.#connections.get(connection);
+      if (entry === undefined) return;
       if (this.#clock.wallMs() >= endsMs) connection.destroy();
-      else shown.timer = this.#waitFor(connection, endsMs);
+      else entry.timer = this.#closeAtExpiry(connection, endsMs);
     });
   }
 }
