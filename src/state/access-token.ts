@@ -11,13 +11,14 @@ import {
   type TextCodec,
 } from "./codec.js";
 
+/** The previous secret, which stays valid for a while after a rotation. */
 interface FormerSecret {
   readonly hash: string;
   readonly expiresAtMs: number;
 }
 
 export interface AccessToken {
-  /** For a node, this is the node ID. */
+  /** The token of a node has the node ID as its name. */
   readonly name: string;
   readonly role: AccessRole;
   /** SHA-256 of the secret: 64 lower-case hexadecimal digits. Unique, also among former secrets. */

@@ -1,7 +1,7 @@
 /**
- * Reads the settings that control allocation, and checks their values in `apply`. The state stores
- * them as text among all other settings. Each version of the settings is parsed once.
- * requested-settings.ts checks requests more strictly.
+ * Parses the settings that control allocation, and provides the checks that `apply` runs on them.
+ * The state stores them as text among all other settings. Each version of the settings is parsed
+ * once. requested-settings.ts checks requests more strictly.
  */
 import type { IndexSettings } from "./model.js";
 import { listForm, listOf, type SettingForm, type Watermark } from "./setting-values.js";
@@ -65,7 +65,7 @@ export const delayedTimeoutDefaultMs: number = ofIndex.delayedTimeout.fallback;
 export const delayedTimeoutForm: SettingForm<number> = ofIndex.delayedTimeout.form;
 
 const specialAttributes: readonly string[] = ["_name", "_id", "_ip", "_host", "_tier"];
-/** Need the feature `addressFilters`. */
+/** These attributes need the feature `addressFilters`. */
 const addressAttributes: readonly string[] = ["_host_ip", "_publish_ip"];
 
 const clusterForms = formsByKey(Object.values(cluster));
@@ -80,12 +80,12 @@ const indexForms = formsByKey([
   ofIndex.delayedTimeout,
 ]);
 
-const readCluster = new WeakMap<Settings, AllocationSettings>();
-const readIndex = new WeakMap<IndexSettings, IndexAllocationSettings>();
+const clusterCache = new WeakMap<Settings, AllocationSettings>();
+const indexCache = new WeakMap<IndexSettings, IndexAllocationSettings>();
 
 /** The result is cached for each settings object. */
 export function allocationSettings(settings: Settings): AllocationSettings {
-  const known = readCluster.get(settings);
+  const known = clusterCache.get(settings);
   if (known !== undefined) return known;
   const values = Object.entries<OwnedSetting>(cluster).map(([name, setting]) => [
     name,
@@ -95,25 +95,25 @@ export function allocationSettings(settings: Settings): AllocationSettings {
   const { nodeIncomingRecoveries: incoming, nodeOutgoingRecoveries: outgoing } = cluster;
   const all: AllocationSettings = {
     ...found,
-    nodeIncomingRecoveries: readOwn(settings, incoming) ?? found.nodeRecoveries,
-    nodeOutgoingRecoveries: readOwn(settings, outgoing) ?? found.nodeRecoveries,
+    nodeIncomingRecoveries: readIfSet(settings, incoming) ?? found.nodeRecoveries,
+    nodeOutgoingRecoveries: readIfSet(settings, outgoing) ?? found.nodeRecoveries,
     awarenessForced: forcedValues(settings),
     filters: filtersOf(settings, filterPrefixes.cluster),
   };
-  readCluster.set(settings, all);
+  clusterCache.set(settings, all);
   return all;
 }
 
 /** The result is cached for each settings object. */
 export function indexAllocationSettings(settings: IndexSettings): IndexAllocationSettings {
-  const known = readIndex.get(settings);
+  const known = indexCache.get(settings);
   if (known !== undefined) return known;
   const { custom } = settings;
   const preferred = read(custom, ofIndex.tierPreference);
   const isPreferred = preferred.length > 0;
   const found: IndexAllocationSettings = {
-    allocationEnable: readOwn(custom, ofIndex.allocationEnable),
-    rebalanceEnable: readOwn(custom, ofIndex.rebalanceEnable),
+    allocationEnable: readIfSet(custom, ofIndex.allocationEnable),
+    rebalanceEnable: readIfSet(custom, ofIndex.rebalanceEnable),
     totalShardsPerNode: read(custom, ofIndex.totalShardsPerNode),
     maxRetries: read(custom, ofIndex.maxRetries),
     filters: filtersOf(custom, filterPrefixes.index),
@@ -121,13 +121,12 @@ export function indexAllocationSettings(settings: IndexSettings): IndexAllocatio
     tiersSetting: isPreferred ? ofIndex.tierPreference.key : "tiering.default_tier",
     readOnlyAllowDelete: read(custom, ofIndex.readOnlyAllowDelete),
   };
-  readIndex.set(settings, found);
+  indexCache.set(settings, found);
   return found;
 }
 
 export interface SettingDefault {
   readonly key: string;
-  /** Default. */
   readonly value: string;
   /** Allowed values, as in "use ...". */
   readonly allowed: string;
@@ -141,7 +140,10 @@ export function replaceLostMastersAfterMs(settings: Settings): number {
   return form.parse(settings[key] ?? "") ?? fallback;
 }
 
-/** 0 = the files of an index are deleted with it. `apply` uses the result. */
+/**
+ * Returns the time for which a deleted index can be restored, or 0 if its files are deleted at
+ * once. `apply` uses the result, so a changed rule needs a feature version.
+ */
 export function keepDeletedMs(settings: Settings): number {
   return read(settings, requestSettings.keepDeleted);
 }
@@ -152,7 +154,11 @@ export function clusterDefaults(settings: Settings): SettingDefault[] {
   return Object.values(cluster).map((setting) => {
     const { key, form, fallback } = setting;
     const isForNode = setting === incoming || setting === outgoing;
-    return { key, value: isForNode ? nodeRecoveries : shown(fallback), allowed: form.allowed };
+    return {
+      key,
+      value: isForNode ? nodeRecoveries : settingText(fallback),
+      allowed: form.allowed,
+    };
   });
 }
 
@@ -166,7 +172,7 @@ export function isClusterSetting(key: string): boolean {
   );
 }
 
-function shown(value: string | number | boolean | readonly string[] | Watermark): string {
+function settingText(value: string | number | boolean | readonly string[] | Watermark): string {
   if (typeof value !== "object") return String(value);
   return "text" in value ? value.text : value.join(",");
 }
@@ -203,7 +209,7 @@ export function isAddressFilter(key: string): boolean {
   return filters.some((filter) => addressAttributes.includes(filter?.attribute ?? ""));
 }
 
-/** Checks the watermarks together. */
+/** Returns a message if the three disk watermarks are of different kinds, or out of order. */
 export function clusterSettingsConflict(settings: Settings): string | undefined {
   const marks = [cluster.diskLow, cluster.diskHigh, cluster.diskFlood] as const;
   const named = marks.map((mark) => ({ key: mark.key, value: read(settings, mark) }));
@@ -223,10 +229,10 @@ function fullness(mark: Watermark): number {
 }
 
 function read<T>(settings: Settings, setting: OwnedSetting<T>): T {
-  return readOwn(settings, setting) ?? setting.fallback;
+  return readIfSet(settings, setting) ?? setting.fallback;
 }
 
-function readOwn<T>(settings: Settings, { key, form }: OwnedSetting<T>): T | undefined {
+function readIfSet<T>(settings: Settings, { key, form }: OwnedSetting<T>): T | undefined {
   const text = Object.hasOwn(settings, key) ? settings[key] : undefined;
   return text === undefined ? undefined : form.parse(text);
 }

@@ -1,8 +1,8 @@
 /**
- * Applies index templates to a new index, before it is proposed. The matching index template with
- * the highest priority overrides its components. If none matches, all matching legacy templates
- * apply, in their order. The request overrides all templates. Later changes of a template do not
- * affect the index.
+ * Applies index templates to a new index, before it is proposed. Only the matching index template
+ * with the highest priority applies, and it overrides its component templates. If no index template
+ * matches, all matching legacy templates apply, in their order. The request overrides all
+ * templates. Later changes of a template do not affect the index.
  */
 import { parseCanonical, isJsonObject, type JsonObject } from "../base/canonical-json.js";
 import { MasterError } from "../base/errors.js";
@@ -38,22 +38,22 @@ export interface TemplatePart {
   readonly aliases?: unknown;
 }
 
-const nothing: ResolvedTemplate = { settings: new Map(), mapping: {}, aliases: {} };
+const emptyTemplate: ResolvedTemplate = { settings: new Map(), mapping: {}, aliases: {} };
 
 /** Adds the templates for this name to a request. @throws MasterError for an invalid template. */
 export function withTemplates(
   name: string,
-  asked: RequestedIndex,
+  requested: RequestedIndex,
   state: ClusterState,
 ): RequestedIndex {
-  if (state.templates.size === 0) return asked;
+  if (state.templates.size === 0) return requested;
   const { settings, mapping, aliases } = templateFor(name, state);
-  const judged = parseAliases(withoutNames(aliases, asked.aliases));
-  const aliasOptions = { ...judged.aliasOptions, ...asked.aliasOptions };
+  const fromTemplates = parseAliases(withoutNames(aliases, requested.aliases));
+  const aliasOptions = { ...fromTemplates.aliasOptions, ...requested.aliasOptions };
   return {
-    settings: withSettings(asked.settings, settings),
-    mappings: isEmpty(mapping) ? asked.mappings : mappingOver(mapping, asked.mappings),
-    aliases: { ...judged.aliases, ...asked.aliases },
+    settings: withSettings(requested.settings, settings),
+    mappings: isEmpty(mapping) ? requested.mappings : mappingOver(mapping, requested.mappings),
+    aliases: { ...fromTemplates.aliases, ...requested.aliases },
     ...(isEmpty(aliasOptions) ? {} : { aliasOptions }),
   };
 }
@@ -100,20 +100,22 @@ export function resolved(parts: readonly TemplatePart[]): ResolvedTemplate {
       mapping: overlaid(below.mapping, mapping),
       aliases: { ...below.aliases, ...aliases },
     };
-  }, nothing);
+  }, emptyTemplate);
 }
 
 export function bestTemplate(name: string, { templates }: ClusterState): Template | undefined {
   let best: Template | undefined;
   for (const template of templates.values()) {
-    if (template.kind !== "index" || !isFor(template, name)) continue;
+    if (template.kind !== "index" || !matchesName(template, name)) continue;
     if (best === undefined || isBetter(template, best)) best = template;
   }
   return best;
 }
 
 function legacyTemplates(name: string, { templates }: ClusterState): readonly Template[] {
-  const all = [...templates.values()].filter((one) => one.kind === "legacy" && isFor(one, name));
+  const all = [...templates.values()].filter(
+    (one) => one.kind === "legacy" && matchesName(one, name),
+  );
   const orderOf = (template: Template): number => Number(bodyOf(template)["order"] ?? 0);
   return sortedBy(all, (one) => one.name).sort((a, b) => orderOf(a) - orderOf(b));
 }
@@ -122,7 +124,7 @@ export function bodyOf({ body }: Template): JsonObject {
   return parseCanonical(body, limits.jsonDepthMax) ?? {};
 }
 
-function isFor(template: Template, name: string): boolean {
+function matchesName(template: Template, name: string): boolean {
   return outlineOf(template).indexPatterns.some((pattern) => globOf(pattern)(name));
 }
 
@@ -138,18 +140,21 @@ function isBetter(one: Template, other: Template): boolean {
 /** `{index}` in the name of an alias is the name of the index. */
 export function withIndexName(template: ResolvedTemplate, name: string): ResolvedTemplate {
   const aliases = Object.entries(template.aliases).map(
-    ([alias, said]) => [alias.replaceAll("{index}", name), said] as const,
+    ([alias, definition]) => [alias.replaceAll("{index}", name), definition] as const,
   );
   return { ...template, aliases: Object.fromEntries(aliases) };
 }
 
-function mappingOver(below: MappingTree, asked: IndexCreate["mappings"]): IndexCreate["mappings"] {
-  const text = mappingText(overlaid(below, toMappingTree(asked)));
+function mappingOver(
+  below: MappingTree,
+  requested: IndexCreate["mappings"],
+): IndexCreate["mappings"] {
+  const text = mappingText(overlaid(below, toMappingTree(requested)));
   if (text !== undefined) return text;
   throw new MasterError("invalid_argument", "mappings and those of templates nest too deep");
 }
 
-/** Settings by the field of a request that contains them. */
+/** Flat names of the settings that each field of a request sets. */
 const namesOfFields: Readonly<Record<keyof RequestedSettings["fields"], readonly string[]>> = {
   numberOfShards: [indexFields.numberOfShards.key],
   numberOfReplicas: [indexFields.numberOfReplicas.key],

@@ -1,6 +1,6 @@
 /**
- * The changes of an applied entry. Watchers, the state store, totals and the allocation view follow
- * these changes, so that none of them compares whole states.
+ * The records that an applied log entry has changed. Watchers, the state store, the health totals
+ * and the allocation view are updated from these changes, so none of them compares whole states.
  */
 import type { AccessToken } from "./access-token.js";
 import type {
@@ -74,7 +74,7 @@ export type Change =
     }
   | {
       readonly kind: "move";
-      /** Key in the ring, from `moveKey`. */
+      /** Key in `ClusterState.moves`, from `moveKey`. */
       readonly slot: string;
       /** The older record that it overwrites. */
       readonly before: MoveRecord | undefined;
@@ -93,8 +93,8 @@ export type StateHead = Omit<
 >;
 
 /**
- * A {@link StateDelta} for long-term storage: it does not keep the records of old versions in
- * memory.
+ * A {@link StateDelta} without the maps of records, so that a list of past deltas does not keep old
+ * states in memory.
  */
 export interface PastDelta {
   readonly before: StateHead;
@@ -102,7 +102,7 @@ export interface PastDelta {
   readonly changes: readonly Change[];
 }
 
-/** `last` is the result for the previous version, if known. Its head is then reused. */
+/** `last` is the result for the previous version, if known, whose `after` is then reused. */
 export function pastOf({ before, after, changes }: StateDelta, last?: PastDelta): PastDelta {
   const known = last?.after.version === before.version ? last.after : headOf(before);
   return { before: known, after: headOf(after), changes };

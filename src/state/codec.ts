@@ -1,5 +1,5 @@
 /**
- * Building blocks for exact JSON codecs.
+ * Building blocks for the JSON codecs of records and commands.
  *
  * Encoding is canonical: fields have the order of their declaration, and records are sorted by key.
  * Decoding is strict: if a field is missing, unknown or of another type, the result is undefined,
@@ -11,14 +11,15 @@ export interface Codec<T> {
   encode(value: T): unknown;
   /**
    * Returns undefined if `json` does not have exactly this form. The result reuses the objects of
-   * `json`, which are smaller than copies. So `json` must be new from a parser.
+   * `json`, which are smaller than copies. Decoding can modify `json`, so the caller must not use
+   * it afterwards.
    */
   decode(json: unknown): T | undefined;
 }
 
 export interface TextCodec<T> extends Codec<T> {
   text(value: T): string;
-  /** Returns undefined if `text` is no JSON, or does not have exactly this form. */
+  /** Returns undefined if `text` is not JSON, or does not have exactly this form. */
   parse(text: string): T | undefined;
 }
 
@@ -40,7 +41,7 @@ export const string: Codec<string> = {
 
 /** A safe integer. */
 export const integer: Codec<number> = {
-  // JSON has no negative zero.
+  // Adding 0 turns -0 into 0, as JSON does.
   encode: (value) => value + 0,
   decode: (json) => (Number.isSafeInteger(json) ? (json as number) : undefined),
 };
@@ -73,7 +74,7 @@ export const stringOrNull: Codec<string | null> = {
 };
 
 /** Shared, because most lists are empty. */
-const nothing: readonly never[] = [];
+const emptyList: readonly never[] = [];
 
 export function list<T>(item: Codec<T>): Codec<readonly T[]> {
   return {
@@ -81,7 +82,7 @@ export function list<T>(item: Codec<T>): Codec<readonly T[]> {
     decode: (json) => {
       if (!Array.isArray(json)) return undefined;
       const items = json as unknown[];
-      if (items.length === 0) return nothing;
+      if (items.length === 0) return emptyList;
       for (let at = 0; at < items.length; at += 1) {
         const value = item.decode(items[at]);
         if (value === undefined) return undefined;
@@ -150,7 +151,7 @@ export function object<T extends object>(fields: Fields<T>): Codec<T> {
   };
 }
 
-/** One of several objects. They differ in the string in their field `tag`. */
+/** A tagged union: the field that `tag` names selects the codec. */
 export function union<T extends object, K extends keyof T & string>(
   tag: K,
   codecs: { readonly [V in T[K] & string]: Codec<Extract<T, Readonly<Record<K, V>>>> },

@@ -1,6 +1,6 @@
-/** Formats of dates in mappings: names, and patterns of Java, with `||` between alternatives. */
+/** Checks date formats in mappings: built-in names or Java patterns, separated by `||`. */
 
-/** With or without `strict_` before the name. */
+/** Built-in formats, which are also valid with the prefix `strict_`. */
 const names: ReadonlySet<string> = new Set(
   `basic_date basic_date_time basic_date_time_no_millis basic_ordinal_date basic_ordinal_date_time
   basic_ordinal_date_time_no_millis basic_t_time basic_t_time_no_millis basic_time
@@ -14,7 +14,7 @@ const names: ReadonlySet<string> = new Set(
   year_month year_month_day`.split(/\s+/),
 );
 
-/** Returns a letter without a meaning in a date format. */
+/** Returns the first letter that is invalid in a Java date pattern, if there is one. */
 export function unknownDateLetter(format: string): string | undefined {
   const patterns = format.split("||").filter((one) => !names.has(one.replace(/^strict_/, "")));
   const letters = patterns.map((one) => one.replace(/'[^']*'/g, "")).join("");

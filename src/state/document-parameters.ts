@@ -1,4 +1,4 @@
-/** Parameters of a mapping that concern whole documents, such as `dynamic` and `_source`. */
+/** Checks and normalizes the top-level parameters of a mapping, such as `dynamic` and `_source`. */
 import { isJsonObject, type JsonObject } from "../base/canonical-json.js";
 import { unknownDateLetter } from "./date-formats.js";
 import { booleanOf, mappingError, unsupported } from "./field-types.js";
@@ -20,7 +20,9 @@ const checks: Readonly<Record<string, (value: unknown, name: string) => unknown>
   numeric_detection: flagIn,
 };
 
-/** Returns the parameters besides the fields. @throws MasterError for an invalid one */
+/**
+ * Returns the normalized parameters, without `properties`. @throws MasterError for an invalid one
+ */
 export function checkedDocument(given: JsonObject): JsonObject {
   const unknown = Object.entries(given).filter(([name]) => {
     return name !== "properties" && !Object.hasOwn(checks, name);
@@ -32,11 +34,11 @@ export function checkedDocument(given: JsonObject): JsonObject {
     }
     throw unsupported("Root mapping definition", unknown);
   }
-  const shown = Object.entries(given).flatMap(([name, value]): [string, unknown][] => {
+  const normalized = Object.entries(given).flatMap(([name, value]): [string, unknown][] => {
     const check = checks[name];
     return check === undefined ? [] : [[name, check(value, name)]];
   });
-  return Object.fromEntries(shown);
+  return Object.fromEntries(normalized);
 }
 
 function dateFormatsOf(value: unknown): readonly unknown[] {
@@ -58,7 +60,7 @@ export function dynamicOf(value: unknown, name: string): string {
     : String(flagIn(value, `${name}.dynamic`));
 }
 
-/** `name` is the parameter with its object. @throws MasterError */
+/** Parses a boolean. `name` is the path of the parameter, for the message. @throws MasterError */
 export function flagIn(value: unknown, name: string): boolean {
   try {
     return booleanOf(value);
@@ -74,7 +76,7 @@ function objectOf(value: unknown, name: string): JsonObject {
   throw mappingError(`[${name}] must be an object, not [${String(value)}]`);
 }
 
-function unknownIn(name: string, key: string): MasterError {
+function unknownParameter(name: string, key: string): MasterError {
   return mappingError(`unknown parameter [${key}] on mapper [${name}] of type [null]`);
 }
 
@@ -83,7 +85,7 @@ function flagsOf(
 ): (value: unknown, name: string) => JsonObject {
   return (value, name) => {
     const flags = Object.entries(parametersOf(value, name)).map(([key, flag]) => {
-      if (!Object.hasOwn(defaults, key)) throw unknownIn(name, key);
+      if (!Object.hasOwn(defaults, key)) throw unknownParameter(name, key);
       return [key, booleanOf(flag)] as const;
     });
     return Object.fromEntries(flags.filter(([key, flag]) => flag !== defaults[key]));
@@ -99,7 +101,7 @@ function sourceOf(given: unknown, name: string): JsonObject {
   const parameters = Object.entries(parametersOf(given, name)).flatMap(
     ([key, value]): [string, unknown][] => {
       if (key === "enabled") return booleanOf(value) ? [] : [[key, false]];
-      if (key !== "includes" && key !== "excludes") throw unknownIn(name, key);
+      if (key !== "includes" && key !== "excludes") throw unknownParameter(name, key);
       const paths = Array.isArray(value) ? value.map(String) : [String(value)];
       return paths.length === 0 ? [] : [[key, paths]];
     },

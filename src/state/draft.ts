@@ -1,7 +1,7 @@
 /**
- * The state while a command is applied. The draft collects the new records, and turns them into the
- * next state and its changes at the end. A command, or each item of a batch, checks everything
- * before it changes the draft.
+ * A command changes the state through a draft. The draft collects the new records, and `finish`
+ * turns them into the next state and a list of changes. A command, or each item of a batch, checks
+ * everything before it changes the draft.
  */
 import { assert, assertDefined } from "../base/assert.js";
 import { counted } from "../base/counted.js";
@@ -49,7 +49,7 @@ export interface ApplyContext extends Housed {
   readonly nowMs: number;
   /** Random UUID for the index that the entry creates: 22 characters of base64url. */
   readonly uuid: string;
-  /** Epoch of the newest leader with an applied entry. `home` is the home of that leader. */
+  /** Epoch of the newest leader with an applied entry. `home` is the backend of that leader. */
   readonly epoch: number;
 }
 
@@ -73,7 +73,7 @@ type Metadata = Pick<IndexRecord, "settings" | "state" | "mappings" | "aliases" 
 export class Draft {
   readonly before: ClusterState;
   readonly context: ApplyContext;
-  /** Copies by node, in the state before. */
+  /** Returns the shards that a node has in `before`. */
   readonly heldBy: HeldBy;
   /** Version of the next state, if anything changes. */
   readonly version: number;
@@ -110,7 +110,7 @@ export class Draft {
     this.#lastMoveSeq = before.lastMoveSeq;
   }
 
-  /** The node with the changes of this draft. The same applies to all getters. */
+  /** Like all getters, returns the record with the changes of this draft. */
   node(nodeId: string): NodeRecord | undefined {
     return this.#nodes.get(nodeId);
   }
@@ -139,7 +139,7 @@ export class Draft {
     this.#changes.set("backups", { kind: "backups" });
   }
 
-  /** Removes the node if `after` is undefined. The same applies to the next methods. */
+  /** Like the other setters with `after`, removes the record if `after` is undefined. */
   setNode(nodeId: string, after: NodeRecord | undefined): void {
     const before = this.before.nodes.get(nodeId);
     this.#nodes = withValue(this.#nodes, nodeId, after);
@@ -173,8 +173,8 @@ export class Draft {
   }
 
   /**
-   * The index and its shards get the new version. `histories` contains the steps of copies that are
-   * assigned immediately, by shard.
+   * The index and its shards get the new version. `histories` contains the events to record for
+   * each shard number, such as immediate assignments.
    */
   createIndex(record: IndexRecord, histories?: ReadonlyMap<number, History>): void {
     assert(this.index(record.name) === undefined, "an index is created once");
@@ -196,8 +196,8 @@ export class Draft {
   }
 
   /**
-   * A tombstone lists the nodes that have, or may have, files of the index, until they have
-   * confirmed the deletion.
+   * Leaves a tombstone, which lists each node that may have files of the index until that node
+   * confirms their deletion.
    */
   deleteIndex(index: IndexRecord): void {
     const { name, uuid } = index;
@@ -208,8 +208,9 @@ export class Draft {
     if (Object.keys(holders).length === 0) return;
     const { nowMs } = this.context;
     const tombstone = { indexUuid: uuid, indexName: name, deletedAtMs: nowMs, holders };
-    const isKept = isEnabled(this.before, "undelete") && keepDeletedMs(this.before.settings) > 0;
-    this.setTombstone(uuid, isKept ? { ...tombstone, kept: index } : tombstone);
+    const isRestorable =
+      isEnabled(this.before, "undelete") && keepDeletedMs(this.before.settings) > 0;
+    this.setTombstone(uuid, isRestorable ? { ...tombstone, kept: index } : tombstone);
   }
 
   /** Changes an index, but not its shards. */
@@ -431,7 +432,7 @@ export function shardBefore(draft: Draft, ref: ShardRef): ShardRecord | undefine
   return index?.uuid === ref.indexUuid ? index.shards[ref.shard] : undefined;
 }
 
-/** Returns a data node that can receive copies. */
+/** Finds a node that can hold copies: a data node that is not offline. */
 export function findHolder(draft: Draft, nodeId: string): Found<{ readonly node: NodeRecord }> {
   const node = draft.node(nodeId);
   if (node === undefined) return { found: false, why: nodeNotFound(nodeId) };
@@ -465,7 +466,7 @@ export function versionConflict(
   );
 }
 
-/** Epoch 0 is valid under any leader. */
+/** Rejects a command that another leader has decided. Epoch 0 is valid under any leader. */
 export function staleEpoch(draft: Draft, epoch: number): Rejection | undefined {
   const current = draft.context.epoch;
   return epoch === 0 || epoch === current ? undefined : epochMismatch(epoch, current);

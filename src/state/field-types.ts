@@ -8,8 +8,8 @@ import { isJsonNumber, parseJson } from "../base/exact-number.js";
 import { unknownDateLetter } from "./date-formats.js";
 
 /**
- * Parameters of a type: `NAME:KIND`, with `=DEFAULT` if the default is omitted in responses. Without
- * it, a given value is always returned.
+ * Parameters of a type: `NAME:KIND`, with `=DEFAULT` if the default is omitted in responses. A
+ * parameter without `=DEFAULT` is returned whenever the request sets it.
  */
 const indexed = "index:bool=true doc_values:bool=true store:bool=false";
 const numbers = `${indexed} coerce:bool ignore_malformed:bool`;
@@ -52,24 +52,24 @@ const parameterTexts: Readonly<Record<string, string>> = {
   geo_point: `${indexed} boost:float=1 ignore_malformed:bool ignore_z_value:bool null_value:any`,
 };
 
-/** These types have no other parameters. */
+/** Types that require exactly the listed parameters. */
 const strictTypes: ReadonlyMap<string, readonly string[]> = new Map([
   ["alias", ["path"]],
   ["constant_keyword", ["value"]],
   ["flat_object", []],
 ]);
 
-/** Their parameters are not checked, because they belong to modules and plugins. */
+/** Types of modules and plugins, whose parameters are not checked. */
 const otherTypes: ReadonlySet<string> = new Set(
   words(`annotated_text derived geo_shape hll icu_collation_keyword join knn_vector murmur3 percolator
     rank_feature rank_features search_as_you_type semantic semantic_version sparse_vector star_tree
     token_count version xy_point xy_shape`),
 );
 
-/** Accepted for each type in {@link parameterTexts}, but without an effect if it has no such parameter. */
+/** A type in {@link parameterTexts} that lacks one of these parameters accepts and ignores it. */
 const ignoredParameters = new Set(words("boost doc_values index index_options similarity store"));
 
-/** Added to fields that do not have them. */
+/** Parameters that responses always contain, by type, with their defaults. */
 const alwaysShown: Readonly<Record<string, JsonObject>> = {
   completion: {
     analyzer: "simple",
@@ -105,7 +105,7 @@ export function isFieldType(type: string): boolean {
   return parametersOfType.has(type) || strictTypes.has(type) || otherTypes.has(type);
 }
 
-interface Place {
+interface FieldRef {
   readonly name: string;
   readonly type: string;
 }
@@ -116,10 +116,10 @@ interface Place {
  * @throws MasterError with the type of OpenSearch's error
  */
 export function checkedField(name: string, type: string, field: JsonObject): JsonObject {
-  const place = { name, type };
+  const ref = { name, type };
   const known = parametersOfType.get(type);
   if (known === undefined) {
-    requireStrict(place, field);
+    requireStrict(ref, field);
     return field;
   }
   const shown = Object.entries(field).flatMap(([key, value]): [string, unknown][] => {
@@ -129,7 +129,7 @@ export function checkedField(name: string, type: string, field: JsonObject): Jso
       if (ignoredParameters.has(key)) return [];
       throw mappingError(`unknown parameter [${key}] on mapper [${name}] of type [${type}]`);
     }
-    const checked = checkedValue(parameter.kind, value, { ...place, key });
+    const checked = checkedValue(parameter.kind, value, { ...ref, key });
     return checked === undefined || isDefault(checked, parameter) ? [] : [[key, checked]];
   });
   return withAnalyzers({ ...alwaysShown[type], ...Object.fromEntries(shown) });
@@ -142,7 +142,7 @@ function isDefault(value: unknown, { fallback }: Parameter): boolean {
 
 const sharedParameters = parametersIn("copy_to:names fields:any meta:meta");
 
-function requireStrict({ name, type }: Place, field: JsonObject): void {
+function requireStrict({ name, type }: FieldRef, field: JsonObject): void {
   const allowed = strictTypes.get(type);
   if (allowed === undefined) return;
   const missing = allowed.find((key) => field[key] === undefined || field[key] === null);
@@ -168,7 +168,7 @@ function withAnalyzers(field: JsonObject): JsonObject {
   };
 }
 
-interface ValuePlace extends Place {
+interface ParameterRef extends FieldRef {
   readonly key: string;
 }
 
@@ -189,7 +189,7 @@ const impliedValues: JsonObject = {
   similarity: null,
 };
 
-/** Defaults that OpenSearch shows although the type has others, or accepts no parameters. */
+/** Values that OpenSearch reports as defaults, although they do not apply to these types. */
 const shownDefaults: ReadonlyMap<string, JsonObject> = new Map([
   ["flat_object", { boost: 1, index: true, doc_values: true, store: false, meta: {} }],
   ["match_only_text", { index_options: "positions", norms: true }],
@@ -223,15 +223,15 @@ function valueOf(kind: string, text: string): unknown {
 }
 
 /** Returns undefined for a value that is equivalent to an omitted parameter. */
-function checkedValue(kind: string, value: unknown, place: ValuePlace): unknown {
-  const { key, name, type } = place;
+function checkedValue(kind: string, value: unknown, ref: ParameterRef): unknown {
+  const { key, name, type } = ref;
   if (value === null) {
     if (nullableKinds.has(kind) || key === "null_value") return undefined;
     const text = `[${key}] on mapper [${name}] of type [${type}] must not have a [null] value`;
     throw mappingError(text);
   }
   const check = kinds[kind];
-  return check === undefined ? oneOf(kind.split("|"), value, key) : check(value, place);
+  return check === undefined ? oneOf(kind.split("|"), value, key) : check(value, ref);
 }
 
 const termVectors = [
@@ -241,18 +241,18 @@ const termVectors = [
 
 const nullableKinds = new Set(["similarity", "prefixes"]);
 
-const kinds: Readonly<Record<string, (value: unknown, place: ValuePlace) => unknown>> = {
+const kinds: Readonly<Record<string, (value: unknown, ref: ParameterRef) => unknown>> = {
   any: (value) => value,
   text: String,
   word: String,
-  date_format: (value, place) => {
+  date_format: (value, ref) => {
     const letter = unknownDateLetter(String(value));
     if (letter === undefined) return String(value);
     const cause = `Unknown pattern letter: ${letter}`;
     const invalid = `Invalid format: [${String(value)}]: ${cause}`;
     const type = "illegal_argument_exception";
-    if (place.type === "date_range") throw mappingError(invalid, type, cause);
-    const text = `Error parsing [format] on field [${place.name}]: ${invalid}`;
+    if (ref.type === "date_range") throw mappingError(invalid, type, cause);
+    const text = `Error parsing [format] on field [${ref.name}]: ${invalid}`;
     throw mappingError(text, type, `${invalid}\n${cause}`);
   },
   similarity: String,
@@ -282,12 +282,12 @@ const kinds: Readonly<Record<string, (value: unknown, place: ValuePlace) => unkn
     throw mappingError(text);
   },
   vectors: (value, { key }) => oneOf(termVectors, value, key),
-  prefixes: (value, place) => ({ min_chars: 2, max_chars: 5, ...objectOf(value, place) }),
-  frequencies: (value, place) => ({
+  prefixes: (value, ref) => ({ min_chars: 2, max_chars: 5, ...objectOf(value, ref) }),
+  frequencies: (value, ref) => ({
     min: 0,
     max: 2_147_483_647,
     min_segment_size: 0,
-    ...objectOf(value, place),
+    ...objectOf(value, ref),
   }),
 };
 
@@ -305,7 +305,7 @@ function numberOf(value: unknown): unknown {
   throw mappingError(`For input string: "${text}"`, "number_format_exception");
 }
 
-function objectOf(value: unknown, { key, name }: ValuePlace): JsonObject {
+function objectOf(value: unknown, { key, name }: ParameterRef): JsonObject {
   if (isJsonObject(value)) return value;
   throw mappingError(`[${key}] of field [${name}] must be an object, not [${String(value)}]`);
 }
@@ -321,7 +321,7 @@ export function textOf(value: unknown): string {
   return typeof value === "string" ? value : JSON.stringify(value);
 }
 
-/** `where` begins the sentence. */
+/** `where` is the subject of the error message. */
 export function unsupported(where: string, unknown: readonly [string, unknown][]): MasterError {
   const list = unknown.map(([key, value]) => `[${key} : ${JSON.stringify(value)}]`).join(" ");
   return mappingError(`${where} has unsupported parameters:  ${list}`);
@@ -329,7 +329,7 @@ export function unsupported(where: string, unknown: readonly [string, unknown][]
 
 /**
  * `type` is OpenSearch's name of the error. `cause` is the reason of the error in `caused_by`. Each
- * line is the cause of the previous one.
+ * further line of `cause` becomes a nested `caused_by`.
  */
 export function mappingError(
   text: string,

@@ -1,7 +1,7 @@
 /**
- * The hash by which members compare their states. It is the sum of the hashes of all items, modulo
- * 2^128, so that a change needs only the hashes of the changed items. It detects damage and
- * divergence, but not attacks.
+ * The hash by which members compare their states. It is the sum of the hashes of all items
+ * (items.ts), modulo 2^128, so that a change needs only the hashes of the changed items. It detects
+ * damage and divergence, but not attacks.
  */
 import type { ClusterState } from "./model.js";
 import { itemsOf, type ItemDelta } from "./items.js";
@@ -14,27 +14,30 @@ export type TextHash = (text: string) => bigint;
 
 const modulus = 1n << 128n;
 
-export function hashState(state: ClusterState, h: TextHash): StateHash {
-  return hashItems(itemsOf(state), h);
+export function hashState(state: ClusterState, hashText: TextHash): StateHash {
+  return hashItems(itemsOf(state), hashText);
 }
 
 /** Returns the hash of items from a store or a snapshot, in any order. */
-export function hashItems(items: Iterable<readonly [string, string]>, h: TextHash): StateHash {
-  const sum = new ItemSum(h);
+export function hashItems(
+  items: Iterable<readonly [string, string]>,
+  hashText: TextHash,
+): StateHash {
+  const sum = new ItemSum(hashText);
   for (const [key, value] of items) sum.add(key, value);
   return sum.hash;
 }
 
 export class ItemSum {
-  readonly #h: TextHash;
+  readonly #hashText: TextHash;
   #sum = 0n;
 
-  constructor(h: TextHash) {
-    this.#h = h;
+  constructor(hashText: TextHash) {
+    this.#hashText = hashText;
   }
 
   add(key: string, value: string): void {
-    this.#sum += itemHash(key, value, this.#h);
+    this.#sum += itemHash(key, value, this.#hashText);
   }
 
   get hash(): StateHash {
@@ -42,16 +45,16 @@ export class ItemSum {
   }
 }
 
-export function updateHash(hash: StateHash, delta: ItemDelta, h: TextHash): StateHash {
+export function updateHash(hash: StateHash, delta: ItemDelta, hashText: TextHash): StateHash {
   let sum = BigInt(`0x${hash}`);
-  for (const [key, value] of delta.previous) sum -= itemHash(key, value, h);
-  for (const [key, value] of delta.puts) sum += itemHash(key, value, h);
+  for (const [key, value] of delta.previous) sum -= itemHash(key, value, hashText);
+  for (const [key, value] of delta.puts) sum += itemHash(key, value, hashText);
   return toHex(sum);
 }
 
-/** Keys contain no control characters, so the separator is unique. */
-function itemHash(key: string, value: string, h: TextHash): bigint {
-  return h(`${key}\0${value}`);
+/** Keys contain no control characters, so the separator cannot occur in a key. */
+function itemHash(key: string, value: string, hashText: TextHash): bigint {
+  return hashText(`${key}\0${value}`);
 }
 
 function toHex(sum: bigint): StateHash {

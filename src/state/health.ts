@@ -1,7 +1,7 @@
 /**
  * Health and totals of shards, indices and the cluster. Totals are cached for each state object.
- * {@link carryTotals} derives them from the previous state, so that an entry costs only its
- * changes.
+ * {@link carryTotals} derives them from the previous state, so that a log entry needs no scan of
+ * all shards.
  */
 import { PersistentMap } from "../base/persistent-map.js";
 import type { Change } from "./changes.js";
@@ -20,7 +20,7 @@ import {
 
 /**
  * Green: all copies are active. Yellow: all primaries are active, or their shards are new. Red: a
- * primary is lost, has failed, or has no allowed node.
+ * primary is lost, has failed, or is not allowed on any node.
  */
 export type HealthStatus = "GREEN" | "YELLOW" | "RED";
 
@@ -69,7 +69,7 @@ interface ClusterTotals {
   readonly aliases: PersistentMap<readonly string[]>;
 }
 
-const none: Totals = {
+const zeroTotals: Totals = {
   redShards: 0,
   yellowShards: 0,
   activePrimaryShards: 0,
@@ -91,14 +91,14 @@ export function shardHealth(shard: ShardRecord): HealthStatus {
       ? "GREEN"
       : "YELLOW";
   }
-  const isRefused = primary.state === "UNASSIGNED" && primary.noPlace !== undefined;
-  return shard.everStarted || primary.failedAttempts > 0 || isRefused ? "RED" : "YELLOW";
+  const hasNoAllowedNode = primary.state === "UNASSIGNED" && primary.noPlace !== undefined;
+  return shard.everStarted || primary.failedAttempts > 0 || hasNoAllowedNode ? "RED" : "YELLOW";
 }
 
 /**
- * True if a copy still waits for its lost node: during the delay of its index, or while the node
- * has the intent `restart`. `nowMs` is wall clock time. A new leader restarts the delay, so it may
- * wait a little longer.
+ * True if a copy still waits for its lost node: during the `delayed_timeout` of its index, or while
+ * the node has the intent `restart`. `nowMs` is wall clock time. A new leader restarts the delay,
+ * so the copy may wait a little longer.
  */
 export function isDelayed(
   state: ClusterState,
@@ -141,7 +141,7 @@ export function carryTotals(
   changes: readonly Change[],
 ): void {
   let totals = clusterTotals(before);
-  const shards = { ...none };
+  const shards = { ...zeroTotals };
   for (const change of changes) {
     if (change.kind === "shard") {
       addShard(shards, change.before, -1);
@@ -230,7 +230,7 @@ function clusterTotals(state: ClusterState): ClusterTotals {
   const known = totalsOfState.get(state);
   if (known !== undefined) return known;
   let totals: ClusterTotals = {
-    shards: none,
+    shards: zeroTotals,
     numberOfNodes: 0,
     numberOfDataNodes: 0,
     aliases: PersistentMap.empty(),
@@ -244,7 +244,7 @@ function clusterTotals(state: ClusterState): ClusterTotals {
 function indexTotals(index: IndexRecord): Totals {
   const known = totalsOfIndex.get(index);
   if (known !== undefined) return known;
-  const totals = { ...none };
+  const totals = { ...zeroTotals };
   for (const shard of index.shards) addShard(totals, shard, 1);
   totalsOfIndex.set(index, totals);
   return totals;

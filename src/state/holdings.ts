@@ -1,7 +1,8 @@
 /**
- * An index of copies by node, so that the loss of a node does not require a scan of all shards. It
- * follows the changes of one sequence of states. `apply` gets the same result without it, but more
- * slowly. A copy needs one small integer, so a million copies take a few megabytes.
+ * A lookup table from each node to its shards, so that the loss of a node does not require a scan
+ * of all shards. Its owner passes the changes of each applied entry to `follow`. `apply` gets the
+ * same result without it, but more slowly. A copy needs one small integer, so a million copies take
+ * a few megabytes.
  */
 import { assert, assertDefined } from "../base/assert.js";
 import { compareStrings } from "../base/sorted.js";
@@ -18,10 +19,10 @@ export interface HeldShard {
 export type HeldBy = (nodeId: string) => readonly HeldShard[];
 
 export class Holdings {
-  readonly #names: string[] = [];
-  readonly #numbers = new Map<string, number>();
-  readonly #free: number[] = [];
-  readonly #held = new Map<string, number[]>();
+  readonly #indexNames: string[] = [];
+  readonly #indexNumbers = new Map<string, number>();
+  readonly #freeNumbers: number[] = [];
+  readonly #refsByNode = new Map<string, number[]>();
 
   /** Returns the prepared holdings of this state, or computes them. */
   static of(state: ClusterState): Holdings {
@@ -35,8 +36,8 @@ export class Holdings {
   }
 
   /**
-   * Prepares the holdings of a large state. The caller adds all indices one by one before it calls
-   * {@link of}.
+   * Returns empty holdings, so that the caller can fill them in small steps for a large state. The
+   * caller must add every index before it calls {@link of}.
    */
   static prepareFor(state: ClusterState): Holdings {
     const holdings = new Holdings();
@@ -45,10 +46,10 @@ export class Holdings {
   }
 
   addIndex(index: IndexRecord): void {
-    assert(!this.#numbers.has(index.name), "an index is added once");
-    const number = this.#free.pop() ?? this.#names.length;
-    this.#names[number] = index.name;
-    this.#numbers.set(index.name, number);
+    assert(!this.#indexNumbers.has(index.name), "an index is added once");
+    const number = this.#freeNumbers.pop() ?? this.#indexNames.length;
+    this.#indexNames[number] = index.name;
+    this.#indexNumbers.set(index.name, number);
     for (const shard of index.shards) this.#add(this.#refOf(index.name, shard.number), shard);
   }
 
@@ -62,29 +63,32 @@ export class Holdings {
   }
 
   heldBy(nodeId: string): readonly HeldShard[] {
-    const refs = this.#held.get(nodeId) ?? [];
+    const refs = this.#refsByNode.get(nodeId) ?? [];
     return refs
       .map((ref) => {
         const shard = ref % limits.shardsPerIndexCountMax;
         const number = (ref - shard) / limits.shardsPerIndexCountMax;
-        return { indexName: assertDefined(this.#names[number], "the index is known"), shard };
+        return { indexName: assertDefined(this.#indexNames[number], "the index is known"), shard };
       })
       .sort((a, b) => compareStrings(a.indexName, b.indexName) || a.shard - b.shard);
   }
 
+  /** Packs the number of the index and the shard number into one integer. */
   #refOf(indexName: string, shard: number): number {
-    const number = assertDefined(this.#numbers.get(indexName), "the index was added");
+    const number = assertDefined(this.#indexNumbers.get(indexName), "the index was added");
     return number * limits.shardsPerIndexCountMax + shard;
   }
 
   #drop(index: IndexRecord): void {
     for (const shard of index.shards) this.#remove(this.#refOf(index.name, shard.number), shard);
-    this.#free.push(assertDefined(this.#numbers.get(index.name), "the index was added"));
-    this.#numbers.delete(index.name);
+    this.#freeNumbers.push(
+      assertDefined(this.#indexNumbers.get(index.name), "the index was added"),
+    );
+    this.#indexNumbers.delete(index.name);
   }
 
   #move({ indexName, shard, before, after }: Extract<Change, { kind: "shard" }>): void {
-    if (before !== undefined && after !== undefined && areInPlace(before, after)) return;
+    if (before !== undefined && after !== undefined && haveSameNodes(before, after)) return;
     const ref = this.#refOf(indexName, shard);
     if (before !== undefined) this.#remove(ref, before);
     if (after !== undefined) this.#add(ref, after);
@@ -93,8 +97,8 @@ export class Holdings {
   #add(ref: number, shard: ShardRecord): void {
     for (const { state, nodeId } of shard.copies) {
       if (state === "UNASSIGNED") continue;
-      const refs = this.#held.get(nodeId);
-      if (refs === undefined) this.#held.set(nodeId, [ref]);
+      const refs = this.#refsByNode.get(nodeId);
+      if (refs === undefined) this.#refsByNode.set(nodeId, [ref]);
       else refs.push(ref);
     }
   }
@@ -102,19 +106,19 @@ export class Holdings {
   #remove(ref: number, shard: ShardRecord): void {
     for (const { state, nodeId } of shard.copies) {
       if (state === "UNASSIGNED") continue;
-      const refs = assertDefined(this.#held.get(nodeId), "what is taken away was added");
+      const refs = assertDefined(this.#refsByNode.get(nodeId), "what is taken away was added");
       const at = refs.indexOf(ref);
       const last = refs.pop();
       assert(at >= 0 && last !== undefined, "what is taken away was added");
       if (at < refs.length) refs[at] = last;
-      if (refs.length === 0) this.#held.delete(nodeId);
+      if (refs.length === 0) this.#refsByNode.delete(nodeId);
     }
   }
 }
 
 const prepared = new WeakMap<ClusterState, Holdings>();
 
-function areInPlace(before: ShardRecord, after: ShardRecord): boolean {
+function haveSameNodes(before: ShardRecord, after: ShardRecord): boolean {
   if (before.copies.length !== after.copies.length) return false;
   return before.copies.every((copy, at) => {
     const other = after.copies[at];
@@ -123,7 +127,7 @@ function areInPlace(before: ShardRecord, after: ShardRecord): boolean {
   });
 }
 
-/** Returns the same result from the state alone. Each call scans all copies of the cluster. */
+/** Returns a lookup that needs no {@link Holdings}. Each call scans all copies of the cluster. */
 export function heldIn(state: ClusterState): HeldBy {
   return (nodeId) => {
     const held: HeldShard[] = [];

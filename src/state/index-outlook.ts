@@ -1,7 +1,7 @@
 /**
- * Predicts if the registered data nodes can allocate a new index, and warns about copies that no
- * node can ever have. Nodes that are full, busy or offline count as available, because this can
- * change without an operator.
+ * Predicts for the API whether the registered data nodes can hold a new index, and warns about
+ * copies that no node can ever have. Nodes that are full, busy or offline count as available,
+ * because this can change without an operator.
  */
 import { counted } from "../base/counted.js";
 import { MasterError } from "../base/errors.js";
@@ -18,29 +18,31 @@ export interface NewIndex {
 const namedNodesMax = 5;
 
 /**
- * Rejects an index if every suitable node may have files of an earlier index with this name.
- * Existing Go nodes do not delete the files of deleted shards.
+ * Rejects an index if every suitable node may have files of an earlier index with this name. The
+ * older Go data nodes do not delete the files of deleted shards.
  *
  * @throws MasterError `wrong_state`
  */
 export function requireTaker(state: ClusterState, index: NewIndex): void {
-  const { nodes } = suitableNodes(state, index);
-  const keepers = keepersOf(state, index);
-  if (nodes.length === 0 || keepers.length < nodes.length) return;
+  const { nodes } = nodesOfDefaultTier(state, index);
+  const blockedNodes = nodesWithOldFiles(state, index);
+  if (nodes.length === 0 || blockedNodes.length < nodes.length) return;
   const text =
     `index [${index.name}] cannot be created: no data node can take its shards, because ` +
-    `${listed(keepers)} ${keepsFiles(index.name)}`;
+    `${listed(blockedNodes)} ${oldFilesText(index.name)}`;
   throw new MasterError("wrong_state", text, { index: index.name });
 }
 
 export function outlookOf(state: ClusterState, index: NewIndex): string[] {
-  const { nodes, withoutRecovery } = suitableNodes(state, index);
-  const keepers = keepersOf(state, index);
+  const { nodes, withoutRecovery } = nodesOfDefaultTier(state, index);
+  const blockedNodes = nodesWithOldFiles(state, index);
   const warnings: string[] = [];
-  if (keepers.length > 0) {
-    const others = String(nodes.length - keepers.length);
+  if (blockedNodes.length > 0) {
+    const others = String(nodes.length - blockedNodes.length);
     const text = `only ${others} of ${counted(nodes.length, "data node")} can take shards of`;
-    warnings.push(`${text} index [${index.name}]: ${listed(keepers)} ${keepsFiles(index.name)}`);
+    warnings.push(
+      `${text} index [${index.name}]: ${listed(blockedNodes)} ${oldFilesText(index.name)}`,
+    );
   }
   const canCopy = withoutRecovery.length < nodes.length;
   if (index.settings.numberOfReplicas > 0 && nodes.length > 0 && !canCopy) {
@@ -54,8 +56,8 @@ export function outlookOf(state: ClusterState, index: NewIndex): string[] {
 }
 
 function canCopyShards(nodes: ClusterState["nodes"], tier: string): boolean {
-  const { nodes: suitable, withoutRecovery } = nodesOfTier(nodes, tier);
-  return suitable.length === 0 || withoutRecovery.length < suitable.length;
+  const { nodes: eligibleNodes, withoutRecovery } = nodesOfTier(nodes, tier);
+  return eligibleNodes.length === 0 || withoutRecovery.length < eligibleNodes.length;
 }
 
 /**
@@ -63,9 +65,9 @@ function canCopyShards(nodes: ClusterState["nodes"], tier: string): boolean {
  * ignored.
  */
 export function hasTaker(state: ClusterState, index: NewIndex): boolean {
-  const keepers = new Set(keepersOf(state, index));
-  const { nodes } = suitableNodes(state, index);
-  return nodes.some((node) => node.status === "healthy" && !keepers.has(node));
+  const blockedNodes = new Set(nodesWithOldFiles(state, index));
+  const { nodes } = nodesOfDefaultTier(state, index);
+  return nodes.some((node) => node.status === "healthy" && !blockedNodes.has(node));
 }
 
 interface TierNodes {
@@ -79,7 +81,7 @@ interface TierNodes {
 const tiersOf = new WeakMap<ClusterState["nodes"], ReadonlyMap<string, TierNodes>>();
 
 /** An index without a tier can be on all data nodes. */
-function suitableNodes({ nodes }: ClusterState, { settings }: NewIndex): TierNodes {
+function nodesOfDefaultTier({ nodes }: ClusterState, { settings }: NewIndex): TierNodes {
   return nodesOfTier(nodes, settings.tiering.defaultTier);
 }
 
@@ -109,18 +111,18 @@ function newTier(): TierNodes {
 }
 
 /** Returns suitable nodes that may have files of another index with this name, and keep them. */
-function keepersOf(state: ClusterState, index: NewIndex): NodeRecord[] {
-  const { nodes, withoutRecovery, withDangling } = suitableNodes(state, index);
-  const graves =
+function nodesWithOldFiles(state: ClusterState, index: NewIndex): NodeRecord[] {
+  const { nodes, withoutRecovery, withDangling } = nodesOfDefaultTier(state, index);
+  const tombstonesOfName =
     withoutRecovery.length === 0
       ? []
       : [...state.tombstones.values()].filter((one) => one.indexName === index.name);
-  const asked = graves.length === 0 ? withDangling : nodes;
-  return asked.filter(
+  const candidates = tombstonesOfName.length === 0 ? withDangling : nodes;
+  return candidates.filter(
     (node) =>
       node.dangling.some((dangling) => dangling.indexName === index.name) ||
       (!hasCapability(node, "peer_recovery") &&
-        graves.some(({ holders }) => Object.hasOwn(holders, node.nodeId))),
+        tombstonesOfName.some(({ holders }) => Object.hasOwn(holders, node.nodeId))),
   );
 }
 
@@ -130,7 +132,7 @@ function listed(nodes: readonly NodeRecord[]): string {
   return `${ids.slice(0, namedNodesMax).join(", ")}${more}`;
 }
 
-function keepsFiles(indexName: string): string {
+function oldFilesText(indexName: string): string {
   return (
     `held shards of an earlier index [${indexName}] and may still have their files; stop such a ` +
     `node, remove the folder ${indexName} from its data directory, and start it again, ` +
@@ -141,12 +143,14 @@ function keepsFiles(indexName: string): string {
 /** Clients recognize warnings about unallocatable copies by this text. */
 export const neverAllocated = "can never be allocated";
 
-interface Bound {
+interface CopiesBound {
   readonly count: number;
   readonly why: string;
 }
 
-/** Empty if every copy can be allocated, or if there are no data nodes yet. */
+/**
+ * Returns warnings about copies that cannot be allocated, but none in a cluster without data nodes.
+ */
 export function replicaOutlook(
   state: ClusterState,
   { name, settings }: { readonly name: string; readonly settings: IndexSettings },
@@ -160,10 +164,10 @@ export function replicaOutlook(
   if (disabled !== undefined) {
     return [`replicas of index [${name}] stay unassigned while ${disabled}`];
   }
-  const { nodes, why } = suitable(dataNodes, state, settings);
-  const { count, why: cause } = boundOf(nodes, { state, copies: replicas + 1, why });
-  const advice = (most: number): string =>
-    `: add such nodes, or set ${indexFields.numberOfReplicas.key}=${String(Math.max(0, most))}`;
+  const { nodes, why } = eligibleNodes(dataNodes, state, settings);
+  const { count, why: cause } = tightestBound(nodes, { state, copies: replicas + 1, why });
+  const advice = (countMax: number): string =>
+    `: add such nodes, or set ${indexFields.numberOfReplicas.key}=${String(Math.max(0, countMax))}`;
   if (count < replicas + 1) {
     const missing = Math.min(replicas, replicas + 1 - count);
     const all = counted(replicas, "replica");
@@ -171,13 +175,16 @@ export function replicaOutlook(
     return [`${what}, because ${cause}${advice(count - 1)}`];
   }
   const perNode = indexAllocationSettings(settings).totalShardsPerNode;
-  const room = nodes.length * perNode;
+  const capacity = nodes.length * perNode;
   const copies = shards * (replicas + 1);
-  if (perNode <= 0 || room >= copies) return [];
+  if (perNode <= 0 || capacity >= copies) return [];
   const limit = `index.routing.allocation.total_shards_per_node=${String(perNode)}`;
-  const what = `${String(copies - room)} of ${counted(copies, "copy", "copies")} of index [${name}]`;
-  const because = `${counted(nodes.length, "data node")} can have ${String(room)} [${limit}]`;
-  return [`${what} ${neverAllocated}, because ${because}${advice(Math.floor(room / shards) - 1)}`];
+  const excess = copies - capacity;
+  const what = `${String(excess)} of ${counted(copies, "copy", "copies")} of index [${name}]`;
+  const because = `${counted(nodes.length, "data node")} can have ${String(capacity)} [${limit}]`;
+  return [
+    `${what} ${neverAllocated}, because ${because}${advice(Math.floor(capacity / shards) - 1)}`,
+  ];
 }
 
 function isRestricted(state: ClusterState, ofIndex: IndexSettings): boolean {
@@ -222,7 +229,7 @@ function disabledBy({ settings }: ClusterState, ofIndex: IndexSettings): string 
  * Returns the nodes that match the tier, the filters and the labels, and have no intent that
  * removes their copies.
  */
-function suitable(
+function eligibleNodes(
   dataNodes: readonly NodeRecord[],
   state: ClusterState,
   ofIndex: IndexSettings,
@@ -258,7 +265,7 @@ function tierOf(node: NodeRecord): string {
   return node.attributes.storageTier;
 }
 
-/** Only intents that stay until an operator cancels them. */
+/** Ignores intents that end automatically. */
 function intentText({ nodeId }: NodeRecord, { intents }: ClusterState): string | undefined {
   for (const intent of intents.values()) {
     if (intent.nodeId !== nodeId || intent.kind === "restart" || intent.expiresAtMs > 0) continue;
@@ -267,14 +274,14 @@ function intentText({ nodeId }: NodeRecord, { intents }: ClusterState): string |
   return undefined;
 }
 
-function boundOf(
+function tightestBound(
   nodes: readonly NodeRecord[],
-  asked: { readonly state: ClusterState; readonly copies: number; readonly why: string },
-): Bound {
-  const { copies, why } = asked;
-  const settings = allocationSettings(asked.state.settings);
+  request: { readonly state: ClusterState; readonly copies: number; readonly why: string },
+): CopiesBound {
+  const { copies, why } = request;
+  const settings = allocationSettings(request.state.settings);
   const only = `only ${counted(nodes.length, "data node")} can have a copy${why}`;
-  const bounds: Bound[] = [
+  const bounds: CopiesBound[] = [
     { count: nodes.length, why: nodes.length === 0 ? `no data node can have a copy${why}` : only },
   ];
   if (settings.sameShardHost) {
@@ -289,10 +296,10 @@ function boundOf(
       const value = labelOf(node, attribute) ?? "";
       perValue.set(value, (perValue.get(value) ?? 0) + 1);
     }
-    const most = Math.ceil(copies / Math.max(1, perValue.size));
-    const count = [...perValue.values()].reduce((sum, held) => sum + Math.min(held, most), 0);
+    const countMax = Math.ceil(copies / Math.max(1, perValue.size));
+    const count = [...perValue.values()].reduce((sum, held) => sum + Math.min(held, countMax), 0);
     const limit = `[cluster.routing.allocation.awareness.attributes=${attribute}]`;
-    const each = `each value of [${attribute}] can have ${String(most)}`;
+    const each = `each value of [${attribute}] can have ${String(countMax)}`;
     bounds.push({ count, why: `${each}, and some have too few nodes ${limit}` });
   }
   return bounds.reduce((least, one) => (one.count < least.count ? one : least));

@@ -1,7 +1,7 @@
 /**
  * Splits the state into independent items for the state store, snapshots and the hash. An item has
- * a key and a value in canonical JSON. Each shard is a separate item, so that its change costs only
- * one item.
+ * a key and a value in canonical JSON. Each shard is a separate item, so a change of one shard does
+ * not rewrite its index.
  */
 import { assertNever } from "../base/assert.js";
 import { counted } from "../base/counted.js";
@@ -40,7 +40,7 @@ import { featureVersionProblem } from "./versions.js";
 export type Item = readonly [key: string, value: string];
 
 type ValueText = () => string;
-type Draft = readonly [key: string, text: ValueText];
+type LazyItem = readonly [key: string, text: ValueText];
 
 export interface ItemDelta {
   readonly puts: readonly Item[];
@@ -59,24 +59,24 @@ const historyKey = "settings-history";
 const backupsKey = "backups";
 
 export function* itemsOf(state: ClusterState): Generator<Item, undefined> {
-  for (const [key, text] of draftsOf(state)) yield [key, text()];
+  for (const [key, text] of lazyItemsOf(state)) yield [key, text()];
   return undefined;
 }
 
-function* draftsOf(state: ClusterState): Generator<Draft, undefined> {
-  yield metaDraft(state);
-  yield* settingsDrafts(state);
-  yield* backupsDrafts(state);
-  for (const node of state.nodes.values()) yield nodeDraft(node);
+function* lazyItemsOf(state: ClusterState): Generator<LazyItem, undefined> {
+  yield metaItem(state);
+  yield* settingsItems(state);
+  yield* backupsItems(state);
+  for (const node of state.nodes.values()) yield nodeItem(node);
   for (const index of state.indices.values()) {
-    yield indexDraft(index);
-    for (const shard of index.shards) yield shardDraft(index.name, shard);
+    yield indexItem(index);
+    for (const shard of index.shards) yield shardItem(index.name, shard);
   }
-  for (const tombstone of state.tombstones.values()) yield tombstoneDraft(tombstone);
-  for (const intent of state.intents.values()) yield intentDraft(intent);
-  for (const token of state.tokens.values()) yield tokenDraft(token);
-  for (const template of state.templates.values()) yield templateDraft(template);
-  for (const move of state.moves.values()) yield moveDraft(move);
+  for (const tombstone of state.tombstones.values()) yield tombstoneItem(tombstone);
+  for (const intent of state.intents.values()) yield intentItem(intent);
+  for (const token of state.tokens.values()) yield tokenItem(token);
+  for (const template of state.templates.values()) yield templateItem(template);
+  for (const move of state.moves.values()) yield moveItem(move);
   return undefined;
 }
 
@@ -87,34 +87,34 @@ function* draftsOf(state: ClusterState): Generator<Draft, undefined> {
 export function itemDelta(...deltas: readonly PastDelta[]): ItemDelta {
   const first = new Map<string, ValueText | undefined>();
   const last = new Map<string, ValueText | undefined>();
-  const noteBefore = ([key, text]: Draft): void => {
+  const noteBefore = ([key, text]: LazyItem): void => {
     if (!first.has(key)) first.set(key, text);
     last.set(key, undefined);
   };
-  const noteAfter = ([key, text]: Draft): void => {
+  const noteAfter = ([key, text]: LazyItem): void => {
     if (!first.has(key)) first.set(key, undefined);
     last.set(key, text);
   };
   for (const { before, after, changes } of deltas) {
     if (before !== after) {
-      noteBefore(metaDraft(before));
-      noteAfter(metaDraft(after));
+      noteBefore(metaItem(before));
+      noteAfter(metaItem(after));
     }
     for (const change of changes) {
-      draftsOfSide(change, before, "before").forEach(noteBefore);
-      draftsOfSide(change, after, "after").forEach(noteAfter);
+      itemsOfSide(change, before, "before").forEach(noteBefore);
+      itemsOfSide(change, after, "after").forEach(noteAfter);
     }
   }
   const deletes: string[] = [];
   for (const [key, text] of last) {
     if (text === undefined && first.get(key) !== undefined) deletes.push(key);
   }
-  return { puts: written(last), deletes, previous: written(first) };
+  return { puts: encodeItems(last), deletes, previous: encodeItems(first) };
 }
 
-function written(drafts: ReadonlyMap<string, ValueText | undefined>): readonly Item[] {
+function encodeItems(texts: ReadonlyMap<string, ValueText | undefined>): readonly Item[] {
   const items: Item[] = [];
-  for (const [key, text] of drafts) if (text !== undefined) items.push([key, text()]);
+  for (const [key, text] of texts) if (text !== undefined) items.push([key, text()]);
   return items;
 }
 
@@ -127,51 +127,51 @@ export function stateFromItems(items: Iterable<Item>): DecodedState {
   return parts.state();
 }
 
-function draftsOfSide(
+function itemsOfSide(
   change: Change,
   state: StateHead,
   side: "before" | "after",
-): readonly Draft[] {
+): readonly LazyItem[] {
   switch (change.kind) {
     case "cluster":
       return [];
     case "settings":
-      return settingsDrafts(state);
+      return settingsItems(state);
     case "backups":
-      return backupsDrafts(state);
+      return backupsItems(state);
     case "node":
-      return draftIf(change[side], nodeDraft);
+      return itemIf(change[side], nodeItem);
     case "index":
-      return indexDrafts(change, change[side]);
+      return indexItems(change, change[side]);
     case "shard":
-      return draftIf(change[side], (shard) => shardDraft(change.indexName, shard));
+      return itemIf(change[side], (shard) => shardItem(change.indexName, shard));
     case "tombstone":
-      return draftIf(change[side], tombstoneDraft);
+      return itemIf(change[side], tombstoneItem);
     case "intent":
-      return draftIf(change[side], intentDraft);
+      return itemIf(change[side], intentItem);
     case "token":
-      return draftIf(change[side], tokenDraft);
+      return itemIf(change[side], tokenItem);
     case "template":
-      return draftIf(change[side], templateDraft);
+      return itemIf(change[side], templateItem);
     case "move":
-      return draftIf(change[side], moveDraft);
+      return itemIf(change[side], moveItem);
     default:
       return assertNever(change, "an unknown kind of change");
   }
 }
 
-function draftIf<T>(record: T | undefined, draftOf: (record: T) => Draft): readonly Draft[] {
-  return record === undefined ? [] : [draftOf(record)];
+function itemIf<T>(record: T | undefined, itemOf: (record: T) => LazyItem): readonly LazyItem[] {
+  return record === undefined ? [] : [itemOf(record)];
 }
 
-function indexDrafts(
+function indexItems(
   change: Extract<Change, { kind: "index" }>,
   index: IndexRecord | undefined,
-): readonly Draft[] {
+): readonly LazyItem[] {
   if (index === undefined) return [];
-  const stays = change.before !== undefined && change.after !== undefined;
-  if (stays) return [indexDraft(index)];
-  return [indexDraft(index), ...index.shards.map((shard) => shardDraft(index.name, shard))];
+  const isUpdate = change.before !== undefined && change.after !== undefined;
+  if (isUpdate) return [indexItem(index)];
+  return [indexItem(index), ...index.shards.map((shard) => shardItem(index.name, shard))];
 }
 
 /** Each text is needed twice: as the new value of one change, and as the old value of the next. */
@@ -185,54 +185,55 @@ function metaText(state: ClusterMeta): string {
   return text;
 }
 
-function metaDraft(state: ClusterMeta): Draft {
+function metaItem(state: ClusterMeta): LazyItem {
   return [metaKey, () => metaText(state)];
 }
 
 /** An empty history has no item, so the hash is the same as in older releases. */
-function settingsDrafts({ settings, settingsHistory }: StateHead): readonly Draft[] {
-  const values: Draft = [settingsKey, () => clusterSettingsCodec.text(settings)];
+function settingsItems({ settings, settingsHistory }: StateHead): readonly LazyItem[] {
+  const values: LazyItem = [settingsKey, () => clusterSettingsCodec.text(settings)];
   if (settingsHistory.records.length === 0) return [values];
   return [values, [historyKey, () => settingsHistoryCodec.text(settingsHistory)]];
 }
 
 /** Without backups there is no item, so the hash is the same as in older releases. */
-function backupsDrafts({ backups }: StateHead): readonly Draft[] {
+function backupsItems({ backups }: StateHead): readonly LazyItem[] {
   return backups.length === 0 ? [] : [[backupsKey, () => backupsCodec.text(backups)]];
 }
 
-function nodeDraft(node: NodeRecord): Draft {
+function nodeItem(node: NodeRecord): LazyItem {
   return [`node/${node.nodeId}`, () => nodeCodec.text(node)];
 }
 
-function indexDraft(index: IndexRecord): Draft {
+function indexItem(index: IndexRecord): LazyItem {
   return [`index/${index.name}`, () => indexMetadataCodec.text(index)];
 }
 
-function shardDraft(indexName: string, shard: ShardRecord): Draft {
+function shardItem(indexName: string, shard: ShardRecord): LazyItem {
   return [`shard/${indexName}/${String(shard.number)}`, () => shardCodec.text(shard)];
 }
 
-function tombstoneDraft(tombstone: Tombstone): Draft {
+function tombstoneItem(tombstone: Tombstone): LazyItem {
   return [`tombstone/${tombstone.indexUuid}`, () => tombstoneCodec.text(tombstone)];
 }
 
-function intentDraft(intent: NodeIntent): Draft {
+function intentItem(intent: NodeIntent): LazyItem {
   return [`intent/${intentKey(intent.kind, intent.nodeId)}`, () => intentCodec.text(intent)];
 }
 
-function tokenDraft(token: AccessToken): Draft {
+function tokenItem(token: AccessToken): LazyItem {
   return [`token/${token.name}`, () => tokenCodec.text(token)];
 }
 
-function templateDraft(template: Template): Draft {
+function templateItem(template: Template): LazyItem {
   return [`template/${keyOfTemplate(template)}`, () => templateCodec.text(template)];
 }
 
-function moveDraft(move: MoveRecord): Draft {
+function moveItem(move: MoveRecord): LazyItem {
   return [`move/${moveKey(move.seq)}`, () => moveCodec.text(move)];
 }
 
+/** Rebuilds a state from its items, which can arrive in any order. */
 export class StateParts {
   #meta: ClusterMeta | undefined;
   #settings: ClusterState["settings"] | undefined;
@@ -307,21 +308,26 @@ export class StateParts {
     const name = key.slice(slash + 1);
     switch (key.slice(0, slash)) {
       case "node":
-        return keep(this.#nodes, name, nodeCodec.parse(value), (node) => node.nodeId);
+        return addRecord(this.#nodes, name, nodeCodec.parse(value), (node) => node.nodeId);
       case "index":
-        return keep(this.#indices, name, indexMetadataCodec.parse(value), (index) => index.name);
+        return addRecord(
+          this.#indices,
+          name,
+          indexMetadataCodec.parse(value),
+          (index) => index.name,
+        );
       case "shard":
-        return this.#keepShard(name, parseSettledShard(value) ?? shardCodec.parse(value));
+        return this.#addShard(name, parseSettledShard(value) ?? shardCodec.parse(value));
       case "tombstone":
-        return keep(this.#tombstones, name, tombstoneCodec.parse(value), (t) => t.indexUuid);
+        return addRecord(this.#tombstones, name, tombstoneCodec.parse(value), (t) => t.indexUuid);
       case "intent":
-        return keep(this.#intents, name, intentCodec.parse(value), keyOfIntent);
+        return addRecord(this.#intents, name, intentCodec.parse(value), keyOfIntent);
       case "token":
-        return keep(this.#tokens, name, tokenCodec.parse(value), (token) => token.name);
+        return addRecord(this.#tokens, name, tokenCodec.parse(value), (token) => token.name);
       case "template":
-        return keep(this.#templates, name, templateCodec.parse(value), keyOfTemplate);
+        return addRecord(this.#templates, name, templateCodec.parse(value), keyOfTemplate);
       case "move":
-        return keep(this.#moves, name, moveCodec.parse(value), (move) => moveKey(move.seq));
+        return addRecord(this.#moves, name, moveCodec.parse(value), (move) => moveKey(move.seq));
       default:
         return false;
     }
@@ -350,7 +356,7 @@ export class StateParts {
     }
   }
 
-  #keepShard(name: string, shard: ShardRecord | undefined): boolean {
+  #addShard(name: string, shard: ShardRecord | undefined): boolean {
     if (shard === undefined) return false;
     const suffix = `/${String(shard.number)}`;
     if (!name.endsWith(suffix)) return false;
@@ -384,7 +390,7 @@ function keyOfTemplate({ kind, name }: Template): string {
   return templateKey(kind, name);
 }
 
-function keep<T>(
+function addRecord<T>(
   into: Map<string, T>,
   name: string,
   record: T | undefined,
@@ -406,28 +412,28 @@ const name = '"([^"\\\\\\x00-\\x1f]*)"';
 const copy =
   `\\{"slot":${natural},"role":"(primary|replica)","state":"STARTED",` +
   `"nodeId":${name},"allocationId":${name}\\}`;
-const shardForm = new RegExp(
+const shardPattern = new RegExp(
   `^\\{"number":${natural},"version":${natural},"primaryTerm":${natural},"inSync":\\[([^\\]]*)\\],` +
     `"everStarted":true,"copies":\\[${copy}([^\\]]*)\\],` +
     `"superseded":\\[\\],"lastMoveSeq":${natural}\\}$`,
 );
-const nextCopyForm = new RegExp(`,${copy}`, "y");
+const nextCopyPattern = new RegExp(`,${copy}`, "y");
 /** Node IDs that were read, so that all copies on a node share one string. */
 const nodeIds = new Map<string, string>();
 const nodeIdsCountMax = 10_000;
-const nothing: readonly never[] = [];
+const emptyList: readonly never[] = [];
 
 export function parseSettledShard(text: string): ShardRecord | undefined {
-  const found = shardForm.exec(text) as readonly string[] | null;
+  const found = shardPattern.exec(text) as readonly string[] | null;
   if (found === null) return undefined;
   const [, number, version, term, ids = "", slot, role, nodeId, id, others = "", move] = found;
-  const inSync = parsedTexts(ids);
+  const inSync = parseStrings(ids);
   const first = startedCopy([slot, role, nodeId, id], inSync);
   if (first === undefined) return undefined;
   const copies = [first];
-  nextCopyForm.lastIndex = 0;
-  while (nextCopyForm.lastIndex < others.length) {
-    const next = nextCopyForm.exec(others);
+  nextCopyPattern.lastIndex = 0;
+  while (nextCopyPattern.lastIndex < others.length) {
+    const next = nextCopyPattern.exec(others);
     const copy = next === null ? undefined : startedCopy(next.slice(1), inSync);
     if (copy === undefined) return undefined;
     copies.push(copy);
@@ -442,7 +448,7 @@ export function parseSettledShard(text: string): ShardRecord | undefined {
     everStarted: true,
     // `slice` returns an array without spare capacity. An array that grew has space for 16 more.
     copies: copies.slice(),
-    superseded: nothing,
+    superseded: emptyList,
     lastMoveSeq: Number(move),
   };
 }
@@ -462,23 +468,23 @@ function startedCopy(
     // A constant, because each match creates a new string.
     role: role === "primary" ? "primary" : "replica",
     state: "STARTED",
-    nodeId: nodeIds.get(nodeId) ?? ownNodeId(nodeId),
+    nodeId: nodeIds.get(nodeId) ?? internNodeId(nodeId),
     allocationId,
   };
 }
 
-function ownNodeId(nodeId: string): string {
-  const [own = ""] = parsedTexts(`"${nodeId}"`);
+function internNodeId(nodeId: string): string {
+  const [own = ""] = parseStrings(`"${nodeId}"`);
   if (nodeIds.size >= nodeIdsCountMax) nodeIds.clear();
   nodeIds.set(own, own);
   return own;
 }
 
 /** Returns new strings. A long substring would keep the whole text in memory. */
-function parsedTexts(list: string): readonly string[] {
+function parseStrings(list: string): readonly string[] {
   try {
     return JSON.parse(`[${list}]`) as readonly string[];
   } catch {
-    return nothing;
+    return emptyList;
   }
 }

@@ -79,6 +79,6 @@ export const limits = {
   templateNameLengthMax: 255,
   /** All templates together. */
   templatesLengthMax: 33_554_432,
-  /** Several masters can create backups, so this covers several rounds. */
+  /** Each master can record its own backups, so this is enough for several backups of each. */
   backupsCountMax: 32,
 } as const;

@@ -6,7 +6,7 @@ import { isGroup, type MappingTree, propertiesOf, typeOf } from "./mapping.js";
 
 type Settings = Readonly<Record<string, string>>;
 
-/** Without settings. Includes those of OpenSearch's plugins and of the data nodes. */
+/** Names that need no definition in the settings, including those of plugins and data nodes. */
 const builtIn: Readonly<Record<"analyzer" | "normalizer" | "similarity", ReadonlySet<string>>> = {
   analyzer: new Set(
     `arabic armenian basque bengali brazilian bulgarian catalan chinese cjk czech danish default
@@ -26,10 +26,10 @@ interface NamedField {
   readonly field: JsonObject;
 }
 
-function* allFields(holder: JsonObject, path = ""): Generator<NamedField, undefined> {
-  const { fields = {} } = holder as { readonly fields?: unknown };
-  const below = { ...propertiesOf(holder), ...propertiesOf({ properties: fields }) };
-  for (const [last, field] of Object.entries(below)) {
+function* allFields(parent: JsonObject, path = ""): Generator<NamedField, undefined> {
+  const { fields = {} } = parent as { readonly fields?: unknown };
+  const children = { ...propertiesOf(parent), ...propertiesOf({ properties: fields }) };
+  for (const [last, field] of Object.entries(children)) {
     const name = `${path}${last}`;
     yield { name, field };
     yield* allFields(field, `${name}.`);
@@ -66,8 +66,8 @@ export function requireDefined(mapping: MappingTree, settings: Settings): void {
 }
 
 /**
- * Checks the limits that the index has in its settings. Without them, only those of the masters
- * apply.
+ * Checks the `index.mapping.*.limit` settings of the index. If they are not set, only limits.ts
+ * applies.
  *
  * @throws MasterError `invalid_argument`
  */

@@ -24,8 +24,8 @@ export function mappingText(tree: MappingTree): string | undefined {
   return canonicalJson(tree, limits.jsonDepthMax);
 }
 
-export function propertiesOf(holder: JsonObject): Readonly<Record<string, JsonObject>> {
-  const { properties } = holder as { readonly properties?: unknown };
+export function propertiesOf(parent: JsonObject): Readonly<Record<string, JsonObject>> {
+  const { properties } = parent as { readonly properties?: unknown };
   return isJsonObject(properties) ? (properties as Readonly<Record<string, JsonObject>>) : {};
 }
 
@@ -39,8 +39,8 @@ export function isGroup(field: JsonObject): boolean {
   return ["object", "nested"].includes(typeOf(field));
 }
 
-function toFields(holder: JsonObject): Readonly<Record<string, FieldMapping>> {
-  const fields = Object.entries(propertiesOf(holder)).map(([name, field]) => {
+function toFields(parent: JsonObject): Readonly<Record<string, FieldMapping>> {
+  const fields = Object.entries(propertiesOf(parent)).map(([name, field]) => {
     const { index = true, store = false, analyzer } = field;
     const mapping: FieldMapping = {
       type: typeOf(field),
@@ -58,22 +58,25 @@ function toFields(holder: JsonObject): Readonly<Record<string, FieldMapping>> {
 function toTree(fields: Readonly<Record<string, FieldMapping>>): MappingTree {
   const entries = Object.entries(fields).map(([name, field]) => {
     const { type, index, store, analyzer, properties } = field;
-    const said = {
+    const parameters = {
       ...(type === "" ? {} : { type }),
       ...(index || isGroup({ type: type === "" ? "object" : type }) ? {} : { index }),
       ...(store ? { store } : {}),
       ...(analyzer === "" ? {} : { analyzer }),
       ...toTree(properties),
     };
-    return [name, said] as const;
+    return [name, parameters] as const;
   });
   return entries.length === 0 ? {} : { properties: Object.fromEntries(entries) };
 }
 
 type Defaults = Readonly<Record<string, unknown>>;
 
-/** Parameters of a field that cannot change, because existing documents were indexed with them. */
-const fixedOfField: Defaults = {
+/**
+ * Parameters of a field, with their defaults, that cannot change because existing documents were
+ * indexed with them.
+ */
+const fixedFieldParameters: Defaults = {
   analyzer: "default",
   doc_values: true,
   format: "default",
@@ -84,8 +87,8 @@ const fixedOfField: Defaults = {
   store: false,
   term_vector: "no",
 };
-const fixedOfGroup: Defaults = { enabled: true };
-const fixedOfDocuments: Readonly<Record<string, Defaults>> = {
+const fixedObjectParameters: Defaults = { enabled: true };
+const fixedRootParameters: Readonly<Record<string, Defaults>> = {
   _routing: { required: false },
   _source: { enabled: true },
 };
@@ -98,7 +101,7 @@ type Merged<T> = { readonly merged: T } | { readonly problem: string };
  * version.
  */
 export function mergeMappings(existing: MappingTree, added: MappingTree): Merged<MappingTree> {
-  for (const [name, defaults] of Object.entries(fixedOfDocuments)) {
+  for (const [name, defaults] of Object.entries(fixedRootParameters)) {
     if (added[name] === undefined) continue;
     const [was, is] = [existing[name] ?? {}, added[name] ?? {}] as [JsonObject, JsonObject];
     const problem = fixedProblem(name, { was, is, defaults });
@@ -125,7 +128,7 @@ function mergeField(old: JsonObject, field: JsonObject, path: string): Merged<Js
   if (was !== is) {
     return { problem: `mapper [${path}] cannot be changed from type [${was}] to [${is}]` };
   }
-  const defaults = isGroup(old) ? fixedOfGroup : fixedOfField;
+  const defaults = isGroup(old) ? fixedObjectParameters : fixedFieldParameters;
   const problem = fixedProblem(path, { was: old, is: field, defaults });
   if (problem !== undefined) return { problem };
   if (isGroup(old)) return mergeGroup(old, field, `${path}.`);

@@ -1,7 +1,8 @@
 /**
- * A mass loss is the loss of a fifth of the data nodes, or of a whole zone, within a minute. Its
- * usual cause is a network or power failure, which ends before the copies could be rebuilt.
- * It is derived from the unassigned copies, so a new leader finds it too. `apply` does not use it.
+ * Detects a mass loss: the loss of a fifth of the data nodes, or of a whole zone, within a minute.
+ * Its usual cause is a network or power failure, which ends before the copies could be rebuilt.
+ * Detection uses only the replicated state, so a new leader finds the same loss. `apply` does not
+ * use this file.
  */
 import { allocationSettings } from "./allocation-settings.js";
 import { indexHealth } from "./health.js";
@@ -18,8 +19,8 @@ import { labelOf } from "./node-attributes.js";
 import { requestSettings } from "./settings-table.js";
 
 const windowMs = 60_000;
-const lostOneIn = 5;
-/** In a small cluster, a single node is a fifth or a whole zone. */
+const massLossDivisor = 5;
+/** One lost node is never a mass loss, even if it is a fifth of the cluster or a whole zone. */
 const lostCountMin = 2;
 /** Detail that `node.unregister` stores in the copies of a node that was not offline. */
 const unregisteredDetail = "the node unregistered";
@@ -43,8 +44,8 @@ export function isLeftBehind(copy: ShardCopy): copy is UnassignedCopy {
 }
 
 /**
- * Returns true if the replicas of a shard may wait for the end of a mass loss. Initializing copies
- * count, so a shard with one copy left gets a second one before the others wait.
+ * Returns true if the replicas of a shard may wait for the end of a mass loss. That requires two
+ * assigned copies, so a shard with only one gets a second copy without this wait.
  */
 export function canWaitLonger({ settings }: IndexRecord, { copies }: ShardRecord): boolean {
   let count = 0;
@@ -72,7 +73,7 @@ export function findMassLoss(
   if (lost.length < lostCountMin) return new Set();
   const registered = [...state.nodes.values()].filter(({ nodeType }) => nodeType === "data");
   const nodesCount = registered.length + lost.filter((one) => !state.nodes.has(one.nodeId)).length;
-  const found = new Set(lostTogether(lost, Math.ceil(nodesCount / lostOneIn)));
+  const found = new Set(lostTogether(lost, Math.ceil(nodesCount / massLossDivisor)));
   for (const label of zoneLabels(state.settings)) {
     const running = registered.filter(({ status }) => status !== "offline");
     const runningZones = new Set(running.map((node) => labelOf(node, label)));
@@ -86,7 +87,7 @@ export function findMassLoss(
       inZone.push(one);
     }
     for (const inZone of byZone.values()) {
-      // More than half: the other nodes of the zone may have failed long before.
+      // A majority is enough, because the other nodes of the zone may have failed long before.
       const countMin = Math.floor(inZone.length / 2) + 1;
       for (const nodeId of lostTogether(inZone, countMin)) found.add(nodeId);
     }
@@ -121,8 +122,8 @@ function lostTogether(lost: readonly LostNode[], countMin: number): string[] {
 export type MassLossWait = (index: IndexRecord, shard: ShardRecord, copy: ShardCopy) => boolean;
 
 /**
- * Finds the waiting copies from the state alone, for members that do not lead. `nowMs` is wall
- * clock time. Yields after each index.
+ * Returns a test for copies that wait because of a mass loss, which also works on followers.
+ * `nowMs` is wall clock time. Yields after each index.
  */
 export function* scanMassLoss(
   state: ClusterState,

@@ -10,22 +10,23 @@ export interface FilterObjection {
 
 const addressAttributes: readonly string[] = ["_ip", "_host_ip", "_publish_ip"];
 
+/** Returns the first filter that rules out the node, or undefined if all filters allow it. */
 export function filterObjection(
   { include, require, exclude }: NodeFilters,
   node: NodeRecord,
 ): FilterObjection | undefined {
   const [first] = include;
   if (first !== undefined && !anyMatches(include, node)) {
-    const text = `node [${node.nodeId}] matches none of ${include.map(named).join(", ")}`;
+    const text = `node [${node.nodeId}] matches none of ${include.map(filterText).join(", ")}`;
     return { key: first.key, text };
   }
   for (const filter of require) {
     if (matchesAll(filter, node)) continue;
-    return { key: filter.key, text: `node [${node.nodeId}] does not match ${named(filter)}` };
+    return { key: filter.key, text: `node [${node.nodeId}] does not match ${filterText(filter)}` };
   }
   for (const filter of exclude) {
     if (!matchesAny(filter, node)) continue;
-    return { key: filter.key, text: `node [${node.nodeId}] matches ${named(filter)}` };
+    return { key: filter.key, text: `node [${node.nodeId}] matches ${filterText(filter)}` };
   }
   return undefined;
 }
@@ -52,7 +53,7 @@ function matchesAll(filter: NodeFilter, node: NodeRecord): boolean {
   return true;
 }
 
-/** `star` is the last `*`. It matches as few characters as possible. */
+/** Matches `*` wildcards. After a mismatch, the last `*` consumes one more character. */
 function matchesPattern(pattern: string, text: string): boolean {
   if (pattern === text) return true;
   let star = -1;
@@ -79,7 +80,7 @@ function matchesPattern(pattern: string, text: string): boolean {
   return p === pattern.length;
 }
 
-function named({ key, values }: NodeFilter): string {
+function filterText({ key, values }: NodeFilter): string {
   return `[${key}=${values.join(",")}]`;
 }
 

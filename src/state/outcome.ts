@@ -1,6 +1,6 @@
 /**
- * Outcomes of commands. A rejection is a value, because `apply` never throws for a command. Only
- * its caller sees it, so its text may differ between releases.
+ * Outcomes of commands. A rejection is a value, because `apply` never throws for a command.
+ * Rejections are not stored in the state, so their texts may differ between releases.
  */
 import type { ErrorCode, ErrorDetails } from "../base/errors.js";
 import type { Home, IndexRecord } from "./model.js";

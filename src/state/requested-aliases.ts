@@ -1,4 +1,4 @@
-/** Parses aliases in OpenSearch's format. */
+/** Parses the aliases of requests and templates from OpenSearch's format. */
 import { canonicalJson, isJsonObject, type JsonObject } from "../base/canonical-json.js";
 import { MasterError } from "../base/errors.js";
 import { isJsonNumber } from "../base/exact-number.js";
@@ -18,20 +18,20 @@ const aliasParameters: readonly string[] = [
 
 /** @throws MasterError `invalid_argument` with the invalid field. */
 export function parseAlias(name: string, given: unknown): GivenAlias {
-  const said = given ?? {};
-  if (!isJsonObject(said)) throw wrong(name, "must be described by an object");
-  const unknown = Object.keys(said).find((key) => !aliasParameters.includes(key));
-  if (unknown !== undefined) throw wrong(name, `has the unknown field [${unknown}]`);
-  const routing = routingOf(name, said, "routing");
-  const indexRouting = routingOf(name, said, "index_routing") ?? routing;
-  const searchRouting = routingOf(name, said, "search_routing") ?? routing;
+  const definition = given ?? {};
+  if (!isJsonObject(definition)) throw aliasError(name, "must be described by an object");
+  const unknown = Object.keys(definition).find((key) => !aliasParameters.includes(key));
+  if (unknown !== undefined) throw aliasError(name, `has the unknown field [${unknown}]`);
+  const routing = routingOf(name, definition, "routing");
+  const indexRouting = routingOf(name, definition, "index_routing") ?? routing;
+  const searchRouting = routingOf(name, definition, "search_routing") ?? routing;
   if (indexRouting?.includes(",") === true) {
-    throw wrong(name, "has several index routing values, and may have one");
+    throw aliasError(name, "has several index routing values, and may have one");
   }
-  const isWriteIndex = flagOf(name, said, "is_write_index");
-  const isHidden = flagOf(name, said, "is_hidden");
+  const isWriteIndex = flagOf(name, definition, "is_write_index");
+  const isHidden = flagOf(name, definition, "is_hidden");
   return {
-    filter: filterOf(name, said),
+    filter: filterOf(name, definition),
     options: {
       ...(indexRouting ? { indexRouting } : {}),
       ...(searchRouting ? { searchRouting } : {}),
@@ -46,16 +46,17 @@ export function parseAliases(given: JsonObject): {
   readonly aliases: Readonly<Record<string, string>>;
   readonly aliasOptions?: Readonly<Record<string, AliasOptions>>;
 } {
-  const judged = Object.entries(given).map(([name, one]) => [name, parseAlias(name, one)] as const);
-  const options = judged.filter(([, one]) => Object.keys(one.options).length > 0);
-  const aliases = Object.fromEntries(judged.map(([name, { filter }]) => [name, filter]));
+  const parsed = Object.entries(given).map(([name, one]) => [name, parseAlias(name, one)] as const);
+  const options = parsed.filter(([, one]) => Object.keys(one.options).length > 0);
+  const aliases = Object.fromEntries(parsed.map(([name, { filter }]) => [name, filter]));
   if (options.length === 0) return { aliases };
   return { aliases, aliasOptions: Object.fromEntries(options.map(([n, one]) => [n, one.options])) };
 }
 
 /**
- * Rejects filters with numbers that masters of an older release would round. @throws MasterError
- * `wrong_state`
+ * Rejects filters with numbers that masters of an older release would round.
+ *
+ * @throws MasterError `wrong_state`
  */
 export function requireExactFilters(
   filters: readonly string[],
@@ -70,29 +71,29 @@ export function requireExactFilters(
 function filterOf(name: string, { filter }: { readonly filter?: unknown }): string {
   if (filter === undefined || filter === null) return "";
   if (typeof filter === "string") return filter;
-  if (!isJsonObject(filter)) throw wrong(name, "has a [filter] that is no query");
+  if (!isJsonObject(filter)) throw aliasError(name, "has a [filter] that is no query");
   if (canonicalJson(filter, limits.jsonDepthMax) === undefined) {
-    throw wrong(name, "has a [filter] that nests too deep");
+    throw aliasError(name, "has a [filter] that nests too deep");
   }
   // Clients get the keys in the order in which they sent them.
   return Object.keys(filter).length === 0 ? "" : JSON.stringify(filter);
 }
 
-function routingOf(name: string, said: JsonObject, key: string): string | undefined {
-  const value = said[key];
+function routingOf(name: string, definition: JsonObject, key: string): string | undefined {
+  const value = definition[key];
   if (value === undefined || value === null) return undefined;
   if (typeof value === "string" || isJsonNumber(value)) return String(value);
-  throw wrong(name, `has a [${key}] that is no text`);
+  throw aliasError(name, `has a [${key}] that is no text`);
 }
 
-function flagOf(name: string, said: JsonObject, key: string): boolean | undefined {
-  const value = said[key];
+function flagOf(name: string, definition: JsonObject, key: string): boolean | undefined {
+  const value = definition[key];
   if (value === undefined || value === null) return undefined;
   if (value === true || value === "true") return true;
   if (value === false || value === "false") return false;
-  throw wrong(name, `has a [${key}] that is neither true nor false`);
+  throw aliasError(name, `has a [${key}] that is neither true nor false`);
 }
 
-function wrong(alias: string, text: string): MasterError {
+function aliasError(alias: string, text: string): MasterError {
   return new MasterError("invalid_argument", `alias [${alias}] ${text}`, { alias });
 }

@@ -1,6 +1,7 @@
 /**
  * Parses mappings in OpenSearch's format, and combines the mappings of templates. The rules are
- * those of OpenSearch. `apply` does not use them.
+ * those of OpenSearch. They run before a command is proposed, so changing them needs no feature
+ * version.
  */
 import { canonicalJson, isJsonObject, type JsonObject } from "../base/canonical-json.js";
 import { MasterError } from "../base/errors.js";
@@ -36,26 +37,26 @@ export function parseMapping(given: unknown): string {
 
 /**
  * Returns the mapping of a template. Earlier releases stored mappings that {@link parseMapping}
- * rejects. New indices get them unchanged.
+ * rejects. New indices get such mappings without the checks.
  */
 export function mappingOfTemplate(given: unknown): MappingTree {
   try {
     return toMappingTree(parseMapping(given));
   } catch {
-    const text = isJsonObject(given) ? mappingText(withoutDots(given)) : undefined;
+    const text = isJsonObject(given) ? mappingText(expandDots(given)) : undefined;
     return text === undefined ? {} : toMappingTree(text);
   }
 }
 
-function withoutDots(holder: JsonObject): JsonObject {
+function expandDots(parent: JsonObject): JsonObject {
   const fields = new Map<string, JsonObject>();
-  for (const [name, given] of Object.entries(propertiesOf(holder))) {
+  for (const [name, given] of Object.entries(propertiesOf(parent))) {
     const [head = name, ...rest] = name.split(".");
-    const field = rest.reduceRight(within, withoutDots(given));
+    const field = rest.reduceRight(nestUnder, expandDots(given));
     const known = fields.get(head);
-    fields.set(head, known === undefined ? field : joined(head, known, field));
+    fields.set(head, known === undefined ? field : mergeDefinitions(head, known, field));
   }
-  return fields.size === 0 ? holder : { ...holder, properties: Object.fromEntries(fields) };
+  return fields.size === 0 ? parent : { ...parent, properties: Object.fromEntries(fields) };
 }
 
 function checkedGroup({ properties = {} }: Group, isRoot = false): JsonObject {
@@ -69,9 +70,9 @@ function checkedGroup({ properties = {} }: Group, isRoot = false): JsonObject {
     if (isRoot && rest.length === 0 && metadataFields.has(head)) {
       throw mappingError(`Field [${head}] is defined more than once`);
     }
-    const field = rest.reduceRight(within, checkedProperty(name, given));
+    const field = rest.reduceRight(nestUnder, checkedProperty(name, given));
     const known = fields.get(head);
-    fields.set(head, known === undefined ? field : joined(head, known, field));
+    fields.set(head, known === undefined ? field : mergeDefinitions(head, known, field));
   }
   return fields.size === 0 ? {} : { properties: Object.fromEntries(fields) };
 }
@@ -91,13 +92,13 @@ function partsOf(name: string): string[] {
   throw mappingError("name cannot be empty string", "illegal_argument_exception");
 }
 
-function within(field: JsonObject, name: string): JsonObject {
+function nestUnder(field: JsonObject, name: string): JsonObject {
   return { properties: Object.fromEntries([[name, field]]) };
 }
 
 /** Merges two definitions of a field. For example, `a` and `a.b` both define `a`. */
-function joined(name: string, known: JsonObject, field: JsonObject): JsonObject {
-  const result = mergeMappings(within(known, name), within(field, name));
+function mergeDefinitions(name: string, known: JsonObject, field: JsonObject): JsonObject {
+  const result = mergeMappings(nestUnder(known, name), nestUnder(field, name));
   if ("problem" in result) throw mappingError(result.problem, "illegal_argument_exception");
   return propertiesOf(result.merged)[name] ?? {};
 }
@@ -138,7 +139,7 @@ function checkedObject(name: string, type: string, given: JsonObject): JsonObjec
   const unknown = Object.entries(given).filter(([key]) => !known.includes(key));
   if (unknown.length > 0) throw unsupported(`Mapping definition for [${name}]`, unknown);
   const group = checkedGroup(given);
-  const shown = Object.entries(given).flatMap(([key, value]): [string, unknown][] => {
+  const normalized = Object.entries(given).flatMap(([key, value]): [string, unknown][] => {
     if (key === "dynamic") return [[key, dynamicOf(value, name)]];
     if (!objectParameters.includes(key)) return [];
     const flag = flagIn(value, `${name}.${key}`);
@@ -146,7 +147,7 @@ function checkedObject(name: string, type: string, given: JsonObject): JsonObjec
     return flag && type === "nested" ? [[key, flag]] : [];
   });
   const isPlain = type === "object" && group["properties"] !== undefined;
-  return { ...(isPlain ? {} : { type }), ...Object.fromEntries(shown), ...group };
+  return { ...(isPlain ? {} : { type }), ...Object.fromEntries(normalized), ...group };
 }
 
 function checkedMultiFields(name: string, given: unknown): JsonObject {
@@ -196,10 +197,10 @@ export function aliasProblem(added: MappingTree, all: MappingTree): string | und
 }
 
 function* aliasesIn(
-  holder: JsonObject,
+  parent: JsonObject,
   path: string,
 ): Generator<readonly [string, JsonObject], undefined> {
-  for (const [name, field] of Object.entries(propertiesOf(holder))) {
+  for (const [name, field] of Object.entries(propertiesOf(parent))) {
     if (typeOf(field) === "alias") yield [path + name, field];
     yield* aliasesIn(field, `${path}${name}.`);
   }
@@ -207,11 +208,11 @@ function* aliasesIn(
 }
 
 export function fieldAt(
-  holder: JsonObject,
+  parent: JsonObject,
   [name = "", ...rest]: readonly string[],
 ): JsonObject | undefined {
-  const { fields = {} } = holder as { readonly fields?: unknown };
-  const below = { ...propertiesOf({ properties: fields }), ...propertiesOf(holder) };
+  const { fields = {} } = parent as { readonly fields?: unknown };
+  const below = { ...propertiesOf({ properties: fields }), ...propertiesOf(parent) };
   const field = Object.hasOwn(below, name) ? below[name] : undefined;
   return field === undefined || rest.length === 0 ? field : fieldAt(field, rest);
 }
@@ -279,7 +280,7 @@ function withDefaults(value: unknown, defaults: unknown): unknown {
   }
   if (!Array.isArray(value) || !Array.isArray(defaults)) return value;
   const [items, others] = [value, defaults] as [readonly unknown[], readonly unknown[]];
-  if (![...items, ...others].every(isNamed)) return distinct([...others, ...items]);
+  if (![...items, ...others].every(hasSingleKey)) return distinct([...others, ...items]);
   const named = new Map(items.map((item) => [nameOf(item), item]));
   for (const other of others) {
     const name = nameOf(other);
@@ -288,7 +289,7 @@ function withDefaults(value: unknown, defaults: unknown): unknown {
   return [...named.values()];
 }
 
-function isNamed(value: unknown): boolean {
+function hasSingleKey(value: unknown): boolean {
   return isJsonObject(value) && Object.keys(value).length === 1;
 }
 

@@ -2,7 +2,7 @@
  * Checks settings in requests before they are proposed, whichever API they come from. A setting
  * without effect is accepted with a warning, unless its name can be mistaken for one that has an
  * effect. `apply` accepts more, because it must accept what older releases stored. Clients can
- * always remove such settings.
+ * always remove a stored setting, even an invalid one.
  */
 import { assertDefined } from "../base/assert.js";
 import { nearestWord, type NearestWord } from "../base/edit-distance.js";
@@ -39,7 +39,7 @@ interface CheckedSetting {
   readonly key: string;
   /** Null resets the setting to its default. */
   readonly value: string | null;
-  /** Undefined for a name that is not in the table. */
+  /** Undefined for a name that is not in settings-table.ts. */
   readonly row: OwnedSetting | undefined;
   readonly hasEffect: boolean;
 }
@@ -65,6 +65,7 @@ export function settingRows(scope: SettingScope): readonly OwnedSetting[] {
   return [...rows[scope].values()].sort((a, b) => (a.key < b.key ? -1 : 1));
 }
 
+/** Returns the normalized setting, or a message if its name or value is invalid. */
 export function checkSetting(
   scope: SettingScope,
   name: string,
@@ -96,7 +97,7 @@ export function isKnownSetting(scope: SettingScope, name: string, value: string 
 export function fullName(scope: SettingScope, name: string): string {
   if (scope === "cluster" || name.startsWith("index.")) return name;
   const key = `index.${name}`;
-  return rows.index.has(key) || isOwned(key) ? key : name;
+  return rows.index.has(key) || isInOwnedNamespace(key) ? key : name;
 }
 
 function checkValue(row: OwnedSetting, given: string | null): CheckedSetting | string {
@@ -118,7 +119,7 @@ function nameProblem(scope: SettingScope, key: string): string | undefined {
   }
   const nearest = nearestName(scope === "index" ? [key, `index.${key}`] : [key]);
   const isTypo = nearest.distance <= typoLettersMax;
-  return isTypo || isOwned(key) ? noSuchSetting(key, nearest.word) : undefined;
+  return isTypo || isInOwnedNamespace(key) ? noSuchSetting(key, nearest.word) : undefined;
 }
 
 function noSuchSetting(key: string, nearest: string): string {
@@ -146,7 +147,7 @@ function* namesLike(key: string): Generator<string, undefined> {
   return undefined;
 }
 
-function isOwned(key: string): boolean {
+function isInOwnedNamespace(key: string): boolean {
   return ownedNamespaces.some((namespace) => key.startsWith(namespace));
 }
 
@@ -171,7 +172,7 @@ function checkAll(changes: Changes, target: Target): readonly NamedSetting[] {
   const checked = new Map<string, NamedSetting>();
   for (const [name, value] of Object.entries(changes)) {
     const one = checkChange(name, value, target);
-    if (checked.has(one.key)) throw wrong(`setting [${one.key}] is named twice`, name);
+    if (checked.has(one.key)) throw settingError(`setting [${one.key}] is named twice`, name);
     checked.set(one.key, one);
   }
   return [...checked.values()];
@@ -184,14 +185,14 @@ function checkChange(name: string, value: string | null, target: Target): NamedS
   const asStored = { name, key: name, value, row: undefined, hasEffect: true };
   if (typeof checked === "string") {
     if (isStored) return asStored;
-    throw wrong(checked, name);
+    throw settingError(checked, name);
   }
   const { key, row } = checked;
-  // An older release stored this name without effect. Its removal does not change the field with
-  // the same meaning.
+  // An older release stored this name as a custom setting without effect. Removing that entry must
+  // not reset the field of the same name.
   if (isStored && isField(row)) return asStored;
   if (row?.isFixed === true && value === null) {
-    throw wrong(`[${key}] is fixed when an index is created`, name);
+    throw settingError(`[${key}] is fixed when an index is created`, name);
   }
   const feature = isAddressFilter(key) ? "addressFilters" : featuresOfSettings.get(key);
   if (value !== null && feature !== undefined) {
@@ -201,7 +202,7 @@ function checkChange(name: string, value: string | null, target: Target): NamedS
   return { name, ...checked };
 }
 
-function wrong(text: string, setting: string): MasterError {
+function settingError(text: string, setting: string): MasterError {
   return new MasterError("invalid_argument", text, { setting });
 }
 
@@ -314,7 +315,8 @@ export function newIndexSettings(
 }
 
 /**
- * `stored` is undefined if this member does not know the index.
+ * Converts requested settings to a patch. `stored` is undefined if this member does not know the
+ * index.
  *
  * @throws MasterError for the first invalid setting.
  */
@@ -333,7 +335,7 @@ export function changedIndexSettings(
   const current = { ...before, ...direct };
   const { patch: flat, numberOfShards, warnings } = checkIndexSettings(named, current, state);
   requireAgreement(direct, flat);
-  const custom = { ...leftoversOf(direct, before.custom), ...flat.custom };
+  const custom = { ...obsoleteRemovals(direct, before.custom), ...flat.custom };
   const patch = {
     ...direct,
     ...flat,
@@ -344,7 +346,7 @@ export function changedIndexSettings(
 }
 
 /**
- * Checks changes of index settings for a plan, which does not apply them. Returns them by full
+ * Checks changes of index settings for a what-if plan, without applying them. Returns them by full
  * name.
  *
  * @throws MasterError for the first setting that is invalid or does not affect allocation.
@@ -363,7 +365,7 @@ export function checkSupposedSettings(
     }
     const isIndexField = Object.values(indexFields).some((field) => field === row);
     if (!isIndexField) return [key, value];
-    throw wrong(
+    throw settingError(
       `[${key}] does not affect the allocation, so a plan cannot contain it: set it with \`quidditch-admin index settings\``,
       name,
     );
@@ -395,7 +397,7 @@ function olderNames(key: string, stored: Stored): string[] {
   return names.filter((name) => Object.hasOwn(stored, name));
 }
 
-function leftoversOf(patch: IndexSettingsPatch, stored: Stored): Record<string, null> {
+function obsoleteRemovals(patch: IndexSettingsPatch, stored: Stored): Record<string, null> {
   const { numberOfReplicas, refreshInterval, delayedTimeoutMs } = patch;
   const given = [
     ...(numberOfReplicas === undefined ? [] : [fieldRows.numberOfReplicas]),

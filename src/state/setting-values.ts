@@ -1,6 +1,6 @@
 /**
- * Values of settings. Clients send them as JSON in OpenSearch's format, and the state stores them
- * as text. A form parses the text of one kind of value.
+ * Parses the values of settings. Clients send them as JSON in OpenSearch's format, and the state
+ * stores them as text. A {@link SettingForm} parses the text of one kind of value, such as a time.
  */
 import { isJsonObject, type JsonObject } from "../base/canonical-json.js";
 import { MasterError } from "../base/errors.js";
@@ -13,7 +13,7 @@ export interface SettingForm<T> {
   parse(text: string): T | undefined;
 }
 
-/** A limit on the used space of a disk: the used part of the disk, or the free space in bytes. */
+/** A limit on the used space of a disk: a maximum used ratio, or a minimum of free bytes. */
 export type Watermark =
   | { readonly kind: "used_ratio"; readonly ratio: number; readonly text: string }
   | { readonly kind: "free_bytes"; readonly freeBytes: number; readonly text: string };
@@ -72,7 +72,7 @@ export function wordForm<T extends string>(...words: readonly T[]): SettingForm<
   };
 }
 
-/** An integer of up to 9 digits. If `min` is negative, it means no limit. */
+/** An integer of up to 9 digits. A negative `min` is the value for "no limit". */
 export function integerForm(min: number): SettingForm<number> {
   const allowed =
     min < 0
@@ -178,7 +178,9 @@ export type FlatSettings = ReadonlyMap<string, string | null>;
  * @throws MasterError `invalid_argument` with the name of the invalid setting.
  */
 export function flatSettings(given: unknown, where: string): FlatSettings {
-  if (!isJsonObject(given)) throw wrong(`[${where}] must be an object, not ${shown(given)}`, where);
+  if (!isJsonObject(given)) {
+    throw settingError(`[${where}] must be an object, not ${valueForMessage(given)}`, where);
+  }
   return uniqueNames(entriesOf(given, ""), where);
 }
 
@@ -201,7 +203,7 @@ function uniqueNames(
 ): FlatSettings {
   const flat = new Map<string, string | null>();
   for (const [name, value] of entries) {
-    if (flat.has(name)) throw wrong(`setting [${name}] is given twice in [${where}]`, name);
+    if (flat.has(name)) throw settingError(`setting [${name}] is given twice in [${where}]`, name);
     flat.set(name, value);
   }
   return flat;
@@ -213,7 +215,7 @@ function* entriesOf(
 ): Generator<readonly [string, string | null]> {
   for (const [key, value] of Object.entries(fields)) {
     const name = `${prefix}${key}`;
-    if (key === "") throw wrong(`[${prefix}] has a setting without a name`, prefix);
+    if (key === "") throw settingError(`[${prefix}] has a setting without a name`, prefix);
     if (isJsonObject(value)) yield* entriesOf(value, `${name}.`);
     else yield [name, textOf(value, name)];
   }
@@ -233,6 +235,7 @@ function textOf(value: unknown, name: string): string | null {
 
 /** Returns a stored value as it was in the request: a list, an empty text or another text. */
 export function listOrText(text: string): string | readonly string[] {
+  // An empty text is stored as a space, because "" resets a setting.
   if (text === " ") return "";
   if (text.endsWith(",")) return listOf(text);
   if (!text.startsWith("[") || !text.endsWith("]")) return text;
@@ -247,14 +250,14 @@ export function listOrText(text: string): string | readonly string[] {
 function wordOf(value: unknown, name: string): string {
   if (typeof value === "string") return value;
   if (isJsonNumber(value) || typeof value === "boolean") return String(value);
-  throw wrong(`setting [${name}] does not take ${shown(value)}`, name);
+  throw settingError(`setting [${name}] does not take ${valueForMessage(value)}`, name);
 }
 
-function shown(value: unknown): string {
+function valueForMessage(value: unknown): string {
   const text = JSON.stringify(value) as string | undefined;
   return `[${(text ?? "nothing").slice(0, 200)}]`;
 }
 
-function wrong(text: string, setting: string): MasterError {
+function settingError(text: string, setting: string): MasterError {
   return new MasterError("invalid_argument", text, { setting });
 }

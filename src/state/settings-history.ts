@@ -18,7 +18,7 @@ export interface Expiry {
   readonly value: string | null;
 }
 
-/** Null = not set. */
+/** `from` and `to` are null where the setting is not set. */
 export interface ChangedSetting {
   readonly key: string;
   readonly from: string | null;

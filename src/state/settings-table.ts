@@ -21,7 +21,7 @@ import {
 export interface OwnedSetting<T = unknown> {
   readonly key: string;
   readonly form: SettingForm<T>;
-  /** Default. */
+  /** Value while the setting is not set. */
   readonly fallback: T;
   /** One line for the manual. */
   readonly help: string;
@@ -35,10 +35,10 @@ export interface OwnedSetting<T = unknown> {
 
 type SettingsTable<Values> = { readonly [Name in keyof Values]: OwnedSetting<Values[Name]> };
 
-/** Copies that are allocated. */
+/** Kinds of copies that may be allocated. */
 export type AllocationEnable = "all" | "primaries" | "new_primaries" | "none";
 
-/** Copies that can be moved to balance the cluster. */
+/** Kinds of copies that may be moved to balance the cluster. */
 export type RebalanceEnable = "all" | "primaries" | "replicas" | "none";
 
 /** State of the cluster in which copies are moved to balance it. */
@@ -182,7 +182,10 @@ export const clusterSettings: SettingsTable<ClusterSettings> = {
   ),
 };
 
-/** Cluster settings for which `apply` accepts any value, like masters of older releases. */
+/**
+ * Cluster settings that are checked only in requests. `apply` accepts any value, as in older
+ * releases.
+ */
 export const requestSettings: SettingsTable<{
   readonly namesRequired: boolean;
   readonly defaultReplicas: number;
@@ -385,7 +388,7 @@ export const indexFields: SettingsTable<{
   },
 };
 
-/** Requests cannot set names with these prefixes that are not in the table. */
+/** A request is rejected if it sets an unknown name with one of these prefixes. */
 export const ownedNamespaces: readonly string[] = [
   "cluster.masters.",
   "cluster.routing.",

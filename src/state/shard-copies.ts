@@ -1,5 +1,6 @@
 /**
- * Changes of one shard record. Each function returns a new record and keeps these rules:
+ * State transitions of the copies of one shard, which the commands share. Each function returns a
+ * new record and keeps these rules:
  *
  * - An active copy is in-sync.
  * - While any copy is active, the primary is active.
@@ -45,7 +46,7 @@ export const copyEvents = [
   /** The index is deleted, or gets fewer replicas. */
   "remove",
   "assign",
-  /** An operator makes it the primary, although other copies were in-sync. */
+  /** An operator forces a new primary, although the lost copies are still in-sync. */
   "force",
   /** Its node has returned with the complete copy. */
   "resume",
@@ -77,7 +78,7 @@ export const copyTable: Readonly<
     assign: "initializing",
     force: "initializing",
     resume: "started",
-    // Its node has returned without it: only the reason changes.
+    // The node has returned without the copy: only the reason changes.
     copy_missing: "unassigned",
   },
   initializing: {
@@ -92,7 +93,8 @@ export const copyTable: Readonly<
     remove: "absent",
     start: "started",
     cancel: "absent",
-    // The target of a replica takes its place. The target of a primary is removed with it.
+    // If the source was a replica, the target continues as a normal replica. If the source was the
+    // primary, the target is removed.
     source_lost: "initializing",
     allocation_failed: "absent",
     primary_failed: "absent",
@@ -134,6 +136,7 @@ export function isLegal(copy: ShardCopy, event: CopyEvent): boolean {
 
 export type Cause = Pick<MoveRecord, "reason" | "plan" | "origin">;
 
+/** One event for the history of a shard. The draft completes it to a {@link MoveRecord}. */
 export type Step = Pick<MoveRecord, "event" | "slot" | "allocationId" | "fromNode" | "toNode">;
 
 export interface History {
@@ -147,7 +150,7 @@ export function stepTo(event: MoveEvent, copy: ShardCopy, fromNode: string): Ste
 }
 
 /**
- * Returns a step that leaves the node of `copy`. `toNode` is the node that keeps its role, if any.
+ * Returns a step in which `copy` leaves its node. `toNode` is the node that keeps its role, if any.
  */
 export function stepFrom(event: MoveEvent, copy: ShardCopy, toNode = ""): Step {
   const { slot, allocationId, nodeId } = copy;
@@ -297,7 +300,7 @@ function initializing(old: UnassignedCopy, to: NewCopy): InitializingCopy {
   };
 }
 
-/** The previous files of the copy are superseded. */
+/** Assigns a copy to a node, and marks the files of its previous assignment as superseded. */
 export function assignCopy(shard: ShardRecord, old: UnassignedCopy, to: NewCopy): ShardRecord {
   const dropped = dropInSync(shard, old.allocationId);
   assert(!dropped.inSync.includes(old.allocationId), "the last in-sync copy is only resumed");
@@ -308,8 +311,8 @@ export function assignCopy(shard: ShardRecord, old: UnassignedCopy, to: NewCopy)
 }
 
 /**
- * Creates the unassigned primary without the in-sync copies. They stay in-sync until the new
- * primary starts, and the copy remembers its predecessor.
+ * Assigns a new primary although all in-sync copies are lost. They stay in-sync until the new
+ * primary starts, and its field `former` records the lost primary.
  *
  * Replicas that were being copied from the lost primary are cancelled, because they may have
  * documents that the new one lacks. If the new primary uses existing files, they are no longer
@@ -414,7 +417,7 @@ export function cancelCopy(shard: ShardRecord, copy: InitializingCopy, nowMs: nu
   return loseCopy(shard, copy, { reason: "allocation_cancelled", nowMs, detail: "" });
 }
 
-/** The primary is last, so that it stays in-sync. */
+/** Unassigns all active copies. The primary comes last, so that it stays in-sync. */
 export function withoutActive(shard: ShardRecord, loss: Loss): ShardRecord {
   const lost = activeReplicas(shard).reduce((rest, copy) => loseCopy(rest, copy, loss), shard);
   const primary = activePrimary(lost);

@@ -8,8 +8,8 @@ import { object, oneOf, string, withText, type Codec, type TextCodec } from "./c
 import { limits } from "./limits.js";
 
 /**
- * An index template applies to new indices. A component is a part of index templates. `legacy` is
- * the first kind of template that OpenSearch had.
+ * An index template applies to new indices. A component is a part of index templates. A legacy
+ * template comes from OpenSearch's older `_template` API.
  */
 export type TemplateKind = "index" | "component" | "legacy";
 export const templateKindCodec: Codec<TemplateKind> = oneOf("index", "component", "legacy");

@@ -1,7 +1,8 @@
 /**
  * Persistent and transient settings of the cluster. The state has one record of settings, which
- * contains the values in effect. For a transient setting, the entry `transient.NAME` contains its
- * persistent value. Members of all releases store such entries without using them.
+ * contains the values in effect. A transient setting has a second entry `transient.NAME`, its mark,
+ * which contains the persistent value that it hides. Members of all releases store such entries
+ * without using them.
  */
 type Settings = Readonly<Record<string, string>>;
 type Changes = Readonly<Record<string, string | null>>;
@@ -58,14 +59,14 @@ export function layeredChanges(
   const layers = settingLayers(settings);
   const names = new Set([...Object.keys(changes.persistent), ...Object.keys(changes.transient)]);
   const entries = [...names].flatMap((name): [string, string | null][] => {
-    const persistent = changed(changes.persistent, layers.persistent, name);
-    const transient = changed(changes.transient, layers.transient, name);
-    const below = persistent === null ? "" : `${valuePrefix}${persistent}`;
+    const persistent = valueAfter(changes.persistent, layers.persistent, name);
+    const transient = valueAfter(changes.transient, layers.transient, name);
+    const markValue = persistent === null ? "" : `${valuePrefix}${persistent}`;
     const mark = `${markPrefix}${name}`;
     if (transient !== null)
       return [
         [name, transient],
-        [mark, below],
+        [mark, markValue],
       ];
     return Object.hasOwn(settings, mark)
       ? [
@@ -77,14 +78,14 @@ export function layeredChanges(
   return Object.fromEntries(entries);
 }
 
-function changed(changes: Changes, settings: Settings, name: string): string | null {
+function valueAfter(changes: Changes, settings: Settings, name: string): string | null {
   const source = Object.hasOwn(changes, name) ? changes : settings;
   return Object.hasOwn(source, name) ? (source[name] ?? null) : null;
 }
 
 /**
- * Adds the removal of a transient value to each change that does not mention it, so that the new
- * value is in effect.
+ * Makes the changed settings persistent by removing their marks, unless `changes` contains the
+ * mark.
  */
 export function overridingTransient(settings: Settings, changes: Changes): Changes {
   const marks = Object.keys(changes)

@@ -143,13 +143,13 @@ function adoptProblem(command: IndexAdopt, featureVersion: number): Rejection | 
 }
 
 function discardProblem({ name, uuid, shards }: IndexDiscard): Rejection | undefined {
-  const { batchItemsCountMax: most } = limits;
+  const { batchItemsCountMax: countMax } = limits;
   return firstOf(
     () => indexTargetProblem({ name }),
     () => wordProblem("index uuid", uuid, limits.uuidLengthMax),
     () => {
-      if (shards.length > 0 && shards.length <= most) return undefined;
-      return invalid("shards", `there are ${String(shards.length)}, not 1 to ${String(most)}`);
+      if (shards.length > 0 && shards.length <= countMax) return undefined;
+      return invalid("shards", `there are ${String(shards.length)}, not 1 to ${String(countMax)}`);
     },
     ...shards.map(
       ({ nodeId, shard, allocationId }) =>
@@ -170,14 +170,14 @@ function adopt(draft: Draft, command: IndexAdopt): CommandResult {
   const { uuid, state, createdAtMs } = command;
   const record = newIndexRecord(draft, command);
   const shards = record.shards.map((shard) =>
-    adopted(shard, assertDefined(command.shards[shard.number], "each shard has a place")),
+    adoptedShard(shard, assertDefined(command.shards[shard.number], "each shard has a place")),
   );
   draft.createIndex({ ...record, uuid, state, createdAtMs, shards });
   return done(uuid);
 }
 
-function adopted(shard: ShardRecord, place: AdoptedShard): ShardRecord {
-  const { nodeId, allocationId, primaryTerm } = place;
+function adoptedShard(shard: ShardRecord, existing: AdoptedShard): ShardRecord {
+  const { nodeId, allocationId, primaryTerm } = existing;
   const copy = assertDefined(copyInSlot(shard, 0), "the primary of a new shard has slot 0");
   const primary = { ...copy, nodeId, allocationId, reason: "index_adopted" } as const;
   return { ...withCopy(shard, primary), primaryTerm, inSync: [allocationId], everStarted: true };
@@ -210,7 +210,8 @@ function adoptedHoldersProblem(draft: Draft, { name, shards }: IndexAdopt): Reje
     }
     // A node without `peer_recovery` identifies shards only by name, and keeps deleted files.
     const isDeleted =
-      !hasCapability(node, "peer_recovery") && isNamed(tombstones, { nodeId, shard: number });
+      !hasCapability(node, "peer_recovery") &&
+      isInTombstones(tombstones, { nodeId, shard: number });
     if (!isDeleted) continue;
     const text =
       `${where}: the files of node [${nodeId}] belong to an index of this name that was deleted ` +
@@ -220,7 +221,7 @@ function adoptedHoldersProblem(draft: Draft, { name, shards }: IndexAdopt): Reje
   return undefined;
 }
 
-function isNamed(
+function isInTombstones(
   tombstones: readonly Tombstone[],
   { nodeId, shard }: Pick<StrayShard, "nodeId" | "shard">,
 ): boolean {
@@ -234,7 +235,7 @@ function discard(draft: Draft, command: IndexDiscard): CommandResult {
   const why = conflictOf(draft, command, index);
   if (why !== undefined) return rejected(why);
   if (index === undefined) {
-    bury(draft, command);
+    addToTombstone(draft, command);
     return done(uuid);
   }
   for (const { nodeId, shard: number, allocationId } of shards) {
@@ -263,7 +264,8 @@ function conflictOf(
 }
 
 /**
- * A node that identifies shards only by name would stop any index of this name, and keep the files.
+ * Rejects a node without `peer_recovery`. It identifies shards only by name, so it would stop any
+ * index with this name, and it would keep the files.
  */
 function strayHolderProblem(
   draft: Draft,
@@ -296,9 +298,9 @@ function usedCopyProblem(
   );
 }
 
-function bury(draft: Draft, { name, uuid, shards }: IndexDiscard): void {
+function addToTombstone(draft: Draft, { name, uuid, shards }: IndexDiscard): void {
   const known = draft.tombstones.get(uuid);
-  if (known !== undefined && shards.every((stray) => isNamed([known], stray))) return;
+  if (known !== undefined && shards.every((stray) => isInTombstones([known], stray))) return;
   const holders = new Map(Object.entries(known?.holders ?? {}));
   for (const { nodeId, shard } of shards) {
     holders.set(nodeId, sortedNumbers(new Set([...(holders.get(nodeId) ?? []), shard])));

@@ -1,6 +1,6 @@
 /**
- * The command that changes aliases of any indices, all or nothing. It first computes the aliases of
- * each index, then checks the rules that apply across indices, and only then changes the state.
+ * The command that changes the aliases of several indices atomically. It first computes the aliases
+ * of each index, then checks the rules that apply across indices, and only then changes the state.
  */
 import { counted } from "../../base/counted.js";
 import { boolean, list, object, oneOf, string, union, type Codec } from "../codec.js";
@@ -25,7 +25,7 @@ import { firstOf, indexNameProblem, invalid, recordProblem, wordProblem } from "
 import { introducedBy, isEnabled } from "../versions.js";
 import type { CommandTable } from "./definition.js";
 
-/** A step of a change. Names are complete: callers have resolved patterns. */
+/** Names contain no wildcards: callers have already resolved them. */
 export type AliasAction =
   | {
       readonly action: "add";
@@ -193,7 +193,7 @@ export function newAliasesConflict(
   const plan: Plan = new Map([[index.name, aliasesOf(index)]]);
   if (changed !== undefined) plan.set(changed.name, aliasesOf(changed));
   for (const alias of Object.keys(index.aliases)) {
-    const why = sharedProblem(before, plan, alias);
+    const why = crossIndexProblem(before, plan, alias);
     if (why !== undefined) return why;
   }
   return undefined;
@@ -238,7 +238,7 @@ function planProblem(
       const text = `alias [${alias}] is the name of an index; choose another alias`;
       return rejection("invalid_argument", text, { alias });
     }
-    const why = sharedProblem(before, plan, alias);
+    const why = crossIndexProblem(before, plan, alias);
     if (why !== undefined) return why;
   }
   for (const [name, aliases] of plan) {
@@ -249,7 +249,7 @@ function planProblem(
 }
 
 /** An alias has at most one write index, and is hidden on all of its indices or on none. */
-function sharedProblem(before: ClusterState, plan: Plan, alias: string): Rejection | undefined {
+function crossIndexProblem(before: ClusterState, plan: Plan, alias: string): Rejection | undefined {
   const planned = [...plan].flatMap(([name, aliases]) => {
     const found = aliases?.get(alias);
     return found === undefined ? [] : [{ name, options: found.options }];
@@ -258,7 +258,7 @@ function sharedProblem(before: ClusterState, plan: Plan, alias: string): Rejecti
   const isUnchanged = (name: string): boolean => !plan.has(name);
   const optionsIn = (name: string): AliasOptions =>
     optionsOf(before.indices.get(name) ?? {}, alias);
-  // All unchanged indices have the same value, so one of them is enough.
+  // All unchanged indices agree on `isHidden`, so it is enough to check one of them.
   const other = names.find(isUnchanged);
   const all =
     other === undefined ? planned : [...planned, { name: other, options: optionsIn(other) }];

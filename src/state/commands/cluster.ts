@@ -1,4 +1,4 @@
-/** Commands for the cluster as a whole. */
+/** Commands that initialize, upgrade and move the cluster, and record its backups. */
 import { natural, oneOf, optional, string, type Codec } from "../codec.js";
 import type { Draft } from "../draft.js";
 import { limits } from "../limits.js";
@@ -13,7 +13,7 @@ export interface ClusterInit {
   readonly kind: "cluster.init";
   readonly clusterUuid: string;
   readonly clusterName: string;
-  /** Newest version that all founders know. Omitted if it is 1. */
+  /** Newest version that all initial members know. Omitted if it is 1. */
   readonly featureVersion?: number;
 }
 
@@ -24,8 +24,9 @@ export interface ClusterUpgrade {
 }
 
 /**
- * Moves the cluster to another home. From then on, the old home rejects all changes. A second move
- * back to the old home reverts the first one. The proposer checks whether that is still possible.
+ * Moves the cluster between Raft and the Kubernetes API. From then on, the masters on the old
+ * backend reject all changes. A move back to the old backend cancels the first move. The proposer
+ * checks whether that is still possible.
  */
 export interface ClusterMove {
   readonly kind: "cluster.move";
@@ -38,7 +39,7 @@ export interface ClusterBackedUp {
   readonly version: number;
 }
 
-/** A member that does not support the feature version must stop, so it does not decode it. */
+/** An unsupported feature version fails to decode, which stops the member. */
 const featureVersion: Codec<number> = {
   encode: (version) => natural.encode(version),
   decode: (json) => {

@@ -1,6 +1,4 @@
-/**
- * Everything that defines a command of the state machine: one entry of the table in commands.ts.
- */
+/** The interface that each command of the state machine implements. commands.ts lists them all. */
 import type { Fields } from "../codec.js";
 import type { Draft } from "../draft.js";
 import type { Versioned } from "../versions.js";
@@ -14,8 +12,8 @@ export interface CommandDefinition<C extends AnyCommand> {
   /** Codec of each field except `kind`. Log entries contain the fields in this order. */
   readonly codec: Fields<Omit<C, "kind">>;
   /**
-   * Checks the command without the state. Callers do so before they propose it, and `apply` does so
-   * again. The result must be the same on all members with this feature version.
+   * Checks the command without the state. It runs before the command is proposed, and again when
+   * the command is applied. The result must be the same on all members with this feature version.
    */
   readonly validate?: (command: C, featureVersion: number) => Rejection | undefined;
   /** All members must change the state in exactly the same way, whatever release they run. */

@@ -1,6 +1,6 @@
 /**
- * Commands that delete, restore and purge an index. The tombstone of a deleted index keeps its
- * record. Data nodes delete its files only after the purge, and a purged index never returns.
+ * Commands that delete, restore and purge an index. Until the purge, the tombstone contains the
+ * record of the index (`kept`), and data nodes keep its files. A purged index cannot be restored.
  * The copies do not change while the index is deleted, so the in-sync sets stay correct.
  */
 import { assertDefined } from "../../base/assert.js";
@@ -38,7 +38,7 @@ export interface IndexUndelete {
   readonly withoutAliases: boolean;
 }
 
-/** Ignores indices that are not kept. */
+/** Ignores indices that are already purged or restored. */
 export interface IndexPurge {
   readonly kind: "index.purge";
   readonly uuids: readonly string[];
@@ -122,14 +122,21 @@ function conflictOf(draft: Draft, index: IndexRecord): Rejection | undefined {
     const text = `data nodes still have the files of a later index [${name}]; ${remedy}`;
     return rejection("wrong_state", text, { index: name, indexUuid: later.indexUuid });
   }
-  const ofAlias = newIndexConflict(draft, { name, settings, mappings, aliases, aliasOptions });
+  const aliasConflict = newIndexConflict(draft, {
+    name,
+    settings,
+    mappings,
+    aliases,
+    aliasOptions,
+  });
   const advice = "or restore the index without its aliases";
-  return ofAlias && { ...ofAlias, message: `${ofAlias.message}, ${advice}` };
+  return aliasConflict && { ...aliasConflict, message: `${aliasConflict.message}, ${advice}` };
 }
 
 /**
- * Returns a later deleted index with the same name that is still kept, or that has files on a
- * running node of this one. For a request without a UUID, the node would use the later files.
+ * Returns an index with the same name that was deleted later and prevents a restore: it can still
+ * be restored, or it has files on a running node that also has files of this index. For a request
+ * without a UUID, that node would use the wrong files.
  */
 export function laterIndexOf(
   { tombstones, nodes }: ClusterState,
@@ -137,12 +144,12 @@ export function laterIndexOf(
 ): Tombstone | undefined {
   const own = tombstones.get(uuid);
   if (own === undefined) return undefined;
-  const isInTheWay = (nodeId: string): boolean =>
+  const isSharedLiveNode = (nodeId: string): boolean =>
     Object.hasOwn(own.holders, nodeId) && (nodes.get(nodeId)?.status ?? "offline") !== "offline";
   return [...tombstones.values()].find((other) => {
     if (other === own || other.indexName !== own.indexName) return false;
     if (other.deletedAtMs < own.deletedAtMs) return false;
-    return other.kept !== undefined || Object.keys(other.holders).some(isInTheWay);
+    return other.kept !== undefined || Object.keys(other.holders).some(isSharedLiveNode);
   });
 }
 
@@ -169,7 +176,7 @@ function onLiveNodes(
     (draft.node(nodeId) === undefined ? 0 : 2) + Number(role === "primary");
   lost.sort((a, b) => rankOf(a) - rankOf(b));
   for (const { slot } of lost) {
-    // An earlier loss may have changed its role.
+    // The copy is read again, because an earlier iteration may have promoted it.
     const copy = assertDefined(copyInSlot(shard, slot), "a lost copy keeps its slot");
     const after = loseCopy(shard, copy, { reason: "node_left", nowMs, detail: "" });
     steps.push(...lossSteps("lost", copy, shard, after));

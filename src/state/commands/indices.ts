@@ -69,14 +69,14 @@ export interface NewIndex {
   readonly name: string;
   readonly settings: IndexSettings;
   readonly mappings: Mappings;
-  /** Filter by alias. Empty = no filter. */
+  /** Maps each alias to its filter query. Empty = no filter. */
   readonly aliases: Readonly<Record<string, string>>;
   readonly aliasOptions?: Readonly<Record<string, AliasOptions>>;
 }
 
 export interface IndexCreate extends NewIndex {
   readonly kind: "index.create";
-  /** Nodes for the copies, which the leader adds. The other copies are assigned later. */
+  /** Initial assignments, which the leader adds to the command. Other copies are assigned later. */
   readonly places?: readonly NewCopyPlace[];
   readonly rollover?: Rollover;
 }
@@ -97,7 +97,7 @@ export interface IndexSettingsUpdate extends IndexTarget {
   readonly patch: IndexSettingsPatch;
 }
 
-/** The copies stay on their nodes. */
+/** Opens or closes an index, whose copies stay on their nodes. */
 export interface IndexStateSet extends IndexTarget {
   readonly kind: "index.state";
   readonly state: IndexState;
@@ -165,7 +165,7 @@ export const indexCommands: CommandTable<IndexCreate | IndexSettingsUpdate | Ind
   },
 };
 
-/** Masters of older releases do not know such mappings, or would round their numbers. */
+/** Rejects a mapping in OpenSearch's format if older masters cannot read it, or would round it. */
 export function exactMappingsProblem(state: Versioned, mappings: Mappings): Rejection | undefined {
   if (typeof mappings !== "string") return undefined;
   return (
@@ -230,12 +230,9 @@ function customProblem(
   return settingsProblem(custom, (key, value) => indexSettingProblem(key, value, featureVersion));
 }
 
-const creation: Cause = { reason: "index created", plan: "", origin: "planner" };
+const creationCause: Cause = { reason: "index created", plan: "", origin: "planner" };
 
-/**
- * A copy stays unassigned if the leader chose no node for it, or if that node is no longer
- * suitable.
- */
+/** A copy stays unassigned if the leader chose no node for it, or a node that is now unsuitable. */
 function createIndex(
   draft: Draft,
   { rollover, places = [], ...given }: IndexCreate,
@@ -250,10 +247,10 @@ function createIndex(
   const histories = new Map<number, History>();
   const hasPlace = !isEnabled(draft.before, "noPlaceAtCreation") || hasHealthyDataNode(draft);
   const shards = index.shards.map((shard) => {
-    if (!hasPlace) return withoutPlace(shard);
+    if (!hasPlace) return withNoPlaceMark(shard);
     const ofShard = places.filter((place) => place.shard === shard.number);
     const { shard: placed, steps } = placeNewCopies({ draft, index, shard }, ofShard);
-    if (steps.length > 0) histories.set(shard.number, { steps, cause: creation });
+    if (steps.length > 0) histories.set(shard.number, { steps, cause: creationCause });
     return placed;
   });
   draft.createIndex({ ...index, shards }, histories);
@@ -272,7 +269,7 @@ function hasHealthyDataNode({ before }: Draft): boolean {
 }
 
 /** Marks the primary as `noPlace` now, which saves the leader a separate log entry. */
-function withoutPlace(shard: ShardRecord): ShardRecord {
+function withNoPlaceMark(shard: ShardRecord): ShardRecord {
   const primary = primaryOf(shard);
   return primary?.state === "UNASSIGNED" ? withCopy(shard, { ...primary, noPlace: true }) : shard;
 }
@@ -390,7 +387,7 @@ function patchSettings(settings: IndexSettings, patch: IndexSettingsPatch): Inde
   return custom === undefined ? next : withDelay(next, custom);
 }
 
-/** The delay can be given by its flat name, but is stored only in its field. */
+/** Moves `delayed_timeout` from the custom settings to the field `delayedTimeoutMs`. */
 function withDelay(
   settings: IndexSettings,
   given: Readonly<Record<string, string | null>>,
@@ -405,14 +402,14 @@ function withDelay(
   };
 }
 
-/** Relocation targets do not count. */
+/** Adds or removes replicas until there are `count`, not counting relocation targets. */
 function withReplicas(shard: ShardRecord, count: number, nowMs: number): ShardRecord {
   let next = shard;
   while (replicasOf(next).length < count) {
     next = withCopy(next, newReplica(freeSlot(next), nowMs));
   }
   const surplus = replicasOf(next).length - count;
-  const removed = replicasOf(next).sort(compareByLoss).slice(0, Math.max(0, surplus));
+  const removed = replicasOf(next).sort(compareForRemoval).slice(0, Math.max(0, surplus));
   for (const copy of removed) {
     const target = copy.state === "RELOCATING" ? copyInSlot(next, copy.targetSlot) : undefined;
     next = withoutCopy(target === undefined ? next : withoutCopy(next, target), copy);
@@ -424,8 +421,8 @@ function replicasOf(shard: ShardRecord): ShardCopy[] {
   return shard.copies.filter((copy) => copy.role === "replica" && !isRelocationTarget(copy));
 }
 
-function compareByLoss(a: ShardCopy, b: ShardCopy): number {
-  return lossRanks[a.state] - lossRanks[b.state] || b.slot - a.slot;
+function compareForRemoval(a: ShardCopy, b: ShardCopy): number {
+  return removalRanks[a.state] - removalRanks[b.state] || b.slot - a.slot;
 }
 
-const lossRanks = { UNASSIGNED: 0, INITIALIZING: 1, STARTED: 2, RELOCATING: 2 } as const;
+const removalRanks = { UNASSIGNED: 0, INITIALIZING: 1, STARTED: 2, RELOCATING: 2 } as const;

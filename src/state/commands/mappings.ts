@@ -76,7 +76,7 @@ function mappingTextProblem(text: string): Rejection | undefined {
 }
 
 function mappingTreeProblem(tree: JsonObject): Rejection | undefined {
-  return groupProblem(tree["properties"], 1, { fieldsLeft: limits.mappingFieldsCountMax });
+  return jsonFieldsProblem(tree["properties"], 1, { fieldsLeft: limits.mappingFieldsCountMax });
 }
 
 function fieldsProblem(
@@ -98,19 +98,19 @@ function fieldsProblem(
   return undefined;
 }
 
-function groupProblem(fields: unknown, depth: number, budget: Budget): Rejection | undefined {
+function jsonFieldsProblem(fields: unknown, depth: number, budget: Budget): Rejection | undefined {
   if (fields === undefined) return undefined;
   if (!isJsonObject(fields)) return invalid("mappings", "must have fields by name, in an object");
   const problem = levelProblem(fields, depth, budget);
   if (problem !== undefined) return problem;
   for (const [name, field] of Object.entries(fields)) {
-    const wrong = nameProblem(name) ?? treeProblem(name, field, depth, budget);
+    const wrong = nameProblem(name) ?? jsonFieldProblem(name, field, depth, budget);
     if (wrong !== undefined) return wrong;
   }
   return undefined;
 }
 
-function treeProblem(
+function jsonFieldProblem(
   name: string,
   field: unknown,
   depth: number,
@@ -122,8 +122,8 @@ function treeProblem(
   if (typeof type !== "string") return invalid(`type of ${where}`, "must be a string");
   return firstOf(
     () => wordProblem(`type of ${where}`, type, limits.wordLengthMax),
-    () => groupProblem(properties, depth + 1, budget),
-    () => groupProblem(fields, depth + 1, budget),
+    () => jsonFieldsProblem(properties, depth + 1, budget),
+    () => jsonFieldsProblem(fields, depth + 1, budget),
   );
 }
 

@@ -1,6 +1,7 @@
 /**
- * Commands for the intents of operators. An intent stays when its node unregisters, because a node
- * that is drained or restarted can be offline for a while.
+ * Commands that set and clear an operator's intent to drain, exclude, restart or replace a node. An
+ * intent stays when its node unregisters, because a node that is drained or restarted can be
+ * offline for a while.
  */
 import { boolean, natural, string } from "../codec.js";
 import { staleEpoch, type Draft } from "../draft.js";
@@ -34,7 +35,7 @@ export interface NodeIntentClear {
   readonly epoch: number;
 }
 
-/** Records the contents of a node at the start of an intent, as a reference for its progress. */
+/** Records the copies and bytes on a node when an intent begins, to measure its progress. */
 export interface NodeIntentNoted {
   readonly kind: "node.intentNoted";
   readonly epoch: number;
@@ -82,7 +83,7 @@ export const nodeIntentCommands: CommandTable<NodeIntentSet | NodeIntentClear | 
       naturalProblem("epoch", epoch) ??
       naturalProblem("copies", copies) ??
       naturalProblem("bytes", bytes),
-    apply: noteContents,
+    apply: recordBaseline,
   },
 };
 
@@ -98,10 +99,7 @@ function replacementProblem(command: NodeIntentSet): Rejection | undefined {
   return invalid("replacement", `is node [${nodeId}] itself; name another node`);
 }
 
-/**
- * If the same intent is set again, only the owner, the reason and the expiry change. It keeps its
- * start time and the contents of the node at that time.
- */
+/** If the same intent is set again, only the owner, the reason and the expiry change. */
 function setIntent(draft: Draft, command: NodeIntentSet): CommandResult {
   const { nowMs } = draft.context;
   const { nodeId, intent: kind, replacementId, owner, reason, expiresAtMs } = command;
@@ -109,7 +107,7 @@ function setIntent(draft: Draft, command: NodeIntentSet): CommandResult {
   const known = draft.before.intents.get(key);
   const why =
     expiryProblem(command, nowMs) ??
-    takerProblem(draft, command) ??
+    leavingReplacementProblem(draft, command) ??
     (known === undefined ? countProblem(draft) : undefined);
   if (why !== undefined) return rejected(why);
   const isSame =
@@ -119,7 +117,7 @@ function setIntent(draft: Draft, command: NodeIntentSet): CommandResult {
     : { sinceMs: nowMs, copiesAtStart: -1, bytesAtStart: -1 };
   const start = { sinceMs, expiresAtMs, copiesAtStart, bytesAtStart };
   const intent: NodeIntent = { nodeId, kind, replacementId, owner, reason, ...start };
-  if (!isSame || !hasSameTerms(known, intent)) draft.setIntent(key, intent);
+  if (!isSame || !hasSameDetails(known, intent)) draft.setIntent(key, intent);
   return done();
 }
 
@@ -134,7 +132,7 @@ function clearIntent(draft: Draft, command: NodeIntentClear): CommandResult {
   return done();
 }
 
-function noteContents(draft: Draft, command: NodeIntentNoted): CommandResult {
+function recordBaseline(draft: Draft, command: NodeIntentNoted): CommandResult {
   const stale = staleEpoch(draft, command.epoch);
   if (stale !== undefined) return rejected(stale);
   const key = intentKey(command.intent, command.nodeId);
@@ -148,7 +146,7 @@ function hasExpired(intent: NodeIntent, nowMs: number): boolean {
   return intent.expiresAtMs !== 0 && intent.expiresAtMs <= nowMs;
 }
 
-function hasSameTerms(a: NodeIntent, b: NodeIntent): boolean {
+function hasSameDetails(a: NodeIntent, b: NodeIntent): boolean {
   return a.owner === b.owner && a.reason === b.reason && a.expiresAtMs === b.expiresAtMs;
 }
 
@@ -160,7 +158,7 @@ function expiryProblem(command: NodeIntentSet, nowMs: number): Rejection | undef
 }
 
 /** A node cannot replace another one while its own copies leave it. */
-function takerProblem(draft: Draft, command: NodeIntentSet): Rejection | undefined {
+function leavingReplacementProblem(draft: Draft, command: NodeIntentSet): Rejection | undefined {
   const { replacementId, nodeId } = command;
   if (replacementId === "") return undefined;
   for (const kind of ["drain", "replace"] as const) {

@@ -1,6 +1,7 @@
 /**
- * Commands for nodes. The proposers decide whether a node may use an ID or address, and when a node
- * counts as lost.
+ * Commands that register and unregister nodes, and record their status and dangling shards. The
+ * code that proposes them decides whether a node may use an ID or address, and when a node counts
+ * as lost.
  */
 import { assert } from "../../base/assert.js";
 import { sortedStrings } from "../../base/sorted.js";
@@ -42,7 +43,7 @@ import {
 } from "../validation.js";
 import type { CommandTable } from "./definition.js";
 
-/** Idempotent: a node can register again. */
+/** Adds a node, or replaces its earlier registration. */
 export interface NodeRegister {
   readonly kind: "node.register";
   readonly nodeId: string;
@@ -55,7 +56,7 @@ export interface NodeRegister {
   readonly processUuid: string;
 }
 
-/** The copies of the node become unassigned. */
+/** Removes a node and unassigns its copies. */
 export interface NodeUnregister {
   readonly kind: "node.unregister";
   readonly nodeId: string;
@@ -180,8 +181,8 @@ function danglingProblem({ nodeId, epoch, dangling }: NodeDangling): Rejection |
 }
 
 /**
- * Each registration increases the incarnation, because it can be another process. The copies of the
- * node stay assigned until the reports of the process show which ones it has.
+ * Each registration increases the incarnation, because it can come from a new process. The copies
+ * of the node stay assigned until the reports of the process show which ones it has.
  */
 function register(draft: Draft, command: NodeRegister): CommandResult {
   const known = draft.node(command.nodeId);
@@ -212,7 +213,7 @@ function unregister(draft: Draft, command: NodeUnregister): CommandResult {
   const node = draft.node(nodeId);
   if (node === undefined) return done();
   if ((command.incarnation ?? node.incarnation) !== node.incarnation) {
-    return rejected(registeredSince(node, "it is not removed"));
+    return rejected(staleIncarnation(node, "it is not removed"));
   }
   if ((command.processUuid ?? node.processUuid) !== node.processUuid) return done();
   draft.setNode(nodeId, undefined);
@@ -228,7 +229,7 @@ function setStatus(draft: Draft, command: NodeVerdict): CommandResult {
   const node = draft.node(nodeId);
   if (node === undefined) return rejected(nodeNotFound(nodeId));
   if (node.incarnation !== command.incarnation) {
-    return rejected(registeredSince(node, "check its new registration"));
+    return rejected(staleIncarnation(node, "check its new registration"));
   }
   const statusReason = command.reason.slice(0, limits.detailLengthMax);
   if (node.status === status && node.statusReason === statusReason) return done();
@@ -241,7 +242,7 @@ function setStatus(draft: Draft, command: NodeVerdict): CommandResult {
   return done();
 }
 
-function registeredSince({ nodeId, incarnation }: NodeRecord, advice: string): Rejection {
+function staleIncarnation({ nodeId, incarnation }: NodeRecord, advice: string): Rejection {
   const text = `node [${nodeId}] has registered again since it was judged; ${advice}`;
   return rejection("wrong_state", text, { nodeId, currentIncarnation: incarnation });
 }

@@ -29,11 +29,11 @@ export function rolloverProblem({ alias, indexName }: Rollover): Rejection | und
  */
 export function writeIndexOf(state: ClusterState, alias: string): IndexRecord | undefined {
   const names = indexNamesOfAlias(state, alias);
-  const markOf = (name: string): boolean | undefined =>
+  const writeFlagOf = (name: string): boolean | undefined =>
     optionsOf(state.indices.get(name) ?? {}, alias).isWriteIndex;
   const [only = ""] = names;
-  const isOnlyOne = names.length === 1 && markOf(only) !== false;
-  const writer = isOnlyOne ? only : names.find((name) => markOf(name) === true);
+  const isOnlyOne = names.length === 1 && writeFlagOf(only) !== false;
+  const writer = isOnlyOne ? only : names.find((name) => writeFlagOf(name) === true);
   return writer === undefined ? undefined : state.indices.get(writer);
 }
 

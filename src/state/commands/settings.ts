@@ -1,6 +1,6 @@
 /**
- * Commands that change, revert and expire cluster settings. The settings are valid now and after
- * each pending expiry, so an expiry is never rejected.
+ * Commands that change, revert and expire cluster settings. A change is accepted only if the
+ * settings also stay valid after each pending expiry, so an expiry is never rejected.
  */
 import { counted } from "../../base/counted.js";
 import { ownValue } from "../../base/own-value.js";
@@ -47,7 +47,9 @@ export interface ClusterSettingsRevert {
 
 export interface ClusterSettingsExpire {
   readonly kind: "cluster.expireSettings";
-  /** Expires the settings that are due by this time and by the time of the log entry. */
+  /**
+   * Settings expire if they are due at this time, or at the log entry's time if that is earlier.
+   */
   readonly untilMs: number;
 }
 
@@ -129,7 +131,7 @@ function update(draft: Draft, command: ClusterSettingsUpdate): CommandResult {
   };
   for (const [key, value] of Object.entries(changes)) {
     add(key, value);
-    // The mark of a transient setting expires together with the setting.
+    // The entry `transient.NAME` (transient-settings.ts) expires together with the setting.
     const mark = transientMarkOf(key);
     if (!Object.hasOwn(changes, mark)) add(mark, settingOf(draft.before, mark).value);
   }
@@ -202,7 +204,7 @@ function edit(draft: Draft, { targets, ...about }: Edit): CommandResult {
   const added = { ...about, version, atMs: context.nowMs, changes };
   const history: SettingsHistory = isEnabled(before, "settingsHistory")
     ? {
-        records: newestOf([...before.settingsHistory.records, added]),
+        records: trimHistory([...before.settingsHistory.records, added]),
         expiries: sortedRecord(expiries),
       }
     : before.settingsHistory;
@@ -241,7 +243,7 @@ function isWatermark(key: string): boolean {
   return key.startsWith("cluster.routing.allocation.disk.watermark.");
 }
 
-function newestOf(records: readonly SettingsRecord[]): readonly SettingsRecord[] {
+function trimHistory(records: readonly SettingsRecord[]): readonly SettingsRecord[] {
   const newest = records.slice(-limits.settingsRecordsCountMax);
   let length = 0;
   const tooOld = newest.findLastIndex(({ changes }) => {

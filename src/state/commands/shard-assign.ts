@@ -1,7 +1,7 @@
 /**
- * Decisions about copies, from the allocation loop or an operator. Each decision is checked against
- * the current state: the version of the shard that it is based on, the node, and the source of the
- * documents.
+ * The command `shard.assign`, which assigns, moves, cancels or promotes copies as the allocation
+ * loop or an operator has decided. Each decision is checked against the current state: the version
+ * of the shard that it is based on, the node, and the source of the documents.
  */
 import { assert, assertDefined } from "../../base/assert.js";
 import { counted } from "../../base/counted.js";
@@ -130,7 +130,7 @@ export interface ShardAssign {
   readonly kind: "shard.assign";
   /** Epoch of the leader that decided. 0 = from an operator, valid under any leader. */
   readonly epoch: number;
-  /** Reason for people, such as "index created" or "node n4 joined". */
+  /** Human-readable reason, such as "index created" or "node n4 joined". */
   readonly reason: string;
   /** ID of the plan that the decisions belong to. Empty if there is no plan. */
   readonly plan: string;
@@ -217,7 +217,7 @@ interface Subject {
   readonly shard: ShardRecord;
 }
 
-function no({ index, shard }: Subject, problem: string): { readonly why: Rejection } {
+function reject({ index, shard }: Subject, problem: string): { readonly why: Rejection } {
   return { why: shardRejection(index, shard, problem) };
 }
 
@@ -227,8 +227,8 @@ function applyAssignment(draft: Draft, item: Assignment, cause: Cause): ItemResu
   const { index, shard } = found;
   // The same entry may assign the primary and its empty replicas, all based on the same version.
   const isEmpty = item.action === "assign" && item.source === "empty";
-  const isBesidePrimary = isEmpty && isEnabled(draft.before, "emptyReplicas");
-  const expected = (isBesidePrimary ? shardBefore(draft, item) : undefined) ?? shard;
+  const mayShareEntry = isEmpty && isEnabled(draft.before, "emptyReplicas");
+  const expected = (mayShareEntry ? shardBefore(draft, item) : undefined) ?? shard;
   const conflict = versionConflict(index, expected, item.expectedShardVersion);
   if (conflict !== undefined) return rejected(conflict);
   const decided = decide({ draft, index, shard }, item);
@@ -259,10 +259,10 @@ function decide(subject: Subject, item: Assignment): Decided {
 
 function decideAssign(subject: Subject, copy: ShardCopy, item: AssignmentOf<"assign">): Decided {
   if (!isLegal(copy, "assign") || copy.state !== "UNASSIGNED") {
-    return no(subject, `slot ${String(item.slot)} is ${copy.state}`);
+    return reject(subject, `slot ${String(item.slot)} is ${copy.state}`);
   }
   const why =
-    placeProblem(subject, item) ??
+    targetNodeProblem(subject, item) ??
     (copy.role === "primary"
       ? primarySourceProblem(subject, item.source)
       : replicaSourceProblem(subject, item));
@@ -313,7 +313,7 @@ function replicaSourceProblem(
   return recoveryProblem(subject, nodeId);
 }
 
-/** A copy stays unassigned if its place is not allowed. */
+/** Assigns the copies of a new shard. A copy stays unassigned if its node is not allowed. */
 export function placeNewCopies(
   subject: Subject,
   places: readonly NewCopyPlace[],
@@ -328,7 +328,7 @@ export function placeNewCopies(
     if (isReplica && !isPrimaryPlaced) continue;
     const current = { ...subject, shard };
     const why =
-      placeProblem(current, place) ??
+      targetNodeProblem(current, place) ??
       (isReplica ? emptyReplicaProblem(current, place.nodeId) : undefined);
     if (why !== undefined) continue;
     const { nodeId, allocationId } = place;
@@ -358,12 +358,15 @@ function emptyReplicaProblem(
 function decideResume(subject: Subject, copy: ShardCopy): Decided {
   const { shard } = subject;
   if (!isLegal(copy, "resume") || copy.state !== "UNASSIGNED") {
-    return no(subject, `slot ${String(copy.slot)} is ${copy.state}`);
+    return reject(subject, `slot ${String(copy.slot)} is ${copy.state}`);
   }
   if (!shard.inSync.includes(copy.allocationId)) {
-    return no(subject, `slot ${String(copy.slot)} is not in-sync; assign it so that it recovers`);
+    return reject(
+      subject,
+      `slot ${String(copy.slot)} is not in-sync; assign it so that it recovers`,
+    );
   }
-  const why = placeProblem(subject, { nodeId: copy.nodeId });
+  const why = targetNodeProblem(subject, { nodeId: copy.nodeId });
   if (why !== undefined) return { why };
   const after = resumeCopy(shard, copy);
   return { shard: after, steps: [stepTo("resumed", copy, ""), ...promotionSteps(shard, after)] };
@@ -375,10 +378,10 @@ function decideRelocate(
   item: AssignmentOf<"relocate">,
 ): Decided {
   if (!isLegal(copy, "relocate") || copy.state !== "STARTED") {
-    return no(subject, `slot ${String(item.slot)} is ${copy.state}`);
+    return reject(subject, `slot ${String(item.slot)} is ${copy.state}`);
   }
   const why =
-    placeProblem(subject, item) ??
+    targetNodeProblem(subject, item) ??
     recoveryProblem(subject, item.nodeId) ??
     recoveryProblem(subject, copy.nodeId);
   if (why !== undefined) return { why };
@@ -393,11 +396,13 @@ function decideSwap(subject: Subject, copy: ShardCopy): Decided {
   const { shard } = subject;
   const slot = `slot ${String(copy.slot)}`;
   if (copy.role !== "replica" || copy.state !== "STARTED") {
-    return no(subject, `${slot} is no started replica`);
+    return reject(subject, `${slot} is no started replica`);
   }
-  if (!shard.inSync.includes(copy.allocationId)) return no(subject, `${slot} is not in-sync`);
+  if (!shard.inSync.includes(copy.allocationId)) return reject(subject, `${slot} is not in-sync`);
   const primary = activePrimary(shard);
-  if (primary?.state !== "STARTED") return no(subject, "its primary is not started, or is moving");
+  if (primary?.state !== "STARTED") {
+    return reject(subject, "its primary is not started, or is moving");
+  }
   return { shard: swapPrimary(shard, copy), steps: [stepTo("swapped", copy, primary.nodeId)] };
 }
 
@@ -407,7 +412,7 @@ function decideCancel(subject: Subject, copy: ShardCopy): Decided {
     const hint =
       copy.state === "RELOCATING" ? `; cancel its target in slot ${String(copy.targetSlot)}` : "";
     const what = `slot ${String(copy.slot)} is ${copy.state}`;
-    return no(subject, `${what}, so there is nothing to cancel${hint}`);
+    return reject(subject, `${what}, so there is nothing to cancel${hint}`);
   }
   const source = copyInSlot(shard, copy.relocatesSlot);
   const steps = [stepFrom("cancelled", copy, source?.nodeId)];
@@ -432,8 +437,8 @@ function decideForced(
   const why =
     (item.acceptDataLoss ? undefined : consentMissing(subject)) ??
     forceProblem(after, copy) ??
-    (isReplacing ? undefined : returnProblem(after)) ??
-    placeProblem(subject, item) ??
+    (isReplacing ? undefined : mayReturnProblem(after)) ??
+    targetNodeProblem(subject, item) ??
     (source === "stale" ? staleProblem(after, nodeId) : undefined);
   if (why !== undefined) return { why };
   assert(copy.state === "UNASSIGNED", "a forced primary was unassigned");
@@ -467,7 +472,7 @@ function forceProblem({ index, shard }: Subject, copy: ShardCopy): Rejection | u
 }
 
 /** Rejects the loss of documents while a complete copy may still return. */
-function returnProblem({ draft, index, shard }: Subject): Rejection | undefined {
+function mayReturnProblem({ draft, index, shard }: Subject): Rejection | undefined {
   const waiting = shard.copies.find(
     (other) =>
       other.state === "UNASSIGNED" &&
@@ -490,7 +495,7 @@ function staleProblem({ draft, index, shard }: Subject, nodeId: string): Rejecti
   return shardRejection(index, shard, `node [${nodeId}] cannot open files under another copy's id`);
 }
 
-function placeProblem(
+function targetNodeProblem(
   { draft, index, shard }: Subject,
   { nodeId, allocationId }: { readonly nodeId: string; readonly allocationId?: string },
 ): Rejection | undefined {

@@ -1,7 +1,7 @@
 /**
- * Reports about copies, from data nodes and the leader. Reports can be repeated or late. A report
- * of what the state already contains is accepted and changes nothing. A report from an older
- * primary term is rejected.
+ * Commands that record what data nodes and the leader report about copies. Reports can be repeated
+ * or late. A report of what the state already contains is accepted and changes nothing. A report
+ * from an older primary term is rejected.
  */
 import {
   boolean,
@@ -76,9 +76,7 @@ import {
 import { introducedBy } from "../versions.js";
 import type { CommandTable } from "./definition.js";
 
-/**
- * The process that reports. Reports are rejected unless it is the registered process of the node.
- */
+/** A report is rejected unless it comes from the registered process of the node. */
 export interface ReportingProcess {
   readonly nodeId: string;
   readonly processUuid: string;
@@ -87,7 +85,7 @@ export interface ReportingProcess {
 /** A copy that can be used now. A replica becomes in-sync. */
 export interface ShardStartedItem extends ShardRef {
   readonly allocationId: string;
-  /** Primary term known to the node. 0 if it does not know terms, like the existing Go node. */
+  /** Primary term known to the node. 0 if it does not know terms, like the older Go data node. */
   readonly primaryTerm: number;
   readonly process?: ReportingProcess;
 }
@@ -102,7 +100,7 @@ export interface ShardFailedItem extends ShardRef {
   readonly allocationId: string;
   readonly reason: "allocation_failed" | "copy_missing" | "primary_failed";
   readonly detail: string;
-  /** Primary that could not write to the replica. Rejected unless it is current. */
+  /** Primary that could not write to the replica. The report is rejected if it is outdated. */
   readonly byPrimary?: { readonly allocationId: string; readonly primaryTerm: number };
   readonly process?: ReportingProcess;
 }
@@ -134,8 +132,8 @@ export interface NoPlaceItem extends ShardRef {
 }
 
 /**
- * Marks new primaries for which the rules allow no node, so that all members report the same
- * health. The mark disappears when the copy is assigned, or when the leader removes it.
+ * Marks new primaries for which the allocation rules allow no node, so that all members report the
+ * same health. The mark disappears when the copy is assigned, or when the leader removes it.
  */
 export interface ShardNoPlace {
   readonly kind: "shard.noPlace";
@@ -351,7 +349,8 @@ function fail(draft: Draft, item: ShardFailedItem): ItemResult {
   if (!found.found) return rejected(found.why);
   const { index, shard } = found;
   const { allocationId, reason } = item;
-  // This check comes first: a former primary must not take a missing copy as a confirmation.
+  // This check comes first. A report about an unknown copy is accepted below, and a former primary
+  // would then wrongly acknowledge its write.
   if (reason === "primary_failed" && !isCurrentPrimary(shard, item.byPrimary)) {
     const text = "only its present primary, in its term, fails a replica";
     return rejected(shardRejection(index, shard, text));

@@ -1,4 +1,4 @@
-/** Commands for index templates and component templates. */
+/** Commands that create, replace and delete index, component and legacy templates. */
 import { parseCanonical } from "../../base/canonical-json.js";
 import { counted } from "../../base/counted.js";
 import { boolean, list, string } from "../codec.js";

@@ -1,4 +1,4 @@
-/** Commands for access tokens. */
+/** Commands that create, rotate and revoke access tokens. */
 import { counted } from "../../base/counted.js";
 import { accessRoleCodec, isCurrent, type AccessToken } from "../access-token.js";
 import type { AccessRole } from "../../base/access-role.js";
@@ -79,15 +79,16 @@ function setToken(draft: Draft, command: TokenSet): CommandResult {
   const { name, role, hash, expiresAtMs, createdBy } = command;
   const { nowMs } = draft.context;
   const known = draft.before.tokens.get(name);
-  const isKept = known !== undefined && isCurrent(known, nowMs) && command.formerUntilMs > nowMs;
+  const keepsFormerSecret =
+    known !== undefined && isCurrent(known, nowMs) && command.formerUntilMs > nowMs;
   const why =
     expiryProblem(command, nowMs) ??
     secretProblem(draft, hash) ??
-    (isKept && known.role !== role ? roleProblem(known, role) : undefined) ??
-    (known === undefined ? removeExpired(draft) : undefined);
+    (keepsFormerSecret && known.role !== role ? roleProblem(known, role) : undefined) ??
+    (known === undefined ? evictExpiredIfFull(draft) : undefined);
   if (why !== undefined) return rejected(why);
   const token = { name, role, hash, createdAtMs: nowMs, expiresAtMs, createdBy };
-  draft.setToken(name, isKept ? { ...token, former: formerOf(known, command) } : token);
+  draft.setToken(name, keepsFormerSecret ? { ...token, former: formerOf(known, command) } : token);
   return done();
 }
 
@@ -101,7 +102,7 @@ function deleteToken(draft: Draft, { name }: TokenDelete): CommandResult {
   return done();
 }
 
-/** The previous secret expires at its own expiry, or earlier with the new one. */
+/** The previous secret is valid until `formerUntilMs`, unless it or the new one expires first. */
 function formerOf(known: AccessToken, next: TokenSet): NonNullable<AccessToken["former"]> {
   const ends = [known.expiresAtMs, next.expiresAtMs, next.formerUntilMs];
   return { hash: known.hash, expiresAtMs: Math.min(...ends.filter((endMs) => endMs !== 0)) };
@@ -133,7 +134,7 @@ function roleProblem({ name, role }: AccessToken, newRole: string): Rejection {
   return rejection("wrong_state", text, { token: name, role });
 }
 
-function removeExpired(draft: Draft): Rejection | undefined {
+function evictExpiredIfFull(draft: Draft): Rejection | undefined {
   const { tokens } = draft.before;
   if (tokens.size < limits.tokensCountMax) return undefined;
   const { nowMs } = draft.context;

@@ -3,7 +3,7 @@
  * with their range (setting-kinds.ts), and the default.
  */
 
-/** Can change at any time. */
+/** Settings that can change at any time. */
 export const dynamicIndexSettings = `
   allocation.max_retries int:0.. 5
   analyze.max_token_count int:1.. 10000
@@ -111,7 +111,7 @@ export const dynamicIndexSettings = `
   write.wait_for_active_shards copies 1
 `;
 
-/** Can change while the index is closed. */
+/** Settings that can change only while the index is closed. */
 export const staticIndexSettings = `
   analysis.* group
   check_pending_flush.enabled bool true
@@ -141,7 +141,7 @@ export const staticIndexSettings = `
   use_compound_file bool true
 `;
 
-/** Are fixed when an index is created. */
+/** Settings that are fixed when an index is created. */
 export const finalIndexSettings = `
   append_only.enabled bool false
   composite_index bool false
@@ -162,7 +162,7 @@ export const finalIndexSettings = `
   sort.order list:asc|desc []
 `;
 
-/** Are set only by the cluster. */
+/** Settings that only the cluster can set. */
 export const privateIndexSettings = `
   allocation.existing_shards_allocator text gateway_allocator
   context.created_version long:0.. 0

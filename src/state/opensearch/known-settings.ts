@@ -1,6 +1,6 @@
 /**
- * Finds the settings of OpenSearch 2.19 by name. Masters store those that have no effect here, for
- * the programs that read them.
+ * Finds the settings of OpenSearch 2.19 by name. Most have no effect on the masters, which only
+ * store them for other programs.
  */
 import { dynamicClusterSettings } from "./cluster-settings.js";
 import {
@@ -74,10 +74,12 @@ function settingOf(line: string, scope: Scope, changes: SettingChanges): KnownSe
 
 export function knownSetting(scope: Scope, key: string): KnownSetting | undefined {
   const { byKey, families } = knownSettingsOf(scope);
-  return key.includes("*") ? undefined : (byKey.get(key) ?? families.find((one) => isOf(one, key)));
+  return key.includes("*")
+    ? undefined
+    : (byKey.get(key) ?? families.find((one) => matchesFamily(one, key)));
 }
 
-function isOf({ key: family }: KnownSetting, key: string): boolean {
+function matchesFamily({ key: family }: KnownSetting, key: string): boolean {
   const [prefix = "", suffix = ""] = family.split("*");
   return (
     key.length > prefix.length + suffix.length && key.startsWith(prefix) && key.endsWith(suffix)

@@ -1,6 +1,7 @@
 /**
- * Checks values of settings by the rules of OpenSearch. A kind is a word, with a range or a list of
- * words after a colon: `bool`, `int:1..`, `time:1ms..10s`, `word:all|none`.
+ * Checks values of settings by the rules of OpenSearch. The tables in this folder give each setting
+ * a kind: a type, optionally with a range or the allowed words, such as `bool`, `int:1..`,
+ * `time:1ms..10s`, `word:all|none`.
  */
 
 import { listOf } from "../setting-values.js";
@@ -19,13 +20,13 @@ interface ErrorCause {
   readonly suppressed?: readonly ErrorCause[];
 }
 
-interface Given {
+interface SettingValue {
   readonly key: string;
   readonly text: string;
   readonly range: string;
 }
 
-type Check = (given: Given) => ValueProblem | undefined;
+type Check = (given: SettingValue) => ValueProblem | undefined;
 
 const checks: Readonly<Record<string, Check>> = {
   text: ({ key, text }) =>
@@ -102,14 +103,14 @@ function ratioOf(text: string): number {
   return text.endsWith("%") ? Number.parseFloat(text) / 100 : Number(text);
 }
 
-/** Long lists of words, by the name that kinds contain instead. */
+/** Long lists of allowed words, which the tables refer to by name, as in `word:HASH`. */
 const wordLists: ReadonlyMap<string, string> = new Map([
   ["HASH", "fnv_1a_base64|fnv_1a_composite_1"],
   ["MOVEMENT", "no_preference|primary_first|replica_first"],
   ["REBALANCE", "always|indices_primaries_active|indices_all_active"],
 ]);
 
-function wordProblem({ key, text, range }: Given): ValueProblem | undefined {
+function wordProblem({ key, text, range }: SettingValue): ValueProblem | undefined {
   const words = (wordLists.get(range) ?? range).split("|");
   if (words.includes(text)) return undefined;
   return {
@@ -117,14 +118,14 @@ function wordProblem({ key, text, range }: Given): ValueProblem | undefined {
   };
 }
 
-function integerProblem(given: Given, limit: bigint): ValueProblem | undefined {
+function integerProblem(given: SettingValue, limit: bigint): ValueProblem | undefined {
   const { text } = given;
   const value = /^[-+]?\d{1,40}$/.test(text) ? BigInt(text.replace("+", "")) : undefined;
   if (value === undefined || value < -limit || value >= limit) return notANumber(given);
   return rangeProblem(given, (bound) => compare(value, BigInt(bound)));
 }
 
-function decimalProblem(given: Given): ValueProblem | undefined {
+function decimalProblem(given: SettingValue): ValueProblem | undefined {
   const [, digits] =
     /^([-+]?(?:NaN|Infinity|(?:\d+\.?\d*|\.\d+)(?:[eE][-+]?\d+)?))[fFdD]?$/.exec(
       given.text.trim(),
@@ -133,7 +134,7 @@ function decimalProblem(given: Given): ValueProblem | undefined {
   return rangeProblem(given, (bound) => compare(Number(digits), Number(bound)));
 }
 
-function notANumber({ key, text }: Given): ValueProblem {
+function notANumber({ key, text }: SettingValue): ValueProblem {
   const cause = { type: "number_format_exception", reason: `For input string: "${text}"` };
   return { reason: `Failed to parse value [${text}] for setting [${key}]`, cause };
 }
@@ -142,15 +143,15 @@ function compare<T extends bigint | number>(a: T, b: T): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-/** `against` returns a negative number if the value is below the bound. */
+/** `compareTo` returns a negative number if the value is below the bound. */
 function rangeProblem(
-  { key, text, range }: Given,
-  against: (bound: string) => number,
+  { key, text, range }: SettingValue,
+  compareTo: (bound: string) => number,
 ): ValueProblem | undefined {
   const [min = "", max = ""] = range.split("..");
   const start = `Failed to parse value [${text}] for setting [${key}] must be`;
-  if (min !== "" && against(min) < 0) return { reason: `${start} >= ${min}` };
-  if (max !== "" && against(max) > 0) return { reason: `${start} <= ${max}` };
+  if (min !== "" && compareTo(min) < 0) return { reason: `${start} >= ${min}` };
+  if (max !== "" && compareTo(max) > 0) return { reason: `${start} <= ${max}` };
   return undefined;
 }
 
@@ -164,11 +165,11 @@ const nanosPerUnit: Readonly<Record<string, number>> = {
   d: 8.64e13,
 };
 
-function timeProblem(given: Given): ValueProblem | undefined {
+function timeProblem(given: SettingValue): ValueProblem | undefined {
   const { key, text } = given;
   const start = `failed to parse setting [${key}] with value [${text}] as a time value:`;
   const [, amount = "", unit = ""] =
-    /^(.*?)\s*(nanos|micros|ms|s|m|h|d)$/.exec(plainTime(text)) ?? [];
+    /^(.*?)\s*(nanos|micros|ms|s|m|h|d)$/.exec(normalizeTime(text)) ?? [];
   if (unit === "" && text !== "-1" && !/^0+$/.test(text)) {
     return { reason: `${start} unit is missing or unrecognized; use a unit as in [30s]` };
   }
@@ -181,19 +182,19 @@ function timeProblem(given: Given): ValueProblem | undefined {
 }
 
 /** Units are case-insensitive, except that `M` does not mean minutes. */
-function plainTime(text: string): string {
+function normalizeTime(text: string): string {
   const trimmed = text.trim();
   return trimmed.endsWith("M") ? trimmed : trimmed.toLowerCase();
 }
 
 function nanosOf(text: string): number {
-  const unit = /[a-z]+$/.exec(plainTime(text))?.[0] ?? "ms";
+  const unit = /[a-z]+$/.exec(normalizeTime(text))?.[0] ?? "ms";
   return Number.parseInt(text, 10) * (nanosPerUnit[unit] ?? Number.NaN);
 }
 
 const byteUnits = "bkmgtp";
 
-function bytesProblem(given: Given): ValueProblem | undefined {
+function bytesProblem(given: SettingValue): ValueProblem | undefined {
   const { key, text } = given;
   const [, amount = "", unit = ""] =
     /^(.*?)\s*([kmgtp]b?|b)$/.exec(text.trim().toLowerCase()) ?? [];
