@@ -1,4 +1,4 @@
-/** Connects the audit log to its sources. */
+/** Opens the audit log of a master, and records denied calls and misused certificates in it. */
 import { AuditLog, type Audit } from "../security/audit/audit-log.js";
 import type { MasterConfig } from "../config/model.js";
 import { programVersion } from "../config/environment.js";

@@ -1,4 +1,7 @@
-/** TLS of the three ports, and of connections to other members and data nodes. */
+/**
+ * Loads the certificates of a master, and sets up TLS for its Raft, gRPC and HTTP ports and for its
+ * connections to other members and data nodes.
+ */
 import { Gauge, type Registry } from "prom-client";
 
 import type { Finding } from "../base/finding.js";
@@ -30,8 +33,8 @@ export class DaemonTls {
   readonly #files = new Map<string, CertificateFiles>();
   readonly #filesOf = new Map<Listener, CertificateFiles>();
   /** Accepts connections from other masters. */
-  #members: TlsGate | undefined;
-  readonly #secured = new Map<Listener, ConnectionSecurity>();
+  #raftGate: TlsGate | undefined;
+  readonly #securityOf = new Map<Listener, ConnectionSecurity>();
   readonly #distrusted: DistrustedPeers;
   onRefused: FilesDeps["onRefused"];
 
@@ -41,21 +44,21 @@ export class DaemonTls {
     this.#distrusted = new DistrustedPeers(deps);
   }
 
-  /** @throws FatalError 78 if a file is wrong. */
+  /** @throws FatalError 78 if a certificate or key file is invalid. */
   static async open(config: TlsConfig, deps: FilesDeps): Promise<DaemonTls> {
-    const made = new DaemonTls(config, deps);
-    for (const listener of ["raft", "grpc", "http"] as const) await made.#secure(listener);
-    return made;
+    const tls = new DaemonTls(config, deps);
+    for (const listener of ["raft", "grpc", "http"] as const) await tls.#secure(listener);
+    return tls;
   }
 
   /** Undefined for plain text. */
   of(listener: Listener): ConnectionSecurity | undefined {
-    return this.#secured.get(listener);
+    return this.#securityOf.get(listener);
   }
 
   /**
    * Security of calls that are forwarded to the leader. Without TLS on the gRPC port, it uses the
-   * certificate of the Raft port, because the leader can already require one.
+   * certificate of the Raft port, because the leader may already require TLS during a rollout.
    */
   toLeader(): OutgoingSecurity | undefined {
     const own = this.of("grpc");
@@ -69,8 +72,9 @@ export class DaemonTls {
   }
 
   /**
-   * The certificate of the data node must contain `name`. Undefined for plain text: the node
-   * registered without a name, or this gRPC port has no TLS. A node with TLS then does not respond.
+   * Security of calls to a data node, whose certificate must contain `name`. Undefined means plain
+   * text, because the node or this master's gRPC port has no TLS. In the second case, a node that
+   * requires TLS does not respond.
    */
   toNode(name: string | undefined): OutgoingSecurity | undefined {
     const files = this.#filesOf.get("grpc");
@@ -83,7 +87,7 @@ export class DaemonTls {
 
   /** True if the master at this address still uses plain text, as allowed during a TLS rollout. */
   isUnsecuredMember(address: string): boolean {
-    return this.#members?.hasPlainFrom(address) === true;
+    return this.#raftGate?.hasPlainFrom(address) === true;
   }
 
   /** Reasons why other masters are not connected, if their certificates were rejected. */
@@ -93,9 +97,9 @@ export class DaemonTls {
 
   /** Problems with the certificates of this master, including new files that were not accepted. */
   findings(): Finding[] {
-    const ofMembers = [this.#filesOf.get("raft"), this.#filesOf.get("grpc")];
+    const memberFiles = [this.#filesOf.get("raft"), this.#filesOf.get("grpc")];
     const findings = [...this.#files.values()].flatMap((files) =>
-      certificateFindings(files, ofMembers.includes(files) ? "members" : "http"),
+      certificateFindings(files, memberFiles.includes(files) ? "members" : "http"),
     );
     // Ports with different settings can share a file.
     const known = new Map(findings.map((one) => [`${one.kind} ${one.subjects.join()}`, one]));
@@ -164,13 +168,13 @@ export class DaemonTls {
       expected: isRaft ? expected : { cluster, roles },
       protocol: listener === "http" ? "http/1.1" : "h2",
     };
-    this.#secured.set(listener, {
+    this.#securityOf.set(listener, {
       credentials: dialer.credentials,
       connect: (address) => dialer.connect(address),
       gate: (serve) => {
-        const made = new TlsGate(gate, files, { ...this.#deps, serve });
-        if (isRaft) this.#members = made;
-        return made;
+        const tlsGate = new TlsGate(gate, files, { ...this.#deps, serve });
+        if (isRaft) this.#raftGate = tlsGate;
+        return tlsGate;
       },
     });
   }
@@ -191,7 +195,7 @@ export interface FileFindings {
   readonly warnings: readonly string[];
 }
 
-/** Checks the certificate files in the same way as the start of a master. */
+/** Checks the certificate files as a starting master would, but returns all problems. */
 export async function checkTlsFiles(
   config: Pick<MasterConfig, "tls" | "clusterName" | "nodeId">,
   nowMs: number,
@@ -217,7 +221,7 @@ export async function checkTlsFiles(
     if (checked.has(key)) continue;
     checked.add(key);
     const texts = { ca: "", cert: "", key: "", revoked: "" };
-    let isWhole = [paths.ca, paths.cert, paths.key].every(
+    let hasAllFiles = [paths.ca, paths.cert, paths.key].every(
       (path) => path !== undefined && path !== "",
     );
     for (const file of ["ca", "cert", "key", "revoked"] as const) {
@@ -230,9 +234,9 @@ export async function checkTlsFiles(
           namedBy: paths.namedBy?.[file],
         });
       });
-      isWhole &&= isRead;
+      hasAllFiles &&= isRead;
     }
-    if (!isWhole) continue;
+    if (!hasAllFiles) continue;
     await attempt(async () => {
       const material = judge(paths, texts);
       await checkerOf(listener, config, () => nowMs)(paths, material);

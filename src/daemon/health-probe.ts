@@ -11,7 +11,7 @@ import type { HealthTarget } from "../config/model.js";
 export async function probeHealth(target: HealthTarget): Promise<string | undefined> {
   const address = hostPortText(target.http);
   try {
-    const request = ask(target);
+    const request = requestReady(target);
     const [response] = (await once(request, "response")) as [IncomingMessage];
     const body = await text(response);
     return response.statusCode === 200 ? undefined : `${address} is not ready: ${body}`;
@@ -31,7 +31,7 @@ function reasonOf(thrown: unknown): string {
  * Neither sends nor checks a certificate, like a Kubernetes probe. So it also works if the
  * certificate of the master has expired, or differs from the file on disk.
  */
-function ask({ http, tls, timeoutMs }: HealthTarget): ClientRequest {
+function requestReady({ http, tls, timeoutMs }: HealthTarget): ClientRequest {
   const options = { ...http, path: "/ready", agent: false, signal: AbortSignal.timeout(timeoutMs) };
   return tls === undefined ? get(options) : getSecured({ ...options, rejectUnauthorized: false });
 }

@@ -1,4 +1,7 @@
-/** Startup in Kubernetes mode, and the custom resources for `kubectl`. */
+/**
+ * Creates the member for Kubernetes mode, in which the Kubernetes API stores the log. In both
+ * modes, this file also starts the custom resources that show the cluster in `kubectl`.
+ */
 import { hostPortText } from "../base/host-port.js";
 import type { MasterConfig } from "../config/model.js";
 import { programVersion } from "../config/environment.js";
@@ -95,7 +98,7 @@ interface KubectlDeps {
   readonly onBug: (thrown: unknown) => void;
 }
 
-/** Publishes the cluster as custom resources over separate connections, if the API is known. */
+/** Publishes the custom resources over separate connections, if a Kubernetes API is configured. */
 export function openKubectl(
   config: MasterConfig,
   deps: KubectlDeps,

@@ -1,4 +1,7 @@
-/** Chooses between Raft and Kubernetes mode, and defines the common interface of both. */
+/**
+ * Decides at startup whether the master stores its log with Raft or in the Kubernetes API, and
+ * defines the interface through which serve.ts uses both modes.
+ */
 import { existsSync, readFileSync, statSync } from "node:fs";
 
 import type { ControlPlaneMode, EffectiveSetting, MasterConfig } from "../config/model.js";
@@ -26,7 +29,10 @@ import type { ServerDeps } from "../api/deps.js";
 
 export interface ModeFacts {
   readonly asked: ControlPlaneMode;
-  /** Origin of the setting: a flag, a variable, a line of the file, or `default`. */
+  /**
+   * Origin of `asked`, the value of `control_plane_mode`: a flag, a variable, a line of the file,
+   * or `default`.
+   */
   readonly askedAt: string;
   readonly dataDir: string;
   readonly holdsCluster: boolean;
@@ -58,18 +64,18 @@ export interface ModeChoice {
  */
 export function chooseMode(facts: ModeFacts): ModeChoice {
   const { asked, askedAt, dataDir, holdsCluster } = facts;
-  if (asked === "auto") return automatic(facts);
+  if (asked === "auto") return chooseAutomatically(facts);
   const isDefault = askedAt === "default";
-  const said = isDefault ? "it is the default" : `control_plane_mode is set (${askedAt})`;
-  if (asked === "raft") return { mode: "raft", why: said };
-  if (!holdsCluster) return onKubernetes(facts, said);
+  const reason = isDefault ? "it is the default" : `control_plane_mode is set (${askedAt})`;
+  if (asked === "raft") return { mode: "raft", why: reason };
+  if (!holdsCluster) return onKubernetes(facts, reason);
   return refused(
     `control_plane_mode is kubernetes (${askedAt}), but ${dataDir} belongs to a Raft cluster. To move ` +
       "that cluster: quidditch-admin cluster move --to kubernetes. For another cluster, change data_dir",
   );
 }
 
-function automatic(facts: ModeFacts): ModeChoice {
+function chooseAutomatically(facts: ModeFacts): ModeChoice {
   const { dataDir, holdsCluster, peersCount, join, isPod, kubernetesKeys } = facts;
   if (holdsCluster) return { mode: "raft", why: `${dataDir} belongs to a Raft cluster` };
   if (peersCount > 0) return { mode: "raft", why: "peers contains members of a Raft cluster" };
@@ -90,8 +96,8 @@ function onKubernetes(facts: ModeFacts, why: string): ModeChoice {
     );
   }
   if (missingFile !== undefined) {
-    const ofPod = "give the pod a serviceAccountName, and automountServiceAccountToken: true";
-    const remedy = isPod ? ofPod : "correct kubernetes_ca_file or kubernetes_token_file";
+    const podRemedy = "give the pod a serviceAccountName, and automountServiceAccountToken: true";
+    const remedy = isPod ? podRemedy : "correct kubernetes_ca_file or kubernetes_token_file";
     return refused(
       `${missingFile} is missing, which is needed for the Kubernetes API: ${remedy}${raft}`,
     );
@@ -106,13 +112,13 @@ function refused(why: string): ModeChoice {
   return { mode: "refused", why };
 }
 
-/** As in kubectl. */
+/** The default namespace of kubectl. */
 const namespaceDefault = "default";
 
 export interface KubernetesPlace {
   readonly access: KubeAccess;
   readonly namespace: string;
-  /** Prefix of the names of its objects. */
+  /** Prefix of the names of the cluster's Kubernetes objects. */
   readonly cluster: string;
 }
 
@@ -136,20 +142,20 @@ export async function chooseHere(
   if (first.mode !== "kubernetes") return first;
   const place = placeOf(config, pod);
   const kube = new KubeClient(place.access, systemClock);
-  const logProblem = await problemOf(kube, place);
+  const logProblem = await accessProblem(kube, place);
   kube.close();
   return chooseMode({ ...facts, logProblem });
 }
 
 /**
  * Prevents a service with an unedited configuration from creating a cluster of one. A master with
- * existing data starts.
+ * existing data is exempt.
  *
  * @throws FatalError 78 if `peers` is not set.
  */
 export function refuseUnnamedPeers({ config, settings, configFile }: ServeInvocation): void {
-  const isNamed = settings.some(({ key, origin }) => key === "peers" && origin !== "default");
-  if (isNamed || config.fromKubernetes || isOfCluster(config.dataDir)) return;
+  const arePeersSet = settings.some(({ key, origin }) => key === "peers" && origin !== "default");
+  if (arePeersSet || config.fromKubernetes || belongsToRaftCluster(config.dataDir)) return;
   const text =
     `${configFile ?? "the configuration"}: peers is not set. List the masters that form the ` +
     "cluster, the same on each (peers: [master-1:9300, master-2:9300, master-3:9300]), or set " +
@@ -157,8 +163,8 @@ export function refuseUnnamedPeers({ config, settings, configFile }: ServeInvoca
   throw new FatalError(exitCode.config, text);
 }
 
-/** Returns undefined if the API does not respond now, because it can respond later. */
-async function problemOf(kube: KubeApi, place: KubernetesPlace): Promise<string | undefined> {
+/** Checks access to the Kubernetes API. No response is not a problem: the member waits for it. */
+async function accessProblem(kube: KubeApi, place: KubernetesPlace): Promise<string | undefined> {
   try {
     await checkAccess(kube, place);
   } catch (thrown) {
@@ -168,7 +174,7 @@ async function problemOf(kube: KubeApi, place: KubernetesPlace): Promise<string 
   return undefined;
 }
 
-const nowhere: KubeAccess = { server: "", caFile: "", tokenFile: "" };
+const noAccess: KubeAccess = { server: "", caFile: "", tokenFile: "" };
 type PlaceSettings = Pick<MasterConfig, "kubernetes" | "clusterName">;
 
 /**
@@ -178,7 +184,7 @@ type PlaceSettings = Pick<MasterConfig, "kubernetes" | "clusterName">;
 export function placeOf(config: PlaceSettings, { service, folder }: Pod): KubernetesPlace {
   const { kubernetes: settings, clusterName } = config;
   const isPod = service.host !== "";
-  const own = isPod && settings.server === undefined ? podAccess({ ...service, folder }) : nowhere;
+  const own = isPod && settings.server === undefined ? podAccess({ ...service, folder }) : noAccess;
   return {
     access: {
       server: settings.server ?? own.server,
@@ -207,7 +213,7 @@ function factsOf(config: MasterConfig, settings: readonly EffectiveSetting[], po
     peersCount: peers.length,
     askedAt: originOf("control_plane_mode"),
     // In Raft mode, the member checks the directory itself, with better messages.
-    holdsCluster: asked !== "raft" && isOfCluster(dataDir),
+    holdsCluster: asked !== "raft" && belongsToRaftCluster(dataDir),
     isPod: pod.service.host !== "",
     missingFile: files.find((file) => !existsSync(file)),
     exposure: pod.service.host === "" ? tokenExposure(access.tokenFile) : undefined,
@@ -222,7 +228,7 @@ function tokenExposure(path: string): string | undefined {
   return facts && exposureOf(path, { mode: facts.mode, secret: "token" });
 }
 
-function isOfCluster(dataDir: string): boolean {
+function belongsToRaftCluster(dataDir: string): boolean {
   try {
     return holdsCluster(createDisk(), dataDir);
   } catch (thrown) {
@@ -243,11 +249,11 @@ export interface OpenedMember {
   readonly member: ClusterMember;
   readonly figures: Pick<ServerDeps, "memberStatus" | "raftStatus" | "kubernetesFigures">;
   readonly moveAdmin: MoveAdmin;
-  /** A leader that was paused for longer can have lost its leadership. */
+  /** A leader that was paused for longer than this may have lost its leadership. */
   readonly electionTimeoutMs: number;
   /** Joins the cluster after the servers listen. Called once. */
   readonly takePart: (listening: Promise<unknown>) => TakingPart;
-  /** Stops background checks of the member. Called before it transfers its leadership. */
+  /** Stops the background tasks of the member, before it transfers its leadership. */
   readonly endCare: () => void;
 }
 
@@ -266,7 +272,7 @@ export interface ModeDeps {
   readonly takeStock: OpenDeps["compareWithDataNodes"];
   /** Must end the process, because the member cannot continue. */
   readonly onFatal: (error: unknown) => void;
-  /** Called if clients must use other masters. `onFatal` follows. */
+  /** Called when this master stops serving clients, shortly before `onFatal`. */
   readonly onUnserving: () => void;
   readonly onWriteStage: (stage: string, seconds: number) => void;
 }

@@ -1,4 +1,4 @@
-/** Startup in Raft mode, and moves to and from the Kubernetes API. */
+/** Creates the member for Raft mode, and prepares moves to and from the Kubernetes API. */
 import { hostPortText } from "../base/host-port.js";
 import type { RunningConfig } from "../config/running.js";
 import { RaftMember } from "../cluster/raft/raft-member.js";
@@ -20,9 +20,9 @@ import { MoveToKubernetes, raftSideOf } from "../kubernetes/moving/move-to-kuber
 import { KubeClient } from "../kubernetes/client/client.js";
 
 export interface RaftModeDeps extends ModeDeps {
-  /** Founders: from the configuration, or from the masters that invited this one. */
+  /** Initial members, from the configuration or from the masters that invited this one. */
   readonly peers: readonly string[];
-  /** Must reopen the member with the masters that have invited it to form a cluster. */
+  /** Called if other masters invite this one to form a cluster. Must reopen the member. */
   readonly onCalled: (founders: readonly string[]) => void;
   readonly tls: DaemonTls;
 }
@@ -49,10 +49,10 @@ export async function openRaftMember(
     electionTimeoutMs: running.config.raft.electionTimeoutMs,
     figures: { memberStatus: status, raftStatus: status },
     takePart: (listening) => {
-      const taking = takePart(member, listening);
-      watchdog = watch(member, running, deps);
+      const joining = takePart(member, listening);
+      watchdog = startWatchdog(member, running, deps);
       move.start();
-      return taking;
+      return joining;
     },
     endCare: () => {
       watchdog?.close();
@@ -67,7 +67,11 @@ function takePart(member: RaftMember, listening: Promise<unknown>): TakingPart {
   return { ready: member.clusterUuid === "" ? Promise.resolve() : restored, joined };
 }
 
-function watch(member: RaftMember, { config }: RunningConfig, deps: RaftModeDeps): WalWatchdog {
+function startWatchdog(
+  member: RaftMember,
+  { config }: RunningConfig,
+  deps: RaftModeDeps,
+): WalWatchdog {
   const { log, onFatal } = deps;
   return new WalWatchdog(member, {
     clock: systemClock,
@@ -181,14 +185,14 @@ function openMove(member: RaftMember, config: MasterConfig, deps: ModeDeps): Mov
 function takeOverHere(config: MasterConfig, deps: ModeDeps): NonNullable<OpenDeps["takeOver"]> {
   const grpcAddress = hostPortText({ host: deps.advertiseHost, port: config.grpcPort });
   return (self, waiting) => {
-    const log = logOrEnd(config, deps);
+    const log = openLogOrExit(config, deps);
     const parts = { log, clock, newUuid: randomShortUuid, onFatal: deps.onFatal, ...waiting };
     return takeOver({ ...self, grpcAddress }, parts);
   };
 }
 
-/** Exits with status 78 without access to the Kubernetes API: there is no cluster to take over. */
-function logOrEnd(config: MasterConfig, deps: ModeDeps): ApiLog {
+/** @throws FatalError 78 if no Kubernetes API is configured to take the cluster from. */
+function openLogOrExit(config: MasterConfig, deps: ModeDeps): ApiLog {
   try {
     return openLog(config, deps);
   } catch (thrown) {

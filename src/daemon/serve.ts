@@ -1,4 +1,7 @@
-/** Starts all parts of the master, and stops them in reverse order. */
+/**
+ * The main routine of a master: starts its member, controller and servers, handles signals, and
+ * stops the parts in reverse order.
+ */
 import { logVerbosity, setLogVerbosity } from "@grpc/grpc-js";
 
 import type { AuditLog } from "../security/audit/audit-log.js";
@@ -68,7 +71,7 @@ import { descriptorSetFile } from "../net/protocol/load.js";
 const stopBudgetMs = 1900;
 /** Maximum time for running calls after the servers have stopped accepting new ones. */
 const drainMs = 500;
-/** Time after which waiting calls get an error, early enough to send it. */
+/** Time after which waiting calls fail. It is below `drainMs`, so the error can still be sent. */
 const endCallsMs = 250;
 
 /** Runs the master until a signal or an error ends the process. */
@@ -90,8 +93,8 @@ export async function serve(invocation: ServeInvocation): Promise<void> {
     die(log, thrown);
   };
   listenForBugs(fail);
-  listenForOthers(running, log);
-  // Errors contain everything relevant that grpc-js would write to stderr.
+  listenForWarningsAndSignals(running, log);
+  // grpc-js need not write to stderr: the errors that it returns have the same information.
   setLogVerbosity(logVerbosity.NONE);
   log.info(
     {
@@ -144,7 +147,7 @@ interface Started {
   daemon?: Daemon;
 }
 
-/** Restarts the master with new peers if other masters invite it to form a cluster. */
+/** Starts the master, and restarts it with new peers if others invite it to form a cluster. */
 async function run(
   peers: readonly string[],
   started: Started,
@@ -179,7 +182,7 @@ async function run(
   await daemon.joined;
 }
 
-function listenForOthers(running: RunningConfig, log: ProcessLogger): void {
+function listenForWarningsAndSignals(running: RunningConfig, log: ProcessLogger): void {
   listenForWarnings(({ name, message }) => {
     log.warn({ event: "runtime-warning", name }, message);
   });
@@ -219,7 +222,7 @@ interface Daemon extends TakingPart {
 async function startDaemon(
   running: RunningConfig,
   log: ProcessLogger,
-  called: Pick<RaftModeDeps, "onCalled" | "peers" | "tls"> & {
+  options: Pick<RaftModeDeps, "onCalled" | "peers" | "tls"> & {
     readonly mode: Mode;
     readonly audit: AuditLog | undefined;
   },
@@ -228,7 +231,7 @@ async function startDaemon(
   const advertiseHost = await advertiseHostOf(config, log);
   const random = systemRandom();
   const clock = systemClock;
-  const served: { grpc?: GrpcServer; http?: HttpServer } = {};
+  const servers: { grpc?: GrpcServer; http?: HttpServer } = {};
   const metrics = createMetrics(() => log.droppedCount);
   const arrivals = new Arrivals();
   const modeDeps: ModeDeps = {
@@ -237,59 +240,59 @@ async function startDaemon(
       die(log, error);
     },
     onUnserving: () => {
-      served.grpc?.setServing(false);
-      served.http?.setStopping();
+      servers.grpc?.setServing(false);
+      servers.http?.setStopping();
     },
     onWriteStage: metrics.writeStage,
     takeStock: (cluster, leader, waiting) =>
       settleCluster(cluster, leader, waiting, {
         ...{ clock, log, arrivals },
-        dialDataNode: (address, name) => createDataNodeClient(address, called.tls.toNode(name)),
+        dialDataNode: (address, name) => createDataNodeClient(address, options.tls.toNode(name)),
       }),
   };
   const opened =
-    called.mode === "raft"
-      ? await openRaftMember(running, { ...modeDeps, ...called })
+    options.mode === "raft"
+      ? await openRaftMember(running, { ...modeDeps, ...options })
       : openKubernetesMember(config, modeDeps);
   const { member } = opened;
   const { controlPlane } = member;
-  const { tls, audit } = called;
+  const { tls, audit } = options;
   const controller = startController(opened, { metrics, random, tls, log });
   tls.expose(metrics.registry);
   audit?.expose(metrics.registry);
   const onBug = modeDeps.onFatal;
   const kubectl = openKubectl(config, { controlPlane, controller, audit, log, soon, onBug });
   const security = tls.of("grpc");
-  const self = selfOf(config, advertiseHost, called.mode);
+  const self = selfOf(config, advertiseHost, options.mode);
   const parts = { self, running, tls, controller, metrics, audit, log, arrivals };
   const link = new GrpcMemberLink(clock, tls.toLeader());
   const deps = withFindings(withSharedCalls(depsOfServers(opened, parts), tls.toLeader()), link);
   const { bindAddr: host, grpcPort, httpPort } = config;
   const server = { networkClock: clock, advertiseHost, descriptorSetFile };
-  const localSocket = socketOf(config, called.mode);
+  const localSocket = localSocketPath(config, options.mode);
   const grpc = createGrpcServer({ ...server, host, port: grpcPort, security, localSocket }, deps);
   const { httpWrites: takesWrites, httpCorsOrigins: corsOrigins, coordinationUrl } = config;
   const openness = { takesWrites, corsOrigins, advertiseHost };
   const web = { host, port: httpPort, security: tls.of("http"), openness, coordinationUrl };
   const http = createHttpServer(web, deps);
-  Object.assign(served, { grpc, http });
+  Object.assign(servers, { grpc, http });
   nameCluster(controlPlane, {
     ...{ clusterName: config.clusterName, log, clock, clusterUuid: () => member.clusterUuid },
     featureVersion: () => member.foundingFeatureVersion,
   });
   await member.listen();
   await grpc.bind();
-  // Another thread reads the log while this one creates the routes.
+  // Not awaited yet: another thread reads the log while this one creates the HTTP routes.
   const listening = http.bind();
-  const taking = opened.takePart(listening);
+  const joining = opened.takePart(listening);
   await listening;
   grpc.setServing(true);
   deps.monitor.start();
-  return { audit, opened, grpc, http, controller, kubectl, monitor: deps.monitor, ...taking };
+  return { audit, opened, grpc, http, controller, kubectl, monitor: deps.monitor, ...joining };
 }
 
 /** In Kubernetes mode, there is no data directory, and none is created for the socket. */
-function socketOf({ dataDir }: MasterConfig, mode: Mode): string | undefined {
+function localSocketPath({ dataDir }: MasterConfig, mode: Mode): string | undefined {
   const folder = runtimeDirectory();
   return mode === "raft" || folder !== undefined ? localSocketOf(dataDir, folder) : undefined;
 }

@@ -1,4 +1,4 @@
-/** The page: status bar, sections, and the form for an access token. */
+/** Root component of the web dashboard: its status bar, its sections and the login form. */
 import type { JSX } from "preact";
 import { useEffect, useId, useState } from "preact/hooks";
 

@@ -1,7 +1,9 @@
 /**
- * Builds the files of the dashboard. Their names contain a hash of the content, so browsers can
- * cache them. Each file is also stored compressed, so the server does not compress them. Usage:
- * node src/dashboard/bundle.mjs FOLDER
+ * Bundles the dashboard into static files that the masters serve. Their names contain a hash of the
+ * content, so browsers can cache them. Each file is also stored compressed, so the server need not
+ * compress it.
+ *
+ * Usage: node src/dashboard/bundle.mjs FOLDER
  */
 import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";

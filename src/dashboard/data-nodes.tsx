@@ -1,4 +1,4 @@
-/** Data nodes: status, disk usage, copies and intents. */
+/** Dashboard section that lists the data nodes with their status, disks, copies and intents. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 

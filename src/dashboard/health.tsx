@@ -1,4 +1,4 @@
-/** Summary of the cluster's health, and the findings that explain it. */
+/** Dashboard section with the cluster's health and its findings (problems, with advice). */
 import type { JSX } from "preact";
 
 import type { Health, Overview } from "../api/http/dashboard/answers.js";
@@ -101,8 +101,7 @@ function topCondition({ heading, findings }: Pick<Overview, "heading" | "finding
 }
 
 /**
- * Shows the status in the title and icon of the browser tab, which are visible while the page is
- * not.
+ * Shows the status in the title and icon of the browser tab, which stay visible in the background.
  */
 export function showInTab(overview: Overview, name: string): void {
   const condition = topCondition(overview);

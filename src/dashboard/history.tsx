@@ -1,4 +1,4 @@
-/** Changes of copies with their reason and origin, newest first. */
+/** Dashboard section that lists past changes of shard copies, newest first. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 
@@ -55,7 +55,7 @@ export function HistorySection(): JSX.Element {
                   {row.indexName}/{row.shard}
                 </th>
                 <td>{events[row.event] ?? row.event}</td>
-                <td>{wayOf(row)}</td>
+                <td>{nodesText(row)}</td>
                 <td>{row.reason}</td>
                 <td>{row.origin}</td>
               </tr>
@@ -68,7 +68,7 @@ export function HistorySection(): JSX.Element {
   );
 }
 
-function wayOf({ fromNode, toNode }: HistoryRow): string {
+function nodesText({ fromNode, toNode }: HistoryRow): string {
   if (fromNode === "" || toNode === "" || fromNode === toNode) return toNode || fromNode || "–";
   return `${fromNode} → ${toNode}`;
 }

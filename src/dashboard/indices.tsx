@@ -1,4 +1,4 @@
-/** Indices, worst health first, and the copies of the selected index by node and shard. */
+/** Dashboard section that lists the indices, and shows the copies of the selected one. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 
@@ -44,7 +44,7 @@ export function IndicesSection(): JSX.Element {
             ))}
           </Table>
           <Pager of="indices" page={value} onTurn={setFrom} />
-          <GridPart key={chosen} indexName={chosen} />
+          <SelectedIndex key={chosen} indexName={chosen} />
         </>
       )}
     </Section>
@@ -88,6 +88,7 @@ const healths: Readonly<Record<string, Health>> = { g: "green", y: "yellow", r: 
 /** A worse status has a taller bar, so the meaning does not depend on the colour. */
 const heights: Readonly<Record<string, number>> = { g: 4, y: 8, r: 14 };
 
+/** Draws one bar per shard. `letters` has the health of each shard: `g`, `y` or `r`. */
 function Strip(props: { readonly letters: string; readonly shardsCount: number }): JSX.Element {
   const { letters, shardsCount } = props;
   const runs = [...letters.matchAll(/(.)\1*/g)];
@@ -122,7 +123,7 @@ function Strip(props: { readonly letters: string; readonly shardsCount: number }
   );
 }
 
-function GridPart({ indexName }: { readonly indexName: string }): JSX.Element | null {
+function SelectedIndex({ indexName }: { readonly indexName: string }): JSX.Element | null {
   const [from, setFrom] = useState(0);
   const query = new URLSearchParams({ index: indexName, from: String(from) });
   const live = useList<ShardGrid>(`shards?${query.toString()}`);
@@ -138,7 +139,7 @@ function GridPart({ indexName }: { readonly indexName: string }): JSX.Element | 
   );
 }
 
-const nowhere = "on no node";
+const unassignedRow = "on no node";
 
 /** `words` are for screen readers and tooltips. */
 const signs: Readonly<Record<CopyCell["state"], { sign: string; words: string }>> = {
@@ -151,11 +152,11 @@ const signs: Readonly<Record<CopyCell["state"], { sign: string; words: string }>
 /** Copies by node (rows) and shard (columns). */
 function Grid({ grid }: { readonly grid: ShardGrid }): JSX.Element {
   const copies = grid.rows.flatMap((shard) => shard.copies);
-  const names = new Set(copies.map(placeOf));
+  const names = new Set(copies.map(rowNameOf));
   const rows = [...names].sort((a, b) => rankOf(a) - rankOf(b) || (a < b ? -1 : 1));
   const heads = ["Node", ...grid.rows.map((shard) => `#${String(shard.number)}`)];
   const [first] = grid.rows;
-  const troubled = grid.rows.find((shard) => shard.health !== "green") ?? first;
+  const exampleShard = grid.rows.find((shard) => shard.health !== "green") ?? first;
   return (
     <>
       <Table caption={`Copies of ${grid.indexName} by node and shard`} heads={heads}>
@@ -173,14 +174,14 @@ function Grid({ grid }: { readonly grid: ShardGrid }): JSX.Element {
       <p class="quiet">
         P primary, R replica; ↓ recovering, → moving away, ✕ unassigned. Why a copy is where it is:
         <br />
-        <Command line={`shard explain ${grid.indexName} ${String(troubled?.number ?? 0)}`} />
+        <Command line={`shard explain ${grid.indexName} ${String(exampleShard?.number ?? 0)}`} />
       </p>
     </>
   );
 }
 
 function Cell(props: { readonly shard: ShardColumn; readonly place: string }): JSX.Element {
-  const copies = props.shard.copies.filter((copy) => placeOf(copy) === props.place);
+  const copies = props.shard.copies.filter((copy) => rowNameOf(copy) === props.place);
   return (
     <>
       {copies.map((copy, position) => {
@@ -200,11 +201,11 @@ function Cell(props: { readonly shard: ShardColumn; readonly place: string }): J
   );
 }
 
-function placeOf({ state, nodeId }: CopyCell): string {
-  return state === "unassigned" ? nowhere : nodeId;
+function rowNameOf({ state, nodeId }: CopyCell): string {
+  return state === "unassigned" ? unassignedRow : nodeId;
 }
 
 /** Lists copies without a node last. */
 function rankOf(place: string): number {
-  return place === nowhere ? 1 : 0;
+  return place === unassignedRow ? 1 : 0;
 }

@@ -1,6 +1,6 @@
 /**
- * Latency and throughput over time. The master has measurements of the last half hour. The load of
- * data nodes is only recorded while the page is open.
+ * Dashboard section with charts of latency and throughput. The master has measurements of the last
+ * half hour. The load of data nodes is only recorded while the page is open.
  */
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
@@ -11,9 +11,9 @@ import { useList } from "./live.js";
 import { number, Section } from "./parts.js";
 
 const intervalMs = 5_000;
-const workKeptCount = 1_000;
+const loadSamplesMax = 1_000;
 
-interface Work {
+interface LoadSample {
   readonly atMs: number;
   readonly search: number | null;
   readonly indexing: number | null;
@@ -21,7 +21,7 @@ interface Work {
 
 export function LatencySection({ totals }: { readonly totals: NodeTotals }): JSX.Element {
   const live = useList<LatencyHistory>("latency", intervalMs);
-  const work = useWork(totals, live.value?.nowMs);
+  const load = useLoadHistory(totals, live.value?.nowMs);
   const by = live.value?.measuredBy ?? "";
   const samples = live.value?.samples ?? [];
   const timesMs = samples.map((sample) => sample.atMs);
@@ -33,29 +33,29 @@ export function LatencySection({ totals }: { readonly totals: NodeTotals }): JSX
         Measured by {by === "" ? "this master" : by}, every 5 seconds, for up to half an hour.
       </p>
       <div class="charts">
-        <Delays
+        <LatencyChart
           title="Response time"
           timesMs={timesMs}
           first={["a linearizable read", values((one) => one.readMs)]}
           second={["99th percentile of calls", values((one) => one.callP99Ms)]}
         />
-        <Delays
+        <LatencyChart
           title="Commit time"
           timesMs={timesMs}
           first={["median", values((one) => one.commitMedianMs)]}
           second={["99th percentile", values((one) => one.commitP99Ms)]}
         />
-        <Rates
+        <RateChart
           title="Calls and changes"
           timesMs={timesMs}
           first={["calls", values((one) => one.callsPerSec)]}
           second={["changes of the state", values((one) => one.changesPerSec)]}
         />
-        <Rates
+        <RateChart
           title="Load of the data nodes"
-          timesMs={work.map((one) => one.atMs)}
-          first={["searches", work.map((one) => one.search)]}
-          second={["documents indexed", work.map((one) => one.indexing)]}
+          timesMs={load.map((one) => one.atMs)}
+          first={["searches", load.map((one) => one.search)]}
+          second={["documents indexed", load.map((one) => one.indexing)]}
         />
       </div>
     </Section>
@@ -63,26 +63,26 @@ export function LatencySection({ totals }: { readonly totals: NodeTotals }): JSX
 }
 
 /** Records the totals of all data nodes with each response of the master. */
-function useWork(totals: NodeTotals, nowMs: number | undefined): readonly Work[] {
-  const [work, setWork] = useState<readonly Work[]>([]);
+function useLoadHistory(totals: NodeTotals, nowMs: number | undefined): readonly LoadSample[] {
+  const [load, setLoad] = useState<readonly LoadSample[]>([]);
   useEffect(() => {
     if (nowMs === undefined) return;
     const { searchPerSec: search, indexingPerSec: indexing } = totals;
-    setWork((before) => [...before, { atMs: nowMs, search, indexing }].slice(-workKeptCount));
+    setLoad((before) => [...before, { atMs: nowMs, search, indexing }].slice(-loadSamplesMax));
   }, [nowMs]);
-  return work;
+  return load;
 }
 
 type Values = readonly (number | null)[];
 
-interface Pair {
+interface TwoLineProps {
   readonly title: string;
   readonly timesMs: readonly number[];
   readonly first: readonly [name: string, values: Values];
   readonly second: readonly [name: string, values: Values];
 }
 
-function Delays(props: Pair): JSX.Element {
+function LatencyChart(props: TwoLineProps): JSX.Element {
   const { title, timesMs, first } = props;
   const summary = summaryOf(first[1], ` ms for ${first[0]}`);
   return (
@@ -90,7 +90,7 @@ function Delays(props: Pair): JSX.Element {
   );
 }
 
-function Rates(props: Pair): JSX.Element {
+function RateChart(props: TwoLineProps): JSX.Element {
   const { title, timesMs, first } = props;
   const summary = summaryOf(first[1], ` ${first[0]} a second`);
   return (
@@ -98,7 +98,7 @@ function Rates(props: Pair): JSX.Element {
   );
 }
 
-function linesOf({ first, second }: Pair): Line[] {
+function linesOf({ first, second }: TwoLineProps): Line[] {
   return [first, second].map(([name, values], position) => ({
     name,
     isDashed: position > 0,
@@ -132,11 +132,11 @@ function Chart(props: {
   readonly lines: readonly Line[];
 }): JSX.Element {
   const { title, unit, summary, timesMs, lines } = props;
-  const place = useRef<HTMLDivElement>(null);
+  const container = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot>(undefined);
   const names = lines.map((line) => `${line.name} ${String(line.isDashed)}`).join();
   useEffect(() => {
-    const element = place.current;
+    const element = container.current;
     if (element === null) return undefined;
     const draw = (): void => {
       const data = plot.current?.data ?? [[], ...lines.map(() => [])];
@@ -168,7 +168,7 @@ function Chart(props: {
       <figcaption>
         <b>{title}</b> {summary}
       </figcaption>
-      <div ref={place} class="chart" aria-hidden="true" />
+      <div ref={container} class="chart" aria-hidden="true" />
     </figure>
   );
 }

@@ -1,7 +1,7 @@
 /**
- * Keeps the data of the page up to date. Requests for the overview wait at the master for a change.
- * Lists are requested repeatedly while the page is visible. After a failure, the last data stays
- * visible.
+ * Hooks that keep the data of the dashboard up to date. The overview uses long polling: the master
+ * responds when it changes. Lists are polled while the page is visible. After a failure, the last
+ * data stays visible.
  */
 import { useEffect, useState } from "preact/hooks";
 
@@ -19,11 +19,11 @@ export interface Live<T> {
   readonly atMs: number;
 }
 
-const nothing = { value: undefined, failure: undefined, atMs: 0 };
+const notLoaded = { value: undefined, failure: undefined, atMs: 0 };
 
 /** Follows the overview. A new value of `attempt` restarts it, for example with another token. */
 export function useOverview(attempt: number): Live<Overview> {
-  const [live, setLive] = useState<Live<Overview>>(nothing);
+  const [live, setLive] = useState<Live<Overview>>(notLoaded);
   useEffect(() => {
     const aborter = new AbortController();
     const { signal } = aborter;
@@ -31,11 +31,14 @@ export function useOverview(attempt: number): Live<Overview> {
       let tag = "";
       while (!signal.aborted) {
         try {
-          const value = await ask<Overview>(`overview?after=${encodeURIComponent(tag)}`, signal);
+          const value = await fetchJson<Overview>(
+            `overview?after=${encodeURIComponent(tag)}`,
+            signal,
+          );
           ({ tag } = value);
           setLive({ value, failure: undefined, atMs: Date.now() });
         } catch (thrown) {
-          if (isOver(signal)) return;
+          if (isAborted(signal)) return;
           setLive((before) => ({ ...before, failure: errorOf(thrown) }));
           if (isDenial(thrown)) return;
           await pause(retryMs, signal);
@@ -51,21 +54,21 @@ export function useOverview(attempt: number): Live<Overview> {
 }
 
 export function useList<T>(path: string, intervalMs: number = listIntervalMs): Live<T> {
-  const [live, setLive] = useState<Live<T>>(nothing);
+  const [live, setLive] = useState<Live<T>>(notLoaded);
   useEffect(() => {
     const aborter = new AbortController();
     const { signal } = aborter;
     const follow = async (): Promise<void> => {
       while (!signal.aborted) {
         try {
-          const value = await ask<T>(path, signal);
+          const value = await fetchJson<T>(path, signal);
           setLive({ value, failure: undefined, atMs: Date.now() });
         } catch (thrown) {
-          if (isOver(signal)) return;
+          if (isAborted(signal)) return;
           setLive((before) => ({ ...before, failure: errorOf(thrown) }));
         }
         await pause(intervalMs, signal);
-        if (document.hidden) await untilSeen(signal);
+        if (document.hidden) await untilVisible(signal);
       }
     };
     follow().catch(reportError);
@@ -82,7 +85,7 @@ export function isDenial(thrown: unknown): thrown is Refusal {
 }
 
 /** A separate function, because the type checker assumes that `aborted` does not change. */
-function isOver(signal: AbortSignal): boolean {
+function isAborted(signal: AbortSignal): boolean {
   return signal.aborted;
 }
 
@@ -100,7 +103,7 @@ function pause(durationMs: number, signal: AbortSignal): Promise<void> {
   });
 }
 
-function untilSeen(signal: AbortSignal): Promise<void> {
+function untilVisible(signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const onChange = (): void => {
       if (document.hidden && !signal.aborted) return;
@@ -124,7 +127,7 @@ export class Refusal extends Error {
 }
 
 /** Requests data. @throws Refusal, or the error of `fetch` if there is no response */
-async function ask<T>(path: string, signal: AbortSignal): Promise<T> {
+async function fetchJson<T>(path: string, signal: AbortSignal): Promise<T> {
   const token = sessionStorage.getItem(tokenKey);
   const headers = token === null ? {} : { authorization: `Bearer ${token}` };
   const response = await fetch(`_dashboard/${path}`, { headers, signal, cache: "no-store" });

@@ -1,4 +1,4 @@
-/** Masters: current and earlier leaders, lag and lost contact. */
+/** Dashboard section that lists the masters with their role and lag, and the recent leaders. */
 import type { JSX } from "preact";
 
 import type { Leadership, Master, Overview } from "../api/http/dashboard/answers.js";

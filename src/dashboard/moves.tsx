@@ -1,4 +1,4 @@
-/** Recoveries of copies, with their progress. */
+/** Dashboard section that lists the running recoveries and moves, with their progress. */
 import type { JSX } from "preact";
 
 import type { MoveRow, Page } from "../api/http/dashboard/answers.js";
@@ -43,7 +43,7 @@ export function MovesSection(): JSX.Element {
 function MoveLine(props: { readonly move: MoveRow; readonly nowMs: number }): JSX.Element {
   const { indexName, shard, role, fromNode, toNode, sourceNode, sinceMs } = props.move;
   const { doneBytes, totalBytes } = props.move;
-  const way =
+  const nodesText =
     fromNode === "" ? `new on ${toNode}, copied from ${sourceNode}` : `${fromNode} → ${toNode}`;
   return (
     <tr>
@@ -51,7 +51,7 @@ function MoveLine(props: { readonly move: MoveRow; readonly nowMs: number }): JS
         {indexName}/{shard}
       </th>
       <td>{role}</td>
-      <td>{way}</td>
+      <td>{nodesText}</td>
       <td>
         {doneBytes === null || totalBytes === null ? (
           "in progress"

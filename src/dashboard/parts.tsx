@@ -1,4 +1,4 @@
-/** Components and number formats that several sections use. */
+/** Components and number formats that several sections of the dashboard use. */
 import type { ComponentChildren, JSX } from "preact";
 import { useId, useRef, useState } from "preact/hooks";
 
@@ -69,7 +69,7 @@ export function Section(props: {
   );
 }
 
-/** Scrolls separately in a narrow window. */
+/** Scrolls separately in a narrow window. A heading that starts with `#` marks a numeric column. */
 export function Table(props: {
   readonly caption: string;
   readonly heads: readonly string[];
@@ -123,7 +123,7 @@ export function isLong(page: Page<unknown> | undefined): boolean {
   return page !== undefined && (page.count > page.size || page.from > 0);
 }
 
-/** Empty for a short list. */
+/** Buttons to page through a list, shown only if it has several pages. */
 export function Pager(props: {
   readonly of: string;
   readonly page: Page<unknown>;

@@ -1,4 +1,4 @@
-/** Unassigned copies by reason, with advice. */
+/** Dashboard section that groups the unassigned copies by reason, with advice. */
 import type { JSX } from "preact";
 
 import type { Page, UnassignedGroup } from "../api/http/dashboard/answers.js";
