@@ -1,7 +1,6 @@
-/** A FIFO queue with a maximum number of items. */
+/** A FIFO queue with a maximum number of items, and amortized O(1) operations. */
 import { assert } from "./assert.js";
 
-/** Operations take O(1) on average. */
 export class BoundedQueue<T> {
   readonly capacity: number;
   #items: (T | undefined)[] = [];

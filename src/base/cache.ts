@@ -1,11 +1,11 @@
-/** Keeps loaded values for a limited time. */
+/** Caches the results of asynchronous loads for a limited time. */
 import type { Clock } from "./clock.js";
 
 export interface CacheOptions {
   readonly ttlMs: number;
   /**
-   * Maximum share of time for loading the same value again and again: a value that was slow to load
-   * is reused for longer than `ttlMs`. Default: 100.
+   * Maximum percentage of time spent on reloading one value: a value that was slow to load is
+   * reused for longer than `ttlMs`. Default: 100.
    */
   readonly loadPercentMax?: number;
   /** If there are more values, the one that was loaded first is dropped. Default: 1. */
@@ -78,7 +78,7 @@ export class Cache<T> {
     return expiresAtMs !== Infinity && this.#clock.monotonicMs() < expiresAtMs;
   }
 
-  /** Loads that are running do not fill the cache. */
+  /** Also discards the results of loads that are still running. */
   clear(): void {
     this.#entries.clear();
   }

@@ -1,11 +1,11 @@
-/** The common part of AbortSignal and {@link Cancellation}. */
+/** Cancellation of calls. Both AbortSignal and {@link Cancellation} implement this interface. */
 export interface CancelSignal {
   readonly aborted: boolean;
   addEventListener(type: "abort", listener: () => void, options?: { readonly once: true }): void;
   removeEventListener(type: "abort", listener: () => void): void;
 }
 
-/** Like an AbortController with its signal, but faster: there is one for each call. */
+/** Like an AbortController with its signal, but faster, because every call creates one. */
 export class Cancellation implements CancelSignal {
   #aborted = false;
   #listeners: Set<() => void> | undefined;
@@ -24,7 +24,7 @@ export class Cancellation implements CancelSignal {
     this.#listeners?.delete(listener);
   }
 
-  /** Calls the listeners in the order in which they were added. Has no effect later. */
+  /** Calls the listeners in the order in which they were added. Further calls have no effect. */
   abort(): void {
     if (this.#aborted) return;
     this.#aborted = true;

@@ -44,8 +44,8 @@ export function nearestWord(word: string, candidates: Iterable<string>): Nearest
 const differencesCountMax = 2;
 
 /**
- * Undefined if all keys differ too much. Also compares keys without their group: `election_timeout`
- * matches `raft.election_timeout`.
+ * Returns the most similar known key, or undefined if all differ too much. Also compares keys
+ * without their prefix: `election_timeout` matches `raft.election_timeout`.
  */
 export function nearestKey(written: string, known: Iterable<string>): string | undefined {
   const word = plainKey(written);
@@ -54,7 +54,7 @@ export function nearestKey(written: string, known: Iterable<string>): string | u
   for (const key of known) {
     const whole = editDistance(word, plainKey(key));
     const part = editDistance(lastPart(word), plainKey(lastPart(key)));
-    // Prefers a key of the same group.
+    // Prefers a key with the same prefix.
     const count = Math.min(whole, part + (whole === part ? 0 : 0.5));
     if (count < fewest) [nearest, fewest] = [key, count];
   }

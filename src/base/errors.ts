@@ -1,6 +1,6 @@
 /**
- * All expected errors, with their form in gRPC and HTTP. Bugs are not among them: they are failed
- * assertions.
+ * All expected errors, with their form in gRPC and HTTP. Bugs are failed assertions instead; see
+ * assert.ts.
  */
 
 export type ErrorCode =
@@ -108,7 +108,7 @@ function row(grpc: number, http: number, type: string, retryable: boolean): Erro
 
 export type ErrorDetails = Readonly<Record<string, string | number | boolean>>;
 
-/** The message describes the cause, its place and the solution. */
+/** The message describes what went wrong, where, and what to do. */
 export class MasterError extends Error {
   override readonly name = "MasterError";
   readonly code: ErrorCode;
@@ -120,7 +120,7 @@ export class MasterError extends Error {
     this.details = details;
   }
 
-  /** Converts any error. Called once, before the response. */
+  /** Wraps any other error as `internal`, just before the response is sent. */
   static from(thrown: unknown): MasterError {
     if (thrown instanceof MasterError) return thrown;
     const text = thrown instanceof Error ? thrown.message : String(thrown);
@@ -146,7 +146,10 @@ export const exitCode = {
 export const unhealthyExit = 10;
 /** Exit code of quidditch-admin if the cluster rejected a command. */
 export const refusedExit: typeof exitCode.bug = exitCode.bug;
-/** Exit code of `quidditch-admin node rollout` without a command if there is no next set. */
+/**
+ * Exit code of `quidditch-admin node rollout` without a restart command, if no nodes are left to
+ * restart.
+ */
 export const rolloutFinishedExit = 3;
 export type ExitCode =
   (typeof exitCode)[keyof typeof exitCode] | typeof unhealthyExit | typeof rolloutFinishedExit;

@@ -4,8 +4,8 @@
  */
 
 /**
- * A JSON number that a JavaScript number cannot represent digit by digit. All others are plain
- * numbers. `JSON.stringify` and `String` return the original text.
+ * A JSON number that a JavaScript number cannot represent digit by digit. All other JSON numbers
+ * stay plain numbers. `JSON.stringify` and `String` return the original text.
  */
 export class ExactNumber {
   /** Public, so that deep comparisons include it. */
@@ -64,8 +64,8 @@ const mayNeedExactNumbers =
 export function parseJson(text: string, onExact?: (number: ExactNumber) => void): unknown {
   if (!mayNeedExactNumbers.test(text)) return JSON.parse(text) as unknown;
   return sourceJson.parse(text, (_key, value, { source }) => {
-    const isExact = typeof value !== "number" || JSON.stringify(value) === source;
-    if (isExact || source === undefined) return value;
+    const isLossless = typeof value !== "number" || JSON.stringify(value) === source;
+    if (isLossless || source === undefined) return value;
     const number = new ExactNumber(source);
     onExact?.(number);
     return number;
@@ -85,8 +85,8 @@ export function exactNumberIn(text: string): ExactNumber | undefined {
 }
 
 /**
- * Replaces each {@link ExactNumber} whose value a JavaScript number has, such as 1.0, by that
- * number. Older releases store such numbers so.
+ * Replaces each {@link ExactNumber} by a plain number if only its spelling changes, as from 1.0 to
+ * 1. Older releases store numbers in this form.
  */
 export function withPlainNumbers(value: unknown): unknown {
   if (value instanceof ExactNumber) {

@@ -1,4 +1,4 @@
-/** Helpers for files: errors, permissions, sizes and encodings. */
+/** Helpers for files: error messages, permissions and block sizes. */
 
 export const missingFile = "there is no such file; correct the path, or create the file";
 
@@ -26,6 +26,7 @@ export function readFailure(
   return reasons.get(code);
 }
 
+/** Returns a warning if all users have access to a secret file. */
 export function exposureOf(
   path: string,
   { mode, secret }: { readonly mode: number; readonly secret: "key" | "token" },
@@ -42,7 +43,7 @@ interface BlockSizes {
   readonly frsize?: number;
 }
 
-/** Returns the size of the blocks in `blocks`, `bfree` and `bavail`. */
+/** Returns the size of the blocks in the `statfs` fields `blocks`, `bfree` and `bavail`. */
 export function countedBlockBytes({ bsize, frsize = 0 }: BlockSizes): number {
   return frsize > 0 ? frsize : bsize;
 }

@@ -20,7 +20,7 @@ export interface Finding {
   readonly severity: Severity;
   /** Cause, as a sentence without a full stop. */
   readonly text: string;
-  /** Effects on the cluster, most important first. Each is a sentence without a full stop. */
+  /** Effects on the cluster as sentences without a full stop, most important first. */
   readonly consequences: readonly string[];
   /** Remedy in words. Empty if the commands are enough. */
   readonly advice: string;

@@ -1,6 +1,6 @@
 /**
- * Returns a test for a pattern such as `logs-*`. A regular expression with many stars could take
- * too long.
+ * Returns a test for a pattern such as `logs-*`. It avoids regular expressions, which can backtrack
+ * for very long if there are many stars.
  */
 export function globOf(pattern: string): (name: string) => boolean {
   const [start = "", ...rest] = pattern.split("*");

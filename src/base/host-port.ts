@@ -70,8 +70,8 @@ export function areSameAddresses(list: readonly string[], other: readonly string
 }
 
 /**
- * Names the other side of a connection. A connection through the local socket is `socket:N`, which
- * differs from every IP address.
+ * Host name of callers on the local Unix socket. They appear as `socket:N`, which differs from
+ * every IP address.
  */
 export const localPeerHost = "socket";
 

@@ -1,6 +1,6 @@
 /**
- * Finds the first fault in JSON that a person or a client wrote, with its position and a remedy.
- * `JSON.parse` names no position for most faults, and accepts an object that has a key twice.
+ * Finds the first error in JSON that a person or a client wrote, with its position and a remedy.
+ * `JSON.parse` names no position for most errors, and accepts an object that has a key twice.
  */
 
 export interface JsonFault {
@@ -9,7 +9,7 @@ export interface JsonFault {
   /** Counted from 1. */
   readonly column: number;
   readonly text: string;
-  /** True if the fault is inside an object or array of the outermost one. */
+  /** True if the fault is inside a nested object or array. */
   readonly isNested: boolean;
 }
 
@@ -54,7 +54,7 @@ class Scan {
   readonly #levels: Level[] = [];
   #expected: Expected = "value";
   #at = 0;
-  #comma = -1;
+  #lastCommaAt = -1;
 
   constructor(text: string, levelsMax: number) {
     this.#text = text;
@@ -75,7 +75,7 @@ class Scan {
     if (open === undefined) return this.#fault("the text is empty; write a value");
     const [bracket, closing] = open.keys === undefined ? ["[", "]"] : ["{", "}"];
     return this.#fault(
-      `the text ends, but the \`${bracket}\` at ${placeText(this.#text, open.start)} is still ` +
+      `the text ends, but the \`${bracket}\` at ${positionText(this.#text, open.start)} is still ` +
         `open; complete the text and close it with \`${closing}\``,
     );
   }
@@ -92,7 +92,7 @@ class Scan {
         return this.#close(character);
       case ",":
         if (this.#expected !== "comma" || this.#levels.length === 0) return this.#unexpected();
-        this.#comma = this.#at;
+        this.#lastCommaAt = this.#at;
         this.#expected = this.#levels.at(-1)?.keys === undefined ? "value" : "key";
         return this.#at + 1;
       case ":":
@@ -103,7 +103,7 @@ class Scan {
         return this.#string();
       default: {
         const end = endOf(scalar, this.#text, this.#at);
-        if (end === undefined || !this.#takesValue()) return this.#unexpected();
+        if (end === undefined || !this.#expectsValue()) return this.#unexpected();
         this.#expected = this.#afterValue();
         return end;
       }
@@ -111,7 +111,7 @@ class Scan {
   }
 
   #open(bracket: "{" | "["): number | JsonFault {
-    if (!this.#takesValue()) return this.#unexpected();
+    if (!this.#expectsValue()) return this.#unexpected();
     if (this.#levels.length >= this.#levelsMax) {
       return this.#fault(`it nests deeper than ${String(this.#levelsMax)} levels; use fewer`);
     }
@@ -134,7 +134,7 @@ class Scan {
   #string(): number | JsonFault {
     const end = endOf(stringStart, this.#text, this.#at) ?? this.#at;
     if (this.#text.charAt(end) !== '"') return this.#brokenString(end);
-    if (this.#takesValue()) {
+    if (this.#expectsValue()) {
       this.#expected = this.#afterValue();
       return end + 1;
     }
@@ -146,7 +146,7 @@ class Scan {
     if (first !== undefined) {
       return this.#fault(
         `the key [${shortened(key)}] appears twice in one object, first at ` +
-          `${placeText(this.#text, first)}; remove one of them`,
+          `${positionText(this.#text, first)}; remove one of them`,
       );
     }
     keys.set(key, this.#at);
@@ -154,7 +154,7 @@ class Scan {
     return end + 1;
   }
 
-  #takesValue(): boolean {
+  #expectsValue(): boolean {
     return this.#expected === "value" || this.#expected === "value or ]";
   }
 
@@ -182,8 +182,8 @@ class Scan {
   }
 
   #remedy(word: string): string {
-    const isAfterComma = this.#text.slice(this.#comma + 1, this.#at).trim() === "";
-    if (/^[\]},]/.test(word) && this.#comma >= 0 && isAfterComma) {
+    const isAfterComma = this.#text.slice(this.#lastCommaAt + 1, this.#at).trim() === "";
+    if (/^[\]},]/.test(word) && this.#lastCommaAt >= 0 && isAfterComma) {
       return "remove the comma before it";
     }
     return remediesByWord.get(word) ?? this.#missing(word);
@@ -210,7 +210,7 @@ class Scan {
   }
 
   #fault(text: string): JsonFault {
-    return { ...placeOf(this.#text, this.#at), text, isNested: this.#levels.length > 1 };
+    return { ...lineAndColumn(this.#text, this.#at), text, isNested: this.#levels.length > 1 };
   }
 }
 
@@ -219,13 +219,16 @@ function endOf(pattern: RegExp, text: string, start: number): number | undefined
   return pattern.test(text) ? pattern.lastIndex : undefined;
 }
 
-function placeOf(text: string, at: number): { readonly line: number; readonly column: number } {
+function lineAndColumn(
+  text: string,
+  at: number,
+): { readonly line: number; readonly column: number } {
   const before = text.slice(0, at);
   return { line: before.split("\n").length, column: at - before.lastIndexOf("\n") };
 }
 
-function placeText(text: string, at: number): string {
-  const { line, column } = placeOf(text, at);
+function positionText(text: string, at: number): string {
+  const { line, column } = lineAndColumn(text, at);
   return `line ${String(line)}, column ${String(column)}`;
 }
 

@@ -1,12 +1,13 @@
 /**
- * The logger interface. Each fact is one line: `fields` contain `event` and values with their
- * units, and the text is a short sentence without values. Pure folders never log.
+ * The logger interface. Each event is one line: `fields` contain `event` and values with their
+ * units, and the text is a short sentence without values. Code without I/O, such as raft/ and
+ * state/, never logs.
  */
 
 /** `event` is a stable name in kebab-case. */
 export type LogFields = { readonly event: string } & NoLineKeys & Readonly<Record<string, unknown>>;
 
-/** Reserved keys. Each line already has them. */
+/** Keys that are reserved, because each line already has them. */
 export interface NoLineKeys {
   readonly level?: never;
   readonly time?: never;

@@ -1,6 +1,6 @@
 /**
- * A clock for thousands of short calls. Most calls end before their deadline, so all of them share
- * one timer of the process: the one for the earliest deadline.
+ * A clock for the deadlines of thousands of short calls. Most calls end before their deadline, so
+ * they share one system timer, which is set to the earliest deadline.
  */
 import type { Clock, TimerHandle } from "./clock.js";
 import { assert } from "./assert.js";
@@ -25,13 +25,13 @@ class Alarm implements TimerHandle, BagMember {
   }
 }
 
-/** Number of alarms that one check handles in a millisecond. */
+/** Each check scans all alarms, so the next one waits 1 ms for this many alarms. */
 const alarmsPerMsCount = 2000;
 
 export class SharedTimer implements Clock {
   readonly #clock: Clock;
   readonly #alarms = new Bag<Alarm>();
-  #askedCount = 0;
+  #createdCount = 0;
   #armed: { readonly atMs: number; readonly timer: TimerHandle } | undefined;
 
   constructor(clock: Clock) {
@@ -47,9 +47,9 @@ export class SharedTimer implements Clock {
   }
 
   after(delayMs: number, callback: () => void): TimerHandle {
-    this.#askedCount += 1;
+    this.#createdCount += 1;
     const atMs = this.#clock.monotonicMs() + delayMs;
-    const alarm = new Alarm(this.#alarms, atMs, this.#askedCount, callback);
+    const alarm = new Alarm(this.#alarms, atMs, this.#createdCount, callback);
     if (this.#armed === undefined || alarm.atMs < this.#armed.atMs) this.#arm(alarm.atMs);
     return alarm;
   }
@@ -91,9 +91,9 @@ export interface BagMember {
 }
 
 /**
- * A set without order, for members that come and go thousands of times per second. A Set would
- * create a new table each time, and old tables keep their members until the next major garbage
- * collection.
+ * A set without order, for members that are added and removed thousands of times per second. A Set
+ * would keep allocating new hash tables, and old tables keep their members until the next major
+ * garbage collection.
  */
 export class Bag<Member extends BagMember> {
   readonly #members: Member[] = [];

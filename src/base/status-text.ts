@@ -1,12 +1,15 @@
 /**
- * The text of a gRPC status. In its header field, most special characters take three bytes, and
- * those of many languages nine. If the metadata is too large, clients drop the whole status.
+ * Shortens and cleans up the messages of gRPC statuses. They are percent-encoded in a header, so
+ * one character can take up to 12 bytes. If the metadata is too large, clients drop the whole
+ * status.
  */
 
 /** Clients allow 8 KiB for all metadata. */
 export const statusTextBytesMax = 4096;
 
-/** Shortens a text to this size. Replaces characters without an encoding. */
+/**
+ * Shortens a text to `statusTextBytesMax`, and replaces lone surrogates, which cannot be encoded.
+ */
 export function statusText(text: string): string {
   let bytes = 0;
   let end = 0;
@@ -26,7 +29,7 @@ function encodedBytes(character: string): number {
   return code < 0x1_0000 ? 9 : 12;
 }
 
-const failed =
+const connectionErrorPattern =
   /No connection established|Name resolution failed|Connection dropped|^(read|write) E[A-Z]+/;
 
 /**
@@ -34,7 +37,7 @@ const failed =
  * so that equal errors have equal texts.
  */
 export function connectionErrorText(details: string): string | undefined {
-  if (!failed.test(details)) return undefined;
+  if (!connectionErrorPattern.test(details)) return undefined;
   return details
     .replace(/No connection established\. Last error: (Error: )?/, "")
     .replace(/\. Resolution note: .*$/s, "")

@@ -1,3 +1,5 @@
+/** Formats durations and paragraphs for messages. */
+
 /** Formats a rounded duration: `40 s`, `18 min`, `5 h`, `21 days`. */
 export function durationText(durationMs: number): string {
   const seconds = Math.max(0, Math.round(durationMs / 1_000));
@@ -8,7 +10,7 @@ export function durationText(durationMs: number): string {
   return hours < 48 ? `${String(hours)} h` : `${String(Math.round(hours / 24))} days`;
 }
 
-/** Combines words to as few lines as possible. A longer word has its own line. */
+/** Wraps words into lines of at most `lengthMax` characters. A longer word gets a separate line. */
 export function wrapped(words: readonly string[], lengthMax: number): string[] {
   const lines: string[] = [];
   for (const word of words) {

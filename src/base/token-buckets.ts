@@ -1,4 +1,4 @@
-/** Rate limits for many names. */
+/** Rate limits with one token bucket per name, such as the address of a caller. */
 
 export interface BucketSize {
   readonly burst: number;

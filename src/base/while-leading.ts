@@ -1,7 +1,10 @@
-/** The current leader, as far as {@link WhileLeading} needs it. */
+/**
+ * Starts a component when this member becomes the leader, and closes it when the leadership ends.
+ */
+
 interface Leader {
   readonly isSelf: boolean;
-  /** Differs for each leadership of a member. */
+  /** Changes each time the member becomes the leader. */
   readonly epoch: number;
 }
 
@@ -14,7 +17,7 @@ interface Leadership {
   onLeaderChange(listener: (leader: Leader) => void): Closable;
 }
 
-/** Runs a session while this member leads: one for each epoch. */
+/** Each epoch gets a new session. */
 export class WhileLeading<Session extends Closable> {
   readonly #start: (epoch: number) => Session | undefined;
   readonly #subscription: Closable;

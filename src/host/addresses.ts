@@ -1,4 +1,6 @@
-/** Finds an address that other machines can use, if the configuration has none. */
+/**
+ * Finds an address under which other machines can reach this host, if the configuration has none.
+ */
 import { lookup } from "node:dns/promises";
 import { isIPv6 } from "node:net";
 import { hostname, networkInterfaces } from "node:os";
@@ -9,7 +11,7 @@ export interface HostAddresses {
   /** Addresses of the host name, the preferred one first. */
   readonly byName: () => Promise<readonly string[]>;
   readonly ofInterfaces: () => readonly string[];
-  /** Resolves after the maximum time for a name server. */
+  /** Resolves when the DNS lookup has timed out. */
   readonly patience: () => Promise<void>;
 }
 
@@ -36,8 +38,8 @@ export async function addressesOf(name: string): Promise<readonly string[]> {
 }
 
 /**
- * Returns the first address of the host name that is not a loopback address. Otherwise, returns one
- * of an interface, preferably IPv4. Undefined without a network.
+ * Returns the first address of the host name that is not a loopback address. Otherwise, returns the
+ * address of a network interface, preferably IPv4. Undefined without a network.
  */
 export async function findAdvertiseAddr(
   host: HostAddresses = thisHost,

@@ -9,7 +9,7 @@ export function randomId(): number {
 }
 
 const uuidBytes = 16;
-/** One system call for each UUID would be slower than the rest. */
+/** Random bytes are fetched in bulk, because a system call for each UUID would be slow. */
 const poolBytes = 256 * uuidBytes;
 let pool: Buffer = Buffer.alloc(0);
 

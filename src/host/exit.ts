@@ -23,7 +23,7 @@ export function endCleanly(log: ProcessLogger): never {
 
 /**
  * Ends the process, even if a thread hangs in a disk operation. `process.exit` would wait for this
- * thread, but a shell that replaces the process does not. No exit handlers run.
+ * thread, so `execve` replaces the process with a shell that exits. No exit handlers run.
  */
 export function endAtOnce(code: ExitCode): never {
   process.execve?.("/bin/sh", ["sh", "-c", `exit ${code}`], {});
@@ -37,8 +37,8 @@ interface Failure {
 }
 
 /**
- * Disk errors differ from bugs: every file operation can find a full or broken disk, or a file
- * without permission.
+ * Chooses the exit code for an error. A full or broken disk and a missing permission do not count
+ * as bugs, because any file operation can meet them.
  */
 export function failureOf(thrown: unknown): Failure {
   if (thrown instanceof FatalError) {

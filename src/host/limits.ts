@@ -1,6 +1,8 @@
 /** Limits of the log, and of the search for the address of this host. */
 
-/** In characters. Further lines are dropped and counted. */
+/**
+ * Maximum number of characters that wait for the log thread. Further lines are dropped and counted.
+ */
 export const logQueueLengthMax: number = 1024 * 1024;
 /** Maximum time to write the last lines before the process ends. */
 export const logFlushMs = 200;
@@ -8,5 +10,5 @@ export const logFlushMs = 200;
 export const logStartMs = 5000;
 /** Pause before another attempt, if standard error accepts no data. */
 export const logRetryMs = 20;
-/** Maximum time for the name server at the start. */
+/** Timeout of the DNS lookup of the host name at startup. */
 export const nameLookupMs = 3000;

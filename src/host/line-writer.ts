@@ -10,11 +10,11 @@ export interface LineTarget {
 }
 
 export function descriptorTarget(fileDescriptor: number): LineTarget {
-  const never = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+  const sleepCell = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
   return {
     write: (bytes) => writeSync(fileDescriptor, bytes),
     pause: () => {
-      Atomics.wait(never, 0, 0, logRetryMs);
+      Atomics.wait(sleepCell, 0, 0, logRetryMs);
     },
   };
 }

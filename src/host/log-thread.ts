@@ -27,9 +27,9 @@ export class LogThread {
   readonly #counters = new Int32Array(new SharedArrayBuffer(3 * Int32Array.BYTES_PER_ELEMENT));
   readonly #worker: Worker;
   /** Number of characters sent to the thread. */
-  #given = 0;
+  #sentLength = 0;
 
-  /** @param onRecovered Called with the number of lost lines after a line was written again. */
+  /** @param onRecovered Called with the number of lost lines once writing works again. */
   constructor(onRecovered: (droppedCount: number) => void, fileDescriptor: number = standardError) {
     const { url, options } = threadProgram("log-worker", import.meta.url);
     const workerData: LogThreadOptions = { shared: this.#counters.buffer, fileDescriptor };
@@ -42,14 +42,14 @@ export class LogThread {
     return Atomics.load(this.#counters, logCounter.dropped) >>> 0;
   }
 
-  /** Urgent lines are never dropped because of waiting ones. */
+  /** Urgent lines are sent even if the queue is full. */
   write(line: string, isUrgent: boolean): void {
-    const waiting = (this.#given - Atomics.load(this.#counters, logCounter.taken)) | 0;
+    const waiting = (this.#sentLength - Atomics.load(this.#counters, logCounter.taken)) | 0;
     if (waiting + line.length > logQueueLengthMax && !isUrgent) {
       Atomics.add(this.#counters, logCounter.dropped, 1);
       return;
     }
-    this.#given = (this.#given + line.length) | 0;
+    this.#sentLength = (this.#sentLength + line.length) | 0;
     this.#worker.postMessage(line);
   }
 
@@ -62,7 +62,7 @@ export class LogThread {
     const endMs = performance.now() + logFlushMs;
     for (;;) {
       const taken = Atomics.load(this.#counters, logCounter.taken);
-      if (taken === this.#given) return true;
+      if (taken === this.#sentLength) return true;
       const leftMs = endMs - performance.now();
       if (leftMs <= 0) return false;
       Atomics.wait(this.#counters, logCounter.taken, taken, leftMs);

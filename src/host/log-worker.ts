@@ -9,7 +9,7 @@ assert(parentPort !== null, "this is the program of a thread");
 const port = parentPort;
 const counters = new Int32Array(shared);
 const lines = new LineWriter(descriptorTarget(fileDescriptor));
-let toldCount = 0;
+let reportedCount = 0;
 
 port.on("message", (line: string) => {
   const isWritten = lines.write(line);
@@ -17,9 +17,9 @@ port.on("message", (line: string) => {
   Atomics.add(counters, logCounter.taken, line.length);
   Atomics.notify(counters, logCounter.taken);
   const droppedCount = Atomics.load(counters, logCounter.dropped);
-  if (!isWritten || droppedCount === toldCount) return;
-  port.postMessage(droppedCount - toldCount);
-  toldCount = droppedCount;
+  if (!isWritten || droppedCount === reportedCount) return;
+  port.postMessage(droppedCount - reportedCount);
+  reportedCount = droppedCount;
 });
 Atomics.store(counters, logCounter.started, 1);
 Atomics.notify(counters, logCounter.started);

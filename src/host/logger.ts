@@ -36,7 +36,8 @@ export function createLineLogger(
 }
 
 /**
- * Shared by a logger and its children. It merges their fields first, so that no key is repeated.
+ * Formats the lines of a logger and its children. They merge their fields before the call, so that
+ * no key is repeated.
  */
 class LineFormat {
   readonly sink: LineSink;

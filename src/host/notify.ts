@@ -10,7 +10,7 @@ import { execFile } from "node:child_process";
 
 /** The promises resolve after the first message was sent or has failed. */
 export interface Notifier {
-  /** The master serves its ports. From now on, heartbeats are sent, too. */
+  /** Reports that the master serves its ports, and starts the heartbeats. */
   ready(): Promise<void>;
   stopping(): Promise<void>;
 }
@@ -26,8 +26,8 @@ export interface NotifierOptions {
 }
 
 const sendTimeoutMs = 5000;
-/** Number of heartbeats in this time. systemd must receive one of them. */
-const signsCount = 8;
+/** Number of heartbeats per `watchdogMs`, of which systemd must receive one. */
+const heartbeatsCount = 8;
 /** The first repetitions of `READY=1` are early, because `systemctl start` waits for one. */
 const earlyRepeatsMs = [500, 2000, 5000];
 /** Interval of further repetitions, if systemd expects no heartbeats. */
@@ -49,12 +49,12 @@ export function createNotifier(options: NotifierOptions): Notifier {
   return {
     ready: () => {
       // These timers belong to the main thread, so the heartbeats stop if it hangs.
-      const sign = (): void => {
+      const sendHeartbeat = (): void => {
         send("READY=1", "WATCHDOG=1").catch(onError);
       };
-      const intervalMs = watchdogMs > 0 ? watchdogMs / signsCount : repeatMs;
-      timers.push(setInterval(sign, intervalMs).unref());
-      for (const delayMs of earlyRepeatsMs) timers.push(setTimeout(sign, delayMs).unref());
+      const intervalMs = watchdogMs > 0 ? watchdogMs / heartbeatsCount : repeatMs;
+      timers.push(setInterval(sendHeartbeat, intervalMs).unref());
+      for (const delayMs of earlyRepeatsMs) timers.push(setTimeout(sendHeartbeat, delayMs).unref());
       return send("READY=1");
     },
     stopping: () => {

@@ -1,4 +1,4 @@
-/** Waits that a signal can end early. */
+/** A sleep that can be cancelled. */
 import type { CancelSignal } from "../base/cancel-signal.js";
 import type { Clock } from "../base/clock.js";
 

@@ -1,4 +1,4 @@
-/** Finds the programs of worker threads. */
+/** Finds the entry files of worker threads, both in the build and in the TypeScript sources. */
 
 export interface ThreadProgram {
   readonly url: URL;

@@ -1,6 +1,6 @@
 /**
- * Limits and constants of the planner. They do not affect the replicated log, so they may differ
- * between releases.
+ * Limits and constants of shard placement, for the allocator (placing/) and the planner
+ * (balancer/). They do not affect the replicated log, so they may differ between releases.
  */
 import { assert } from "../base/assert.js";
 
@@ -8,11 +8,17 @@ export const limits = {
   /** Delay after the first failed attempt. Doubles with each further failure, up to the maximum. */
   retryBaseMs: 500,
   retryMaxMs: 60_000,
-  /** CPU usage from which a node gets new copies only if no calm node may have them. */
+  /** At this CPU usage, a node gets new copies only if no less busy node may have them. */
   hotCpuPercentMin: 90,
-  /** Mean CPU usage up to which the nodes of an index count as calm. */
+  /**
+   * `hotCpuPercentMin` applies only if the mean CPU usage of the nodes for an index is below this
+   * value.
+   */
   calmCpuPercentMax: 70,
-  /** Workload from which a node is busy: half of a thread. Below it, no copy moves for load. */
+  /**
+   * Minimum workload (search and write time) of a busy node, equal to half of a thread. Below it,
+   * no copy moves for load.
+   */
   busyMsPerSecMin: 500,
   /** Copies leave a node above this multiple of the mean workload of its tier. */
   highWorkloadRatio: 1.2,
@@ -21,21 +27,22 @@ export const limits = {
    * `highWorkloadRatio`, so that noise does not cause moves.
    */
   fairWorkloadRatio: 1.1,
-  /**
-   * Above the first value, a node whose busy copies cannot move sheds other copies. Each must carry
-   * at least the second value as its fraction of the node's excess.
-   */
+  /** Above this multiple of the mean, a node whose busy copies cannot move sheds other copies. */
   trimmedWorkloadRatio: 1.25,
+  /** Minimum fraction of the node's excess workload that each of those copies must cause. */
   trimmedCopyRatioMin: 0.05,
   /**
-   * Above this value, a node may exchange copies even if that overloads the other node until both
-   * moves end.
+   * Above this multiple of the mean, a node may exchange copies even if that overloads the other
+   * node until both moves end.
    */
   urgentWorkloadRatio: 1.3,
-  /** Minimum by which the target of a move stays below the previous workload of its source. */
+  /**
+   * The target of a move must stay below the source's old workload by this fraction of the mean.
+   */
   workloadGainRatioMin: 0.1,
   /**
-   * A copy is busy from this fraction of the mean node workload, or of a typical copy's workload.
+   * A copy is busy if it reaches this fraction of the workload of the mean node, or of a typical
+   * copy.
    */
   busyCopyOfNodeRatio: 0.02,
   busyCopyOfTypicalRatio: 0.1,
@@ -45,16 +52,19 @@ export const limits = {
    */
   newWorkloadWeight: 3,
   expectedMsPerSecMin: 1,
-  /** Fraction of a high workload that the listed shards account for, and their maximum number. */
+  /** Reports list the shards that cause this fraction of a high workload, up to this count. */
   listedWorkloadRatio: 0.7,
   listedBusyShardsCountMax: 5,
   /** In a busy cluster: time after a move in which a shard is not rebalanced. */
   movedShardRestMs: 3_600_000,
-  /** Number of moves after which the planner forgets older ones. */
+  /** The planner removes expired records of moves once per this many moves. */
   movesPerSweepCount: 10_000,
-  /** In a busy cluster: time in which a new index moves only for load, which is not known yet. */
+  /**
+   * In a busy cluster: time in which a new index is not rebalanced, because its workload is
+   * unknown.
+   */
   newIndexRestMs: 600_000,
-  /** Limits of one search for moves for load: nodes, copies of each, and resulting moves. */
+  /** Limits of the search in relieving.ts: nodes, copies per node, and resulting moves. */
   reliefNodesCountMax: 96,
   reliefCopiesCountMax: 16,
   reliefMovesCountMax: 128,
@@ -72,25 +82,26 @@ export const limits = {
   weighedBytesMin: 67_108_864,
   assignmentsPerCommandCountMax: 1_000,
   /**
-   * Maximum number of pairs of copy and node that one plan checks. This takes a few milliseconds.
+   * Maximum number of pairs of copy and node that one allocator run checks. This takes a few
+   * milliseconds.
    */
   evaluationsPerPlanCountMax: 2_000,
   /** Number of nodes whose costs can be compared in the time of one check. */
   costsPerUnitCount: 4,
-  /** Maximum number of steps of a desired placement that one plan checks. */
+  /** Maximum number of steps of a desired placement that one allocator run checks. */
   movesPerPlanCountMax: 500,
-  /** Maximum number of places for unassigned copies that one plan reserves. */
+  /** Maximum number of steps that one allocator run scans, for example to reserve their nodes. */
   placesPerPlanCountMax: 2_000,
   /**
-   * Maximum number of steps of one kind that wait for a free slot. Later steps are not checked
-   * until then.
+   * Maximum number of steps of one kind that wait for a recovery slot. At this limit, later steps
+   * are not checked.
    */
   waitingMovesCountMax: 250,
   /** Number of nodes with the fewest copies that are checked before all others. */
   candidatesCountMax: 16,
-  /** Maximum number of lists of nodes whose order is kept between plans. */
+  /** Maximum number of lists of nodes whose order is cached between allocator runs. */
   loadOrdersCountMax: 8,
-  /** Maximum number of reserved copies that are checked for a swap of places. */
+  /** Maximum number of reserved copies that are checked for an exchange of their nodes. */
   exchangesCountMax: 16,
   /** Maximum number of waiting shards that are checked when one recovery slot becomes free. */
   releasedPerRoomCountMax: 8,
@@ -101,7 +112,10 @@ export const limits = {
   /** Time for which a rebalanced copy stays on its node, unless nodes or settings change. */
   movedCopyRestMs: 600_000,
   movedCopiesCountMax: 100_000,
-  /** Maximum work of a search that a client waits for. This takes about 0.1 s. */
+  /**
+   * Maximum work of the search for a requested rebalance, in visits of a copy or node (about 0.1
+   * s).
+   */
   orderedSearchUnitsCountMax: 20_000_000,
   /** Maximum number of relocations in the answer to a dry run. */
   listedRelocationsCountMax: 1_000,
@@ -134,11 +148,11 @@ export const limits = {
    * milliseconds.
    */
   snapshotPortionItemsCountMax: 500,
-  /** Work of a search between two checks for its end. */
+  /** Work per call of `Planner.step` in a simulation. */
   searchUnitsPerStepCountMax: 100_000,
   /**
-   * Maximum work of the search for nodes that may restart together. Then the best set so far
-   * counts.
+   * Maximum work of the search for nodes that may restart together. At this limit, it returns the
+   * best set so far.
    */
   restartSearchStepsCountMax: 1_000_000,
   /** Work of a search between two checks of the clock. This takes less than 1 ms. */
@@ -154,17 +168,17 @@ export const limits = {
   /** Factor by which the time between interim plans grows. */
   interimGrowthRatio: 3,
   /**
-   * Maximum number of changes that wait for the end of a search. With more, the search starts
-   * again.
+   * Maximum number of changes that wait for the end of a search. At this limit, the planner applies
+   * them and restarts the search.
    */
   untakenItemsCountMax: 200_000,
   /**
-   * Maximum number of places for unassigned copies in one plan. The next plan contains the others.
+   * Maximum number of unassigned copies whose nodes one plan lists. The next plan contains the
+   * others.
    */
   placesListedCountMax: 10_000,
   /**
-   * Number of batches of changes that are sent to the planner's thread without waiting for a
-   * request.
+   * Number of queued batches at which changes are sent to the planner's thread without a request.
    */
   untoldFeedsCountMax: 64,
   /**
@@ -176,16 +190,18 @@ export const limits = {
   unpackedMovesPerSliceCountMax: 4_000,
   /** Maximum number of moves per cause in one plan. The next plan contains the others. */
   relocationsListedCountMax: 50_000,
-  /** Maximum number of nodes per copy for which an index keeps its own counts. */
+  /**
+   * An index caches its counts per node if the cluster has at most this many nodes per copy of it.
+   */
   nodesPerCopyCountMax: 2,
-  /** Maximum number of passes over all indices in one plan. Each pass improves the balance. */
+  /** Maximum number of passes over all indices in one plan. */
   passesPerPlanCountMax: 64,
   swapsPerPlanCountMax: 10_000,
   /**
    * The tolerated difference between the primaries of two nodes grows by 1 per this many primaries.
    */
   primariesPerIdleGapCount: 40,
-  /** Maximum work of one plan for even totals of primaries. */
+  /** Maximum work that one plan spends to even out the total number of primaries per node. */
   evenTotalsUnitsCountMax: 100_000,
   /** Maximum number of nodes that one search for a chain of role changes visits. */
   roleVisitsCountMax: 32,

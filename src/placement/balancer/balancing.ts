@@ -32,6 +32,7 @@ export function* planBalancing(draft: PlacementDraft): Generator<undefined, unde
   const balancer = new Balancer(draft);
   yield* runStages(balancer);
   if (draft.workloads?.hasSparedCopies !== true) return undefined;
+  // The first run skipped busy copies, so the second one may move them.
   draft.workloads.sparesBusyCopies = false;
   yield* runStages(balancer);
   return undefined;
@@ -69,8 +70,8 @@ class Balancer {
   readonly #draft: PlacementDraft;
   readonly #nodes: readonly number[];
   /** Average number of copies per tier, rounded down and up. */
-  readonly #low: readonly number[];
-  readonly #high: readonly number[];
+  readonly #averageFloor: readonly number[];
+  readonly #averageCeiling: readonly number[];
 
   constructor(draft: PlacementDraft) {
     this.#draft = draft;
@@ -86,8 +87,8 @@ class Balancer {
       counts[tier] = (counts[tier] ?? 0) + 1;
     }
     this.#nodes = nodes;
-    this.#low = sums.map((sum, tier) => Math.floor(sum / (counts[tier] ?? 1)));
-    this.#high = sums.map((sum, tier) => Math.ceil(sum / (counts[tier] ?? 1)));
+    this.#averageFloor = sums.map((sum, tier) => Math.floor(sum / (counts[tier] ?? 1)));
+    this.#averageCeiling = sums.map((sum, tier) => Math.ceil(sum / (counts[tier] ?? 1)));
   }
 
   *run(run: Run): Generator<undefined, undefined> {
@@ -97,42 +98,45 @@ class Balancer {
     if (stage !== "any" && !this.#nodes.some((node) => this.#isTarget(node, stage))) {
       return undefined;
     }
-    let reach = this.#reach();
+    let gainBound = this.#gainBound();
     let movesCount = this.movesCount;
     for (const index of draft.model.indices) {
       draft.spent += 1;
-      if (!this.#mayImprove(index, run.which, reach)) continue;
+      if (!this.#mayImprove(index, run.which, gainBound)) continue;
       draft.enter(index);
       yield* this.#balanceIndex(index, run);
       yield;
       if (this.movesCount === movesCount) continue;
       movesCount = this.movesCount;
-      reach = this.#reach();
+      gainBound = this.#gainBound();
     }
     return undefined;
   }
 
-  #mayImprove(index: IndexColumns, which: Run["which"], reach: number): boolean {
+  #mayImprove(index: IndexColumns, which: Run["which"], gainBound: number): boolean {
     const isPlaced = index.unassignedCount > 0 || index.hasLeavers;
     if (!isPlaced && (which === "placed" || !this.#mayMoveAny(index))) return false;
-    if (!isPlaced && !index.needsCheck && reach < gainMin) return false;
+    if (!isPlaced && !index.needsCheck && gainBound < gainMin) return false;
     if (index.mostHere === Infinity) this.#draft.enter(index);
     const share = this.#draft.shareOf(index);
-    // `reach` is the maximum for all nodes, so no single move can gain more.
-    return reach + crowding(index.mostHere - 1, share) - crowding(0, share) >= gainMin;
+    // Skips the index if even the best possible move would gain too little.
+    return gainBound + crowding(index.mostHere - 1, share) - crowding(0, share) >= gainMin;
   }
 
-  /** Upper bound of the gain of any move, excluding `crowding`, which depends on the index. */
-  #reach(): number {
+  /**
+   * Upper bound of the gain of any move, excluding `crowding` (objective.ts), which depends on the
+   * index.
+   */
+  #gainBound(): number {
     const draft = this.#draft;
     const { tierOf, tiersCount } = draft.rules;
-    let reach = -Infinity;
+    let gainBound = -Infinity;
     for (let tier = 0; tier < tiersCount; tier += 1) {
       const nodes = this.#nodes.filter((node) => int(tierOf, node) === tier);
       draft.spent += nodes.length;
-      reach = Math.max(reach, draft.reachAmong(nodes));
+      gainBound = Math.max(gainBound, draft.reachAmong(nodes));
     }
-    return reach;
+    return gainBound;
   }
 
   #mayMoveAny(index: IndexColumns): boolean {
@@ -154,8 +158,8 @@ class Balancer {
     while (targets.length > 0) {
       const at = this.#cheapest(targets, size);
       const target = targets[at] ?? -1;
-      const isOpen = int(draft.here, target) < share && this.#isTarget(target, stage);
-      const found = isOpen ? this.#bestMove(index, { cells, target, stage }) : "blocked";
+      const acceptsMore = int(draft.here, target) < share && this.#isTarget(target, stage);
+      const found = acceptsMore ? this.#bestMove(index, { cells, target, stage }) : "blocked";
       yield;
       if (found === "hopeless") return undefined;
       if (found === "blocked") targets.splice(at, 1);
@@ -181,7 +185,7 @@ class Balancer {
       return;
     }
     const tier = int(this.#draft.rules.tierOf, target);
-    this.#isFilling ||= int(this.#draft.copies, target) < (this.#low[tier] ?? 0);
+    this.#isFilling ||= int(this.#draft.copies, target) < (this.#averageFloor[tier] ?? 0);
     this.#draft.relocate(at, target, { cause: "balance", rank: gain });
     const shard = index.shardOf(at);
     const rest = cells.filter((cell) => index.shardOf(cell) !== shard);
@@ -197,7 +201,7 @@ class Balancer {
   #isTarget(node: number, stage: Stage): boolean {
     if (stage === "any") return true;
     const tier = int(this.#draft.rules.tierOf, node);
-    const bounds = stage === "to_average" ? this.#low : this.#high;
+    const bounds = stage === "to_average" ? this.#averageFloor : this.#averageCeiling;
     return int(this.#draft.copies, node) < (bounds[tier] ?? 0);
   }
 
@@ -207,9 +211,10 @@ class Balancer {
     const tier = int(tierOf, node);
     if (tier < 0 || tier !== int(tierOf, target)) return false;
     if (stage === "any") return true;
-    const isNeedy = stage === "fill" && int(copies, target) < (this.#low[tier] ?? 0);
-    if (stage === "fill" && this.#isFilling && !isNeedy) return false;
-    const bounds = isNeedy ? this.#low : this.#high;
+    const isBelowAverage =
+      stage === "fill" && int(copies, target) < (this.#averageFloor[tier] ?? 0);
+    if (stage === "fill" && this.#isFilling && !isBelowAverage) return false;
+    const bounds = isBelowAverage ? this.#averageFloor : this.#averageCeiling;
     return int(copies, node) > (bounds[tier] ?? 0);
   }
 
@@ -235,12 +240,12 @@ class Balancer {
     draft.spent += index.cells.length / cellWidth;
     for (let shard = 0; shard < index.shardsCount; shard += 1) {
       const begin = index.begin(shard);
-      const stands =
+      const isMovable =
         mayMove &&
         mayMoveShard(draft, index, shard) &&
         draft.workloads?.rests(index, shard) !== true;
       for (let at = begin; at < begin + stride; at += cellWidth) {
-        if (isPlacedByPlan(index.cells, at) || (stands && mayMoveRole(rules, index, at))) {
+        if (isPlacedByPlan(index.cells, at) || (isMovable && mayMoveRole(rules, index, at))) {
           found.push(at);
         }
       }
@@ -250,14 +255,14 @@ class Balancer {
 
   /**
    * Returns the copy with the highest gain for the target. `blocked`: the rules reject all copies
-   * with a gain. `hopeless`: no copy has a gain, so none has for a target with a higher cost.
+   * with a gain. `hopeless`: no copy has a gain, so targets with a higher cost need no check.
    */
   #bestMove(
     index: IndexColumns,
-    asked: { readonly cells: readonly number[]; readonly target: number; readonly stage: Stage },
+    options: { readonly cells: readonly number[]; readonly target: number; readonly stage: Stage },
   ): { readonly position: number; readonly gain: number } | "blocked" | "hopeless" {
     const draft = this.#draft;
-    const { cells, target, stage } = asked;
+    const { cells, target, stage } = options;
     let best = -Infinity;
     let position = -1;
     let isHopeless = true;
@@ -315,5 +320,5 @@ function evenShare(draft: PlacementDraft, { settings }: IndexColumns): number {
   return copies / Math.max(1, draft.indexRules.eligible.length);
 }
 
-/** Decides only between equal gains. */
+/** So small that it matters only between equal gains. */
 const tieBreak = 1e-6;

@@ -15,9 +15,12 @@ import type { FeedItem } from "./planner-port.js";
 
 /** Integers per cell. The constants that end in `At` are their offsets. */
 export const cellWidth = 4;
-/** Number of the node that the copy is on, is moving to, or will return to. -1 means none. */
+/**
+ * The home of a copy: the number of the node that it is on, is moving to, or will return to. -1
+ * means none.
+ */
 export const homeAt = 0;
-/** Number of the node that the copy has in the current plan. -1 means none. */
+/** Number of the node on which the current plan puts the copy. -1 means none. */
 export const wantedAt = 1;
 export const slotAt = 2;
 /** Contains the state and {@link cellBits}. */
@@ -130,8 +133,8 @@ function isPrimary(shard: ShardRecord, copy: ShardCopy): boolean {
 }
 
 /**
- * Returns an element without an assertion, which would take longer than the access itself. One
- * function per type of array keeps each of them fast.
+ * Reads an array element without a bounds assertion, which would take longer than the access
+ * itself. One function per type of array keeps each of them fast.
  */
 export function int(column: Int32Array, at: number): number {
   return column[at] ?? 0;
@@ -166,7 +169,7 @@ export interface PackedShard {
   readonly extras: readonly Extra[];
 }
 
-/** Gives the next number to a node ID. */
+/** Announces a node ID, which gets the next unused node number. */
 interface NodeNumbered {
   readonly kind: "nodeNumbered";
   readonly nodeId: string;
@@ -185,14 +188,14 @@ export type PackedItem =
  */
 export class Packer {
   readonly #numbers = new Map<string, number>();
-  readonly #numbered: string[] = [];
+  readonly #unannouncedIds: string[] = [];
   #extras: Extra[] = [];
 
   /** The returned items must be applied in order. */
   *pack(item: FeedItem): Generator<PackedItem, undefined> {
     const packed = this.#pack(item);
-    for (const nodeId of this.#numbered) yield { kind: "nodeNumbered", nodeId };
-    this.#numbered.length = 0;
+    for (const nodeId of this.#unannouncedIds) yield { kind: "nodeNumbered", nodeId };
+    this.#unannouncedIds.length = 0;
     yield packed;
     return undefined;
   }
@@ -257,7 +260,7 @@ export class Packer {
     if (number === undefined) {
       number = this.#numbers.size;
       this.#numbers.set(nodeId, number);
-      this.#numbered.push(nodeId);
+      this.#unannouncedIds.push(nodeId);
     }
     return number;
   }

@@ -1,8 +1,8 @@
 /**
- * Caches the results of the placement rules that depend only on a node and an index. Indices with
- * the same settings form a class. For each class, the rules are checked once per node, and the
- * results are kept until nodes, settings or intents change. {@link PlacementDraft} checks the rules
- * that depend on other copies.
+ * Caches for the planner the results of the placement rules that depend only on a node and an
+ * index. Indices with the same settings form a class. For each class, the rules are checked once
+ * per node, and the results are kept until nodes, settings or intents change.
+ * {@link PlacementDraft} checks the rules that depend on other copies.
  */
 import { assert } from "../../base/assert.js";
 import {
@@ -46,10 +46,11 @@ export interface IndexRules {
   /** Nodes that may receive copies with data. */
   readonly targets: Int32Array;
   readonly newPrimaryTargets: Int32Array;
-  /** 1 for each of `targets`. */
+  /** By node number: 1 if the node is in `targets`. */
   readonly mayCome: Uint8Array;
   /** 1 for nodes that copies must leave. */
   readonly mustLeave: Uint8Array;
+  /** True if `mustLeave` contains any node. */
   readonly isLeaving: boolean;
   /** Nodes that the copies are spread over. */
   readonly eligible: Int32Array;
@@ -115,11 +116,11 @@ export class CompiledRules {
       node.status === "healthy" &&
       hasCapability(node, "peer_recovery") &&
       hasCapability(node, "fencing") &&
-      this.#isOpen(node)
+      this.#acceptsCopies(node)
     );
   }
 
-  #isOpen({ nodeId }: NodeRecord): boolean {
+  #acceptsCopies({ nodeId }: NodeRecord): boolean {
     const isReady = this.#model.nodes.find(nodeId)?.ready === true;
     return isReady && this.view.intentsOf(nodeId).length === 0;
   }
@@ -127,19 +128,21 @@ export class CompiledRules {
   #compile(index: IndexColumns): IndexRules {
     const record = recordOf(index);
     const eligible = eligibleNodes({ view: this.view, index: record });
-    const open = eligible.nodes.filter((node) => this.#isOpen(node));
-    const targets = this.#numbersOf(open.filter((node) => hasCapability(node, "peer_recovery")));
+    const accepting = eligible.nodes.filter((node) => this.#acceptsCopies(node));
+    const targets = this.#numbersOf(
+      accepting.filter((node) => hasCapability(node, "peer_recovery")),
+    );
     const mayCome = new Uint8Array(this.nodesCount);
     for (const node of targets) mayCome[node] = 1;
     return {
       targets,
-      newPrimaryTargets: this.#numbersOf(open),
+      newPrimaryTargets: this.#numbersOf(accepting),
       mayCome,
       ...this.#mustLeave(record),
       eligible: this.#numbersOf(eligible.nodes),
       labels: this.#labels(eligible),
       copiesPerNodeMax: indexAllocationSettings(index.settings).totalShardsPerNode,
-      ...this.#switches(index),
+      ...this.#enableFlags(index),
     };
   }
 
@@ -176,7 +179,7 @@ export class CompiledRules {
     });
   }
 
-  #switches(
+  #enableFlags(
     index: IndexColumns,
   ): Pick<
     IndexRules,

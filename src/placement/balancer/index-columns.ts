@@ -34,7 +34,7 @@ export class IndexColumns {
   #workloads: Float64Array | undefined;
   #moves: Map<number, readonly RecentMove[]> | undefined;
   readonly #extras = new Map<number, readonly Extra[]>();
-  /** Times since which copies wait for their node, by {@link waitKey}. */
+  /** Start of each copy's wait for its lost node, by the {@link pairKey} of shard and slot. */
   readonly #waitingSinceMs = new Map<number, number>();
   readonly #refusals = new Set<number>();
   unassignedCount = 0;
@@ -43,7 +43,7 @@ export class IndexColumns {
   spread: Spread | undefined;
   /** True if a plan may have steps for the index, because it or a rule has changed. */
   needsCheck = true;
-  /** Maximum number of copies, and of primaries, on a node. Infinite if unknown. */
+  /** Highest number of copies, and of primaries, of this index on any node. Infinite if unknown. */
   mostHere: number = Infinity;
   mostPrimariesHere: number = Infinity;
   /** True if copies had to leave their nodes in the last plan. */
@@ -72,10 +72,12 @@ export class IndexColumns {
     return this.#cells;
   }
 
+  /** Returns the position of the shard's first cell in `cells`. */
   begin(shard: number): number {
     return shard * this.#width * cellWidth;
   }
 
+  /** Number of integers per shard in `cells`. */
   get stride(): number {
     return this.#width * cellWidth;
   }
@@ -121,8 +123,8 @@ export class IndexColumns {
   }
 
   /**
-   * Returns the end of the last move of a copy of the shard, to this node or to any. The time is
-   * that of the cluster state.
+   * Returns the end of the last move of a copy of the shard, to this node or to any. It uses the
+   * clock of the state's timestamps.
    */
   movedAtMs(shard: number, toNode?: string): number {
     let lastMs = -Infinity;
@@ -175,7 +177,7 @@ export class IndexColumns {
     this.#hasUnassigned[shard] = isUnassigned ? 1 : 0;
   }
 
-  /** Removes the step of the plan for a copy. */
+  /** Resets the planned node of a copy to its current one. */
   resetWanted(at: number): void {
     const cells = this.#cells;
     const home = int(cells, at + homeAt);
@@ -188,21 +190,21 @@ export class IndexColumns {
   }
 
   waitingSinceMs(shard: number, slot: number): number | undefined {
-    return this.#waitingSinceMs.get(waitKey(shard, slot));
+    return this.#waitingSinceMs.get(pairKey(shard, slot));
   }
 
   setWaiting(shard: number, slot: number, sinceMs: number | undefined): void {
-    if (sinceMs === undefined) this.#waitingSinceMs.delete(waitKey(shard, slot));
-    else this.#waitingSinceMs.set(waitKey(shard, slot), sinceMs);
+    if (sinceMs === undefined) this.#waitingSinceMs.delete(pairKey(shard, slot));
+    else this.#waitingSinceMs.set(pairKey(shard, slot), sinceMs);
   }
 
   setRefused(shard: number, node: number, isRefused: boolean): void {
-    if (isRefused) this.#refusals.add(waitKey(shard, node));
-    else this.#refusals.delete(waitKey(shard, node));
+    if (isRefused) this.#refusals.add(pairKey(shard, node));
+    else this.#refusals.delete(pairKey(shard, node));
   }
 
   isRefused(shard: number, node: number): boolean {
-    return this.#refusals.size > 0 && this.#refusals.has(waitKey(shard, node));
+    return this.#refusals.size > 0 && this.#refusals.has(pairKey(shard, node));
   }
 
   #widen(width: number): void {
@@ -216,7 +218,7 @@ export class IndexColumns {
   }
 }
 
-function waitKey(shard: number, part: number): number {
+function pairKey(shard: number, part: number): number {
   return shard * 2 ** 32 + part;
 }
 
@@ -247,7 +249,7 @@ class NodeCounts {
     else if (before === this.#most && nodesWith[before] === 0) this.#most = after;
   }
 
-  /** Sets all counts to 0. Callers must give all nodes with other counts. */
+  /** `nodes` must contain every node whose count is not 0. */
   clear(nodes: Iterable<number>): void {
     for (const node of nodes) this.of[node] = 0;
     this.#nodesWith.length = 1;
@@ -307,7 +309,8 @@ interface CellRef {
 
 /**
  * Returns true if no copy of the shard is on the node, or will be. The steps of a plan run in any
- * order, so this and the next two functions count both the current and the future node of a copy.
+ * order, so this, `isFreeOf` and `othersEverWith` count both the current and the future node of a
+ * copy.
  */
 export function isFree({ index, at }: CellRef, node: number): boolean {
   const { cells, stride } = index;
@@ -324,7 +327,10 @@ export function isFree({ index, at }: CellRef, node: number): boolean {
   return !index.extrasOf(shard).some((extra) => extra.kind !== "failed" && extra.node === node);
 }
 
-/** Returns true if no other copy of the shard is, or will be, on a node with this value. */
+/**
+ * Returns true if no other copy of the shard is, or will be, on a node with this label value or
+ * host.
+ */
 export function isFreeOf(cell: CellRef, valueOf: Int32Array, value: number): boolean {
   const extras = cell.index.extrasOf(cell.index.shardOf(cell.at));
   if (extras.some((extra) => extra.kind !== "failed" && int(valueOf, extra.node) === value)) {
@@ -335,19 +341,19 @@ export function isFreeOf(cell: CellRef, valueOf: Int32Array, value: number): boo
     countOthers(cell, (other) => {
       const home = int(cells, other + homeAt);
       const wanted = int(cells, other + wantedAt);
-      const isHome = home >= 0 && int(valueOf, home) === value;
-      return isHome || (wanted >= 0 && int(valueOf, wanted) === value);
+      const isOnCurrentNode = home >= 0 && int(valueOf, home) === value;
+      return isOnCurrentNode || (wanted >= 0 && int(valueOf, wanted) === value);
     }) === 0
   );
 }
 
-/** Counts the other copies of the shard that are, or will be, on nodes with this value. */
+/** Counts the other copies of the shard that are, or will be, on nodes with this label value. */
 export function othersEverWith(cell: CellRef, valueOf: Int32Array, value: number): number {
   const { cells } = cell.index;
   return countOthers(cell, (other) => {
-    const isThere = stateOf(int(cells, other + flagsAt)) !== cellStates.unassigned;
+    const isAssigned = stateOf(int(cells, other + flagsAt)) !== cellStates.unassigned;
     const home = int(cells, other + homeAt);
-    if (isThere && home >= 0 && int(valueOf, home) === value) return true;
+    if (isAssigned && home >= 0 && int(valueOf, home) === value) return true;
     const wanted = int(cells, other + wantedAt);
     return wanted >= 0 && int(valueOf, wanted) === value;
   });
@@ -374,12 +380,12 @@ export function isNewPrimary(flags: number): boolean {
   return stateOf(flags) === cellStates.unassigned && (flags & cellBits.primary) !== 0;
 }
 
-function countOthers({ index, at }: CellRef, counts: (other: number) => boolean): number {
+function countOthers({ index, at }: CellRef, matches: (other: number) => boolean): number {
   const begin = index.begin(index.shardOf(at));
   let count = 0;
   for (let other = begin; other < begin + index.stride; other += cellWidth) {
     if (other === at || stateOf(int(index.cells, other + flagsAt)) === cellStates.none) continue;
-    if (counts(other)) count += 1;
+    if (matches(other)) count += 1;
   }
   return count;
 }

@@ -1,8 +1,8 @@
 /**
  * The second phase of a plan moves copies that may not stay on their node, for example because of a
  * drain, a filter, a limit, a zone with too many copies, or a full disk. Replicas move before
- * primaries if one of them is enough. The largest copies leave a full disk first, so that few moves
- * are needed. A copy without another place stays.
+ * primaries if one move is enough. The largest copies leave a full disk first, so that few moves
+ * are needed. A copy stays if no other node may have it.
  */
 import { assert } from "../../base/assert.js";
 import {
@@ -32,7 +32,7 @@ export function* planLeaving(draft: PlacementDraft): Generator<undefined, undefi
     draft.enter(index);
     index.hasLeavers = false;
     for (let shard = 0; shard < index.shardsCount; shard += 1) {
-      for (const at of leavers(draft, index, shard)) {
+      for (const at of cellsThatMustLeave(draft, index, shard)) {
         index.hasLeavers = true;
         if (!moveAway(draft, index, at)) draft.strandedCount += 1;
         yield;
@@ -44,14 +44,14 @@ export function* planLeaving(draft: PlacementDraft): Generator<undefined, undefi
   return undefined;
 }
 
-/** Faster than a check of each copy. */
+/** Returns false if no rule can force a copy to leave, which saves a check of each copy. */
 function mayHaveLeavers(draft: PlacementDraft, index: IndexColumns): boolean {
   const { isLeaving, labels, copiesPerNodeMax } = draft.rules.of(index);
   const { totalShardsPerNode } = draft.rules.settings;
   return isLeaving || labels.length > 0 || copiesPerNodeMax > 0 || totalShardsPerNode > 0;
 }
 
-function* leavers(
+function* cellsThatMustLeave(
   draft: PlacementDraft,
   index: IndexColumns,
   shard: number,
@@ -77,14 +77,19 @@ function isMovable(cells: Int32Array, at: number): boolean {
 
 function mustLeave(draft: PlacementDraft, index: IndexColumns, at: number): boolean {
   const rules = draft.indexRules;
-  const home = int(index.cells, at + homeAt);
-  if (bits(rules.mustLeave, home) === 1) return true;
+  const currentNode = int(index.cells, at + homeAt);
+  if (bits(rules.mustLeave, currentNode) === 1) return true;
   const { totalShardsPerNode } = draft.rules.settings;
-  if (totalShardsPerNode > 0 && int(draft.staying, home) > totalShardsPerNode) return true;
-  const most = rules.copiesPerNodeMax;
-  if (most > 0 && int(draft.here, home) > most && stayingHere(index, home) > most) return true;
+  if (totalShardsPerNode > 0 && int(draft.staying, currentNode) > totalShardsPerNode) return true;
+  const copiesMax = rules.copiesPerNodeMax;
+  if (
+    copiesMax > 0 &&
+    int(draft.here, currentNode) > copiesMax &&
+    stayingHere(index, currentNode) > copiesMax
+  )
+    return true;
   for (const { valueOf, valuesCount } of rules.labels) {
-    const value = int(valueOf, home);
+    const value = int(valueOf, currentNode);
     if (value < 0) return true;
     const copies = 1 + index.settings.numberOfReplicas;
     if (othersWith(index, at, valueOf, value) >= Math.ceil(copies / valuesCount)) return true;
@@ -111,8 +116,8 @@ function othersWith(index: IndexColumns, at: number, valueOf: Int32Array, value:
 function staysOn(cells: Int32Array, at: number): number {
   const state = stateOf(int(cells, at + flagsAt));
   if (state !== cellStates.started && state !== cellStates.underWay) return -1;
-  const home = int(cells, at + homeAt);
-  return int(cells, at + wantedAt) === home ? home : -1;
+  const currentNode = int(cells, at + homeAt);
+  return int(cells, at + wantedAt) === currentNode ? currentNode : -1;
 }
 
 /** Returns false if no node may take the copy, or if no active copy can send the data. */
@@ -155,18 +160,19 @@ function* relieveDisks(draft: PlacementDraft): Generator<undefined, undefined> {
     const { cells } = index;
     draft.spent += cells.length / cellWidth;
     for (let at = 0; at < cells.length; at += cellWidth) {
-      const home = int(cells, at + homeAt);
-      if (home < 0 || num(surplus, home) <= 0 || !isMovable(cells, at)) continue;
+      const currentNode = int(cells, at + homeAt);
+      if (currentNode < 0 || num(surplus, currentNode) <= 0 || !isMovable(cells, at)) continue;
       candidates.push({ index, at, bytes: index.bytesOf(index.shardOf(at)) });
     }
     yield;
   }
   candidates.sort((a, b) => b.bytes - a.bytes);
   for (const { index, at, bytes } of candidates) {
-    const home = int(index.cells, at + homeAt);
-    if (num(surplus, home) <= 0 || draft.isSettled(index, index.shardOf(at))) continue;
+    const currentNode = int(index.cells, at + homeAt);
+    if (num(surplus, currentNode) <= 0 || draft.isSettled(index, index.shardOf(at))) continue;
     draft.enter(index);
-    if (moveAway(draft, index, at)) surplus[home] = num(surplus, home) - Math.max(1, bytes);
+    if (moveAway(draft, index, at))
+      surplus[currentNode] = num(surplus, currentNode) - Math.max(1, bytes);
     else draft.strandedCount += 1;
     assert(bytes >= 0, "sizes are not negative");
     yield;

@@ -44,7 +44,7 @@ export class Model {
   inactivePrimariesCount = 0;
   copiesCount = 0;
   bytes = 0;
-  /** Upper bound of the size of a copy. */
+  /** Upper bound of the size of any copy. */
   largestBytes = 0;
 
   get topologyEra(): number {
@@ -85,22 +85,22 @@ export class Model {
         this.#nowMs = item.nowMs;
         return;
       case "packedIndex":
-        this.#takeIndex(item);
+        this.#applyIndex(item);
         return;
       case "packedShard":
-        this.#takeShard(item);
+        this.#applyShard(item);
         return;
       case "indexGone":
         this.#dropIndex(item.indexName);
         return;
       case "bytes":
-        this.#takeBytes(item.indexName, item.shard, item.bytes);
+        this.#applyBytes(item.indexName, item.shard, item.bytes);
         return;
       case "workload":
-        this.#takeWorkload(item);
+        this.#applyWorkload(item);
         return;
       case "moved":
-        this.#takeMove(item);
+        this.#applyMove(item);
         return;
       case "refusal": {
         const index = this.#indices.get(item.indexName);
@@ -115,11 +115,11 @@ export class Model {
         return;
       }
       default:
-        this.#takeTopology(item);
+        this.#applyTopology(item);
     }
   }
 
-  #takeTopology(
+  #applyTopology(
     item: Extract<PackedItem, { kind: "settings" | "node" | "intent" | "tombstone" | "ready" }>,
   ): void {
     this.#topologyEra += 1;
@@ -128,14 +128,14 @@ export class Model {
         this.settings = item.settings;
         return;
       case "node":
-        this.#takeNode(item.nodeId, item.node);
+        this.#applyNode(item.nodeId, item.node);
         return;
       case "intent":
         if (item.intent === undefined) this.intents = this.intents.delete(item.key);
         else this.intents = this.intents.set(item.key, item.intent);
         return;
       case "tombstone":
-        this.#takeTombstone(item.indexUuid, item.tombstone);
+        this.#applyTombstone(item.indexUuid, item.tombstone);
         return;
       case "ready":
         this.#entry(item.nodeId).ready = item.isReady;
@@ -143,7 +143,7 @@ export class Model {
     }
   }
 
-  #takeTombstone(uuid: string, tombstone: Tombstone | undefined): void {
+  #applyTombstone(uuid: string, tombstone: Tombstone | undefined): void {
     const name = (tombstone ?? this.#tombstones.get(uuid))?.indexName ?? "";
     const others = this.#tombstonesByName.get(name)?.filter((one) => one.indexUuid !== uuid) ?? [];
     if (tombstone === undefined) this.#tombstones.delete(uuid);
@@ -157,7 +157,7 @@ export class Model {
     return this.nodes.entry(this.nodes.numberOf(nodeId));
   }
 
-  #takeNode(nodeId: string, record: NodeRecord | undefined): void {
+  #applyNode(nodeId: string, record: NodeRecord | undefined): void {
     const entry = this.#entry(nodeId);
     for (const name of danglingNames(entry.record)) {
       const rest = this.danglingOn(name).filter((holder) => holder !== nodeId);
@@ -172,7 +172,7 @@ export class Model {
     else this.records = this.records.set(nodeId, record);
   }
 
-  #takeIndex(packed: PackedIndex): void {
+  #applyIndex(packed: PackedIndex): void {
     const older = this.#indices.get(packed.name);
     const index = new IndexColumns(packed);
     if (older !== undefined) {
@@ -183,7 +183,7 @@ export class Model {
     this.#indices.set(packed.name, index);
     this.#sorted = undefined;
     this.#countIndex(index, 1);
-    for (let shard = 0; shard < index.shardsCount; shard += 1) this.#noteWaits(index, shard);
+    for (let shard = 0; shard < index.shardsCount; shard += 1) this.#updateWaitTimes(index, shard);
   }
 
   #dropIndex(name: string): void {
@@ -194,18 +194,18 @@ export class Model {
     this.#sorted = undefined;
   }
 
-  #takeShard(packed: PackedShard): void {
+  #applyShard(packed: PackedShard): void {
     const index = assertDefined(this.#indices.get(packed.indexName), "a shard follows its index");
     this.#countShard(index, packed.shard, -1);
     index.replaceShard(packed);
     this.#countShard(index, packed.shard, 1);
-    this.#noteWaits(index, packed.shard);
+    this.#updateWaitTimes(index, packed.shard);
     index.needsCheck = true;
   }
 
-  #takeBytes(indexName: string, shard: number, bytes: number): void {
+  #applyBytes(indexName: string, shard: number, bytes: number): void {
     const index = this.#indices.get(indexName);
-    // The figures may be older than the deletion of the index.
+    // A reported size may belong to a deleted index.
     if (index === undefined || shard >= index.shardsCount) return;
     this.#countShard(index, shard, -1);
     index.setBytes(shard, bytes);
@@ -213,7 +213,7 @@ export class Model {
     this.#countShard(index, shard, 1);
   }
 
-  #takeMove(move: Extract<PackedItem, { kind: "moved" }>): void {
+  #applyMove(move: Extract<PackedItem, { kind: "moved" }>): void {
     const index = this.#indices.get(move.indexName);
     if (index?.uuid === move.indexUuid) index.noteMove(move);
     this.#movesCount += 1;
@@ -222,7 +222,7 @@ export class Model {
     for (const other of this.#indices.values()) other.forgetMovesBefore(sinceMs);
   }
 
-  #takeWorkload({ indexName, shard, workload }: Extract<PackedItem, { kind: "workload" }>): void {
+  #applyWorkload({ indexName, shard, workload }: Extract<PackedItem, { kind: "workload" }>): void {
     const index = this.#indices.get(indexName);
     if (index === undefined || shard >= index.shardsCount) return;
     this.#countWorkloads(index, shard, -1);
@@ -302,7 +302,7 @@ export class Model {
     assert(int(copies, home) >= 0, "only counted copies are subtracted");
   }
 
-  #noteWaits(index: IndexColumns, shard: number): void {
+  #updateWaitTimes(index: IndexColumns, shard: number): void {
     const { cells, stride } = index;
     const begin = index.begin(shard);
     for (let at = begin; at < begin + stride; at += cellWidth) {
@@ -323,7 +323,7 @@ function danglingNames(record: NodeRecord | undefined): ReadonlySet<string> {
 
 const none: readonly string[] = [];
 
-/** A node without a record is not registered. */
+/** `record` is undefined if the node is not registered. */
 interface NodeEntry {
   readonly nodeId: string;
   record: NodeRecord | undefined;

@@ -6,8 +6,8 @@
  */
 
 /**
- * Weight of the squared size, in units of the mean copy. The squared number of copies has the
- * weight 1.
+ * Weight of the squared total size of a node's copies, in units of the mean copy. The squared
+ * number of copies has the weight 1.
  */
 const byteWeight = 0.5;
 /**
@@ -20,7 +20,7 @@ const crowdingWeight = 2.5;
 /** Weight of the squared CPU usage above {@link warmCpuPercent}. */
 const heatWeight = 0.05;
 const warmCpuPercent = 60;
-const heatStepMax = 8;
+const heatCostPerCopyMax = 8;
 
 /**
  * Minimum gain of a move. A difference of two copies between two nodes has the gain 2. A difference
@@ -42,22 +42,24 @@ export const overloadCost = 1e6;
  */
 export const arrivalRatio = 1.05;
 
-/** Excess over a fair workload that justifies a move, and a surcharge while the data is recent. */
+/**
+ * Excess over a fair workload that justifies a move, and a surcharge while averages are uncertain.
+ */
 const worthwhileExcess = 0.09;
-const doubtfulExcess = 0.3;
+const uncertaintySurcharge = 0.3;
 /** Replaces `worthwhileExcess` if another copy of the shard has moved recently. */
-const secondExcess = 0.17;
+const repeatedMoveExcess = 0.17;
 
 /**
- * Cost of a move for load, in the separate sum of relieving.ts. Its unit is the mean workload of a
- * tier.
+ * Cost of a move that relieves a busy node, for the search in relieving.ts. `workload` is relative
+ * to the mean of the tier.
  */
 export function workloadMoveCost(
   workload: number,
   size: number,
   { doubt, isSecond }: { readonly doubt: number; readonly isSecond: boolean },
 ): number {
-  const excess = (isSecond ? secondExcess : worthwhileExcess) + doubt * doubtfulExcess;
+  const excess = (isSecond ? repeatedMoveExcess : worthwhileExcess) + doubt * uncertaintySurcharge;
   const gain = excess * Math.min(excess, 2 * workload);
   return gain * (0.75 + 0.25 * Math.min(2, size));
 }
@@ -72,10 +74,10 @@ export function departureGain(copies: number, load: number, size: number): numbe
   return 2 * copies - 1 + byteWeight * size * (2 * load - size);
 }
 
-/** Cost of one more copy of an index on a node that has `here` copies of it. */
-export function crowding(here: number, share: number): number {
-  const over = Math.max(0, here - share);
-  return spreadWeight * (2 * here + 1) + 2 * crowdingWeight * over;
+/** Cost of one more copy of an index on a node that has `indexCopies` of it. */
+export function crowding(indexCopies: number, share: number): number {
+  const over = Math.max(0, indexCopies - share);
+  return spreadWeight * (2 * indexCopies + 1) + 2 * crowdingWeight * over;
 }
 
 /**
@@ -83,7 +85,7 @@ export function crowding(here: number, share: number): number {
  * inexact: they cause a difference of only a few copies between nodes.
  */
 export function heatArrivalCost(cpuPercent: number, perCopy: number): number {
-  return Math.min(heatStepMax, heatCost(cpuPercent + perCopy) - heatCost(cpuPercent));
+  return Math.min(heatCostPerCopyMax, heatCost(cpuPercent + perCopy) - heatCost(cpuPercent));
 }
 
 function heatCost(cpuPercent: number): number {

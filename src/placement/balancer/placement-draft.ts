@@ -87,6 +87,7 @@ export class PlacementDraft {
   /** Work so far, in visits of a cell or a node. */
   spent = 0;
   readonly relocations: Relocation[] = [];
+  /** Number of copies that must leave their node, but that no other node may have. */
   strandedCount = 0;
   readonly swaps: Swap[] = [];
   /** Placed copies, up to the number that a result lists. */
@@ -111,7 +112,7 @@ export class PlacementDraft {
   here: Int32Array;
   primariesHere: Int32Array;
   /** Copies of the current index that occupy each node. Includes copies that are leaving. */
-  readonly #hereHeld: Int32Array;
+  readonly #indexHeld: Int32Array;
   #isHeldCounted = false;
   #spread: Spread;
   readonly #sharedSpread: Spread;
@@ -121,12 +122,12 @@ export class PlacementDraft {
   #areNodesCalm = false;
   readonly #calm = new Map<IndexRules, boolean>();
   /** Nodes with files of another index that has the name of the current one. */
-  #stale: ReadonlySet<number> = noNodes;
+  #nodesWithStaleFiles: ReadonlySet<number> = noNodes;
   /** Shards that have a step. A shard takes only one step per plan. */
   readonly #settled = new Map<IndexColumns, Set<number>>();
-  /** Lower bounds of {@link nodeCost} by list of nodes, for copies of one size. */
-  readonly #floors = new Map<Int32Array, number>();
-  #floorsSize = 0;
+  /** Lower bounds of {@link nodeCost} by list of nodes, which let `bestTarget` stop early. */
+  readonly #costBounds = new Map<Int32Array, number>();
+  #costBoundsCopySize = 0;
 
   constructor(model: Model, rules: CompiledRules, { nowMs, workload }: PlanRequest) {
     this.model = model;
@@ -149,7 +150,7 @@ export class PlacementDraft {
       this.#heatCost[node] = heatArrivalCost(heat.cpuPercent, perCopy);
       this.#heatGain[node] = heatArrivalCost(heat.cpuPercent - perCopy, perCopy);
     }
-    this.#hereHeld = new Int32Array(nodes.count);
+    this.#indexHeld = new Int32Array(nodes.count);
     this.#sharedSpread = new Spread(nodes.count);
     this.#spread = this.#sharedSpread;
     this.here = this.#spread.copies.of;
@@ -190,14 +191,14 @@ export class PlacementDraft {
 
   enter(index: IndexColumns): void {
     if (this.#index === index) return;
-    if (this.#index !== undefined) this.#leave(this.#index);
+    if (this.#index !== undefined) this.#leaveIndex(this.#index);
     this.#index = index;
     const rules = this.rules.of(index);
     this.#indexRules = rules;
     this.#useSpread(index);
     this.#share = this.shareOf(index);
     this.#areNodesCalm = this.#areCalmFor(rules);
-    this.#stale = this.#staleNodes(index);
+    this.#nodesWithStaleFiles = this.#staleNodes(index);
   }
 
   sizeOf(index: IndexColumns, shard: number): number {
@@ -259,21 +260,21 @@ export class PlacementDraft {
     const targets = isNew ? rules.newPrimaryTargets : rules.targets;
     const shard = index.shardOf(at);
     const size = this.sizeOf(index, shard);
-    if (size !== this.#floorsSize) this.#floors.clear();
-    this.#floorsSize = size;
+    if (size !== this.#costBoundsCopySize) this.#costBounds.clear();
+    this.#costBoundsCopySize = size;
     const uncrowded = crowding(0, this.#share);
-    const floor = (this.#floors.get(targets) ?? -Infinity) + uncrowded;
+    const costBound = (this.#costBounds.get(targets) ?? -Infinity) + uncrowded;
     let best = Infinity;
     let found = -1;
-    let least = Infinity;
+    let lowestNodeCost = Infinity;
     // Each shard starts at another node, so that the same nodes do not share many shards.
-    let node = mixed(index.nameHash + at) % Math.max(1, targets.length);
+    let position = hashOfInteger(index.nameHash + at) % Math.max(1, targets.length);
     for (let i = 0; i < targets.length; i += 1) {
-      node = node + 1 < targets.length ? node + 1 : 0;
+      position = position + 1 < targets.length ? position + 1 : 0;
       this.spent += 1;
-      const target = int(targets, node);
+      const target = int(targets, position);
       const nodeCost = this.nodeCost(target, size);
-      if (nodeCost < least) least = nodeCost;
+      if (nodeCost < lowestNodeCost) lowestNodeCost = nodeCost;
       let cost = nodeCost + crowding(int(this.here, target), this.#share);
       if (cost >= best) continue;
       cost += this.workloads?.arrivalCost(index, at, target) ?? 0;
@@ -281,13 +282,13 @@ export class PlacementDraft {
       if (cost >= best || !this.mayCome(at, target)) continue;
       best = cost;
       found = target;
-      if (cost <= floor) return found;
+      if (cost <= costBound) return found;
     }
-    this.#floors.set(targets, least);
+    this.#costBounds.set(targets, lowestNodeCost);
     return found;
   }
 
-  /** Like {@link mayCome}, but also rejects nodes that are allowed and not preferred. */
+  /** Like {@link mayCome}, but also rejects nodes that the rules allow only as a last resort. */
   isGoodTarget(at: number, node: number): boolean {
     if (int(this.#countHeld(), node) >= this.#share) return false;
     return !this.#isNotPreferred(this.index.shardOf(at), node) && this.mayCome(at, node);
@@ -297,29 +298,31 @@ export class PlacementDraft {
   mayCome(at: number, node: number): boolean {
     this.spent += 4;
     return (
-      this.#hasSlot(node) &&
+      this.#isBelowShardLimits(node) &&
       !this.index.isRefused(this.index.shardOf(at), node) &&
-      !this.#stale.has(node) &&
-      this.#isWithoutShard(at, node) &&
+      !this.#nodesWithStaleFiles.has(node) &&
+      this.#passesSameShard(at, node) &&
       this.#hasDiskSpace(at, node) &&
-      this.#isUnreserved(at, node) &&
-      this.#hasFewInZone(at, node) &&
+      this.#passesReplacements(at, node) &&
+      this.#passesAwareness(at, node) &&
       this.#canReceive(at, node)
     );
   }
 
+  /** Like {@link mayCome}, for an unassigned copy and the node that it was last on. */
   mayReturn(at: number, node: number): boolean {
     return (
-      this.#hasSlot(node) &&
+      this.#isBelowShardLimits(node) &&
       !this.index.isRefused(this.index.shardOf(at), node) &&
-      !this.#stale.has(node) &&
+      !this.#nodesWithStaleFiles.has(node) &&
       this.#hasDiskSpace(at, node) &&
-      this.#isUnreserved(at, node) &&
-      this.#hasFewInZone(at, node) &&
+      this.#passesReplacements(at, node) &&
+      this.#passesAwareness(at, node) &&
       this.#canReceive(at, node)
     );
   }
 
+  /** Sets the planned node of a copy, and updates the sums. */
   want(at: number, node: number): void {
     const { index } = this;
     const { cells } = index;
@@ -375,21 +378,21 @@ export class PlacementDraft {
     this.#spread.add(node, sign, isPrimary);
     index.mostHere = Math.max(index.mostHere, int(this.here, node));
     this.load[node] = num(this.load, node) + sign * size;
-    if (sign < 0) this.#lowerFloors(node);
+    if (sign < 0) this.#lowerCostBounds(node);
     if (!isPrimary) return;
     this.primaries[node] = int(this.primaries, node) + sign;
   }
 
-  #lowerFloors(node: number): void {
-    const cost = this.nodeCost(node, this.#floorsSize);
-    for (const [targets, least] of this.#floors) {
-      if (cost < least && targets.includes(node)) this.#floors.set(targets, cost);
+  #lowerCostBounds(node: number): void {
+    const cost = this.nodeCost(node, this.#costBoundsCopySize);
+    for (const [targets, lowestNodeCost] of this.#costBounds) {
+      if (cost < lowestNodeCost && targets.includes(node)) this.#costBounds.set(targets, cost);
     }
   }
 
   #occupy(node: number, sign: 1 | -1, bytes: number): void {
     this.held[node] = int(this.held, node) + sign;
-    if (this.#isHeldCounted) this.#hereHeld[node] = int(this.#hereHeld, node) + sign;
+    if (this.#isHeldCounted) this.#indexHeld[node] = int(this.#indexHeld, node) + sign;
     this.#arrivingBytes[node] = num(this.#arrivingBytes, node) + sign * bytes;
   }
 
@@ -398,12 +401,12 @@ export class PlacementDraft {
     const copiesCount = index.cells.length / cellWidth;
     let spread = index.spread;
     if (spread?.nodesCount !== nodesCount) {
-      // Only large indices keep their counts, so that the memory is limited by the copies.
-      const isKept = copiesCount * limits.nodesPerCopyCountMax >= nodesCount;
-      spread = isKept ? new Spread(nodesCount) : this.#sharedSpread;
+      // Only large indices cache their counts, so that memory grows with the number of copies.
+      const isCached = copiesCount * limits.nodesPerCopyCountMax >= nodesCount;
+      spread = isCached ? new Spread(nodesCount) : this.#sharedSpread;
       spread.count(index.cells);
       this.spent += copiesCount;
-      index.spread = isKept ? spread : undefined;
+      index.spread = isCached ? spread : undefined;
     }
     this.#spread = spread;
     this.here = spread.copies.of;
@@ -414,7 +417,7 @@ export class PlacementDraft {
 
   /** Counted only when needed, because this visits all copies of the index. */
   #countHeld(): Int32Array {
-    const held = this.#hereHeld;
+    const held = this.#indexHeld;
     if (this.#isHeldCounted) return held;
     this.#isHeldCounted = true;
     const { cells } = this.index;
@@ -431,8 +434,8 @@ export class PlacementDraft {
     return held;
   }
 
-  #leave(index: IndexColumns): void {
-    if (this.#isHeldCounted) this.#hereHeld.fill(0);
+  #leaveIndex(index: IndexColumns): void {
+    if (this.#isHeldCounted) this.#indexHeld.fill(0);
     this.#isHeldCounted = false;
     if (this.#spread !== this.#sharedSpread) return;
     this.spent += index.cells.length / cellWidth;
@@ -470,7 +473,7 @@ export class PlacementDraft {
     return new Set([...holders, ...dangling].map((nodeId) => nodes.numberOf(nodeId)));
   }
 
-  #hasSlot(node: number): boolean {
+  #isBelowShardLimits(node: number): boolean {
     const held = int(this.held, node);
     const { maxShards } = this.model.nodes.entries[node]?.record?.attributes ?? noLimit;
     if (isFull(held, maxShards) || isFull(held, this.rules.settings.totalShardsPerNode)) {
@@ -480,7 +483,7 @@ export class PlacementDraft {
     return copiesPerNodeMax <= 0 || !isFull(int(this.#countHeld(), node), copiesPerNodeMax);
   }
 
-  #isWithoutShard(at: number, node: number): boolean {
+  #passesSameShard(at: number, node: number): boolean {
     const { index } = this;
     if (!isFree({ index, at }, node)) return false;
     if (!this.rules.settings.sameShardHost) return true;
@@ -503,7 +506,7 @@ export class PlacementDraft {
     return num(this.#arrivingBytes, node) < num(this.disks.belowLowBytes, node);
   }
 
-  #isUnreserved(at: number, node: number): boolean {
+  #passesReplacements(at: number, node: number): boolean {
     if (!this.rules.hasReplacements) return true;
     const { nodes } = this.model;
     const { cells } = this.index;
@@ -522,7 +525,7 @@ export class PlacementDraft {
     return conflict === undefined;
   }
 
-  #hasFewInZone(at: number, node: number): boolean {
+  #passesAwareness(at: number, node: number): boolean {
     const { index } = this;
     for (const { valueOf, valuesCount } of this.indexRules.labels) {
       const value = int(valueOf, node);
@@ -552,7 +555,7 @@ function unitOf(meanBytes: number): number {
   return 2 ** -Math.round(Math.log2(Math.max(meanBytes, limits.weighedBytesMin)));
 }
 
-function mixed(number: number): number {
+function hashOfInteger(number: number): number {
   let z = Math.imul(number ^ (number >>> 16), 0x21f0aaad);
   z = Math.imul(z ^ (z >>> 15), 0x735a2d97);
   return (z ^ (z >>> 15)) >>> 0;
@@ -563,7 +566,7 @@ function largest(numbers: readonly number[]): number {
 }
 
 function least(numbers: readonly number[]): number {
-  return numbers.reduce((few, one) => Math.min(few, one), Infinity);
+  return numbers.reduce((lowest, one) => Math.min(lowest, one), Infinity);
 }
 
 const noLimit = { maxShards: 0 };

@@ -1,5 +1,5 @@
 /**
- * The first phase of a plan finds places for unassigned copies, so that they come first if capacity
+ * The first phase of a plan finds nodes for unassigned copies, so that they come first if capacity
  * is scarce. A copy whose node left waits for this node for the `delayed_timeout` of its index, and
  * returns to it if possible. Until then, it counts as a copy on this node, so that no other copy
  * takes its place. A primary that was started before is not placed here: it can only return to a
@@ -55,18 +55,18 @@ function placeShard(
     for (let at = begin; at < begin + stride; at += cellWidth) {
       const flags = int(cells, at + flagsAt);
       if (stateOf(flags) !== cellStates.unassigned || (flags & cellBits.primary) !== role) continue;
-      const isPlaced = place(draft, index, at, awaited);
+      const isPlaced = placeCopy(draft, index, at, awaited);
       if (role === 0) continue;
       // Without a primary, there is no source for replicas.
       if (!isPlaced) return;
       newPrimary = at;
     }
   }
-  // A copy with data may not fit where an empty one does.
-  if (newPrimary >= 0 && index.bytesOf(shard) === 0) chooseRole(draft, index, newPrimary);
+  // Only empty copies may swap nodes, because the data may not fit on the other node.
+  if (newPrimary >= 0 && index.bytesOf(shard) === 0) choosePrimaryNode(draft, index, newPrimary);
 }
 
-function place(
+function placeCopy(
   draft: PlacementDraft,
   index: IndexColumns,
   at: number,
@@ -78,43 +78,46 @@ function place(
   const isPrimary = (flags & cellBits.primary) !== 0;
   if (isPrimary && (flags & cellBits.everStarted) !== 0) return false;
   if (!(isPrimary ? rules.placesNewPrimaries : rules.placesReplicas)) return false;
-  if ((flags & cellBits.returning) !== 0 && staysHome(draft, index, at, awaited)) return false;
+  if ((flags & cellBits.returning) !== 0 && waitsOrReturns(draft, index, at, awaited)) return false;
   const target = draft.bestTarget(at);
   if (target < 0) return false;
   draft.want(at, target);
-  note(isPrimary ? draft.placedPrimaries : draft.placedReplicas, { index, at });
+  addWithinLimit(isPrimary ? draft.placedPrimaries : draft.placedReplicas, { index, at });
   return true;
 }
 
-function note(list: Placed[], placed: Placed): void {
+function addWithinLimit(list: Placed[], placed: Placed): void {
   if (list.length < limits.placesListedCountMax) list.push(placed);
 }
 
 /** Returns true if the copy waits for its node or returns to it. */
-function staysHome(
+function waitsOrReturns(
   draft: PlacementDraft,
   index: IndexColumns,
   at: number,
   awaited: AwaitedNodes,
 ): boolean {
   const { model, nowMs } = draft;
-  const home = int(index.cells, at + homeAt);
-  if (isPlacedAtHome(draft, index, at)) {
-    note(draft.placedReplicas, { index, at });
+  const formerNode = int(index.cells, at + homeAt);
+  if (canReturnNow(draft, index, at)) {
+    addWithinLimit(draft.placedReplicas, { index, at });
     return true;
   }
-  const { nodeId, record, ready } = model.nodes.entry(home);
+  const { nodeId, record, ready } = model.nodes.entry(formerNode);
   const isBack = record?.status === "healthy" && ready;
   const isRestarting = model.intents.has(`restart/${nodeId}`);
   if (isRestarting) return true;
   if (isBack) return false;
-  if (awaited.has(home) && canWaitLonger(index, at)) return true;
+  if (awaited.has(formerNode) && canWaitLonger(index, at)) return true;
   const slot = int(index.cells, at + slotAt);
   const sinceMs = index.waitingSinceMs(index.shardOf(at), slot) ?? nowMs;
   return nowMs < sinceMs + index.settings.delayedTimeoutMs;
 }
 
-/** The rule of state/mass-loss.ts. A copy that this plan has placed counts as being built. */
+/**
+ * Mirrors `canWaitLonger` in state/mass-loss.ts. A copy that this plan has placed counts as
+ * initializing.
+ */
 function canWaitLonger(index: IndexColumns, at: number): boolean {
   const { cells, stride } = index;
   const begin = index.begin(index.shardOf(at));
@@ -128,15 +131,15 @@ function canWaitLonger(index: IndexColumns, at: number): boolean {
   return count >= 2 && index.settings.delayedTimeoutMs > 0;
 }
 
-function isPlacedAtHome(draft: PlacementDraft, index: IndexColumns, at: number): boolean {
-  const home = int(index.cells, at + homeAt);
-  if (home < 0 || int(index.cells, at + wantedAt) !== home) return false;
-  if (bits(draft.indexRules.mayCome, home) === 0) return false;
-  return draft.mayReturn(at, home);
+function canReturnNow(draft: PlacementDraft, index: IndexColumns, at: number): boolean {
+  const formerNode = int(index.cells, at + homeAt);
+  if (formerNode < 0 || int(index.cells, at + wantedAt) !== formerNode) return false;
+  if (bits(draft.indexRules.mayCome, formerNode) === 0) return false;
+  return draft.mayReturn(at, formerNode);
 }
 
-/** Copies without data can swap places: the primary goes to the node with the fewest primaries. */
-function chooseRole(draft: PlacementDraft, index: IndexColumns, primary: number): void {
+/** Copies without data can swap nodes: the primary goes to the node with the fewest primaries. */
+function choosePrimaryNode(draft: PlacementDraft, index: IndexColumns, primary: number): void {
   const { cells, stride } = index;
   const { primaries, primariesHere } = draft;
   // The disk may have space for a new primary, but not for a replica.
@@ -147,12 +150,12 @@ function chooseRole(draft: PlacementDraft, index: IndexColumns, primary: number)
     const flags = int(cells, at + flagsAt);
     const wanted = int(cells, at + wantedAt);
     if (stateOf(flags) !== cellStates.unassigned || wanted < 0 || at === primary) continue;
-    const there = int(cells, best + wantedAt);
+    const bestNode = int(cells, best + wantedAt);
     // The counts include the new primary on its current node.
     const counted = best === primary ? 1 : 0;
-    const byIndex = int(primariesHere, wanted) - (int(primariesHere, there) - counted);
-    const inAll = int(primaries, wanted) - (int(primaries, there) - counted);
-    if (byIndex < 0 || (byIndex === 0 && inAll < 0)) best = at;
+    const byIndex = int(primariesHere, wanted) - (int(primariesHere, bestNode) - counted);
+    const byTotal = int(primaries, wanted) - (int(primaries, bestNode) - counted);
+    if (byIndex < 0 || (byIndex === 0 && byTotal < 0)) best = at;
   }
   if (best === primary) return;
   const [from, to] = [int(cells, primary + wantedAt), int(cells, best + wantedAt)];

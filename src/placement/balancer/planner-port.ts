@@ -1,8 +1,9 @@
 /**
- * The interface between the allocator and the planner. In the daemon, the planner has its own
- * thread; see placement/threads/. In simulations, it runs between other work. The planner has its
- * own copy of the state, which the allocator updates. Updates refer to the existing state records,
- * so they are fast to create.
+ * The interface between the allocator, which assigns copies, and the planner, which searches for
+ * the best placement of all copies. In the daemon, the planner has its own thread; see
+ * placement/threads/. In simulations, it runs between other work. The planner has its own copy of
+ * the state, which the allocator updates. Updates refer to the existing state records, so they are
+ * fast to create.
  */
 import type { StateDelta } from "../../state/changes.js";
 import type {
@@ -85,8 +86,8 @@ export interface DesiredMove {
   readonly indexName: string;
   readonly shard: number;
   /**
-   * Slot of the copy that moves, is placed, or becomes the primary instead of the copy on
-   * `fromNode`.
+   * Slot of the copy that is moved or placed or, for `swap`, of the replica that becomes the
+   * primary.
    */
   readonly slot: number;
   /** Empty for an unassigned copy. */
@@ -99,7 +100,7 @@ export interface DesiredMove {
 export interface PlanRequest {
   /** Time on the leader's monotonic clock, for waits of copies. */
   readonly nowMs: number;
-  /** Without it, the plan ignores workloads and earlier moves. */
+  /** If undefined, the plan ignores workloads and earlier moves. */
   readonly workload?: WorkloadSummary | undefined;
   /** Nodes for which copies wait longer than `delayed_timeout`. */
   readonly massLossNodeIds?: readonly string[];
@@ -124,8 +125,8 @@ export interface PlanResult {
 }
 
 /**
- * Returns the changes that transfer a state. For a large state, other work should run between the
- * steps.
+ * Returns the items that give a new planner the whole state. For a large state, other work should
+ * run between the steps.
  */
 export function* feedOfState(state: ClusterState, nowMs: number): Generator<FeedItem, undefined> {
   yield { kind: "version", version: state.version, nowMs };
@@ -202,7 +203,7 @@ export interface PlannerPort {
    * that can be carried out already, and finally with the complete plan. A new request ends the
    * previous one.
    */
-  request(asked: PlanRequest, onResult: (result: PlanResult) => void): PlanHandle;
+  request(request: PlanRequest, onResult: (result: PlanResult) => void): PlanHandle;
   /** No callback follows this call. */
   close(): void;
 }

@@ -1,7 +1,7 @@
 /**
  * Searches for the desired placement of all copies. The search runs in steps of limited work. At
- * any time, its result is a plan that can be carried out: copies that must leave their node, places
- * for unassigned copies, new primaries, and moves that improve the balance.
+ * any time, its result is a plan that can be carried out: copies that must leave their node, nodes
+ * for unassigned copies, changes of primary roles, and moves that improve the balance.
  */
 import { assert, assertDefined } from "../../base/assert.js";
 import { planBalancing } from "./balancing.js";
@@ -52,12 +52,12 @@ export class Planner {
 
   /** Applies a change from a {@link Packer}. Callers must not combine this with {@link feed}. */
   take(packed: PackedItem): void {
-    this.#end();
+    this.#discardDraft();
     this.#model.apply(packed);
   }
 
   begin(request: PlanRequest): void {
-    this.#end();
+    this.#discardDraft();
     const model = this.#model;
     if (this.#rulesEra !== model.topologyEra || this.#rules?.nodesCount !== model.nodes.count) {
       this.#rules = new CompiledRules(model);
@@ -82,7 +82,7 @@ export class Planner {
       if (this.#phases.next().done === true) {
         this.#phases = undefined;
         this.#isFinal = true;
-        this.#settle(draft);
+        this.#markIndicesToRecheck(draft);
         return "done";
       }
       draft.spent += 1;
@@ -116,15 +116,15 @@ export class Planner {
   }
 
   /** Indices without steps are not checked again until they change. */
-  #settle(draft: PlacementDraft): void {
+  #markIndicesToRecheck(draft: PlacementDraft): void {
     for (const index of this.#model.indices) index.needsCheck = false;
     for (const { index } of draft.relocations) index.needsCheck = true;
     for (const { index } of draft.swaps) index.needsCheck = true;
     for (const index of draft.workloads?.postponed ?? []) index.needsCheck = true;
   }
 
-  /** Removes the steps of the plan from the data. */
-  #end(): void {
+  /** Ends the search and reverts its steps in the model. */
+  #discardDraft(): void {
     const draft = this.#draft;
     if (draft === undefined) return;
     for (const { index, from, to } of draft.swaps.toReversed()) {
@@ -172,7 +172,8 @@ function movesOf(draft: PlacementDraft): DesiredMove[] {
     .filter(({ cause }) => cause === "load")
     .sort((a, b) => b.rank - a.rank);
   for (const move of forLoad) listed.push(relocationOf(draft, move));
-  for (const move of inTurns(balance).slice(0, countMax)) listed.push(relocationOf(draft, move));
+  for (const move of interleaveByTarget(balance).slice(0, countMax))
+    listed.push(relocationOf(draft, move));
   return listed;
 }
 
@@ -184,7 +185,7 @@ function byRisk(a: Relocation, b: Relocation): number {
 /**
  * Sorts by gain per byte, but the first move to each node comes before the second move to any node.
  */
-function inTurns(moves: readonly Relocation[]): Relocation[] {
+function interleaveByTarget(moves: readonly Relocation[]): Relocation[] {
   const best = [...moves].sort((a, b) => b.rank / (b.bytes + 1) - a.rank / (a.bytes + 1));
   const turns = new Map<number, number>();
   const ranked = best.map((move) => {
@@ -198,11 +199,14 @@ function inTurns(moves: readonly Relocation[]): Relocation[] {
 }
 
 /**
- * Returns places for unassigned copies: primaries first, then replicas of shards with the fewest
+ * Returns the steps for unassigned copies: primaries first, then replicas of shards with the fewest
  * copies.
  */
 function placesOf(draft: PlacementDraft): DesiredMove[] {
-  const replicas = draft.placedReplicas.map((placed) => ({ placed, others: othersOf(placed) }));
+  const replicas = draft.placedReplicas.map((placed) => ({
+    placed,
+    others: startedCopiesCount(placed),
+  }));
   replicas.sort((a, b) => a.others - b.others);
   const placed = [...draft.placedPrimaries, ...replicas.map((replica) => replica.placed)];
   return placed.slice(0, limits.placesListedCountMax).map(({ index, at }) => ({
@@ -216,7 +220,7 @@ function placesOf(draft: PlacementDraft): DesiredMove[] {
   }));
 }
 
-function othersOf({ index, at }: Placed): number {
+function startedCopiesCount({ index, at }: Placed): number {
   const begin = index.begin(index.shardOf(at));
   let count = 0;
   for (let other = begin; other < begin + index.stride; other += cellWidth) {
@@ -266,15 +270,15 @@ export interface NumberedResult {
 }
 
 /**
- * Runs a planner for requests. Changes during a search are applied after it, so that frequent
- * changes do not prevent plans. The owner of the thread decides when the search continues, and when
- * it needs an interim plan.
+ * Serves the requests of the allocator with one planner. Changes during a search are applied after
+ * it, so that frequent changes do not prevent plans. The owner of the thread decides when the
+ * search continues, and when it needs an interim plan.
  */
 export class PlanRunner {
   readonly #planner = new Planner();
   #delayedItems: PackedItem[] = [];
   #request: { readonly requestNo: number; readonly request: PlanRequest } | undefined;
-  /** True from the request on, so that the plan contains no later changes. */
+  /** True as soon as a request arrives, so that its plan contains no later changes. */
   #isSearching = false;
   #hasBegun = false;
 
@@ -316,16 +320,16 @@ export class PlanRunner {
 
   /** Returns the final plan if the search ends in this slice. */
   slice(unitsMax: number): NumberedResult | undefined {
-    const asked = assertDefined(this.#request, "there is work");
+    const current = assertDefined(this.#request, "there is work");
     if (!this.#hasBegun) {
       this.#hasBegun = true;
-      this.#planner.begin(asked.request);
+      this.#planner.begin(current.request);
     }
     if (this.#planner.step(unitsMax) === "more") return undefined;
     const result = this.#planner.result();
     this.#endSearch();
     this.#request = undefined;
-    return { requestNo: asked.requestNo, result };
+    return { requestNo: current.requestNo, result };
   }
 
   /** Returns the plan so far, or undefined if it is empty. */

@@ -1,8 +1,8 @@
 /**
  * The fourth phase of a plan moves busy copies away from nodes with a high workload. A moved shard
- * cannot move again for a long time, so the best move for one node can block the relief of another
- * node with the same shard. Therefore, simulated annealing chooses all moves together. The next
- * phase evens out the numbers of copies again.
+ * cannot move again for a long time, so moving its copy off one busy node can prevent moving
+ * another copy off a second busy node. Therefore, simulated annealing chooses all moves together.
+ * The next phase evens out the numbers of copies again.
  */
 import { assertDefined } from "../../base/assert.js";
 import { createRandom, type Random } from "../../base/random.js";
@@ -35,18 +35,22 @@ export function* planRelieving(draft: PlacementDraft): Generator<undefined, unde
     const isSource = (node: number): boolean => workloads.isHigh(node) && cells.has(node);
     if (!all.some(isSource)) continue;
     all.sort((a, b) => workloads.ofNode(a) - workloads.ofNode(b));
-    const relief = new Relief(draft, workloads, someNodes(all, isSource, random), random);
+    const relief = new ReliefSearch(draft, workloads, sampleNodes(all, isSource, random), random);
     yield* relief.addCopies(cells);
     yield* relief.search();
     relief.commit();
   }
   if (workloads.summary.doubt > 0) return undefined;
-  if (workloads.nodes.some((node) => workloads.surplus(node) > 0)) yield* trim(draft, workloads);
+  if (workloads.nodes.some((node) => workloads.surplus(node) > 0))
+    yield* shedSmallerCopies(draft, workloads);
   return undefined;
 }
 
 /** Relieves nodes that are still far above the mean with many moves of less busy copies. */
-function* trim(draft: PlacementDraft, workloads: WorkloadDraft): Generator<undefined, undefined> {
+function* shedSmallerCopies(
+  draft: PlacementDraft,
+  workloads: WorkloadDraft,
+): Generator<undefined, undefined> {
   const { tierOf } = draft.rules;
   const cells = yield* busiestCells(draft, (index, at, node) =>
     workloads.ofSurplusCopy(index, at, node),
@@ -116,7 +120,7 @@ function* busiestCells(
 }
 
 /** Limits a search to the busiest sources, the least busy nodes, and some others. */
-function someNodes(
+function sampleNodes(
   sorted: readonly number[],
   isSource: (node: number) => boolean,
   random: Random,
@@ -129,7 +133,10 @@ function someNodes(
   return [...nodes];
 }
 
-/** Nodes are positions in the search's node list. Workloads are relative to the tier's mean. */
+/**
+ * A copy that may move. Nodes are positions in the search's node list, and `home` is the current
+ * one. Workloads are relative to the tier's mean.
+ */
 interface Copy {
   readonly cell: BusyCell;
   readonly home: number;
@@ -148,7 +155,7 @@ interface Move {
 }
 
 /** Minimizes the cost of excess workload plus the cost of the moves, within one tier. */
-class Relief {
+class ReliefSearch {
   readonly #draft: PlacementDraft;
   readonly #random: Random;
   readonly #nodes: readonly number[];
@@ -196,7 +203,7 @@ class Relief {
     const trials = Math.min(reliefTrialsPerPairCount * pairsCount, reliefTrialsCountMax) / rounds;
     for (let round = 0; round < rounds; round += 1) {
       const temperature = firstTemperature * coolingRatio ** (round / rounds);
-      for (let trial = 0; trial < trials; trial += 1) this.#try(temperature);
+      for (let trial = 0; trial < trials; trial += 1) this.#tryMove(temperature);
       this.#draft.spent += 4 * trials;
       yield;
     }
@@ -224,11 +231,12 @@ class Relief {
       for (const step of steps) step.gain = this.#gainOf(step.copy, step.to);
       const step = steps.sort((a, b) => a.gain - b.gain).pop();
       if (step === undefined) return;
-      // A move without a gain only prepares others. Until they end, its target can be very busy.
-      const peak = this.#ratioOf(step.to) + step.copy.workload;
+      // A move without a gain is useful only with later moves, which relieve its target. Until they
+      // end, the target can be very busy.
+      const peak = this.#relativeWorkloadOf(step.to) + step.copy.workload;
       rank = Math.min(
         rank,
-        Math.max(...[step, ...steps].map(({ copy }) => this.#ratioOf(copy.home))),
+        Math.max(...[step, ...steps].map(({ copy }) => this.#relativeWorkloadOf(copy.home))),
       );
       const isUrgent = rank > limits.urgentWorkloadRatio;
       const mayPrepare = isComplete && (isUrgent || peak <= limits.trimmedWorkloadRatio);
@@ -264,7 +272,7 @@ class Relief {
   }
 
   /** Tries to move a copy. If that costs too much, also tries to move a copy off the target. */
-  #try(temperature: number): void {
+  #tryMove(temperature: number): void {
     const random = this.#random;
     const copy = pick(random, this.#copies);
     const to = random.uint32() % 8 === 0 ? copy.home : random.uint32() % this.#nodes.length;
@@ -273,11 +281,11 @@ class Relief {
     const { copy: movedBefore, to: toBefore } = copy.move;
     const from = movedBefore === copy ? toBefore : copy.home;
     this.#set(copy.move, copy, to);
-    if (this.#cost <= costMax || this.#tryToGiveAway(to, from, costMax)) return;
+    if (this.#cost <= costMax || this.#tryMoveOff(to, from, costMax)) return;
     this.#set(copy.move, movedBefore, toBefore);
   }
 
-  #tryToGiveAway(node: number, relieved: number, costMax: number): boolean {
+  #tryMoveOff(node: number, relieved: number, costMax: number): boolean {
     const random = this.#random;
     const copies = this.#copiesOn[node] ?? [];
     if (copies.length === 0) return false;
@@ -291,7 +299,7 @@ class Relief {
     return false;
   }
 
-  #ratioOf(node: number): number {
+  #relativeWorkloadOf(node: number): number {
     return limits.fairWorkloadRatio + (this.#excesses[node] ?? 0);
   }
 

@@ -36,7 +36,7 @@ export function* planSwapping(draft: PlacementDraft): Generator<undefined, undef
     }
     if (!mayImprove(draft, index, totals)) continue;
     draft.enter(index);
-    const bounds = { crowded: fewestHere(draft, index) + 2, totals };
+    const bounds = { crowded: fewestIndexPrimaries(draft, index) + 2, totals };
     if (giversOf(draft, bounds).length === 0) continue;
     handOverDirectly(draft, index, bounds);
     yield;
@@ -59,8 +59,8 @@ function* handOverByChains(
   for (const node of giversOf(draft, bounds)) {
     const isCrowded = (): boolean => int(draft.primariesHere, node) >= crowded;
     while (isCrowded() && graph.handOver(node, "index")) yield;
-    const hasMany = (): boolean => int(draft.primaries, node) >= totals.many;
-    while (evensTotals && hasMany() && graph.handOver(node, totals.gapMin)) yield;
+    const hasTooMany = (): boolean => int(draft.primaries, node) >= totals.many;
+    while (evensTotals && hasTooMany() && graph.handOver(node, totals.gapMin)) yield;
   }
   return undefined;
 }
@@ -70,7 +70,7 @@ function mayImprove(draft: PlacementDraft, index: IndexColumns, totals: Totals):
   if (totals.givers.length > 0) return true;
   if (!index.needsCheck) return false;
   if (index.mostPrimariesHere === Infinity) draft.enter(index);
-  // Otherwise, no two nodes can differ by two primaries.
+  // A role change helps only if two nodes differ by at least two primaries.
   return index.mostPrimariesHere >= 2;
 }
 
@@ -78,7 +78,7 @@ function mayHandOver(draft: PlacementDraft, index: IndexColumns): boolean {
   return index.settings.numberOfReplicas > 0 && draft.rules.of(index).balancesPrimaries;
 }
 
-/** Balance of the primaries of all indices. */
+/** Balance of the total primaries per node. `givers` are the nodes with too many. */
 interface Totals {
   /** Minimum difference between two nodes for a role change. */
   readonly gapMin: number;
@@ -109,13 +109,13 @@ function totalsOf(draft: PlacementDraft): Totals {
 }
 
 /** Lowest number of primaries of the current index on a node with a copy of it. */
-function fewestHere(draft: PlacementDraft, { cells }: IndexColumns): number {
+function fewestIndexPrimaries(draft: PlacementDraft, { cells }: IndexColumns): number {
   let fewest = Infinity;
   draft.spent += cells.length / cellWidth;
   for (let at = 0; at < cells.length && fewest > 0; at += cellWidth) {
-    const home = int(cells, at + homeAt);
+    const node = int(cells, at + homeAt);
     if (stateOf(int(cells, at + flagsAt)) !== cellStates.started) continue;
-    fewest = Math.min(fewest, int(draft.primariesHere, home));
+    fewest = Math.min(fewest, int(draft.primariesHere, node));
   }
   return fewest;
 }
@@ -155,17 +155,17 @@ function handOverDirectly(
   const { many, gapMin } = totals;
   draft.spent += cells.length / cellWidth;
   for (let begin = 0; begin < cells.length; begin += stride) {
-    const giver = primaryHome(cells, begin, begin + stride);
+    const giver = primaryNodeOf(cells, begin, begin + stride);
     if (giver < 0 || int(draft.rules.tierOf, giver) < 0) continue;
     if (int(primariesHere, giver) < crowded && int(primaries, giver) < many) continue;
-    if (!mayTakePart(draft, index, index.shardOf(begin))) continue;
-    const heir = heirOf(draft, { begin, giver, gapMin });
-    if (heir >= 0) draft.handOver(heir, giver);
+    if (!mayChangeRoles(draft, index, index.shardOf(begin))) continue;
+    const replicaAt = replicaToPromote(draft, { begin, giver, gapMin });
+    if (replicaAt >= 0) draft.handOver(replicaAt, giver);
   }
 }
 
 /** Returns the cell of the replica that should become the primary, or -1. */
-function heirOf(
+function replicaToPromote(
   draft: PlacementDraft,
   shard: { readonly begin: number; readonly giver: number; readonly gapMin: number },
 ): number {
@@ -175,11 +175,11 @@ function heirOf(
   let best = int(primariesHere, giver);
   let found = -1;
   for (let at = begin; at < begin + stride; at += cellWidth) {
-    if (!isHeir(draft, cells, at)) continue;
-    const home = int(cells, at + homeAt);
-    const here = int(primariesHere, home);
+    if (!isPromotable(draft, cells, at)) continue;
+    const node = int(cells, at + homeAt);
+    const here = int(primariesHere, node);
     if (here >= best) continue;
-    const gap = int(primaries, giver) - int(primaries, home);
+    const gap = int(primaries, giver) - int(primaries, node);
     if (here === int(primariesHere, giver) - 1 && gap < gapMin) continue;
     best = here;
     found = at;
@@ -187,7 +187,7 @@ function heirOf(
   return found;
 }
 
-function primaryHome(cells: Int32Array, begin: number, end: number): number {
+function primaryNodeOf(cells: Int32Array, begin: number, end: number): number {
   for (let at = begin; at < end; at += cellWidth) {
     const flags = int(cells, at + flagsAt);
     if (stateOf(flags) === cellStates.none || (flags & cellBits.primary) === 0) continue;
@@ -196,7 +196,7 @@ function primaryHome(cells: Int32Array, begin: number, end: number): number {
   return -1;
 }
 
-function mayTakePart(draft: PlacementDraft, index: IndexColumns, shard: number): boolean {
+function mayChangeRoles(draft: PlacementDraft, index: IndexColumns, shard: number): boolean {
   if (draft.isSettled(index, shard)) return false;
   if (index.extrasOf(shard).length > 0) return false;
   const { cells, stride } = index;
@@ -210,13 +210,13 @@ function mayTakePart(draft: PlacementDraft, index: IndexColumns, shard: number):
   return true;
 }
 
-function isHeir(draft: PlacementDraft, cells: Int32Array, at: number): boolean {
+function isPromotable(draft: PlacementDraft, cells: Int32Array, at: number): boolean {
   const flags = int(cells, at + flagsAt);
   if ((flags & cellBits.inSync) === 0 || (flags & cellBits.primary) !== 0) return false;
-  const home = int(cells, at + homeAt);
-  if (draft.workloads?.roleOverloads(draft.index, draft.index.shardOf(at), home) === true)
+  const node = int(cells, at + homeAt);
+  if (draft.workloads?.roleOverloads(draft.index, draft.index.shardOf(at), node) === true)
     return false;
-  return int(draft.rules.tierOf, home) >= 0 && bits(draft.indexRules.mustLeave, home) === 0;
+  return int(draft.rules.tierOf, node) >= 0 && bits(draft.indexRules.mustLeave, node) === 0;
 }
 
 /** Primaries of one index by node, and possible chains of role changes. */
@@ -230,16 +230,16 @@ class RoleGraph {
   readonly #first: Int32Array;
   #next: Int32Array = new Int32Array(0);
   /** The cell through which the current search reached each node, and the number of that search. */
-  readonly #by: Int32Array;
-  readonly #seen: Int32Array;
+  readonly #reachedBy: Int32Array;
+  readonly #seenInSearch: Int32Array;
   #searchNo = 0;
 
   constructor(draft: PlacementDraft) {
     this.#draft = draft;
     const { nodesCount } = draft.rules;
     this.#first = new Int32Array(nodesCount);
-    this.#by = new Int32Array(nodesCount);
-    this.#seen = new Int32Array(nodesCount);
+    this.#reachedBy = new Int32Array(nodesCount);
+    this.#seenInSearch = new Int32Array(nodesCount);
   }
 
   load(index: IndexColumns): void {
@@ -249,26 +249,26 @@ class RoleGraph {
     if (this.#next.length < shardsCount) this.#next = new Int32Array(shardsCount);
     this.#draft.spent += cells.length / cellWidth;
     for (let shard = shardsCount - 1; shard >= 0; shard -= 1) {
-      const home = primaryHome(cells, shard * stride, (shard + 1) * stride);
-      if (home < 0) continue;
-      this.#next[shard] = int(this.#first, home);
-      this.#first[home] = shard;
+      const node = primaryNodeOf(cells, shard * stride, (shard + 1) * stride);
+      if (node < 0) continue;
+      this.#next[shard] = int(this.#first, node);
+      this.#first[node] = shard;
     }
   }
 
   /**
-   * Moves a role from a node to one with too few, through a chain if necessary. `gapMin` is "index"
-   * for primaries of the index, or the minimum difference for primaries of all indices. Returns
-   * false if no such node can be reached.
+   * Moves a primary role from a node to one with too few primaries, through a chain if necessary.
+   * `gapMin` is "index" for primaries of the index, or the minimum difference for primaries of all
+   * indices. Returns false if no such node can be reached.
    */
   handOver(from: number, gapMin: number | "index"): boolean {
-    const end = this.#find(from, gapMin);
+    const end = this.#findChain(from, gapMin);
     if (end < 0) return false;
-    const index = this.#present();
+    const index = this.#loadedIndex();
     for (let node = end; node !== from;) {
-      const at = int(this.#by, node);
+      const at = int(this.#reachedBy, node);
       const begin = index.begin(index.shardOf(at));
-      const giver = primaryHome(index.cells, begin, begin + index.stride);
+      const giver = primaryNodeOf(index.cells, begin, begin + index.stride);
       this.#draft.handOver(at, giver);
       node = giver;
     }
@@ -276,18 +276,18 @@ class RoleGraph {
   }
 
   /** Returns the last node of the shortest chain, or -1. */
-  #find(from: number, gapMin: number | "index"): number {
-    const index = this.#present();
+  #findChain(from: number, gapMin: number | "index"): number {
+    const index = this.#loadedIndex();
     this.#searchNo += 1;
-    this.#seen[from] = this.#searchNo;
+    this.#seenInSearch[from] = this.#searchNo;
     const queue = [from];
     for (let i = 0; i < queue.length && i < limits.roleVisitsCountMax; i += 1) {
       const node = queue[i] ?? from;
       for (let shard = int(this.#first, node); shard >= 0; shard = int(this.#next, shard)) {
         this.#draft.spent += 1;
-        if (!mayTakePart(this.#draft, index, shard)) continue;
+        if (!mayChangeRoles(this.#draft, index, shard)) continue;
         const reached = queue.length;
-        this.#reachHeirs(index, shard, queue);
+        this.#visitReplicas(index, shard, queue);
         for (let j = reached; j < queue.length; j += 1) {
           const to = queue[j] ?? from;
           if (this.#hasTooFew(to, from, gapMin)) return to;
@@ -297,15 +297,15 @@ class RoleGraph {
     return -1;
   }
 
-  #reachHeirs(index: IndexColumns, shard: number, queue: number[]): void {
+  #visitReplicas(index: IndexColumns, shard: number, queue: number[]): void {
     const { cells, stride } = index;
     const begin = index.begin(shard);
     for (let at = begin; at < begin + stride; at += cellWidth) {
-      if (!isHeir(this.#draft, cells, at)) continue;
+      if (!isPromotable(this.#draft, cells, at)) continue;
       const to = int(cells, at + homeAt);
-      if (int(this.#seen, to) === this.#searchNo) continue;
-      this.#seen[to] = this.#searchNo;
-      this.#by[to] = at;
+      if (int(this.#seenInSearch, to) === this.#searchNo) continue;
+      this.#seenInSearch[to] = this.#searchNo;
+      this.#reachedBy[to] = at;
       queue.push(to);
     }
   }
@@ -317,7 +317,7 @@ class RoleGraph {
     return byIndex === 1 && int(primaries, than) - int(primaries, node) >= gapMin;
   }
 
-  #present(): IndexColumns {
+  #loadedIndex(): IndexColumns {
     assert(this.#index !== undefined, "an index was loaded");
     return this.#index;
   }

@@ -1,4 +1,7 @@
-/** Node workloads after the steps planned so far, and the limits for further steps. */
+/**
+ * Tracks the workload (search and write time) of each node while the planner adds steps, and
+ * rejects steps that would overload a node.
+ */
 import { limits } from "../limits.js";
 import { fairWorkload, highWorkload } from "../rules/workload.js";
 import type { WorkloadSummary } from "../view/leader-stats.js";
@@ -15,8 +18,8 @@ export class WorkloadDraft {
   /** Indices with copies that may become movable later, even if the state does not change. */
   readonly postponed: Set<IndexColumns> = new Set<IndexColumns>();
   /**
-   * While true, busy copies do not move for balance, because the wait after such a move would block
-   * a later move for load.
+   * While true, busy copies do not move to even out the numbers of copies, because the wait after
+   * such a move would block a later move off a busy node.
    */
   sparesBusyCopies = true;
   hasSparedCopies = false;
@@ -64,11 +67,14 @@ export class WorkloadDraft {
   /** Returns the workload of a copy, or 0 if it is too small to matter in the tier of the node. */
   ofBusyCopy(index: IndexColumns, at: number, node: number): number {
     if (!index.hasWorkloads) return 0;
-    const workload = ofCopy(index, at);
+    const workload = copyWorkload(index, at);
     return workload >= this.#busyCopyMin(node) ? workload : 0;
   }
 
-  /** Returns the part of the workload of a node that justifies moves of less busy copies. */
+  /**
+   * Returns the workload above `trimmedWorkloadRatio`. If it is positive, less busy copies also
+   * move.
+   */
   surplus(node: number): number {
     const ratio = limits.trimmedWorkloadRatio / limits.highWorkloadRatio;
     return this.ofNode(node) - ratio * highWorkload(this.meanAt(node));
@@ -78,7 +84,7 @@ export class WorkloadDraft {
   ofSurplusCopy(index: IndexColumns, at: number, node: number): number {
     const surplus = this.surplus(node);
     if (surplus <= 0 || this.rests(index, index.shardOf(at))) return 0;
-    const workload = ofCopy(index, at);
+    const workload = copyWorkload(index, at);
     const least = Math.max(surplus, this.meanAt(node) * limits.trimmedCopyRatioMin);
     return workload >= least * limits.trimmedCopyRatioMin ? workload : 0;
   }
@@ -94,7 +100,7 @@ export class WorkloadDraft {
       this.hasSparedCopies = true;
       return true;
     }
-    const isRefill = this.isHigh(node) && ofCopy(index, at) > 0;
+    const isRefill = this.isHigh(node) && copyWorkload(index, at) > 0;
     if (!isRefill && this.excess(node, workload) === 0) return false;
     if (this.ofNode(node) + workload <= this.#ceilingFor(int(index.cells, at + wantedAt)))
       return false;
@@ -104,7 +110,7 @@ export class WorkloadDraft {
 
   /** Returns true if the primary role of the shard is too much work for the node of a replica. */
   roleOverloads(index: IndexColumns, shard: number, node: number): boolean {
-    const workload = ofRole(index, shard);
+    const workload = primaryExtraWorkload(index, shard);
     if (workload < this.#busyCopyMin(node) || this.excess(node, workload) === 0) return false;
     this.postponed.add(index);
     return true;
@@ -122,11 +128,11 @@ export class WorkloadDraft {
 
   /** Must be called before the cell gets its new node. */
   move(index: IndexColumns, at: number, to: number): void {
-    this.#shift(ofCopy(index, at), int(index.cells, at + wantedAt), to);
+    this.#shift(copyWorkload(index, at), int(index.cells, at + wantedAt), to);
   }
 
   handOver(index: IndexColumns, shard: number, from: number, to: number): void {
-    this.#shift(ofRole(index, shard), from, to);
+    this.#shift(primaryExtraWorkload(index, shard), from, to);
   }
 
   #shift(workload: number, from: number, to: number): void {
@@ -158,11 +164,11 @@ export class WorkloadDraft {
   }
 }
 
-function ofCopy(index: IndexColumns, at: number): number {
+function copyWorkload(index: IndexColumns, at: number): number {
   return index.workloadOf(index.shardOf(at), int(index.cells, at + flagsAt));
 }
 
 /** Workload that the primary has in addition to that of a replica. */
-function ofRole(index: IndexColumns, shard: number): number {
+function primaryExtraWorkload(index: IndexColumns, shard: number): number {
   return index.workloadOf(shard, cellBits.primary) - index.workloadOf(shard, 0);
 }

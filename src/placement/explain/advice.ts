@@ -1,7 +1,8 @@
 /**
- * Finds the smallest set of changes that lets a copy be placed, and tests it in a simulation with
- * the rules of the allocator. Sets with fewer changes come first, then those with less effort. Data
- * loss is the last resort. The operator decides whether to make the changes.
+ * Gives the advice of `shard explain`: finds the smallest set of changes that lets a copy be
+ * placed, and tests it in a simulation with the rules of the allocator. Sets with fewer changes
+ * come first, then those with less effort. Data loss is the last resort. The operator decides
+ * whether to make the changes.
  */
 import {
   attempt,
@@ -66,7 +67,7 @@ export function* surveyAdvice(
   const place = view.place(key);
   if (place === undefined) return undefined;
   const loads = new Loads(view, leaderStats);
-  const ask = (copy: ShardCopy): CopyQuestion => ({
+  const questionOf = (copy: ShardCopy): CopyQuestion => ({
     view,
     loads,
     leaderStats,
@@ -74,21 +75,21 @@ export function* surveyAdvice(
     ...place,
     copy,
   });
-  const copy = copyInNeed(place, query.slot, ask);
-  return copy === undefined ? undefined : yield* adviseCopy(ask(copy));
+  const copy = copyToAdvise(place, query.slot, questionOf);
+  return copy === undefined ? undefined : yield* adviseCopy(questionOf(copy));
 }
 
-function copyInNeed(
+function copyToAdvise(
   { shard }: ShardPlace,
   slot: number | undefined,
-  ask: (copy: ShardCopy) => CopyQuestion,
+  questionOf: (copy: ShardCopy) => CopyQuestion,
 ): ShardCopy | undefined {
   if (slot !== undefined) return shard.copies.find((copy) => copy.slot === slot);
   const primary = primaryOf(shard);
   if (primary?.state === "UNASSIGNED") return primary;
   return (
     shard.copies.find((copy) => copy.state === "UNASSIGNED") ??
-    shard.copies.find((copy) => copy.state === "STARTED" && !mayStay(ask(copy))) ??
+    shard.copies.find((copy) => copy.state === "STARTED" && !mayStay(questionOf(copy))) ??
     primary
   );
 }
@@ -98,18 +99,18 @@ function* adviseCopy(question: CopyQuestion): Steps<Advice> {
   const { slot } = copy;
   const step = nextStep(question);
   if (step.kind === "stay" || step.kind === "under_way") {
-    return { kind: "nothing_to_do", slot, text: contentText(copy) };
+    return { kind: "nothing_to_do", slot, text: nothingToDoText(copy) };
   }
   const ref: CopyRef = { indexName: index.name, shard: shard.number, slot };
   const trial: Trial = { view, leaderStats, ref, rivals: "before" };
-  const untouched = yield* attempt(trial, []);
-  const place = untouched.simulation.view.place(question.key);
+  const unchanged = yield* attempt(trial, []);
+  const place = unchanged.simulation.view.place(question.key);
   const primary = place === undefined ? undefined : primaryOf(place.shard);
-  if (untouched.isPlaced && (yield* isCertain(trial, []))) {
-    return willBe(question, step, untouched);
+  if (unchanged.isPlaced && (yield* isCertain(trial, []))) {
+    return willBeAssigned(question, step, unchanged);
   }
-  const why = step.kind === "wait" ? step.why : (untouched.why ?? yes);
-  const first = yield* primaryFirst(question, primary);
+  const why = step.kind === "wait" ? step.why : (unchanged.why ?? yes);
+  const first = yield* changesForPrimary(question, primary);
   if (first.kind === "cannot") return { ...first, slot };
   const fix = yield* findFix(trial, question, first.changes);
   if (fix === undefined) return cannot(question, why);
@@ -124,13 +125,13 @@ function* adviseCopy(question: CopyQuestion): Steps<Advice> {
   };
 }
 
-function contentText(copy: ShardCopy): string {
+function nothingToDoText(copy: ShardCopy): string {
   if (copy.state === "STARTED") return `the copy is started on ${copy.nodeId} and may stay there`;
   return `the copy on ${copy.nodeId} is being created or moved`;
 }
 
 /** Returns the changes that the primary needs, because a replica cannot be placed without it. */
-function* primaryFirst(
+function* changesForPrimary(
   { copy, view, leaderStats, index, shard }: CopyQuestion,
   primary: ShardCopy | undefined,
 ): Steps<
@@ -146,7 +147,7 @@ function* primaryFirst(
   return { kind: "changes", changes: advice?.kind === "fix" ? advice.changes : [] };
 }
 
-function willBe(question: CopyQuestion, step: NextStep, outcome: Outcome): Advice {
+function willBeAssigned(question: CopyQuestion, step: NextStep, outcome: Outcome): Advice {
   const why: Decision = step.kind === "wait" ? step.why : yes;
   const where = outcome.nodeId === "" ? "" : ` on ${outcome.nodeId}`;
   const text =
@@ -161,8 +162,8 @@ function willBe(question: CopyQuestion, step: NextStep, outcome: Outcome): Advic
 function fixText(changes: readonly Change[], { index, copy }: CopyQuestion): string {
   const steps = changes.map((change) => describeChange(change, index.name)).join("; and ");
   const which = `the ${copy.role} in slot ${String(copy.slot)}`;
-  const goes = changes.some((change) => change.kind === "replicas");
-  return `${steps}; then ${which} is ${goes ? "no longer needed" : "placed"}`;
+  const isRemoved = changes.some((change) => change.kind === "replicas");
+  return `${steps}; then ${which} is ${isRemoved ? "no longer needed" : "placed"}`;
 }
 
 function cannot(question: CopyQuestion, why: Decision): Advice {

@@ -56,7 +56,7 @@ export type Change =
       readonly slot: number;
     };
 
-/** Prefix of the IDs of nodes in simulations. No registered node has it. */
+/** Prefix of the IDs of hypothetical nodes. No registered node has it. */
 export const supposedNodePrefix = "+";
 
 export interface ChangeScope {
@@ -65,7 +65,10 @@ export interface ChangeScope {
   readonly newId: () => string;
 }
 
-/** Returns undefined for changes outside the cluster, and if the shard no longer exists. */
+/**
+ * Returns undefined if no command can make the change, such as adding a node, or if the shard no
+ * longer exists.
+ */
 export function commandOf(
   state: ClusterState,
   change: Change,
@@ -121,7 +124,7 @@ export function commandOf(
   }
 }
 
-/** Returns false if the change is impossible or rejected. */
+/** Applies a change to a simulation. Returns false if it is impossible or rejected. */
 export function suppose(
   simulation: Simulation,
   change: Change,
@@ -170,13 +173,13 @@ export function freeNodeId(state: ClusterState): string {
 /** Returns a simulated node with `fencing` and `peer_recovery`. */
 export function supposedNode(
   nodeId: string,
-  asked: {
+  options: {
     readonly tier: string;
     readonly labels: Readonly<Record<string, string>>;
     readonly version: string;
   },
 ): NodeRecord {
-  const { tier: storageTier, labels, version } = asked;
+  const { tier: storageTier, labels, version } = options;
   return {
     nodeId,
     nodeType: "data",

@@ -50,7 +50,7 @@ export interface DrainProgress {
   /** Number of waiting copies by reason. */
   readonly waiting: Readonly<Partial<Record<DeciderCode, number>>>;
   readonly waitingCount: number;
-  /** The most endangered stuck copies. */
+  /** The stuck copies with the fewest other copies. */
   readonly stuck: readonly StuckCopy[];
   readonly stuckCount: number;
   /** Copies that were not checked, because there are too many copies and nodes. */
@@ -58,13 +58,13 @@ export interface DrainProgress {
   /** Undefined if the speed is unknown or a copy is stuck. */
   readonly etaSeconds: number | undefined;
   readonly isEmpty: boolean;
-  /** The next copies to leave, most endangered first. */
+  /** The next copies to leave, those with the fewest other copies first. */
   readonly riskOrder: readonly LeavingCopy[];
 }
 
 /**
- * Checks the copies that are on the node at the first step. Other work can run between the steps,
- * each of which checks at most one copy in the current state.
+ * Checks the copies that are on the node when the generator starts. Other work can run between the
+ * steps, each of which checks at most one copy in the current state.
  */
 export function* surveyDrain(
   view: ClusterView,
@@ -73,10 +73,10 @@ export function* surveyDrain(
   rate?: DrainRate,
 ): Generator<undefined, DrainProgress> {
   const { nodeId, copiesAtStart, bytesAtStart } = intent;
-  const survey = new DrainSurvey(view, leaderStats, nodeId);
-  const { left, bytesLeft } = survey;
+  const check = new DrainCheck(view, leaderStats, nodeId);
+  const { left, bytesLeft } = check;
   for (const held of left) {
-    yield* survey.judge(held);
+    yield* check.judge(held);
     yield;
   }
   const sizes = { copiesLeft: left.length, bytesLeft };
@@ -86,25 +86,25 @@ export function* surveyDrain(
     copiesAtStart,
     bytesAtStart,
     fractionDone: fractionDone(intent, sizes),
-    movingNow: survey.movingNow,
-    waiting: Object.fromEntries(survey.waiting),
-    waitingCount: survey.waitingCount,
-    stuck: survey.stuck,
-    stuckCount: survey.stuckCount,
-    unjudgedCount: survey.unjudgedCount,
-    etaSeconds: survey.stuckCount > 0 ? undefined : etaSeconds(sizes, rate),
+    movingNow: check.movingNow,
+    waiting: Object.fromEntries(check.waiting),
+    waitingCount: check.waitingCount,
+    stuck: check.stuck,
+    stuckCount: check.stuckCount,
+    unjudgedCount: check.unjudgedCount,
+    etaSeconds: check.stuckCount > 0 ? undefined : etaSeconds(sizes, rate),
     isEmpty: left.length === 0,
     riskOrder: left.slice(0, limits.listedShardsCountMax).map(({ leaving }) => leaving),
   };
 }
 
-interface Held {
+interface CopyOnNode {
   readonly question: CopyQuestion;
   readonly leaving: LeavingCopy;
 }
 
-class DrainSurvey {
-  readonly left: readonly Held[];
+class DrainCheck {
+  readonly left: readonly CopyOnNode[];
   readonly bytesLeft: number;
   readonly waiting: Map<DeciderCode, number> = new Map<DeciderCode, number>();
   readonly stuck: StuckCopy[] = [];
@@ -114,13 +114,13 @@ class DrainSurvey {
   unjudgedCount = 0;
   readonly #view: ClusterView;
   readonly #leaderStats: LeaderStats;
-  #judgements = 0;
+  #checksCount = 0;
 
   constructor(view: ClusterView, leaderStats: LeaderStats, nodeId: string) {
     this.#view = view;
     this.#leaderStats = leaderStats;
     const loads = new Loads(view, leaderStats);
-    const held: Held[] = [];
+    const held: CopyOnNode[] = [];
     let bytesLeft = 0;
     for (const key of view.load(nodeId).held) {
       const place = view.place(key);
@@ -137,13 +137,13 @@ class DrainSurvey {
     this.bytesLeft = bytesLeft;
   }
 
-  *judge({ question, leaving }: Held): Generator<undefined, void> {
+  *judge({ question, leaving }: CopyOnNode): Generator<undefined, void> {
     const { copy, shard } = question;
     if (copy.state === "RELOCATING") {
       this.movingNow += 1;
       return;
     }
-    if (this.#judgements >= limits.drainJudgementsCountMax) {
+    if (this.#checksCount >= limits.drainJudgementsCountMax) {
       this.unjudgedCount += 1;
       return;
     }
@@ -151,7 +151,7 @@ class DrainSurvey {
       this.#wait("shard_not_active");
       return;
     }
-    const best = this.#mildest(question);
+    const best = this.#bestDecision(question);
     if (best.verdict !== "no") {
       this.#wait(best.code);
       return;
@@ -171,23 +171,23 @@ class DrainSurvey {
   }
 
   /** Returns the best decision for any node. A `no` that will soon end counts as `throttle`. */
-  #mildest(question: CopyQuestion): Decision {
+  #bestDecision(question: CopyQuestion): Decision {
     const { nodeId } = question.copy;
     const replacement = this.#view.intentsOf(nodeId).find(({ kind }) => kind === "replace");
     let best: Decision = replacement === undefined ? noOtherNode : noReplacement(replacement);
-    const none = best;
+    const initial = best;
     for (const node of this.#view.dataNodes) {
       if (node.nodeId === nodeId) continue;
       if (replacement !== undefined && node.nodeId !== replacement.replacementId) continue;
-      this.#judgements += 1;
-      const asked: NodeQuestion = { ...question, node };
-      const decision = decideNode(asked);
+      this.#checksCount += 1;
+      const nodeQuestion: NodeQuestion = { ...question, node };
+      const decision = decideNode(nodeQuestion);
       if (decision.verdict === "yes" || decision.verdict === "not_preferred") return decision;
       if (decision.verdict === "throttle") best = decision;
-      else if (best.verdict === "no" && isLeavingRoom(asked, decision)) {
+      else if (best.verdict === "no" && isTemporary(nodeQuestion, decision)) {
         best = { ...decision, verdict: "throttle" };
       } else if (best.verdict === "no") {
-        best = best === none ? decision : clearer(best, decision);
+        best = best === initial ? decision : clearer(best, decision);
       }
     }
     return best;
@@ -206,7 +206,7 @@ function noReplacement({ replacementId }: NodeIntent): Decision {
 }
 
 /** Returns true if the reason will soon end, because copies are leaving or a report is missing. */
-function isLeavingRoom(question: NodeQuestion, decision: Decision): boolean {
+function isTemporary(question: NodeQuestion, decision: Decision): boolean {
   const { view, node, key, index } = question;
   const { leaving } = view.load(node.nodeId);
   switch (decision.code) {
@@ -218,8 +218,8 @@ function isLeavingRoom(question: NodeQuestion, decision: Decision): boolean {
       return leaving.size > 0;
     case "total_shards_per_node": {
       if (decision.setting?.startsWith("index.") !== true) return leaving.size > 0;
-      const of = view.load(node.nodeId).indices.get(index.name);
-      return of !== undefined && of.held > of.copies;
+      const indexLoad = view.load(node.nodeId).indices.get(index.name);
+      return indexLoad !== undefined && indexLoad.held > indexLoad.copies;
     }
     default:
       return false;

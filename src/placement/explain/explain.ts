@@ -1,7 +1,7 @@
 /**
- * Explains the copies of a shard: the decisions of all rules about all nodes, the weights of the
- * nodes, and the next step of the allocator. It uses the rules and weights of the allocator. Moves
- * that improve the balance come from the current plan of the leader.
+ * Explains the copies of a shard for `shard explain`: the decisions of all rules about all nodes,
+ * the weights of the nodes, and the next step of the allocator. It uses the rules and weights of
+ * the allocator. Moves that improve the balance come from the current plan of the leader.
  */
 import { compareStrings } from "../../base/sorted.js";
 import { primaryOf, type ShardCopy, type ShardRecord } from "../../state/model.js";
@@ -52,7 +52,7 @@ export interface NodeWeights {
 
 export interface NodeExplanation {
   readonly nodeId: string;
-  /** Combined decision about coming to the node or, if the copy is there, staying. */
+  /** Combined decision about placing the copy on the node or, if it is there, keeping it. */
   readonly decision: Decision;
   /** Decisions of all rules, including `yes`. */
   readonly answers: readonly Answer[];
@@ -73,7 +73,7 @@ export interface WaitingExplanation {
 }
 
 export type NextStep =
-  /** The node has a complete in-sync copy, which continues. */
+  /** The node has a complete in-sync copy, which is reused. */
   | { readonly kind: "resume"; readonly nodeId: string }
   | { readonly kind: "place"; readonly nodeId: string }
   /** `why.atMs` contains the end of the wait, if it is known. */
@@ -131,7 +131,7 @@ export function* surveyShard(
   view: ClusterView,
   leaderStats: LeaderStats,
   query: ShardQuery,
-  telling: ExplainOptions,
+  options: ExplainOptions,
 ): Generator<undefined, ShardExplanation | undefined> {
   const key = shardKey(query.indexName, query.shard);
   const slots = view.place(key)?.shard.copies.map(({ slot }) => slot) ?? [];
@@ -142,7 +142,7 @@ export function* surveyShard(
     const copy = place?.shard.copies.find((one) => one.slot === slot);
     if (place === undefined || copy === undefined || slot !== (query.slot ?? slot)) continue;
     const loads = new Loads(view, leaderStats);
-    copies.push(explainCopy({ view, loads, leaderStats, key, ...place, copy }, telling));
+    copies.push(explainCopy({ view, loads, leaderStats, key, ...place, copy }, options));
     last = place;
     yield;
   }
@@ -259,9 +259,9 @@ function explainNodes(question: CopyQuestion, next: NextStep): (() => NodeExplan
     const { nodeId } = node;
     const place = nodeId === copy.nodeId ? -2 : nodeId === target ? -1 : position;
     const explain = (): NodeExplanation => {
-      const asked: NodeQuestion = { ...question, node };
-      const answers = allAnswers(asked);
-      const weights = weightsOf(asked, cost, position + 1);
+      const nodeQuestion: NodeQuestion = { ...question, node };
+      const answers = allAnswers(nodeQuestion);
+      const weights = weightsOf(nodeQuestion, cost, position + 1);
       return { nodeId, decision: decisionOf(answers), answers, weights };
     };
     return { place, explain };

@@ -1,7 +1,7 @@
 /**
  * Searches for the changes that advice.ts recommends. The candidates come from the rules that
  * reject each node, including a hypothetical new node. If a set is not enough, it is extended by
- * changes for the remaining reasons.
+ * changes for the remaining rejections.
  */
 import { hasCapability, isActive } from "../../state/model.js";
 import { type Change, changeKey, freeNodeId, suppose } from "./changes.js";
@@ -114,10 +114,10 @@ class FixSearch {
     const question = simulation.question(indexName, shard, slot);
     const node = simulation.view.state.nodes.get(from.nodeId);
     if (question === undefined || node === undefined) return;
-    const asked: NodeQuestion = { ...question, node };
+    const nodeQuestion: NodeQuestion = { ...question, node };
     const options: (readonly Change[])[] = [];
-    for (const objection of objectionsTo(asked) ?? []) {
-      const remedies = remediesFor(asked, objection);
+    for (const objection of objectionsTo(nodeQuestion) ?? []) {
+      const remedies = remediesFor(nodeQuestion, objection);
       if (remedies.length === 0) return;
       options.push(remedies);
     }
@@ -175,16 +175,20 @@ function objectionsTo(question: NodeQuestion): Decision[] | undefined {
   const isHere = copy.state !== "UNASSIGNED" && copy.nodeId === node.nodeId;
   const answers = copy.state === "UNASSIGNED" ? copyAnswers(question) : [];
   const decisions = [...answers, ...allAnswers(question)].map((answer) => answer.decision);
-  const standing = decisions.filter(
+  const blocking = decisions.filter(
     ({ verdict, code }) => verdict === "no" || (verdict === "throttle" && code !== "held_back"),
   );
-  const lasting = standing.filter((decision) => !isPassing(question, decision));
+  const lasting = blocking.filter((decision) => !isTransient(question, decision));
   // Advice to cancel the drain would not help.
-  const isOrdered = lasting.some(({ code }) => code === "node_drain" || code === "node_replace");
-  return isHere && isOrdered ? undefined : lasting;
+  const isBeingEmptied = lasting.some(
+    ({ code }) => code === "node_drain" || code === "node_replace",
+  );
+  return isHere && isBeingEmptied ? undefined : lasting;
 }
 
-/** Combines the first change for each reason, then replaces one of them at a time. */
+/**
+ * Returns the set of the first remedy for each rejection, and its variants with one other remedy.
+ */
 function combinations(options: readonly (readonly Change[])[]): Change[][] {
   const firsts = options.map((remedies) => remedies.slice(0, 1));
   const found = [firsts.flat()];
@@ -233,7 +237,8 @@ function* lastResort(
   question: CopyQuestion,
   first: readonly Change[],
 ): Steps<Fix | undefined> {
-  const changes = question.copy.role === "replica" ? fewerReplicas(question) : lossesFor(question);
+  const changes =
+    question.copy.role === "replica" ? fewerReplicas(question) : dataLossOptions(question);
   for (const more of changes) {
     const all = [...first, ...more];
     const tried = yield* attempt(trial, all);
@@ -248,18 +253,21 @@ function fewerReplicas({ copy, index }: CopyQuestion): readonly (readonly Change
   return [[{ kind: "replicas", from, to: from - 1 }]];
 }
 
-/** Only if no node with a complete copy can return. An older copy is better than an empty one. */
-function lossesFor(question: CopyQuestion): readonly (readonly Change[])[] {
+/**
+ * Proposes data loss only if no node with a complete copy can return. An older copy is better than
+ * an empty one.
+ */
+function dataLossOptions(question: CopyQuestion): readonly (readonly Change[])[] {
   const { copy, shard, view } = question;
   if (copy.state !== "UNASSIGNED" || !shard.everStarted) return [];
   if (holdersOfInSync(question).length > 0 || shard.copies.some(isActive)) return [];
   const { slot } = copy;
-  const formers = [
+  const formerNodeIds = [
     ...shard.copies.filter((other) => other.slot !== slot && other.state === "UNASSIGNED"),
     ...[...shard.superseded].reverse(),
   ].map((other) => other.nodeId);
   const losses: Change[][] = [];
-  for (const nodeId of new Set(formers)) {
+  for (const nodeId of new Set(formerNodeIds)) {
     const node = view.state.nodes.get(nodeId);
     if (node?.status !== "healthy" || !hasCapability(node, "peer_recovery")) continue;
     losses.push([{ kind: "accept_data_loss", action: "stalePrimary", nodeId, slot }]);
@@ -280,8 +288,8 @@ export interface Trial {
   readonly leaderStats: LeaderStats;
   readonly ref: CopyRef;
   /**
-   * Order in which the other unassigned copies are placed, because they may need the same capacity.
-   * With `none`, they are ignored.
+   * Other unassigned copies may need the same capacity, so they are placed before, among or after
+   * the copies of this shard. With `none`, they are ignored.
    */
   readonly rivals: "before" | "among" | "after" | "none";
 }
@@ -301,10 +309,7 @@ export interface Outcome {
   readonly why: Decision | undefined;
 }
 
-/**
- * Makes the changes in a simulation, completes the running recoveries, and carries out the plans of
- * the allocator.
- */
+/** Makes the changes in a simulation, completes the running recoveries, and runs the allocator. */
 export function* attempt(trial: Trial, changes: readonly Change[]): Steps<Outcome> {
   yield;
   const simulation = new Simulation(trial.view, trial.leaderStats);
@@ -313,8 +318,8 @@ export function* attempt(trial: Trial, changes: readonly Change[]): Steps<Outcom
     return { simulation, isPlaced: false, nodeId: "", why: undefined };
   }
   yield* finishRecoveries(simulation);
-  yield* letPlan(simulation, trial);
-  return { simulation, ...placeOf(simulation, trial.ref) };
+  yield* runAllocator(simulation, trial);
+  return { simulation, ...outcomeOf(simulation, trial.ref) };
 }
 
 /**
@@ -334,7 +339,7 @@ const noRivals: readonly Trial["rivals"][] = ["none"];
 const anyOrder: readonly Trial["rivals"][] = ["before", "among", "after", "none"];
 
 /** Returns true if the copy only waits for running recoveries. */
-function isPassing(question: CopyQuestion, decision: Decision): boolean {
+function isTransient(question: CopyQuestion, decision: Decision): boolean {
   if (decision.verdict !== "throttle") return false;
   if (decision.code === "held_back") return true;
   if (decision.code !== "throttled") return false;
@@ -343,7 +348,7 @@ function isPassing(question: CopyQuestion, decision: Decision): boolean {
   return view.dataNodes.some((node) => loads.initialPrimaries(node.nodeId) > 0);
 }
 
-function placeOf(
+function outcomeOf(
   simulation: Simulation,
   ref: CopyRef,
 ): Pick<Outcome, "isPlaced" | "nodeId" | "why"> {
@@ -359,7 +364,7 @@ function placeOf(
     case "stay":
       return { isPlaced: true, nodeId: question.copy.nodeId, why: undefined };
     case "wait":
-      return { isPlaced: isPassing(question, step.why), nodeId: "", why: step.why };
+      return { isPlaced: isTransient(question, step.why), nodeId: "", why: step.why };
   }
 }
 
@@ -382,23 +387,23 @@ function finishShard(simulation: Simulation, key: string): void {
 }
 
 /**
- * Carries out plans until they are empty, because a new place may be used by another copy.
+ * Runs the allocator until it has no decisions, because another copy may use the new capacity.
  * Considers only some of the other unassigned shards.
  */
-function* letPlan(simulation: Simulation, trial: Trial): Steps<void> {
+function* runAllocator(simulation: Simulation, trial: Trial): Steps<void> {
   const { view, leaderStats } = simulation;
-  const own = shardKey(trial.ref.indexName, trial.ref.shard);
-  finishShard(simulation, own);
-  if (trial.rivals === "after") view.include(own);
+  const ownKey = shardKey(trial.ref.indexName, trial.ref.shard);
+  finishShard(simulation, ownKey);
+  if (trial.rivals === "after") view.include(ownKey);
   let left = trial.rivals === "none" ? 0 : limits.supposedRivalsCountMax;
   for (const key of trial.view.unassigned) {
     if (left === 0) break;
     left -= 1;
     finishShard(simulation, key);
-    if (key !== own || trial.rivals === "among") view.include(key);
+    if (key !== ownKey || trial.rivals === "among") view.include(key);
   }
-  if (trial.rivals === "before") view.pending.forget(own);
-  if (trial.rivals !== "among" || !view.unassigned.has(own)) view.include(own);
+  if (trial.rivals === "before") view.pending.forget(ownKey);
+  if (trial.rivals !== "among" || !view.unassigned.has(ownKey)) view.include(ownKey);
   const newId = (): string => simulation.freshId();
   yield;
   for (let round = 0; round < limits.supposedPlansCountMax; round += 1) {

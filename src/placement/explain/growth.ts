@@ -1,6 +1,6 @@
 /**
- * Measures the disk usage of each storage tier, and predicts it from hourly samples. It compares
- * only the means of whole days, so daily cycles do not count as growth.
+ * Measures the disk usage of each storage tier, and predicts it from hourly samples for
+ * loss-check.ts. It compares only the means of whole days, so daily cycles do not count as growth.
  */
 import { allocationSettings } from "../../state/allocation-settings.js";
 import { isRelocationTarget, primaryOf, type ShardRecord } from "../../state/model.js";
@@ -50,7 +50,7 @@ export function measureUsage(view: ClusterView, sizes: Sizes): Usage {
 }
 
 export interface Trend {
-  /** Distance from the current value to the daily peak. */
+  /** Bytes from the current value up to the daily peak. */
   readonly riseBytes: number;
   readonly perDayBytes: number;
 }
@@ -121,7 +121,11 @@ export function forecastOf(
     for (const { tier, disks, now, copies, other } of tiers) {
       const share = now.copiesBytes > 0 ? grown(copies) / now.copiesBytes : 0;
       shares.set(tier, share);
-      const filled = fill(view, disks, (disk) => share * disk.copiesBytes + grown(other));
+      const filled = distributeGrowth(
+        view,
+        disks,
+        (disk) => share * disk.copiesBytes + grown(other),
+      );
       for (const disk of filled) all.set(disk.nodeId, disk);
     }
     return {
@@ -147,7 +151,7 @@ interface NodeDisk extends DiskFigures {
 }
 
 /** Growth above the low watermark goes to the other disks, as new and moved copies do. */
-function fill(
+function distributeGrowth(
   view: ClusterView,
   disks: readonly NodeDisk[],
   growthOf: (disk: NodeDisk) => number,

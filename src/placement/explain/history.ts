@@ -1,6 +1,6 @@
 /**
- * Reads the history of copies. The state keeps a limited number of records and overwrites the
- * oldest.
+ * Reads the history of shard copies, such as their moves, for the API. The state keeps a limited
+ * number of records and overwrites the oldest.
  */
 import type { ClusterState, MoveRecord } from "../../state/model.js";
 import { limits as stateLimits } from "../../state/limits.js";
@@ -34,10 +34,10 @@ export function movesOfShard(
   const shard = state.indices.get(ref.indexName)?.shards[ref.shard];
   if (shard === undefined) return undefined;
   const moves: MoveRecord[] = [];
-  const most = Math.min(countMax, limits.movesPerPageCountMax);
+  const pageSize = Math.min(countMax, limits.movesPerPageCountMax);
   let seq = shard.lastMoveSeq;
   while (seq > 0) {
-    if (moves.length >= most) return { moves, truncated: "limit" };
+    if (moves.length >= pageSize) return { moves, truncated: "limit" };
     const move = moveOf(state, seq);
     if (move === undefined) return { moves, truncated: "overwritten" };
     moves.push(move);
@@ -58,14 +58,14 @@ export function movesSince(
 ): MovePage {
   const oldest = Math.max(1, state.lastMoveSeq - stateLimits.moveRecordsCountMax + 1);
   const first = cursor > 0 ? cursor : firstSeqAfter(state, version, oldest);
-  const most = Math.min(countMax, limits.movesPerPageCountMax);
+  const pageSize = Math.min(countMax, limits.movesPerPageCountMax);
   const moves: MoveRecord[] = [];
   let seq = Math.max(first, oldest);
-  for (; seq <= state.lastMoveSeq && moves.length < most; seq += 1) {
+  for (; seq <= state.lastMoveSeq && moves.length < pageSize; seq += 1) {
     const move = moveOf(state, seq);
     if (move !== undefined) moves.push(move);
   }
-  const overwritten = cursor > 0 ? cursor < oldest : isCutBefore(state, version, oldest);
+  const overwritten = cursor > 0 ? cursor < oldest : mayBeOverwritten(state, version, oldest);
   return {
     moves,
     truncated: overwritten,
@@ -87,7 +87,7 @@ function firstSeqAfter(state: ClusterState, version: number, oldest: number): nu
 }
 
 /** Returns true if records after `version` may have been overwritten. */
-function isCutBefore(state: ClusterState, version: number, oldest: number): boolean {
+function mayBeOverwritten(state: ClusterState, version: number, oldest: number): boolean {
   if (oldest === 1) return false;
   const move = moveOf(state, oldest);
   return move === undefined || move.version > version;

@@ -1,7 +1,7 @@
 /**
- * Simulates the loss of each data node and of each zone, now and at the predicted sizes. It uses
- * the rules of the allocator, but places only the lost copies. So a pass over all nodes costs about
- * as much as one plan.
+ * Simulates the loss of each data node and of each zone, now and at the predicted sizes, so that
+ * `status` can warn of missing capacity. It uses the rules of the allocator, but places only the
+ * lost copies. So a pass over all nodes costs about as much as one plan.
  */
 import { PersistentMap } from "../../base/persistent-map.js";
 import { allocationSettings } from "../../state/allocation-settings.js";
@@ -61,7 +61,7 @@ export interface Harm {
 export interface LossRisk extends Loss, Harm {
   /** Undefined if the loss does harm now. 0 means at the peak of the daily cycle. */
   readonly days: number | undefined;
-  /** True if the shards keep a copy in each remaining zone. */
+  /** True if the harm is expected: the shards keep a copy in each remaining zone. */
   readonly isExpected: boolean;
   /** Other losses that do harm within the forecast, the earliest first. */
   readonly others: readonly Loss[];
@@ -78,12 +78,12 @@ export interface LossReport {
 }
 
 export function checkLosses(
-  given: ClusterView,
+  actualView: ClusterView,
   sizes: Sizes,
   history: readonly UsageSample[],
   checksCountMax: number = searchChecksCountMax,
 ): LossReport {
-  const view = withoutRestarts(given);
+  const view = withoutRestarts(actualView);
   const usage = measureUsage(view, sizes);
   const forecast = forecastOf(view, sizes, {
     usage,
@@ -101,9 +101,9 @@ export function checkLosses(
 /** Ignores announced restarts, because these nodes will soon accept copies again. */
 function withoutRestarts(view: ClusterView): ClusterView {
   const { state } = view;
-  const kept = [...state.intents.entries()].filter(([, { kind }]) => kind !== "restart");
-  if (kept.length === state.intents.size) return view;
-  return new ClusterView({ ...state, intents: PersistentMap.from(kept) }, 0);
+  const otherIntents = [...state.intents.entries()].filter(([, { kind }]) => kind !== "restart");
+  if (otherIntents.length === state.intents.size) return view;
+  return new ClusterView({ ...state, intents: PersistentMap.from(otherIntents) }, 0);
 }
 
 interface LostNodes extends Loss {
@@ -127,8 +127,8 @@ interface SearchInputs {
   readonly checksCountMax: number;
 }
 
-/** Day number that stands for the current sizes. Day 0 stands for the daily peak. */
-const now = -1;
+/** Day number for the current sizes. Day 0 stands for the daily peak. */
+const currentDay = -1;
 
 class RiskSearch {
   isComplete = true;
@@ -155,7 +155,7 @@ class RiskSearch {
     const budget = { checksCount: this.#inputs.checksCountMax };
     const found: { loss: LostNodes; day: number; destroyedCount: number }[] = [];
     for (const loss of losses) {
-      const scenario = suppose(this.#view, loss);
+      const scenario = simulateLoss(this.#view, loss);
       const day = this.#firstDay(scenario, { budget, isExpected, isCounting: false });
       if (day !== undefined) found.push({ loss, day, destroyedCount: scenario.destroyedCount });
       if (budget.checksCount > 0) continue;
@@ -168,19 +168,28 @@ class RiskSearch {
     const { loss, day } = worst;
     budget.checksCount = this.#inputs.checksCountMax;
     return {
-      ...this.#try(suppose(this.#view, loss), day, { budget, isExpected, isCounting: true }),
-      ...{ label: loss.label, name: loss.name, days: day === now ? undefined : day, isExpected },
+      ...this.#harmOn(simulateLoss(this.#view, loss), day, {
+        budget,
+        isExpected,
+        isCounting: true,
+      }),
+      ...{
+        label: loss.label,
+        name: loss.name,
+        days: day === currentDay ? undefined : day,
+        isExpected,
+      },
       others: others.map(({ loss: { label, name } }) => ({ label, name })),
     };
   }
 
   #firstDay(scenario: Scenario, options: TrialOptions): number | undefined {
-    if (scenario.destroyedCount > 0) return now;
-    const harms = (day: number): boolean => this.#try(scenario, day, options).unplacedCount > 0;
-    let harmful = this.#inputs.forecast?.daysMax ?? now;
+    if (scenario.destroyedCount > 0) return currentDay;
+    const harms = (day: number): boolean => this.#harmOn(scenario, day, options).unplacedCount > 0;
+    let harmful = this.#inputs.forecast?.daysMax ?? currentDay;
     if (!harms(harmful)) return undefined;
-    if (harmful === now || harms(now)) return now;
-    for (let safe = now; harmful - safe > 1;) {
+    if (harmful === currentDay || harms(currentDay)) return currentDay;
+    for (let safe = currentDay; harmful - safe > 1;) {
       const day = Math.floor((safe + harmful) / 2);
       if (harms(day)) harmful = day;
       else safe = day;
@@ -188,10 +197,10 @@ class RiskSearch {
     return harmful;
   }
 
-  #try(scenario: Scenario, day: number, options: TrialOptions): Harm {
+  #harmOn(scenario: Scenario, day: number, options: TrialOptions): Harm {
     const { sizes, forecast } = this.#inputs;
     const trial = new Trial(scenario.view, {
-      sizes: day === now || forecast === undefined ? sizes : forecast.after(day),
+      sizes: day === currentDay || forecast === undefined ? sizes : forecast.after(day),
       groups: this.#groups,
       budget: options.budget,
     });
@@ -219,7 +228,10 @@ interface Budget {
 interface TrialOptions {
   readonly budget: Budget;
   readonly isExpected: boolean;
-  /** True to count all shards without a place, as `plan` does. False to stop at the first harm. */
+  /**
+   * True to count all shards with a copy that no node can take, as `plan` does. False to stop at
+   * the first harm.
+   */
   readonly isCounting: boolean;
 }
 
@@ -233,13 +245,13 @@ interface Damaged extends ShardPlace {
 interface Scenario {
   /** The lost nodes are offline in it, but its shards are unchanged. */
   readonly view: ClusterView;
-  /** In the order of the allocator: the most endangered first. */
+  /** In the order of the allocator: shards with the fewest active copies first. */
   readonly damaged: readonly Damaged[];
   readonly destroyedCount: number;
 }
 
 /** Simulates a loss without state commands, because each command would scan all shards. */
-function suppose(base: ClusterView, { label, nodes: lost }: LostNodes): Scenario {
+function simulateLoss(base: ClusterView, { label, nodes: lost }: LostNodes): Scenario {
   const view = base.fork();
   let { nodes } = base.state;
   const changes = lost.map((before): Change => {
@@ -294,7 +306,7 @@ class Trial {
   readonly #leaderStats: LeaderStats;
   readonly #loads: Loads;
   readonly #addedBytes = new Map<string, number>();
-  readonly #roomBytes = new Map<string, number>();
+  readonly #freeBytes = new Map<string, number>();
   readonly #groupsCounts = new Map<readonly NodeRecord[], number>();
   #turn = 0;
 
@@ -333,7 +345,7 @@ class Trial {
     const { key, index } = question;
     const bytes = this.#leaderStats.shardBytes(key);
     const node = this.#find(question, (one) => {
-      if (bytes >= this.#roomOf(one.nodeId)) return false;
+      if (bytes >= this.#freeBytesOf(one.nodeId)) return false;
       this.#inputs.budget.checksCount -= 1;
       return decideNode({ ...question, node: one }).verdict !== "no";
     });
@@ -341,7 +353,7 @@ class Trial {
     const { nodeId } = node;
     this.#loads.place({ nodeId, indexName: index.name, key, primary: false, empty: true });
     this.#addedBytes.set(nodeId, (this.#addedBytes.get(nodeId) ?? 0) + bytes);
-    this.#roomBytes.delete(nodeId);
+    this.#freeBytes.delete(nodeId);
     return true;
   }
 
@@ -387,13 +399,13 @@ class Trial {
   }
 
   /** Lets the search skip full disks without the cost of the rules. */
-  #roomOf(nodeId: string): number {
-    let bytes = this.#roomBytes.get(nodeId);
+  #freeBytesOf(nodeId: string): number {
+    let bytes = this.#freeBytes.get(nodeId);
     if (bytes === undefined) {
       const disk = checkedDisk(this.#view, this.#leaderStats.disk(nodeId));
       const watermarks = allocationSettings(this.#view.state.settings);
       bytes = disk === undefined ? Infinity : diskRoom(disk, watermarks).belowLowBytes;
-      this.#roomBytes.set(nodeId, bytes);
+      this.#freeBytes.set(nodeId, bytes);
     }
     return bytes;
   }

@@ -59,9 +59,9 @@ export class Rehearsal {
     let isComplete = false;
     for (let count = 1; ; count += 1) {
       imbalanceBefore ??= result.imbalanceBefore;
-      const made = this.#carryOut(result);
-      if (made === 0) isComplete = true;
-      if (made === 0 || count >= limits.rehearsedSearchesCountMax) break;
+      const stepsCount = this.#carryOut(result);
+      if (stepsCount === 0) isComplete = true;
+      if (stepsCount === 0 || count >= limits.rehearsedSearchesCountMax) break;
       if (this.#rounds.length >= limits.rehearsedRoundsCountMax) break;
       result = this.#search(createPlanner());
     }
@@ -82,7 +82,7 @@ export class Rehearsal {
 
   #search(planner: MovePlanner): PlanResult {
     const { view, leaderStats } = this.simulation;
-    planner.feed([...feedOfState(view.state, 0), ...this.#figures()]);
+    planner.feed([...feedOfState(view.state, 0), ...this.#statisticsItems()]);
     planner.begin({ nowMs: leaderStats.nowMs, workload: this.#workload() });
     while (planner.step(limits.searchUnitsPerStepCountMax) === "more");
     return planner.result();
@@ -99,7 +99,7 @@ export class Rehearsal {
     return { ...summary, nodeIds: [...summary.nodeIds, ...added] };
   }
 
-  #figures(): FeedItem[] {
+  #statisticsItems(): FeedItem[] {
     const { view, leaderStats } = this.simulation;
     const items: FeedItem[] = [];
     for (const { nodeId } of view.dataNodes) {
@@ -127,7 +127,7 @@ export class Rehearsal {
     const { topologyNo, indicesNo } = view;
     moves.adopt(result, "", { topologyNo, indicesNo });
     const newId = (): string => this.simulation.freshId();
-    let made = 0;
+    let stepsCount = 0;
     while (this.#rounds.length < limits.rehearsedRoundsCountMax) {
       const round = this.#rounds.length + 1;
       const before = this.#steps.length;
@@ -135,17 +135,17 @@ export class Rehearsal {
       for (let more = true; more;) {
         const plan = nextDecisions(view, { leaderStats, newId, moves });
         const all = plan.batches.flatMap((batch) => batch.assignments);
-        for (const assignment of all) this.#take(assignment, round, touched);
+        for (const assignment of all) this.#applyStep(assignment, round, touched);
         more = plan.more || all.length > 0;
       }
-      if (touched.size === 0) return made;
-      made += touched.size;
+      if (touched.size === 0) return stepsCount;
+      stepsCount += touched.size;
       this.#endRound(round, touched, this.#steps.slice(before));
     }
-    return made;
+    return stepsCount;
   }
 
-  #take(assignment: Assignment, round: number, touched: Set<string>): void {
+  #applyStep(assignment: Assignment, round: number, touched: Set<string>): void {
     const key = shardKey(assignment.indexName, assignment.shard);
     const place = this.simulation.view.place(key);
     if (place === undefined || !this.simulation.assign(assignment)) return;
@@ -174,7 +174,7 @@ export class Rehearsal {
       fromNode: fromNodeOf(shard, copy, kind),
       toNode: "nodeId" in assignment ? assignment.nodeId : (copy?.nodeId ?? ""),
       bytes: isCopied(assignment) ? leaderStats.shardBytes(key) : 0,
-      activeCopiesLeast: activeOf(view.place(key)?.shard ?? shard),
+      activeCopiesLeast: activeCount(view.place(key)?.shard ?? shard),
       shardVersion: this.#before.place(key)?.shard.version ?? shard.version,
     };
   }
@@ -222,8 +222,8 @@ export class Rehearsal {
   #noteRisk(key: string): void {
     const place = this.simulation.view.place(key);
     if (place === undefined) return;
-    const isWanted = place.index.settings.numberOfReplicas > 0;
-    if (isWanted && activeOf(place.shard) <= 1) this.#atRisk.add(key);
+    const hasReplicas = place.index.settings.numberOfReplicas > 0;
+    if (hasReplicas && activeCount(place.shard) <= 1) this.#atRisk.add(key);
     else this.#atRisk.delete(key);
   }
 
@@ -258,7 +258,7 @@ export class Rehearsal {
   }
 }
 
-function activeOf(shard: ShardRecord): number {
+function activeCount(shard: ShardRecord): number {
   return shard.copies.filter(isActive).length;
 }
 
@@ -276,7 +276,7 @@ function fromNodeOf(
   return kind === "relocate" ? (copy?.nodeId ?? "") : "";
 }
 
-/** New primaries are empty, and a copy that continues already has its files. */
+/** New primaries are empty, and a resumed copy already has its files. */
 function isCopied(assignment: Assignment): boolean {
   if (assignment.action === "relocate") return true;
   return assignment.action === "assign" && assignment.source === "peer";

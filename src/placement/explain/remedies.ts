@@ -1,6 +1,6 @@
 /**
- * Returns changes that could remove the reason for a decision, those with the least effort first. A
- * simulation must test them, because rules affect each other.
+ * Proposes changes that could remove a rule's rejection of a copy, those with the least effort
+ * first. fix-search.ts tests them in a simulation, because rules affect each other.
  */
 import { ownValue } from "../../base/own-value.js";
 import { allocationSettings, indexAllocationSettings } from "../../state/allocation-settings.js";
@@ -27,7 +27,7 @@ export function remediesFor(question: NodeQuestion, objection: Decision): readon
 
 const retry: Remedy = () => [{ kind: "retry" }];
 const clearIntents: Remedy = (question) =>
-  intentsInTheWay(question).map(({ nodeId, kind }) => ({
+  blockingIntents(question).map(({ nodeId, kind }) => ({
     kind: "clear_intent",
     nodeId,
     intent: kind,
@@ -36,7 +36,7 @@ const returnNode: Remedy = ({ node }) => [{ kind: "return_node", nodeId: node.no
 const returnHolder: Remedy = (question) =>
   lostHolders(question).map((nodeId) => ({ kind: "return_node", nodeId }));
 const switchOn: Remedy = (question, { setting: key }) =>
-  key === undefined ? [] : switchedOn(question, key);
+  key === undefined ? [] : enableRemedies(question, key);
 
 /** Other reasons, such as an existing copy or a missing capability, have no remedy. */
 const remedies: Readonly<Partial<Record<DeciderCode, Remedy>>> = {
@@ -54,7 +54,7 @@ const remedies: Readonly<Partial<Record<DeciderCode, Remedy>>> = {
   },
   node_status: returnNode,
   refused: returnNode,
-  total_shards_per_node: raisedShards,
+  total_shards_per_node: raiseShardLimit,
   storage_tier: (question) => [
     setting(question, tierSetting, question.node.attributes.storageTier),
   ],
@@ -122,12 +122,12 @@ function fromIndex(index: IndexRecord, key: string): string | undefined {
 }
 
 /** Removing the setting is better than changing it, because the cluster setting then applies. */
-function switchedOn(question: CopyQuestion, key: string): readonly Change[] {
+function enableRemedies(question: CopyQuestion, key: string): readonly Change[] {
   if (key.endsWith(".same_shard.host")) return [setting(question, key, null)];
   return [setting(question, key, null), setting(question, key, "all")];
 }
 
-function intentsInTheWay({ view, node, copy }: NodeQuestion): NodeIntent[] {
+function blockingIntents({ view, node, copy }: NodeQuestion): NodeIntent[] {
   const found = [...view.intentsOf(node.nodeId), ...view.replacedBy(node.nodeId)];
   if (copy.nodeId !== "" && copy.nodeId !== node.nodeId) {
     const kinds: readonly NodeIntentKind[] =
@@ -137,7 +137,7 @@ function intentsInTheWay({ view, node, copy }: NodeQuestion): NodeIntent[] {
   return found;
 }
 
-function raisedShards(question: NodeQuestion, objection: Decision): readonly Change[] {
+function raiseShardLimit(question: NodeQuestion, objection: Decision): readonly Change[] {
   const key = objection.setting ?? "";
   const { loads, node, index } = question;
   const held = key.startsWith("index.")
@@ -161,8 +161,8 @@ function filterRemedies(question: NodeQuestion, key: string): readonly Change[] 
 
 /** A node in a simulation has no name or address that a setting could contain. */
 function nameableValue(node: NodeRecord, attribute: string): string | undefined {
-  const isSupposed = node.nodeId.startsWith(supposedNodePrefix);
-  if (isSupposed && ["_name", "_id", "_ip", "_host"].includes(attribute)) return undefined;
+  const isHypothetical = node.nodeId.startsWith(supposedNodePrefix);
+  if (isHypothetical && ["_name", "_id", "_ip", "_host"].includes(attribute)) return undefined;
   return attributeOf(node, attribute);
 }
 
@@ -197,20 +197,25 @@ function diskRemedies(question: NodeQuestion, objection: Decision): readonly Cha
   const usedBytes =
     disk.usedBytes + loads.arrivingBytes(node.nodeId) + (isLow ? leaderStats.shardBytes(key) : 0);
   const changes: Change[] = [];
-  const [mark, above] = isLow ? [low, high] : [high, floodStage];
+  const [mark, nextMark] = isLow ? [low, high] : [high, floodStage];
   const percent = Math.floor((100 * usedBytes) / disk.totalBytes) + 1;
-  if (mark.text.endsWith("%") && above.kind === "used_ratio" && percent <= above.ratio * 100) {
+  if (
+    mark.text.endsWith("%") &&
+    nextMark.kind === "used_ratio" &&
+    percent <= nextMark.ratio * 100
+  ) {
     changes.push(setting(question, objection.setting ?? "", `${String(percent)}%`));
   }
-  const most =
+  const watermarkBytes =
     mark.kind === "used_ratio" ? disk.totalBytes * mark.ratio : disk.totalBytes - mark.freeBytes;
-  const bytes = Math.floor(usedBytes - most) + 1;
+  const bytes = Math.floor(usedBytes - watermarkBytes) + 1;
   if (bytes <= disk.usedBytes) changes.push({ kind: "free_disk", nodeId: node.nodeId, bytes });
   return changes;
 }
 
 /**
- * Returns the value with the fewest copies of the shard. Forced values without nodes come first.
+ * Returns the label value with the fewest copies of the shard. Forced values without nodes come
+ * first.
  */
 function scarcestValue(question: CopyQuestion, attribute: string): string {
   const { view, loads, key } = question;

@@ -47,22 +47,24 @@ export interface RestartAdvice {
 }
 
 /**
- * The candidates are all data nodes, unless they are given. Only copies on nodes that are healthy
- * or degraded and have reported their shards count. Nodes with the intent `restart` count only if
- * they are candidates. Other work can run between the steps, each of which checks one index.
+ * `candidates` defaults to all data nodes. A copy counts only if its node is reliable: healthy or
+ * degraded, and with its shards reported. A node with the intent `restart` is reliable only if it
+ * is a candidate. Other work can run between the steps, each of which checks one index.
  */
 export function* surveyRestart(
   view: ClusterView,
   leaderStats: LeaderStats,
   candidates?: readonly string[],
 ): Generator<undefined, RestartAdvice> {
-  const asked = sortedStrings(new Set(candidates ?? view.dataNodes.map((node) => node.nodeId)));
-  const survey = new Survey(view, leaderStats, asked);
+  const candidateIds = sortedStrings(
+    new Set(candidates ?? view.dataNodes.map((node) => node.nodeId)),
+  );
+  const check = new RestartCheck(view, leaderStats, candidateIds);
   for (const index of view.state.indices.sortedValues()) {
-    for (const shard of index.shards) survey.add(index, shard);
+    for (const shard of index.shards) check.add(index, shard);
     yield;
   }
-  return survey.advice();
+  return check.advice();
 }
 
 interface Risks {
@@ -70,15 +72,17 @@ interface Risks {
   count: number;
 }
 
-/** Positions of candidates that have all active in-sync copies of a shard. */
+/**
+ * Candidates that together have all active in-sync copies of a shard, so they must not all restart.
+ */
 interface Group {
   readonly holders: readonly number[];
   readonly indexName: string;
   readonly shard: number;
 }
 
-class Survey {
-  readonly #asked: readonly string[];
+class RestartCheck {
+  readonly #candidates: readonly string[];
   readonly #positions: ReadonlyMap<string, number>;
   readonly #reliable: ReadonlySet<string>;
   readonly #known: ReadonlySet<string>;
@@ -88,11 +92,11 @@ class Survey {
   /** The first shard of each group of candidates. */
   readonly #groups = new Map<string, Group>();
 
-  constructor(view: ClusterView, leaderStats: LeaderStats, asked: readonly string[]) {
-    this.#asked = asked;
-    this.#positions = new Map(asked.map((nodeId, position) => [nodeId, position]));
-    this.#risks = asked.map(() => ({ first: [], count: 0 }));
-    this.#held = new Uint32Array(asked.length);
+  constructor(view: ClusterView, leaderStats: LeaderStats, candidateIds: readonly string[]) {
+    this.#candidates = candidateIds;
+    this.#positions = new Map(candidateIds.map((nodeId, position) => [nodeId, position]));
+    this.#risks = candidateIds.map(() => ({ first: [], count: 0 }));
+    this.#held = new Uint32Array(candidateIds.length);
     const nodes = view.dataNodes;
     this.#known = new Set(nodes.map((node) => node.nodeId));
     const reliable = nodes.filter(
@@ -110,7 +114,7 @@ class Survey {
       (copy) => isActive(copy) && shard.inSync.includes(copy.allocationId),
     );
     const at = { indexName: index.name, shard: shard.number };
-    if (usable.length === 0) note(this.#down, { ...at, why: "already_down" });
+    if (usable.length === 0) addRisk(this.#down, { ...at, why: "already_down" });
     for (const { nodeId } of usable) {
       const position = this.#positions.get(nodeId);
       if (position !== undefined) this.#held[position] = (this.#held[position] ?? 0) + 1;
@@ -122,7 +126,7 @@ class Survey {
   /** Returns the candidates that must not restart if the usable copies are on these nodes. */
   #check(nodeIds: readonly string[], at: Omit<ShardAtRisk, "why">): readonly number[] {
     const holders: number[] = [];
-    const keepers: number[] = [];
+    const reliableHolders: number[] = [];
     for (const nodeId of nodeIds) {
       const position = this.#positions.get(nodeId);
       const isReliable = this.#reliable.has(nodeId);
@@ -131,12 +135,13 @@ class Survey {
         continue;
       }
       holders.push(position);
-      if (isReliable) keepers.push(position);
+      if (isReliable) reliableHolders.push(position);
     }
-    if (keepers.length <= 1) return keepers.length === 1 ? keepers : holders;
-    keepers.sort((a, b) => a - b);
-    const name = keepers.join();
-    if (!this.#groups.has(name)) this.#groups.set(name, { holders: keepers, ...at });
+    if (reliableHolders.length <= 1)
+      return reliableHolders.length === 1 ? reliableHolders : holders;
+    reliableHolders.sort((a, b) => a - b);
+    const name = reliableHolders.join();
+    if (!this.#groups.has(name)) this.#groups.set(name, { holders: reliableHolders, ...at });
     return [];
   }
 
@@ -144,16 +149,16 @@ class Survey {
     const why = index.settings.numberOfReplicas === 0 ? "no_replicas" : "last_in_sync_copy";
     for (const position of positions) {
       const risks = this.#risks[position];
-      if (risks !== undefined) note(risks, { ...at, why });
+      if (risks !== undefined) addRisk(risks, { ...at, why });
     }
   }
 
   advice(): RestartAdvice {
-    const free = this.#asked.map(
+    const isSafeAlone = this.#candidates.map(
       (nodeId, position) => this.#known.has(nodeId) && this.#risks[position]?.count === 0,
     );
     const members: number[] = [];
-    for (const [position, isFree] of free.entries()) if (isFree) members.push(position);
+    for (const [position, isSafe] of isSafeAlone.entries()) if (isSafe) members.push(position);
     const numbers = new Map(members.map((position, number) => [position, number]));
     const groups = [...this.#groups.values()]
       .filter(({ holders }) => holders.every((position) => numbers.has(position)))
@@ -162,9 +167,9 @@ class Survey {
     const together = new Set(found.members.map((number) => members[number] ?? -1));
     const conflicts = this.#conflictsWith(together);
     return {
-      together: [...together].map((position) => this.#asked[position] ?? ""),
+      together: [...together].map((position) => this.#candidates[position] ?? ""),
       isLargest: found.isLargest,
-      nodes: this.#asked.map((nodeId, position) => {
+      nodes: this.#candidates.map((nodeId, position) => {
         const restart = this.#restartOf(nodeId, position);
         const why = conflicts.get(position);
         return why === undefined || !restart.isSafe ? restart : { ...restart, why };
@@ -182,7 +187,7 @@ class Survey {
       const [only] = outside;
       if (only === undefined || outside.length > 1 || conflicts.has(only)) continue;
       const others = holders.filter((position) => position !== only);
-      const names = others.map((position) => this.#asked[position] ?? "").join(", ");
+      const names = others.map((position) => this.#candidates[position] ?? "").join(", ");
       const lost = `[${indexName}][${String(shard)}] would have no active in-sync copy`;
       conflicts.set(only, `alone, but not together with ${names}: ${lost}`);
     }
@@ -232,7 +237,7 @@ function placementsOf(shard: ShardRecord, copies: readonly ShardCopy[]): string[
   return placements;
 }
 
-function note(risks: Risks, shard: ShardAtRisk): void {
+function addRisk(risks: Risks, shard: ShardAtRisk): void {
   risks.count += 1;
   if (risks.first.length < limits.listedShardsCountMax) risks.first.push(shard);
 }
@@ -253,8 +258,9 @@ export function largestSet(count: number, groups: readonly (readonly number[])[]
 }
 
 /**
- * Returns an upper bound for the size of the set. If all pairs of some members are groups, only one
- * of them can be in the set. Each other group without common members excludes one more.
+ * Returns an upper bound for the size of the set. Of members that form a group with each other in
+ * pairs (a clique), only one can be in the set. Each further disjoint group excludes one more
+ * member.
  */
 function boundOf(count: number, groups: readonly (readonly number[])[]): number {
   const partners = Array.from({ length: count }, () => new Set<number>());
@@ -285,7 +291,7 @@ function boundOf(count: number, groups: readonly (readonly number[])[]): number 
 
 /** Starts with the members of the fewest groups, then replaces one member by two while possible. */
 function greedySet(count: number, groups: readonly (readonly number[])[]): number[] {
-  const chosen = new Chosen(groups);
+  const chosen = new ChosenSet(groups);
   const members = Array.from({ length: count }, (_, member) => member);
   const byGroups = [...members].sort(
     (a, b) => chosen.groupsOf(a).length - chosen.groupsOf(b).length || a - b,
@@ -304,7 +310,7 @@ function greedySet(count: number, groups: readonly (readonly number[])[]): numbe
   return members.filter((member) => chosen.has(member));
 }
 
-function exchange(chosen: Chosen, order: readonly number[], member: number): boolean {
+function exchange(chosen: ChosenSet, order: readonly number[], member: number): boolean {
   chosen.drop(member);
   const taken: number[] = [];
   for (const other of order) {
@@ -318,9 +324,9 @@ function exchange(chosen: Chosen, order: readonly number[], member: number): boo
   return false;
 }
 
-class Chosen {
+class ChosenSet {
   readonly #groups: readonly (readonly number[])[];
-  readonly #of = new Map<number, number[]>();
+  readonly #groupsByMember = new Map<number, number[]>();
   readonly #members = new Set<number>();
   readonly #counts: Uint32Array;
 
@@ -329,8 +335,8 @@ class Chosen {
     this.#counts = new Uint32Array(groups.length);
     for (const [number, group] of groups.entries()) {
       for (const member of group) {
-        const list = this.#of.get(member);
-        if (list === undefined) this.#of.set(member, [number]);
+        const list = this.#groupsByMember.get(member);
+        if (list === undefined) this.#groupsByMember.set(member, [number]);
         else list.push(number);
       }
     }
@@ -341,7 +347,7 @@ class Chosen {
   }
 
   groupsOf(member: number): readonly number[] {
-    return this.#of.get(member) ?? [];
+    return this.#groupsByMember.get(member) ?? [];
   }
 
   mayTake(member: number): boolean {

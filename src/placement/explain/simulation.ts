@@ -1,6 +1,6 @@
 /**
- * A copy of the cluster for hypothetical changes. Commands run through the state machine, so that a
- * simulation rejects the same commands as the cluster.
+ * A copy of the cluster on which advice and plans test hypothetical changes. Commands run through
+ * the state machine, so that a simulation rejects the same commands as the cluster.
  */
 import { type Command, dryRun } from "../../state/commands.js";
 import type { Assignment } from "../../state/commands/shard-assign.js";
@@ -13,7 +13,7 @@ import { Loads } from "../view/loads.js";
 /** Later than any wait. Small enough for exact arithmetic. */
 const whenAllWaitsAreOver = 2 ** 50;
 
-interface Suppositions {
+interface Overrides {
   readonly disks: Map<string, DiskFigures>;
   /** Nodes that restart, and so may accept shards that they have rejected. */
   readonly restarted: Set<string>;
@@ -23,20 +23,20 @@ interface Suppositions {
 export class Simulation {
   readonly view: ClusterView;
   readonly leaderStats: LeaderStats;
-  readonly #supposed: Suppositions;
+  readonly #overrides: Overrides;
   #ids = 0;
 
   constructor(view: ClusterView, leaderStats: LeaderStats) {
     this.view = view.fork();
-    this.#supposed = {
+    this.#overrides = {
       disks: new Map(),
       restarted: new Set(),
     };
-    this.leaderStats = supposedLeaderStats(this.view, leaderStats, this.#supposed);
+    this.leaderStats = simulatedLeaderStats(this.view, leaderStats, this.#overrides);
   }
 
   setDisk(nodeId: string, disk: DiskFigures): void {
-    this.#supposed.disks.set(nodeId, disk);
+    this.#overrides.disks.set(nodeId, disk);
   }
 
   register(node: NodeRecord): boolean {
@@ -51,7 +51,7 @@ export class Simulation {
       capabilities,
       processUuid,
     });
-    this.#supposed.restarted.add(nodeId);
+    this.#overrides.restarted.add(nodeId);
     return registered;
   }
 
@@ -110,8 +110,8 @@ export class Simulation {
   #start(index: IndexRecord, shard: ShardRecord, copy: InitializingCopy): boolean {
     const { allocationId } = copy;
     const key = shardKey(index.name, shard.number);
-    const now = this.view.place(key)?.shard ?? shard;
-    const source = now.copies.find((other) => other.slot === copy.relocatesSlot);
+    const current = this.view.place(key)?.shard ?? shard;
+    const source = current.copies.find((other) => other.slot === copy.relocatesSlot);
     const isStarted = this.apply({
       kind: "shard.started",
       items: [
@@ -120,7 +120,7 @@ export class Simulation {
           indexUuid: index.uuid,
           shard: shard.number,
           allocationId,
-          primaryTerm: now.primaryTerm,
+          primaryTerm: current.primaryTerm,
         },
       ],
     });
@@ -139,10 +139,10 @@ export class Simulation {
 }
 
 /** All healthy nodes count as ready. They have their copies, except those reported missing. */
-function supposedLeaderStats(
+function simulatedLeaderStats(
   view: ClusterView,
-  known: LeaderStats,
-  supposed: Suppositions,
+  actual: LeaderStats,
+  overrides: Overrides,
 ): LeaderStats {
   return {
     nowMs: whenAllWaitsAreOver,
@@ -156,12 +156,13 @@ function supposedLeaderStats(
           !(copy.state === "UNASSIGNED" && copy.reason === "copy_missing"),
       );
     },
-    isRefused: (nodeId, shard) => !supposed.restarted.has(nodeId) && known.isRefused(nodeId, shard),
-    refusedBy: (nodeId) => (supposed.restarted.has(nodeId) ? [] : known.refusedBy(nodeId)),
+    isRefused: (nodeId, shard) =>
+      !overrides.restarted.has(nodeId) && actual.isRefused(nodeId, shard),
+    refusedBy: (nodeId) => (overrides.restarted.has(nodeId) ? [] : actual.refusedBy(nodeId)),
     unfencedUntilMs: () => 0,
-    disk: (nodeId) => supposed.disks.get(nodeId) ?? known.disk(nodeId),
-    shardBytes: (key) => known.shardBytes(key),
-    heat: (nodeId) => known.heat(nodeId),
-    workloads: known.workloads,
+    disk: (nodeId) => overrides.disks.get(nodeId) ?? actual.disk(nodeId),
+    shardBytes: (key) => actual.shardBytes(key),
+    heat: (nodeId) => actual.heat(nodeId),
+    workloads: actual.workloads,
   };
 }

@@ -1,4 +1,4 @@
-/** Types of hypothetical changes and their plans. */
+/** Input and result of what-if.ts: hypothetical changes, and the plan of their effects. */
 import type { CopyRole } from "../../state/model.js";
 import type { Decision } from "../rules/decision.js";
 import type { FeedItem, PlanRequest, PlanResult } from "../balancer/planner-port.js";
@@ -38,7 +38,7 @@ export interface WhatIfStep {
   readonly bytes: number;
   /** Minimum number of active copies of the shard during the step. */
   readonly activeCopiesLeast: number;
-  /** Version of the shard in the plan. */
+  /** Version of the shard when the plan was created. */
   readonly shardVersion: number;
 }
 
@@ -76,7 +76,7 @@ export interface WhatIfPlan {
   readonly id: string;
   readonly version: number;
   readonly hypothetical: Hypothetical;
-  /** In order. Limited; `stepsCount` is the total. */
+  /** The first steps in order, out of `stepsCount`. */
   readonly steps: readonly WhatIfStep[];
   readonly stepsCount: number;
   readonly rounds: readonly WhatIfRound[];

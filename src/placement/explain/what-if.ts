@@ -1,6 +1,7 @@
 /**
- * Plans the effects of hypothetical changes, such as a drain, new or lost nodes, or other settings,
- * and carries out such a plan. It uses the rules and the planner of the allocator.
+ * Implements `quidditch-admin plan`: calculates the effects of hypothetical changes, such as a
+ * drain, new or lost nodes, or other settings, and converts such a plan into commands. It uses the
+ * rules and the planner of the allocator.
  */
 import { ownValue } from "../../base/own-value.js";
 import { sortedStrings } from "../../base/sorted.js";
@@ -30,7 +31,7 @@ import { Planner } from "../balancer/planner.js";
 export type PlanApplication =
   | {
       readonly ok: true;
-      /** Makes the hypothetical changes of the plan. Must be proposed first. */
+      /** Commands for the hypothetical changes, which must be proposed before the batches. */
       readonly commands: readonly Command[];
       /** By round. Each batch must wait until the copies of the previous one have arrived. */
       readonly batches: readonly {
@@ -53,7 +54,7 @@ export function planWhatIf(
   createPlanner: () => MovePlanner,
 ): WhatIfAnswer {
   const rehearsal = new Rehearsal(view, leaderStats);
-  const problem = supposeAll(rehearsal.simulation, hypothetical);
+  const problem = applyHypothetical(rehearsal.simulation, hypothetical);
   if (problem !== undefined) return { ok: false, problem };
   const outcome = rehearsal.run(createPlanner);
   const { version } = view.state;
@@ -62,8 +63,8 @@ export function planWhatIf(
 }
 
 /**
- * Returns the first step for each shard. Fails if a shard in the plan has changed, or if the plan
- * depends on nodes that are not registered, or on the loss of nodes that are.
+ * Returns assignments for the first step of each shard. Fails if a shard in the plan has changed,
+ * or if the plan depends on nodes that are not registered, or on the loss of nodes that are.
  */
 export function applyPlan(
   view: ClusterView,
@@ -122,7 +123,7 @@ function commandsOf(hypothetical: Hypothetical): Command[] {
 
 const replicasKey = "index.number_of_replicas";
 
-function supposeAll(simulation: Simulation, hypothetical: Hypothetical): string | undefined {
+function applyHypothetical(simulation: Simulation, hypothetical: Hypothetical): string | undefined {
   const { drain, removeNodes } = hypothetical;
   for (const nodeId of [...drain, ...removeNodes]) {
     if (!simulation.view.state.nodes.has(nodeId)) return `node not found: ${nodeId}`;
@@ -246,15 +247,15 @@ export function planRebalance(
 ): PlannedRelocation[] {
   const view = new ClusterView(state, 0);
   const loads = new Loads(view, noLeaderStats);
-  const wanted = new Set(indexNames);
+  const requested = new Set(indexNames);
   const seen = new Set<string>();
-  const made: PlannedRelocation[] = [];
+  const relocations: PlannedRelocation[] = [];
   for (const move of desiredMoves(view)) {
-    if (made.length >= limits.listedRelocationsCountMax) break;
+    if (relocations.length >= limits.listedRelocationsCountMax) break;
     const { indexName, fromNode, toNode } = move;
     const key = shardKey(indexName, move.shard);
     if (move.kind !== "relocate" || seen.has(key)) continue;
-    if (wanted.size > 0 && !wanted.has(indexName)) continue;
+    if (requested.size > 0 && !requested.has(indexName)) continue;
     const place = view.place(key);
     const copy = place?.shard.copies.find((one) => one.slot === move.slot);
     const node = state.nodes.get(toNode);
@@ -267,7 +268,7 @@ export function planRebalance(
     const primary = copy.role === "primary";
     loads.leave({ nodeId: fromNode, indexName, key, primary });
     loads.place({ nodeId: toNode, indexName, key, primary, empty: false });
-    made.push({
+    relocations.push({
       fromNode,
       order: {
         action: "relocate",
@@ -280,7 +281,7 @@ export function planRebalance(
       },
     });
   }
-  return made;
+  return relocations;
 }
 
 /** All data nodes count as ready, because only the leader knows their state. */

@@ -1,6 +1,7 @@
 /**
- * Carries out a desired placement step by step. Each step is checked against the rules and the
- * current state: it is dropped if it no longer helps, and waits if there is no free slot.
+ * The allocator uses this to carry out a desired placement, the result of the planner, step by
+ * step. Each step is checked against the rules and the current state: it is dropped if it no longer
+ * helps, and waits if there is no free recovery slot.
  */
 import { assert } from "../../base/assert.js";
 import { hasCapability, type NodeRecord, type ShardCopy } from "../../state/model.js";
@@ -13,18 +14,22 @@ import type { DesiredMove, PlanResult } from "../balancer/planner-port.js";
 import type { PlannedAssignment, PlanScope } from "./unassigned.js";
 import { copyCost, copyGain } from "../view/loads.js";
 
-/** Counters of the {@link ClusterView} at the start of a plan. */
+/** Counters of the {@link ClusterView} at the start of the planner's search. */
 export interface PlanBasis {
   readonly topologyNo: number;
   readonly indicesNo: number;
 }
 
-/** Result for one step. `wait_all`: all later steps of its kind must wait, too. */
-type Judgement = PlannedAssignment | "dropped" | "refused" | "wait" | "wait_all";
+/**
+ * `dropped`: the step is obsolete. `refused`: a rule forbids it. `wait_all`: all later steps of its
+ * kind must wait, too.
+ */
+type StepResult = PlannedAssignment | "dropped" | "refused" | "wait" | "wait_all";
 
-interface Lane {
+/** Progress through the steps of one kind. `at` is the position of the next step to read. */
+interface StepQueue {
   readonly isOf: (move: DesiredMove) => boolean;
-  /** Checked steps that wait for a free slot. */
+  /** Checked steps that wait for a recovery slot. */
   waiting: DesiredMove[];
   at: number;
 }
@@ -43,11 +48,11 @@ export class DesiredMoves {
   #planId = "";
   #moves: readonly DesiredMove[] = [];
   #basis: PlanBasis = { topologyNo: -1, indicesNo: -1 };
-  #placesAt = 0;
+  #nextReservationAt = 0;
   #refusedCount = 0;
   #isStuck = false;
-  #isCutShort = false;
-  #lanes: readonly Lane[] = [];
+  #hasUncheckedSteps = false;
+  #queues: readonly StepQueue[] = [];
   /** Copies that were moved for balance, by shard key and target node. */
   readonly #moved = new Map<string, Moved>();
 
@@ -55,27 +60,30 @@ export class DesiredMoves {
     return this.#refusedCount;
   }
 
-  /** True if a copy must leave its node, but the plan has no allowed place for it. */
+  /** True if a copy must leave its node, but the plan has no allowed node for it. */
   get isStuck(): boolean {
     return this.#isStuck;
   }
 
   /** True if further steps can be checked now. */
   get hasMore(): boolean {
-    return this.#placesAt < this.#moves.length || this.#isCutShort;
+    return this.#nextReservationAt < this.#moves.length || this.#hasUncheckedSteps;
   }
 
   get isDone(): boolean {
-    if (this.#placesAt < this.#moves.length) return false;
-    return this.#lanes.every(({ at, waiting }) => at >= this.#moves.length && waiting.length === 0);
+    if (this.#nextReservationAt < this.#moves.length) return false;
+    return this.#queues.every(
+      ({ at, waiting }) => at >= this.#moves.length && waiting.length === 0,
+    );
   }
 
   upcoming({ indexName, shard, slot }: CopyRef): DesiredMove | undefined {
-    const isIt = (move: DesiredMove): boolean =>
+    const isForCopy = (move: DesiredMove): boolean =>
       move.indexName === indexName && move.shard === shard && move.slot === slot;
-    for (const { isOf, waiting, at } of this.#lanes) {
+    for (const { isOf, waiting, at } of this.#queues) {
       const found =
-        waiting.find(isIt) ?? this.#moves.find((move, i) => i >= at && isIt(move) && isOf(move));
+        waiting.find(isForCopy) ??
+        this.#moves.find((move, i) => i >= at && isForCopy(move) && isOf(move));
       if (found !== undefined) return found;
     }
     return undefined;
@@ -85,26 +93,29 @@ export class DesiredMoves {
     this.#planId = planId;
     this.#moves = result.moves;
     this.#basis = basis;
-    this.#placesAt = 0;
+    this.#nextReservationAt = 0;
     this.#refusedCount = 0;
     this.#isStuck = result.strandedCount > 0;
-    this.#isCutShort = true;
-    this.#lanes = [
-      makeLane((move) => move.kind === "relocate" && move.cause === "must_leave"),
-      makeLane((move) => move.kind === "swap"),
-      makeLane((move) => move.kind === "relocate" && move.cause !== "must_leave"),
+    this.#hasUncheckedSteps = true;
+    this.#queues = [
+      makeStepQueue((move) => move.kind === "relocate" && move.cause === "must_leave"),
+      makeStepQueue((move) => move.kind === "swap"),
+      makeStepQueue((move) => move.kind === "relocate" && move.cause !== "must_leave"),
     ];
   }
 
-  /** Reserves the places of the plan for unassigned copies without a reservation. */
+  /** Reserves the planned node for each unassigned copy without a reservation. */
   reservePlaces(scope: PlanScope): void {
     const { view, loads } = scope;
-    // The places were chosen for other nodes or settings.
-    const isVoid = this.#basis.topologyNo !== view.topologyNo;
-    if (isVoid) this.#placesAt = this.#moves.length;
-    const end = Math.min(this.#moves.length, this.#placesAt + limits.placesPerPlanCountMax);
-    for (; this.#placesAt < end; this.#placesAt += 1) {
-      const move = this.#moves[this.#placesAt];
+    // Nodes or settings have changed since the planner chose these nodes.
+    const isOutdated = this.#basis.topologyNo !== view.topologyNo;
+    if (isOutdated) this.#nextReservationAt = this.#moves.length;
+    const end = Math.min(
+      this.#moves.length,
+      this.#nextReservationAt + limits.placesPerPlanCountMax,
+    );
+    for (; this.#nextReservationAt < end; this.#nextReservationAt += 1) {
+      const move = this.#moves[this.#nextReservationAt];
       if (move?.kind !== "place" || !view.state.nodes.has(move.toNode)) continue;
       const { slot, toNode: nodeId } = move;
       const key = shardKey(move.indexName, move.shard);
@@ -119,27 +130,27 @@ export class DesiredMoves {
   step(scope: PlanScope, taken: Set<string>): PlannedAssignment[] {
     this.#forgetOld(scope.leaderStats.nowMs);
     const decided: PlannedAssignment[] = [];
-    this.#isCutShort = false;
+    this.#hasUncheckedSteps = false;
     let left = limits.movesPerPlanCountMax;
-    for (const lane of this.#lanes) {
+    for (const queue of this.#queues) {
       const waiting: DesiredMove[] = [];
-      for (const move of this.#nextOf(lane, waiting)) {
+      for (const move of this.#nextOf(queue, waiting)) {
         left -= 1;
         scope.effort.units += 1;
-        const judgement = this.#judge({ scope, taken, move });
-        if (judgement === "wait" || judgement === "wait_all") waiting.push(move);
-        else if (judgement === "refused") this.#noteRefused(move);
-        else if (judgement !== "dropped") {
-          decided.push(judgement);
-          taken.add(judgement.key);
+        const stepResult = this.#checkStep({ scope, taken, move });
+        if (stepResult === "wait" || stepResult === "wait_all") waiting.push(move);
+        else if (stepResult === "refused") this.#noteRefused(move);
+        else if (stepResult !== "dropped") {
+          decided.push(stepResult);
+          taken.add(stepResult.key);
         }
-        if (judgement === "wait_all") break;
+        if (stepResult === "wait_all") break;
         if (left <= 0) {
-          this.#isCutShort = true;
+          this.#hasUncheckedSteps = true;
           break;
         }
       }
-      lane.waiting = [...waiting, ...lane.waiting];
+      queue.waiting = [...waiting, ...queue.waiting];
     }
     return decided;
   }
@@ -149,26 +160,26 @@ export class DesiredMoves {
     this.#isStuck ||= cause === "must_leave";
   }
 
-  *#nextOf(lane: Lane, waiting: readonly DesiredMove[]): Generator<DesiredMove, undefined> {
-    for (let count = lane.waiting.length; count > 0; count -= 1) {
-      const move = lane.waiting.shift();
+  *#nextOf(queue: StepQueue, waiting: readonly DesiredMove[]): Generator<DesiredMove, undefined> {
+    for (let count = queue.waiting.length; count > 0; count -= 1) {
+      const move = queue.waiting.shift();
       if (move !== undefined) yield move;
     }
-    const end = Math.min(this.#moves.length, lane.at + limits.placesPerPlanCountMax);
-    while (lane.at < this.#moves.length && waiting.length < limits.waitingMovesCountMax) {
-      if (lane.at >= end) {
-        this.#isCutShort = true;
+    const end = Math.min(this.#moves.length, queue.at + limits.placesPerPlanCountMax);
+    while (queue.at < this.#moves.length && waiting.length < limits.waitingMovesCountMax) {
+      if (queue.at >= end) {
+        this.#hasUncheckedSteps = true;
         return undefined;
       }
-      const move = this.#moves[lane.at];
-      lane.at += 1;
-      if (move !== undefined && lane.isOf(move)) yield move;
+      const move = this.#moves[queue.at];
+      queue.at += 1;
+      if (move !== undefined && queue.isOf(move)) yield move;
     }
     return undefined;
   }
 
-  #judge(asked: MoveQuestion): Judgement {
-    const { scope, taken, move } = asked;
+  #checkStep(stepQuestion: MoveQuestion): StepResult {
+    const { scope, taken, move } = stepQuestion;
     const { view, loads, leaderStats } = scope;
     const key = shardKey(move.indexName, move.shard);
     if (taken.has(key)) return "wait";
@@ -177,49 +188,58 @@ export class DesiredMoves {
     const node = view.state.nodes.get(move.toNode);
     if (place === undefined || copy?.state !== "STARTED" || node === undefined) return "dropped";
     const question: CopyQuestion = { view, loads, leaderStats, key, ...place, copy };
-    if (move.kind === "swap") return this.#judgeSwap(asked, question, node);
+    if (move.kind === "swap") return this.#checkSwap(stepQuestion, question, node);
     if (copy.nodeId !== move.fromNode) return "dropped";
-    return this.#judgeRelocation(asked, question, node);
+    return this.#checkRelocation(stepQuestion, question, node);
   }
 
-  #judgeRelocation({ scope, move }: MoveQuestion, asked: CopyQuestion, to: NodeRecord): Judgement {
-    const from = asked.view.state.nodes.get(move.fromNode);
+  #checkRelocation(
+    { scope, move }: MoveQuestion,
+    question: CopyQuestion,
+    to: NodeRecord,
+  ): StepResult {
+    const from = question.view.state.nodes.get(move.fromNode);
     if (from === undefined) return "dropped";
-    const remain = decideRemain({ ...asked, node: from });
+    const remain = decideRemain({ ...question, node: from });
     const mustLeave = remain.verdict === "no";
-    const objection = mustLeave ? undefined : this.#objectionToBalance(asked, move);
+    const objection = mustLeave ? undefined : this.#objectionToBalance(question, move);
     if (objection !== undefined) return objection;
-    const { verdict, code } = (mustLeave ? decideNode : decideBalance)({ ...asked, node: to });
+    const { verdict, code } = (mustLeave ? decideNode : decideBalance)({ ...question, node: to });
     if (verdict === "throttle") return "wait";
     const isForLoad = move.cause === "load";
     const isNeeded = mustLeave || (isForLoad && code === "index_spread");
     if (verdict === "no" || (verdict === "not_preferred" && !isNeeded)) return "refused";
-    if (!mustLeave) this.#remember(asked, to.nodeId);
+    if (!mustLeave) this.#recordMove(question, to.nodeId);
     const reason = mustLeave ? remain.text : `${isForLoad ? "load" : "copies"} spread evenly`;
-    return { reason, plan: this.#planId, ...relocate(scope, asked, to.nodeId) };
+    return { reason, plan: this.#planId, ...relocate(scope, question, to.nodeId) };
   }
 
-  /** Returns a result other than a move if the copy should stay on its node. */
-  #objectionToBalance(asked: CopyQuestion, move: DesiredMove): Judgement | undefined {
-    if (move.cause === "must_leave" || this.#restsHere(asked)) return "dropped";
-    const rest = decideRest(asked, move.cause === "load" ? move.fromNode : undefined);
-    if (rest.verdict === "no" || this.#isUseless(asked, move)) return "dropped";
-    if (asked.view.awaitsNodes(asked.leaderStats.nowMs)) return "wait_all";
-    const { verdict } = decideRebalance(asked);
+  /** Returns undefined if the copy may move for balance now. */
+  #objectionToBalance(question: CopyQuestion, move: DesiredMove): StepResult | undefined {
+    if (move.cause === "must_leave" || this.#wasMovedHereRecently(question)) return "dropped";
+    const cooldown = decideRest(question, move.cause === "load" ? move.fromNode : undefined);
+    if (cooldown.verdict === "no" || this.#isUseless(question, move)) return "dropped";
+    if (question.view.awaitsNodes(question.leaderStats.nowMs)) return "wait_all";
+    const { verdict } = decideRebalance(question);
     if (verdict === "throttle") return "wait_all";
     return verdict === "no" ? "refused" : undefined;
   }
 
-  #judgeSwap({ scope, move }: MoveQuestion, asked: CopyQuestion, to: NodeRecord): Judgement {
-    const { index, shard, copy, key, view } = asked;
+  #checkSwap({ scope, move }: MoveQuestion, question: CopyQuestion, to: NodeRecord): StepResult {
+    const { index, shard, copy, key, view } = question;
     const primary = shard.copies.find((one) => one.role === "primary");
-    const isDue = primary?.state === "STARTED" && primary.nodeId === move.fromNode;
-    if (!isDue || !mayBecomePrimary(asked, move)) return "dropped";
+    const isPrimaryAsPlanned = primary?.state === "STARTED" && primary.nodeId === move.fromNode;
+    if (!isPrimaryAsPlanned || !mayBecomePrimary(question, move)) return "dropped";
     const from = view.state.nodes.get(move.fromNode);
-    if (from === undefined || !takesRoles(asked, from) || !takesRoles(asked, to)) return "refused";
-    if (decideRemain({ ...asked, node: to }).verdict === "no") return "refused";
+    if (
+      from === undefined ||
+      !supportsRoleChange(question, from) ||
+      !supportsRoleChange(question, to)
+    )
+      return "refused";
+    if (decideRemain({ ...question, node: to }).verdict === "no") return "refused";
     if (move.cause !== "must_leave") {
-      if (decideRebalance({ ...asked, copy: primary }).verdict === "no") return "refused";
+      if (decideRebalance({ ...question, copy: primary }).verdict === "no") return "refused";
     }
     scope.loads.movePrimary(index.name, move.fromNode, move.toNode);
     return {
@@ -238,20 +258,20 @@ export class DesiredMoves {
   }
 
   /** True if nodes, settings or indices have changed since the plan, so that the move may not help. */
-  #isUseless(asked: CopyQuestion, move: DesiredMove): boolean {
-    const { topologyNo, indicesNo } = asked.view;
+  #isUseless(question: CopyQuestion, move: DesiredMove): boolean {
+    const { topologyNo, indicesNo } = question.view;
     const hasSameNodes = topologyNo === this.#basis.topologyNo;
     if (move.cause === "load") return !hasSameNodes;
-    return !(hasSameNodes && indicesNo === this.#basis.indicesNo) && !improves(asked, move);
+    return !(hasSameNodes && indicesNo === this.#basis.indicesNo) && !improves(question, move);
   }
 
-  #restsHere({ view, key, copy, leaderStats }: CopyQuestion): boolean {
+  #wasMovedHereRecently({ view, key, copy, leaderStats }: CopyQuestion): boolean {
     const moved = this.#moved.get(`${key}@${copy.nodeId}`);
     if (moved === undefined || moved.untilMs <= leaderStats.nowMs) return false;
     return moved.topologyNo === view.topologyNo;
   }
 
-  #remember({ view, key, leaderStats }: CopyQuestion, toNode: string): void {
+  #recordMove({ view, key, leaderStats }: CopyQuestion, toNode: string): void {
     const name = `${key}@${toNode}`;
     this.#moved.delete(name);
     const untilMs = leaderStats.nowMs + limits.movedCopyRestMs;
@@ -310,7 +330,7 @@ function copyToReserve(
   return shard?.copies.find((one) => one.slot === slot);
 }
 
-function makeLane(isOf: (move: DesiredMove) => boolean): Lane {
+function makeStepQueue(isOf: (move: DesiredMove) => boolean): StepQueue {
   return { isOf, waiting: [], at: 0 };
 }
 
@@ -327,7 +347,7 @@ function isMoving(copy: ShardCopy): boolean {
   return copy.state === "RELOCATING";
 }
 
-function takesRoles({ leaderStats }: CopyQuestion, node: NodeRecord): boolean {
+function supportsRoleChange({ leaderStats }: CopyQuestion, node: NodeRecord): boolean {
   if (node.status !== "healthy" || !leaderStats.isReady(node.nodeId)) return false;
   return hasCapability(node, "peer_recovery") && hasCapability(node, "fencing");
 }

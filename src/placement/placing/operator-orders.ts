@@ -1,6 +1,7 @@
 /**
- * Checks orders of operators about single copies. They may override preferences and waits, but not
- * rules that protect data. Nothing is carried out here.
+ * Checks the manual commands of operators about single copies, such as those of `Reroute`, and
+ * converts them into assignments for the caller to propose. They may override preferences and
+ * delays, but not rules that protect data.
  */
 import { counted } from "../../base/counted.js";
 import { type ClusterView, shardKey } from "../view/cluster-view.js";
@@ -47,7 +48,7 @@ export interface OrderResult {
   readonly toNode: string;
 }
 
-interface Subject {
+interface OrderContext {
   readonly order: Order;
   readonly index: IndexRecord;
   readonly shard: ShardRecord;
@@ -89,25 +90,25 @@ export class OrderJudge {
     return this.#judge({ order, index, shard, key });
   }
 
-  #judge(subject: Subject): OrderResult {
-    const { order } = subject;
+  #judge(context: OrderContext): OrderResult {
+    const { order } = context;
     switch (order.kind) {
       case "move":
-        return this.#move(subject, order);
+        return this.#move(context, order);
       case "cancel":
-        return cancel(subject, order.nodeId);
+        return cancel(context, order.nodeId);
       case "allocateReplica":
-        return this.#allocateReplica(subject, order);
+        return this.#allocateReplica(context, order);
       case "stalePrimary":
       case "emptyPrimary":
-        return this.#allocatePrimary(subject, order);
+        return this.#allocatePrimary(context, order);
       case "swapPrimary":
-        return swapPrimary(subject, order.nodeId);
+        return swapPrimary(context, order.nodeId);
     }
   }
 
-  #move(subject: Subject, order: Extract<Order, { kind: "move" }>): OrderResult {
-    const { shard, index, key } = subject;
+  #move(context: OrderContext, order: Extract<Order, { kind: "move" }>): OrderResult {
+    const { shard, index, key } = context;
     const { fromNode, toNode } = order;
     const copy = shard.copies.find((one) => one.nodeId === fromNode && one.state !== "UNASSIGNED");
     if (copy === undefined) return refused(order, `no copy of the shard is on node ${fromNode}`);
@@ -117,7 +118,7 @@ export class OrderJudge {
     }
     const node = this.#view.state.nodes.get(toNode);
     if (node === undefined) return refused(order, unknownNode(toNode));
-    const question = { ...this.#question(subject, copy), node };
+    const question = { ...this.#question(context, copy), node };
     const answers = allAnswers(question);
     const decision = decideNode(question);
     if (decision.verdict === "no") return refused(order, decision.text, answers);
@@ -127,7 +128,7 @@ export class OrderJudge {
     const allocationId = this.#newId();
     const move = { slot: copy.slot, nodeId: toNode, allocationId };
     return {
-      ...accepted(order, { ...refOf(subject), action: "relocate", ...move }, decision),
+      ...accepted(order, { ...refOf(context), action: "relocate", ...move }, decision),
       answers,
       fromNode,
       toNode,
@@ -135,39 +136,39 @@ export class OrderJudge {
   }
 
   #allocateReplica(
-    subject: Subject,
+    context: OrderContext,
     order: Extract<Order, { kind: "allocateReplica" }>,
   ): OrderResult {
-    const { shard, index, key } = subject;
+    const { shard, index, key } = context;
     const { nodeId } = order;
     const copy = shard.copies.find((one) => one.role === "replica" && one.state === "UNASSIGNED");
     if (copy === undefined) return refused(order, "no replica of the shard is unassigned");
     const node = this.#view.state.nodes.get(nodeId);
     if (node === undefined) return refused(order, unknownNode(nodeId));
-    const question = this.#question(subject, copy);
-    const anywhere = decideCopy(question);
+    const question = this.#question(context, copy);
+    const copyDecision = decideCopy(question);
     const onNode = { ...question, node };
     const answers = allAnswers(onNode);
-    if (anywhere.verdict === "no" && !patience.includes(anywhere.code)) {
-      return refused(order, anywhere.text, answers);
+    if (copyDecision.verdict === "no" && !overridableDelays.includes(copyDecision.code)) {
+      return refused(order, copyDecision.text, answers);
     }
     const decision = decideNode(onNode);
     if (decision.verdict === "no") return refused(order, decision.text, answers);
     this.#loads.place({ nodeId, indexName: index.name, key, primary: false, empty: false });
-    const place = { slot: copy.slot, nodeId, allocationId: this.#newId() };
-    const assignment = { ...refOf(subject), action: "assign" as const, ...place };
-    const known = accepted(order, { ...assignment, source: "peer" }, decision);
-    return { ...known, answers, toNode: nodeId };
+    const target = { slot: copy.slot, nodeId, allocationId: this.#newId() };
+    const assignment = { ...refOf(context), action: "assign" as const, ...target };
+    const result = accepted(order, { ...assignment, source: "peer" }, decision);
+    return { ...result, answers, toNode: nodeId };
   }
 
   #allocatePrimary(
-    subject: Subject,
+    context: OrderContext,
     order: Extract<Order, { kind: "stalePrimary" | "emptyPrimary" }>,
   ): OrderResult {
-    const { shard } = subject;
+    const { shard } = context;
     const { nodeId, kind, acceptDataLoss, replacesActive } = order;
     const copy = primaryOf(shard);
-    const isDangling = this.#isDangling(subject, nodeId);
+    const isDangling = this.#isDangling(context, nodeId);
     if (replacesActive && (kind === "emptyPrimary" || !isDangling)) {
       const text =
         `only a dangling copy can replace copies in use, and ${nodeId} has none; ` +
@@ -177,9 +178,8 @@ export class OrderJudge {
     if (copy === undefined || (copy.state !== "UNASSIGNED" && !replacesActive)) {
       const where = copy === undefined ? "" : ` on node ${copy.nodeId}`;
       const text = `the primary is not unassigned: it is ${copy?.state ?? "gone"}${where}`;
-      const wayOut =
-        "; to replace it: quidditch-admin shard allocate-stale-primary --replace-active";
-      return refused(order, isDangling ? `${text}${wayOut}` : text);
+      const hint = "; to replace it: quidditch-admin shard allocate-stale-primary --replace-active";
+      return refused(order, isDangling ? `${text}${hint}` : text);
     }
     if (!acceptDataLoss) {
       const text =
@@ -189,36 +189,36 @@ export class OrderJudge {
     }
     const node = this.#view.state.nodes.get(nodeId);
     if (node === undefined) return refused(order, unknownNode(nodeId));
-    const answers = allAnswers({ ...this.#question(subject, copy), node });
-    const against = firmAgainst(answers, kind);
-    if (against !== undefined) return refused(order, against.text, answers);
-    const place = { slot: copy.slot, nodeId, allocationId: this.#newId(), acceptDataLoss };
-    const assignment = { ...refOf(subject), ...place };
-    const known = accepted(
+    const answers = allAnswers({ ...this.#question(context, copy), node });
+    const rejection = mandatoryRejection(answers, kind);
+    if (rejection !== undefined) return refused(order, rejection.text, answers);
+    const target = { slot: copy.slot, nodeId, allocationId: this.#newId(), acceptDataLoss };
+    const assignment = { ...refOf(context), ...target };
+    const result = accepted(
       order,
       replacesActive
         ? { ...assignment, action: "stalePrimary", replacesActive }
         : { ...assignment, action: kind },
     );
-    return { ...known, answers, text: overruledBy(answers), toNode: nodeId };
+    return { ...result, answers, text: overrideWarning(answers), toNode: nodeId };
   }
 
-  #isDangling({ index, shard }: Subject, nodeId: string): boolean {
+  #isDangling({ index, shard }: OrderContext, nodeId: string): boolean {
     const dangling = this.#view.state.nodes.get(nodeId)?.dangling ?? [];
     return dangling.some((one) => one.indexUuid === index.uuid && one.shard === shard.number);
   }
 
-  #question({ index, shard, key }: Subject, copy: ShardCopy): CopyQuestion {
+  #question({ index, shard, key }: OrderContext, copy: ShardCopy): CopyQuestion {
     const view = this.#view;
     return { view, loads: this.#loads, leaderStats: this.#leaderStats, key, index, shard, copy };
   }
 }
 
 /** Reasons for waiting that an order overrides. */
-const patience: readonly DeciderCode[] = ["delayed", "retry_backoff", "retry_limit"];
+const overridableDelays: readonly DeciderCode[] = ["delayed", "retry_backoff", "retry_limit"];
 
 /** Rules that an order for a lost primary cannot override. Other rules may move the copy later. */
-const firm: readonly DeciderCode[] = [
+const mandatoryRules: readonly DeciderCode[] = [
   "node_status",
   "node_not_reported",
   "same_shard",
@@ -226,18 +226,18 @@ const firm: readonly DeciderCode[] = [
   "refused",
 ];
 
-function firmAgainst(
+function mandatoryRejection(
   answers: readonly Answer[],
   kind: "stalePrimary" | "emptyPrimary",
 ): Decision | undefined {
-  const isFirm = (code: DeciderCode): boolean =>
-    // An older copy needs the old files. For an empty copy, they are in the way.
-    firm.includes(code) || (kind === "emptyPrimary" && code === "stale_files");
-  return answers.find(({ decision }) => decision.verdict === "no" && isFirm(decision.code))
+  const isMandatory = (code: DeciderCode): boolean =>
+    // A stale primary needs the old files, but they block an empty one.
+    mandatoryRules.includes(code) || (kind === "emptyPrimary" && code === "stale_files");
+  return answers.find(({ decision }) => decision.verdict === "no" && isMandatory(decision.code))
     ?.decision;
 }
 
-function overruledBy(answers: readonly Answer[]): string {
+function overrideWarning(answers: readonly Answer[]): string {
   const texts = answers
     .filter(({ decision }) => decision.verdict === "no" && decision.code !== "no_valid_copy")
     .map(({ decision }) => decision.text);
@@ -245,8 +245,8 @@ function overruledBy(answers: readonly Answer[]): string {
 }
 
 /** Cancels the recovery on a node. For a move, this can be the source or the target. */
-function cancel(subject: Subject, nodeId: string): OrderResult {
-  const { order, shard } = subject;
+function cancel(context: OrderContext, nodeId: string): OrderResult {
+  const { order, shard } = context;
   const copy = shard.copies.find((one) => one.nodeId === nodeId && one.state !== "UNASSIGNED");
   if (copy === undefined) return refused(order, `no copy of the shard is on node ${nodeId}`);
   if (copy.state === "STARTED") {
@@ -254,33 +254,33 @@ function cancel(subject: Subject, nodeId: string): OrderResult {
   }
   const slot = copy.state === "RELOCATING" ? copy.targetSlot : copy.slot;
   const target = shard.copies.find((one) => one.slot === slot);
-  const known = accepted(order, { ...refOf(subject), action: "cancel", slot });
-  return { ...known, fromNode: target?.nodeId ?? nodeId };
+  const result = accepted(order, { ...refOf(context), action: "cancel", slot });
+  return { ...result, fromNode: target?.nodeId ?? nodeId };
 }
 
-function swapPrimary(subject: Subject, nodeId: string): OrderResult {
-  const { order, shard } = subject;
+function swapPrimary(context: OrderContext, nodeId: string): OrderResult {
+  const { order, shard } = context;
   const primary = primaryOf(shard);
   if (primary === undefined || !isActive(primary)) {
     return refused(order, "the shard has no active primary");
   }
-  const able = shard.copies.filter(
+  const candidates = shard.copies.filter(
     (one) =>
       one.role === "replica" &&
       one.state === "STARTED" &&
       shard.inSync.includes(one.allocationId) &&
       (nodeId === "" || one.nodeId === nodeId),
   );
-  const [copy] = able;
+  const [copy] = candidates;
   if (copy === undefined) {
     const where = nodeId === "" ? "" : ` on node ${nodeId}`;
     return refused(order, `the shard has no started in-sync replica${where}`);
   }
-  const known = accepted(order, { ...refOf(subject), action: "swapPrimary", slot: copy.slot });
-  return { ...known, fromNode: primary.nodeId, toNode: copy.nodeId };
+  const result = accepted(order, { ...refOf(context), action: "swapPrimary", slot: copy.slot });
+  return { ...result, fromNode: primary.nodeId, toNode: copy.nodeId };
 }
 
-function refOf({ index, shard }: Subject): {
+function refOf({ index, shard }: OrderContext): {
   readonly indexName: string;
   readonly indexUuid: string;
   readonly shard: number;
@@ -348,7 +348,7 @@ export function planPlacement(
   const key = shardKey(index.name, shard.number);
   const loads = new Loads(view, leaderStats);
   const question = { view, loads, leaderStats, key, index, shard, copy };
-  return answer(question, request.preferredNodeId, newId);
+  return placeOrMove(question, request.preferredNodeId, newId);
 }
 
 function copyToPlace(shard: ShardRecord, request: PlacementRequest): ShardCopy | undefined {
@@ -363,15 +363,15 @@ function copyToPlace(shard: ShardRecord, request: PlacementRequest): ShardCopy |
   );
 }
 
-function answer(
+function placeOrMove(
   question: CopyQuestion,
   preferredNodeId: string,
   newId: () => string,
 ): PlacementAnswer {
   const { copy, index, shard, view } = question;
-  const anywhere = decideCopy(question);
-  if (copy.state === "UNASSIGNED" && anywhere.verdict === "no") {
-    if (anywhere.code !== "retry_limit") return { kind: "refused", decision: anywhere };
+  const copyDecision = decideCopy(question);
+  if (copy.state === "UNASSIGNED" && copyDecision.verdict === "no") {
+    if (copyDecision.code !== "retry_limit") return { kind: "refused", decision: copyDecision };
   }
   let nodeId = preferredNodeId;
   if (nodeId === "") {

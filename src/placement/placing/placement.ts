@@ -1,7 +1,7 @@
 /**
- * Finds a node for one copy, and reserves nodes for copies that must wait. Nodes with the fewest
- * copies are checked first. Between equal nodes, the lower ID decides, so that equal inputs give
- * equal plans.
+ * Finds a node for one copy on behalf of the allocator, and reserves nodes for copies that must
+ * wait. Nodes with the fewest copies are checked first. Between equal nodes, the lower ID decides,
+ * so that equal inputs give equal decisions.
  */
 import { compareStrings } from "../../base/sorted.js";
 import { hasCapability, type NodeRecord } from "../../state/model.js";
@@ -13,6 +13,7 @@ import { limits } from "../limits.js";
 import { copyCost, primaryCost } from "../view/loads.js";
 import type { ShardPlace } from "../view/cluster-view.js";
 
+/** `resume`: the node has the files of the in-sync copy. `place`: the node gets a new copy. */
 export type PlaceFound =
   | { readonly kind: "resume"; readonly node: NodeRecord }
   | { readonly kind: "place"; readonly node: NodeRecord }
@@ -23,7 +24,7 @@ export type PlaceFound =
       readonly node: NodeRecord | undefined;
     };
 
-/** Work of a plan, in checked pairs of copy and node. */
+/** Work of an allocator run, in checked pairs of copy and node. */
 export interface Effort {
   units: number;
 }
@@ -54,8 +55,8 @@ function findNode(question: CopyQuestion, effort?: Effort): PlaceFound {
 }
 
 /**
- * Returns the best node for a copy that the rules about nodes allow. With `effort`, the reason for
- * a failure does not consider nodes that the index may not use, because this takes time.
+ * Returns the best node that the rules allow for a copy. With `effort`, it saves time after a
+ * failure: the reason then ignores nodes that the index may not use.
  */
 export function bestOf(question: CopyQuestion, effort?: Effort): PlaceFound {
   const { view, loads } = question;
@@ -63,14 +64,14 @@ export function bestOf(question: CopyQuestion, effort?: Effort): PlaceFound {
   const order = loads.orderOf(nodes);
   const overload = overloadFor(question);
   const search: NodeSearch = { question, effort, overload, spare: undefined, objection: undefined };
-  const few = limits.candidatesCountMax;
+  const batchSize = limits.candidatesCountMax;
   const found =
     overload === undefined
-      ? (searchAmong(search, order.slice(0, few)) ??
-        searchAmong(search, order.slice(few, nodes.length)))
+      ? (searchAmong(search, order.slice(0, batchSize)) ??
+        searchAmong(search, order.slice(batchSize, nodes.length)))
       : (searchAmong(
           search,
-          order.first(few, (node) => overload(node) === 0),
+          order.first(batchSize, (node) => overload(node) === 0),
         ) ?? searchAmong(search, nodes));
   if (found !== undefined) return found;
   if (search.spare !== undefined) return { kind: "place", node: search.spare };
@@ -149,15 +150,15 @@ function costOf({ question, overload }: NodeSearch, node: NodeRecord): Cost {
   const copies = copyCost(loads, node.nodeId, index.name);
   const primaries = primaryCost(loads, node.nodeId, index.name);
   const byRole = copy.role === "primary" ? primaries : -primaries;
-  return [avoidance(question, node), overload?.(node) ?? 0, copies, byRole];
+  return [avoidancePenalty(question, node), overload?.(node) ?? 0, copies, byRole];
 }
 
-function avoidance({ copy, view, key }: CopyQuestion, { nodeId }: NodeRecord): number {
+function avoidancePenalty({ copy, view, key }: CopyQuestion, { nodeId }: NodeRecord): number {
   const failedHere =
     copy.state === "UNASSIGNED" && copy.failedAttempts > 0 && copy.nodeId === nodeId;
   if (failedHere) return 2;
-  for (const [slot, meant] of view.reserved.ofShard(key) ?? nothing) {
-    if (meant === nodeId && slot !== copy.slot) return 1;
+  for (const [slot, reservedId] of view.reserved.ofShard(key) ?? nothing) {
+    if (reservedId === nodeId && slot !== copy.slot) return 1;
   }
   return 0;
 }
@@ -175,8 +176,8 @@ function noteObjection(search: NodeSearch, decision: Decision): void {
 }
 
 /**
- * Returns the more helpful of two reasons: first one that soon ends without help, then a missing
- * capability before a lack of capacity, and an existing copy of the shard last.
+ * Returns the more helpful of two reasons for a rejection. A reason that soon ends automatically
+ * ranks first, a missing capability before a lack of capacity, and an existing copy last.
  */
 export function clearer(one: Decision | undefined, other: Decision): Decision {
   return one === undefined || rank(other) < rank(one) ? other : one;
@@ -200,8 +201,8 @@ const noNodes: Decision = {
 
 /**
  * Reserves a node for an unassigned replica, for example until its primary has started. If the best
- * nodes already have a copy of this shard, another reserved copy may change places with it, so that
- * the last copies of an index do not end on full nodes.
+ * nodes already have a copy of this shard, another reserved copy may exchange nodes with it, so
+ * that the last copies of an index do not end up on full nodes.
  */
 export function reservePlace(
   question: CopyQuestion,
@@ -211,16 +212,16 @@ export function reservePlace(
   const { view, loads, key, copy } = question;
   const current = view.reserved.of(key, copy.slot);
   if (current !== undefined) {
-    if (!isRefused(question, current, effort)) return;
+    if (!isForbidden(question, current, effort)) return;
     loads.unreserve({ key, slot: copy.slot });
   }
   if (!mayReserve(question)) return;
-  const meant = [...(view.reserved.ofShard(key)?.values() ?? [])];
-  for (const nodeId of meant) loads.suppose(key, nodeId, true);
+  const reservedIds = [...(view.reserved.ofShard(key)?.values() ?? [])];
+  for (const nodeId of reservedIds) loads.suppose(key, nodeId, true);
   const found = bestOf(question, effort);
-  for (const nodeId of meant) loads.suppose(key, nodeId, false);
+  for (const nodeId of reservedIds) loads.suppose(key, nodeId, false);
   const nodeId = found.node?.nodeId;
-  if (nodeId === undefined || meant.includes(nodeId)) return;
+  if (nodeId === undefined || reservedIds.includes(nodeId)) return;
   exchangePlaces(question, { nodeId, effort, placeOf });
   loads.reserve({ key, slot: copy.slot, nodeId });
 }
@@ -234,14 +235,17 @@ function mayReserve(question: CopyQuestion): boolean {
   return code === "primary_inactive" && copy.nodeId === "";
 }
 
-function isRefused(question: CopyQuestion, nodeId: string, effort: Effort): boolean {
+function isForbidden(question: CopyQuestion, nodeId: string, effort: Effort): boolean {
   const node = question.view.state.nodes.get(nodeId);
   if (node === undefined) return true;
   effort.units += 1;
   return decideNode({ ...question, node }).verdict === "no";
 }
 
-/** Gives a better node, which this shard cannot use, to a copy that is reserved for `nodeId`. */
+/**
+ * If a better node than `nodeId` is already used by this shard, moves the reservation of another
+ * shard from `nodeId` to that node.
+ */
 function exchangePlaces(
   question: CopyQuestion,
   {
@@ -255,7 +259,7 @@ function exchangePlaces(
   },
 ): void {
   const { view, loads, index } = question;
-  const better = takenByOwnShard(question, nodeId);
+  const better = cheaperNodeOfShard(question, nodeId);
   const node = view.state.nodes.get(better ?? "");
   if (better === undefined || node === undefined) return;
   if ((overloadFor(question)?.(node) ?? 0) > 0) return;
@@ -277,12 +281,12 @@ function exchangePlaces(
 }
 
 /** Returns the node with the lowest cost that has a copy of this shard or is reserved for one. */
-function takenByOwnShard(question: CopyQuestion, nodeId: string): string | undefined {
+function cheaperNodeOfShard(question: CopyQuestion, nodeId: string): string | undefined {
   const { view, loads, key, index } = question;
   let best: string | undefined;
   let least = copyCost(loads, nodeId, index.name);
-  const meant = view.reserved.ofShard(key)?.values() ?? [];
-  for (const taken of [...loads.nodesOf(key), ...meant]) {
+  const reservedIds = view.reserved.ofShard(key)?.values() ?? [];
+  for (const taken of [...loads.nodesOf(key), ...reservedIds]) {
     const cost = copyCost(loads, taken, index.name);
     if (cost >= least) continue;
     least = cost;

@@ -1,8 +1,8 @@
 /**
- * Decides the next steps of the allocator: places for unassigned primaries, then for replicas, then
- * moves towards the desired placement. Each decision contains the version of its shard, so that it
- * is rejected if the shard has changed. A plan has at most one decision per shard, because each
- * decision changes this version.
+ * One run of the allocator: it decides nodes for unassigned primaries, then for replicas, then
+ * moves towards the desired placement that the planner (balancer/) has found. Each decision
+ * contains the version of its shard, so that it is rejected if the shard has changed. A run has at
+ * most one decision per shard, because each decision changes this version.
  */
 import { assertDefined } from "../../base/assert.js";
 import type { Assignment } from "../../state/commands/shard-assign.js";
@@ -26,11 +26,11 @@ export interface Plan {
   /** New primaries that no node may have, and those that can be placed again. */
   readonly noPlace: readonly NoPlaceItem[];
   /**
-   * Time at which another plan may have decisions without any event, on the leader's monotonic
+   * Time at which another run may have decisions without any event, on the leader's monotonic
    * clock.
    */
   readonly nextWakeMs: number | undefined;
-  /** True if the plan reached its limit, so that another one should follow. */
+  /** True if the run reached its limit, so that another one should follow. */
   readonly more: boolean;
   readonly units: number;
 }
@@ -49,10 +49,10 @@ export function nextDecisions(view: ClusterView, inputs: PlanInputs): Plan {
   const noPlace: NoPlaceItem[] = [];
   const loads = new Loads(view, leaderStats);
   const scope = { view, loads, leaderStats, newId, effort, noPlace };
-  // A desired placement has good places for many copies, so these are reserved first.
+  // A desired placement has good nodes for many copies, so these are reserved first.
   moves?.reservePlaces(scope);
   const decided = placeUnassigned(scope);
-  // Unassigned copies come before moves, unless they have no place.
+  // Unassigned copies come before moves, unless no node can take them.
   const isMovesTurn = decided.length === 0 || !view.pending.hasReady;
   if (isMovesTurn) decided.push(...(moves?.step(scope, keysOf(decided)) ?? []));
   return {

@@ -1,6 +1,6 @@
 /**
- * Places unassigned copies, the most endangered shards first. Copies that must wait get a reserved
- * node.
+ * The part of an allocator run that assigns unassigned copies to nodes, starting with the shards
+ * that have the fewest copies left. Copies that must wait get a reserved node.
  */
 import { allocationSettings } from "../../state/allocation-settings.js";
 import type { Assignment, NewCopyPlace } from "../../state/commands/shard-assign.js";
@@ -46,7 +46,7 @@ export interface PlannedAssignment {
 
 /**
  * Returns assignments for shards that are ready. First, all their replicas get a reserved node, so
- * that replicas can still change places. After the check, shards wait in
+ * that replicas can still exchange their nodes. After the check, shards wait in
  * {@link ClusterView.pending}.
  */
 export function placeUnassigned(scope: PlanScope): PlannedAssignment[] {
@@ -65,7 +65,7 @@ export function placeUnassigned(scope: PlanScope): PlannedAssignment[] {
     }
     const task = { scope, place, key };
     tasks.push(task);
-    view.pending.park(key, untilTouched);
+    view.pending.park(key, untilChanged);
     const primary = placePrimary(task);
     if (primary !== undefined) decided.push(primary);
     reserveReplicas(task, (other) => view.place(other));
@@ -115,7 +115,7 @@ interface ShardTask {
 }
 
 /** The shard is checked again after the decision was applied or rejected. */
-const untilTouched: Parking = { waitsFor: [], atMs: undefined };
+const untilChanged: Parking = { waitsFor: [], atMs: undefined };
 
 function questionOf({ scope, place, key }: ShardTask, copy: ShardCopy): CopyQuestion {
   const { view, loads, leaderStats } = scope;
@@ -157,7 +157,7 @@ function placeEmptyReplicas(
   });
 }
 
-/** The nodes of both the primary and the replica need this capability. */
+/** Both the primary's node and the replica's node need this capability. */
 function takesEmptyReplicas({ state }: ClusterView, nodeId: string): boolean {
   const node = state.nodes.get(nodeId);
   return node !== undefined && hasCapability(node, "empty_replicas");
@@ -174,10 +174,10 @@ function placeShard(task: ShardTask): {
     const question = questionOf(task, copy);
     const found = findPlace(question, task.scope.effort);
     if (found.kind !== "none") {
-      return { decided: assignTo(task, question, found), parking: untilTouched };
+      return { decided: assignTo(task, question, found), parking: untilChanged };
     }
     waits.push(found);
-    noPlace ??= noPlaceNews(question, found);
+    noPlace ??= noPlaceUpdate(question, found);
   }
   return { decided: undefined, parking: parkingOf(task, waits), noPlace };
 }
@@ -195,36 +195,36 @@ function parkingOf(task: ShardTask, waits: readonly PlaceFound[]): Parking {
     const { decision, node } = wait;
     if (decision.atMs !== undefined) atMs = Math.min(atMs ?? Infinity, decision.atMs);
     else if (node !== undefined) waitsFor.add(blockerOf(task, node.nodeId));
-    else if (isWithoutRoom(wait)) waitsFor.add(anyRoom);
+    else if (lacksCapacity(wait)) waitsFor.add(anyRoom);
   }
   return { waitsFor: [...waitsFor], atMs };
 }
 
 /**
  * Returns the node whose recoveries must end: the receiving node, or the one with the primary. If
- * one of them has a free slot, other shards that wait for it are checked.
+ * one of them has a free recovery slot, it is offered to other waiting shards.
  */
 function blockerOf({ scope, place, key }: ShardTask, toNode: string): string {
   const { view, loads } = scope;
-  const most = allocationSettings(view.state.settings);
+  const settings = allocationSettings(view.state.settings);
   const primary = primaryOf(place.shard);
   if (primary?.state === "UNASSIGNED") return toNode;
   const source = primary?.nodeId ?? "";
-  const isTargetFull = loads.incoming(toNode) >= most.nodeIncomingRecoveries;
-  const isSourceFull = loads.outgoing(source) >= most.nodeOutgoingRecoveries;
+  const isTargetFull = loads.incoming(toNode) >= settings.nodeIncomingRecoveries;
+  const isSourceFull = loads.outgoing(source) >= settings.nodeOutgoingRecoveries;
   if (!isTargetFull && !isSourceFull) return anyRecovery;
-  view.pending.park(key, untilTouched);
+  view.pending.park(key, untilChanged);
   if (!isTargetFull) view.pending.passOn(toNode);
   if (!isSourceFull) view.pending.passOn(source);
   return isTargetFull ? toNode : source;
 }
 
-function isWithoutRoom({ decision }: Extract<PlaceFound, { kind: "none" }>): boolean {
-  return decision.verdict === "no" && !copyCodes.has(decision.code);
+function lacksCapacity({ decision }: Extract<PlaceFound, { kind: "none" }>): boolean {
+  return decision.verdict === "no" && !nodeIndependentCodes.has(decision.code);
 }
 
 /** Reasons that do not depend on nodes. The shard is checked again when it changes. */
-const copyCodes: ReadonlySet<string> = new Set([
+const nodeIndependentCodes: ReadonlySet<string> = new Set([
   "no_valid_copy",
   "primary_inactive",
   "retry_limit",
@@ -301,8 +301,8 @@ interface PlacedIndex {
 }
 
 /**
- * Chooses places for a new index, so that the entry that creates it also assigns its copies. A copy
- * without a place is omitted.
+ * Chooses nodes for a new index, so that the log entry that creates it also assigns its copies.
+ * Omits copies that no node may have.
  */
 export function placeNewIndex(
   view: ClusterView,
@@ -339,11 +339,11 @@ export function placeNewIndex(
 }
 
 /**
- * Returns the change for the state if a new primary has no place, or has one again. Without a
- * place, the health of the shard is red although no data was lost. No result while a node has yet
- * to report its shards, or if the shard is red for another reason.
+ * Returns an update of the flag `noPlace` if no node may have a new primary, or if one may again.
+ * The flag makes the health of the shard red, although no data was lost. Returns undefined while a
+ * node has yet to report its shards, or if the shard is red for another reason.
  */
-function noPlaceNews(
+function noPlaceUpdate(
   question: CopyQuestion,
   found: Extract<PlaceFound, { kind: "none" }>,
 ): NoPlaceItem | undefined {
@@ -353,13 +353,13 @@ function noPlaceNews(
   const { verdict, isBrief } = found.decision;
   const hasPlace = verdict !== "no" || isBrief === true;
   if (hasPlace === (copy.noPlace === undefined)) return undefined;
-  if (!hasPlace && !haveAllAnswered(question)) return undefined;
+  if (!hasPlace && !haveAllReported(question)) return undefined;
   return itemOf(index, shard, hasPlace);
 }
 
 /**
- * Returns the new shards of a cluster without a healthy data node, unless the state already says
- * that they have no place. Checks only changed shards, and a limited number of them. Callers must
+ * Returns the new shards of a cluster without a healthy data node, unless the state already has the
+ * flag `noPlace` for them. Checks only changed shards, and a limited number of them. Callers must
  * repeat the call while `pending` has ready shards.
  */
 export function shardsWithoutNodes(view: ClusterView): readonly NoPlaceItem[] {
@@ -388,7 +388,7 @@ function itemOf(index: IndexRecord, shard: ShardRecord, hasPlace: boolean): NoPl
   };
 }
 
-function haveAllAnswered({ view, leaderStats }: CopyQuestion): boolean {
+function haveAllReported({ view, leaderStats }: CopyQuestion): boolean {
   const healthy = view.dataNodes.filter(({ status }) => status === "healthy");
   return healthy.length > 0 && healthy.every(({ nodeId }) => leaderStats.isReady(nodeId));
 }

@@ -1,4 +1,4 @@
-/** Rules about the capacity of a node: its number of shards, its disk and its CPU. */
+/** Placement rules about the capacity of a node: its number of shards, its disk and its CPU. */
 import { counted } from "../../base/counted.js";
 import {
   allocationSettings,
@@ -98,7 +98,8 @@ export function diskRoom(
 /**
  * Returns the bytes that must leave a disk in addition to those that are already leaving, or
  * undefined if no copy must leave. Copies start to leave at the high watermark, and continue until
- * the disk is below the low watermark. Otherwise, it would soon reach the high watermark again.
+ * the disk is below the low watermark. Otherwise, the disk would soon reach the high watermark
+ * again.
  */
 export function excessBytes(
   disk: DiskFigures,
@@ -114,8 +115,8 @@ export function excessBytes(
 }
 
 /**
- * Returns the disk if the watermarks apply to it. They do not if the node reports no disk usage, or
- * if it is the only data node, because its copies have nowhere else to go.
+ * Returns the disk if the watermarks apply to it. They do not apply if the node reports no disk
+ * usage, or if it is the only data node.
  */
 export function checkedDisk(
   view: ClusterView,
@@ -127,15 +128,15 @@ export function checkedDisk(
 }
 
 /**
- * A copy must not bring a disk above the low watermark. A copy that needs no new disk space may
- * come up to the high watermark. Copies that are on their way already count.
+ * A copy must not bring a disk above the low watermark. A copy that needs no new disk space is
+ * allowed up to the high watermark. Copies that the node is still receiving count as used space.
  */
 export function decideDisk(question: NodeQuestion): Decision {
   const { view, node, loads, leaderStats, key } = question;
   const disk = checkedDisk(view, leaderStats.disk(node.nodeId));
   if (disk === undefined) return yes;
   const { belowLowBytes, belowHighBytes } = diskRoom(disk, allocationSettings(view.state.settings));
-  const needsSpace = !isWithoutNewFiles(question);
+  const needsSpace = !needsNoDiskSpace(question);
   const arrivingBytes =
     loads.arrivingBytes(node.nodeId) + (needsSpace ? leaderStats.shardBytes(key) : 0);
   if (arrivingBytes < (needsSpace ? belowLowBytes : belowHighBytes)) return yes;
@@ -167,7 +168,7 @@ export function decideDiskRemain(question: NodeQuestion): Decision {
   return tooFull(question, { disk, usedBytes, mark: "low", uses });
 }
 
-function isWithoutNewFiles({ copy, shard, index, node, leaderStats }: NodeQuestion): boolean {
+function needsNoDiskSpace({ copy, shard, index, node, leaderStats }: NodeQuestion): boolean {
   if (copy.state !== "UNASSIGNED") return false;
   if (copy.role === "primary") return !shard.everStarted;
   if (copy.nodeId !== node.nodeId) return false;
@@ -177,14 +178,14 @@ function isWithoutNewFiles({ copy, shard, index, node, leaderStats }: NodeQuesti
 
 function tooFull(
   { node, view }: NodeQuestion,
-  found: {
+  details: {
     readonly disk: DiskFigures;
     readonly usedBytes: number;
     readonly mark: "low" | "high";
     readonly uses: string;
   },
 ): Decision {
-  const { disk, usedBytes, mark, uses } = found;
+  const { disk, usedBytes, mark, uses } = details;
   const { diskLow, diskHigh } = allocationSettings(view.state.settings);
   const [setting, value] = mark === "low" ? [lowSetting, diskLow] : [highSetting, diskHigh];
   const percent = ((100 * usedBytes) / disk.totalBytes).toFixed(1);
@@ -237,7 +238,9 @@ export function meanCpuPercent(heats: Iterable<NodeHeat | undefined>): number {
   return count === 0 ? 0 : sum / count;
 }
 
-/** A busy node gets a copy only if no calm node may have it. If all are busy, any may be used. */
+/**
+ * A node with a busy CPU gets a copy only as a last resort, unless the mean CPU usage is also high.
+ */
 export function decideNodeHeat(question: NodeQuestion): Decision {
   const { node, leaderStats, loads } = question;
   const heat = leaderStats.heat(node.nodeId);
@@ -249,7 +252,9 @@ export function decideNodeHeat(question: NodeQuestion): Decision {
   return { verdict: "not_preferred", code: "node_heat", text };
 }
 
-/** Cached for one plan, because every copy needs the mean and the figures stay the same. */
+/**
+ * Cached for one allocator run, because every copy needs the mean and the figures stay the same.
+ */
 const means = new WeakMap<Loads, WeakMap<EligibleNodes, number>>();
 
 function cachedMean(loads: Loads, eligible: EligibleNodes, leaderStats: LeaderStats): number {

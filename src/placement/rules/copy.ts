@@ -1,6 +1,6 @@
 /**
- * Rules about a copy that apply to all nodes alike: whether an unassigned copy may be placed now,
- * and whether a started copy may be moved to balance the cluster.
+ * Placement rules that do not depend on the target node: whether an unassigned copy may be placed
+ * now, and whether a started copy may be moved to balance the cluster.
  */
 import { counted } from "../../base/counted.js";
 import {
@@ -118,9 +118,9 @@ export function retryDelayMs(failedAttempts: number, allocationId: string): numb
 
 /**
  * A replica whose node left waits for this node, because a restart is faster than a new copy. The
- * delay starts again with each new leader. If an operator announced the restart, the replica waits
- * until the announcement expires or is cancelled. The wait ends when the node has returned and
- * reported its shards. The longer delay after a mass loss does not start again.
+ * delay restarts with each new leader, except the longer one after a mass loss. If an operator
+ * announced the restart, the replica waits until the announcement expires or is cancelled. The wait
+ * ends when the node has returned and reported its shards.
  */
 export function decideDelayed(question: CopyQuestion): Decision {
   const { copy, view, index, shard, key, leaderStats } = question;
@@ -136,12 +136,12 @@ export function decideDelayed(question: CopyQuestion): Decision {
   }
   const { delayedTimeoutMs } = index.settings;
   const atMs = view.unassignedSinceMs(key, copy.slot) + delayedTimeoutMs;
-  const longerMs = view.lostNodes.massLossEnd(nodeId)?.atMs ?? atMs;
-  if (longerMs <= atMs || !canWaitLonger(index, shard)) {
+  const massLossEndMs = view.lostNodes.massLossEnd(nodeId)?.atMs ?? atMs;
+  if (massLossEndMs <= atMs || !canWaitLonger(index, shard)) {
     return waitFor(question, { atMs, why: "", setting: delayedTimeout, ms: delayedTimeoutMs });
   }
   return waitFor(question, {
-    atMs: longerMs,
+    atMs: massLossEndMs,
     why: ", because many nodes were lost at once",
     setting: requestSettings.massLossDelay.key,
     ms: massLossDelayMs(view.state.settings),
@@ -152,7 +152,6 @@ interface Wait {
   readonly atMs: number;
   readonly why: string;
   readonly setting: string;
-  /** Value of the setting. */
   readonly ms: number;
 }
 
@@ -187,7 +186,7 @@ export function isRebalanceEnabled(
 }
 
 /**
- * A shard is rebalanced only while all its copies are active. Otherwise, its primary must first
+ * A shard is rebalanced only while all its copies are active. Until then, its primary is needed to
  * send data to the missing copies.
  */
 export function decideRebalanceActive({ index, shard }: CopyQuestion): Decision {
@@ -221,7 +220,7 @@ export function isRebalanceAllowed(
   return allow === "indices_all_active" ? cluster.areCopiesActive() : cluster.arePrimariesActive();
 }
 
-/** Cached for one plan, because the check visits all unassigned shards. */
+/** Cached for one allocator run, because the check visits all unassigned shards. */
 const primariesActive = new WeakMap<Loads, boolean>();
 
 function arePrimariesActive(view: ClusterView, loads: Loads): boolean {

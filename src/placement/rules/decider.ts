@@ -47,7 +47,7 @@ import {
 
 type Rule<Question> = (question: Question) => Decision;
 
-/** Rules by the names that answers show. */
+/** Each rule with the name that `shard explain` shows. */
 type Rules<Question> = readonly (readonly [name: string, rule: Rule<Question>])[];
 
 const copyRules: Rules<CopyQuestion> = [
@@ -57,7 +57,7 @@ const copyRules: Rules<CopyQuestion> = [
   ["delayed", decideDelayed],
 ];
 
-/** The fastest rules come first, because the first `no` counts. */
+/** The fastest rules come first, because the check stops at the first `no`. */
 const nodeRules: Rules<NodeQuestion> = [
   ["node_status", decideNodeStatus],
   ["same_shard", decideSameShard],
@@ -97,7 +97,7 @@ const rebalanceRules: Rules<CopyQuestion> = [
   ["concurrent_rebalance", decideConcurrentRebalance],
 ];
 
-/** Decides whether an unassigned copy may be placed now, on whatever node. */
+/** Decides whether an unassigned copy may be placed now, regardless of the node. */
 export function decideCopy(question: CopyQuestion): Decision {
   return worstOf(copyRules, question);
 }
@@ -117,14 +117,14 @@ export function decideRemain(question: NodeQuestion): Decision {
   return worstOf(remainRules, question);
 }
 
-/** Decides whether a copy may be moved only for balance now, to whatever node. */
+/** Decides whether a copy may be rebalanced now, regardless of the target node. */
 export function decideRebalance(question: CopyQuestion): Decision {
   return worstOf(rebalanceRules, question);
 }
 
 /**
- * Returns the answers of all rules about a copy and a node, in order: whether the copy may stay, if
- * it is on this node, or else whether it may come.
+ * Returns the decision of each rule about a copy and a node. For the current node of the copy, the
+ * rules decide whether it may stay. For any other node, they decide whether it may be placed there.
  */
 export function allAnswers(question: NodeQuestion): Answer[] {
   const { copy, node } = question;
@@ -133,8 +133,8 @@ export function allAnswers(question: NodeQuestion): Answer[] {
 }
 
 /**
- * Returns the answers of all rules about a copy that apply to all nodes alike: whether it may be
- * placed or, if it is assigned, whether it may be moved for balance.
+ * Returns the decision of each rule that does not depend on a node: whether an unassigned copy may
+ * be placed, or whether an assigned one may be rebalanced.
  */
 export function copyAnswers(question: CopyQuestion): Answer[] {
   return answersOf(question.copy.state === "UNASSIGNED" ? copyRules : rebalanceRules, question);

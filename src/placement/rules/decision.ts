@@ -43,7 +43,7 @@ export type DeciderCode =
 
 /**
  * From best to worst. `not_preferred`: yes, if no other node is better. `throttle`: yes, but later.
- * Neither leaves a copy unassigned for good.
+ * Neither leaves a copy unassigned permanently.
  */
 export type Verdict = "yes" | "not_preferred" | "throttle" | "no";
 
@@ -52,18 +52,18 @@ export interface Decision {
   readonly code: DeciderCode;
   /** Explanation for operators, or empty for `yes`. */
   readonly text: string;
-  /** Time at which the answer may change without any event. On the leader's monotonic clock. */
+  /** Time at which the decision may change without any event, on the leader's monotonic clock. */
   readonly atMs?: number;
-  /** Name of the cluster or index setting that causes this answer. */
+  /** Name of the cluster or index setting that causes this decision. */
   readonly setting?: string;
-  /** True for a `no` that becomes a `yes` without help, usually within a second. */
+  /** True for a `no` that becomes a `yes` automatically, usually within a second. */
   readonly isBrief?: true;
 }
 
 /** The only decision with the verdict `yes`, so that callers can compare with it. */
 export const yes: Decision = { verdict: "yes", code: "ok", text: "" };
 
-/** Answer of one rule, for listings of all rules. */
+/** Decision of one rule, with the name of the rule. */
 export interface Answer {
   readonly decider: string;
   readonly decision: Decision;
@@ -75,6 +75,7 @@ export interface CopyRef {
   readonly slot: number;
 }
 
+/** Input of a rule: a copy, and the cluster around it. */
 export interface CopyQuestion {
   readonly view: ClusterView;
   readonly loads: Loads;

@@ -36,8 +36,8 @@ export function decideStorageTier(question: IndexNodeQuestion): Decision {
 }
 
 /**
- * A copy may stay on a tier that the index prefers to its current one: the nodes of the preferred
- * tier are only absent for now, so the copy would have to move back.
+ * A copy may stay on a tier that the index prefers to the tier in use: the preferred tier only
+ * lacks a healthy node for now, so the copy would have to move back.
  */
 export function decideStorageTierRemain(question: IndexNodeQuestion): Decision {
   const { view, index, node } = question;
@@ -48,6 +48,7 @@ export function decideStorageTierRemain(question: IndexNodeQuestion): Decision {
   return own >= 0 && (current < 0 || own <= current) ? yes : wrongTier(question);
 }
 
+/** Returns the position of the first tier with a healthy data node, or -1. */
 function currentTier(view: ClusterView, tiers: readonly string[]): number {
   const healthy = healthyTiers(view);
   for (let i = 0; i < tiers.length; i += 1) if (healthy.has(tiers[i] ?? "")) return i;
@@ -97,7 +98,7 @@ function decideFilters(filters: NodeFilters, node: NodeRecord): Decision {
   return { verdict: "no", code: "filter", text, setting: key };
 }
 
-/** A node without a label that copies are spread over gets no copies. */
+/** A node that lacks an awareness label gets no copies. */
 export function decideLabels(settings: ClusterState["settings"], node: NodeRecord): Decision {
   const { awarenessAttributes } = allocationSettings(settings);
   for (const name of awarenessAttributes) {

@@ -1,6 +1,6 @@
 /**
- * Rules about the state of a node: its health, what operators intend to do with it, what its
- * software can do, and which files it has.
+ * Placement rules about the state of a node: its health, its software, its files, and its intents.
+ * An intent is an operator's request to drain, exclude, restart or replace the node.
  */
 import { limits } from "../../state/limits.js";
 import {
@@ -203,8 +203,8 @@ export function decideRefused({ node, index, shard, leaderStats }: NodeQuestion)
   const { nodeId } = node;
   const ref = { indexName: index.name, indexUuid: index.uuid, shard: shard.number };
   if (!leaderStats.isRefused(nodeId, ref)) return yes;
-  const rejected = `${nodeId} rejected ${index.name}[${String(shard.number)}]`;
-  const text = `${rejected}; it is tried again after a while, or after ${nodeId} restarts`;
+  const rejection = `${nodeId} rejected ${index.name}[${String(shard.number)}]`;
+  const text = `${rejection}; it is tried again after a while, or after ${nodeId} restarts`;
   return { verdict: "no", code: "refused", text };
 }
 
@@ -218,9 +218,9 @@ export function decideStaleFiles(question: NodeQuestion): Decision {
   if (dangling.some(({ indexName }) => indexName === index.name)) {
     return staleFiles(`${nodeId} has dangling shards of an index named ${index.name}`);
   }
-  const keepsFiles = !hasCapability(node, "peer_recovery");
+  const neverDeletesFiles = !hasCapability(node, "peer_recovery");
   const { danglingShardsPerNodeMax: listedMax } = limits;
-  if (keepsFiles && dangling.length >= listedMax) {
+  if (neverDeletesFiles && dangling.length >= listedMax) {
     const shards = `${String(listedMax)} or more dangling shards, of which not all are listed`;
     return staleFiles(`${nodeId} has ${shards}; delete those that are not needed`);
   }
@@ -228,16 +228,18 @@ export function decideStaleFiles(question: NodeQuestion): Decision {
   if (deleted.has(index.name) && !separatesIndices(node)) {
     const text = `${nodeId} has files of a deleted index named ${index.name}`;
     const remedy = `; stop ${nodeId}, delete these files, and start it again`;
-    return keepsFiles ? staleFiles(`${text}${remedy}`) : { ...staleFiles(text), isBrief: true };
+    return neverDeletesFiles
+      ? staleFiles(`${text}${remedy}`)
+      : { ...staleFiles(text), isBrief: true };
   }
   // Files of a shard that never started are empty, so they can be used.
-  if (keepsFiles && shard.everStarted && superseded.has(key)) {
+  if (neverDeletesFiles && shard.everStarted && superseded.has(key)) {
     return staleFiles(`${nodeId} has files of an earlier copy of this shard`);
   }
   return yes;
 }
 
-/** True if files of a deleted index do not keep a new one with its name from the node. */
+/** True if files of a deleted index do not block a new index of the same name on the node. */
 export function separatesIndices(node: NodeRecord): boolean {
   return hasCapability(node, "peer_recovery") && hasCapability(node, "index_uuids");
 }

@@ -1,6 +1,6 @@
 /**
- * Rules that spread copies, so that a failure takes only one copy of a shard, and no node gets most
- * of an index.
+ * Placement rules that spread copies, so that a failure destroys only one copy of a shard, and no
+ * node gets most of an index.
  */
 import { counted } from "../../base/counted.js";
 import { allocationSettings } from "../../state/allocation-settings.js";
@@ -37,9 +37,9 @@ function decideSameHost({ loads, key, node, view, shard, copy }: NodeQuestion): 
 }
 
 /**
- * The copies of a shard are spread over the values of labels, such as zones. Values that operators
- * force count even without nodes: their share of the copies stays unassigned, so that the other
- * nodes are not overloaded.
+ * The copies of a shard are spread over the values of labels, such as zones. Forced values
+ * (`awareness.force`) count even if no node has them: their share of the copies stays unassigned,
+ * so that the other nodes are not overloaded.
  */
 export function decideAwareness(question: NodeQuestion): Decision {
   const { view, node, index } = question;
@@ -98,24 +98,26 @@ function othersWith(question: NodeQuestion, attribute: string, value: string): n
 
 function tooManyCopies(
   question: NodeQuestion,
-  found: {
+  details: {
     readonly attribute: string;
     readonly value: string;
     readonly count: number;
     readonly limit: number;
   },
 ): Decision {
-  const { attribute, value, count, limit } = found;
+  const { attribute, value, count, limit } = details;
   const { index, view } = question;
   const copies = counted(1 + index.settings.numberOfReplicas, "copy", "copies");
   const reason = `${attribute}=${value} would have ${String(count)} of ${copies} of this shard`;
   const { awarenessAttributes, awarenessForced } = allocationSettings(view.state.settings);
   const present = eligibleNodes(question).valuesOf(attribute);
-  const isReserved = absentValuesCount(question, attribute, present) > 0;
-  const setting = isReserved
+  const hasAbsentForcedValue = absentValuesCount(question, attribute, present) > 0;
+  const setting = hasAbsentForcedValue
     ? `cluster.routing.allocation.awareness.force.${attribute}.values`
     : awarenessSetting;
-  const values = isReserved ? (awarenessForced.get(attribute) ?? []) : awarenessAttributes;
+  const values = hasAbsentForcedValue
+    ? (awarenessForced.get(attribute) ?? [])
+    : awarenessAttributes;
   const text = `${reason}, the maximum is ${String(limit)} [${setting}=${values.join(",")}]`;
   return { verdict: "no", code: "awareness", text, setting };
 }

@@ -1,6 +1,6 @@
 /**
- * Limits concurrent recoveries, so that they do not slow down the normal work of data nodes, and
- * waits for orders of the previous leader.
+ * Placement rules that delay copies. They limit concurrent recoveries, which slow down the normal
+ * work of data nodes, and wait for orders of the previous leader to expire.
  */
 import { counted } from "../../base/counted.js";
 import { allocationSettings } from "../../state/allocation-settings.js";
@@ -72,7 +72,7 @@ export function decideThrottleBalance({ node, loads, view, shard }: NodeQuestion
   return yes;
 }
 
-/** Limits the moves in the cluster before another one starts that only improves the balance. */
+/** A move for balance starts only while the cluster is below its limit of concurrent moves. */
 export function decideConcurrentRebalance({ view, loads }: CopyQuestion): Decision {
   const limit = allocationSettings(view.state.settings).clusterConcurrentRebalance;
   const isUnlimited = limit < 0;
@@ -84,7 +84,8 @@ export function decideConcurrentRebalance({ view, loads }: CopyQuestion): Decisi
 
 /**
  * A node without the capability `fencing` may still carry out an order of the previous leader.
- * Until the deadline of such an order, its copy and its place are not used.
+ * Until the deadline of such an order, the allocator does not assign the affected copy or use the
+ * affected node for it.
  */
 export function decideUnfencedNodeDelay({
   node,

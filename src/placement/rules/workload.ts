@@ -1,6 +1,6 @@
 /**
- * Rules about workloads: the time that copies spend on searches and writes. They apply only to
- * clusters in which a node was busy recently.
+ * Placement rules about workloads: the time that copies spend on searches and writes. They apply
+ * only to clusters in which a node was busy recently.
  */
 import {
   type ClusterState,
@@ -19,7 +19,7 @@ export function highWorkload(mean: number): number {
   return Math.max(limits.busyMsPerSecMin, limits.highWorkloadRatio * mean);
 }
 
-/** Returns the workload up to which a node can receive busy copies. */
+/** Returns the fair workload: the limit up to which a node can receive busy copies. */
 export function fairWorkload(mean: number): number {
   return (highWorkload(mean) * limits.fairWorkloadRatio) / limits.highWorkloadRatio;
 }
@@ -75,9 +75,9 @@ export type Overload = (node: NodeRecord) => number;
 
 /**
  * Rates the nodes for a copy of a new shard by their excess over a fair workload. Returns undefined
- * if workloads do not count. Each recent copy of a new shard counts with a multiple of a typical
- * busy copy's load. Otherwise, an empty node would get all new shards before the first of them
- * shows a workload.
+ * if the shard has started before, or if no node was busy recently. Each recently placed copy of a
+ * new shard is assumed to cause a multiple of the typical workload. Otherwise, an empty node would
+ * get all new shards before the first of them shows a workload.
  */
 export function overloadFor(question: CopyQuestion): Overload | undefined {
   const { shard, loads, leaderStats } = question;
@@ -102,7 +102,7 @@ interface Sums {
   readonly newCopiesCount: number;
 }
 
-/** Cached for one plan, because every copy needs the sums. */
+/** Cached for one allocator run, because every copy needs the sums. */
 const sums = new WeakMap<Loads, Map<EligibleNodes, Sums>>();
 
 function cachedSums(loads: Loads, eligible: EligibleNodes, workloads: Workloads): Sums {

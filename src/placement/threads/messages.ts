@@ -83,6 +83,7 @@ function numberIn(table: Map<string, number>, text: string): number {
   return number;
 }
 
+/** The types and functions from here on send the cluster to a thread of what-if-threads.ts. */
 interface NodeFacts {
   readonly nodeId: string;
   readonly disk: DiskFigures | undefined;

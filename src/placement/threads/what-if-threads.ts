@@ -32,47 +32,53 @@ export class WhatIfThreads {
   /** Runs the callback in the next iteration of the event loop. */
   readonly #defer: (callback: () => void) => void;
   #threadsCount = 0;
-  /** Ends the running simulation of losses. */
-  #background: AbortController | undefined;
+  /** Cancels the running simulation of lost nodes and zones. */
+  #lossCheck: AbortController | undefined;
 
   constructor(defer: (callback: () => void) => void) {
     this.#defer = defer;
   }
 
   plan(
-    asked: Pick<ThreadRequest, "state" | "leaderStats"> & { readonly hypothetical: Hypothetical },
+    request: Pick<ThreadRequest, "state" | "leaderStats"> & { readonly hypothetical: Hypothetical },
     signal: CancelSignal,
   ): Promise<WhatIfAnswer> {
-    const { state, leaderStats, hypothetical } = asked;
-    return this.#answer({ state, leaderStats, question: { kind: "plan", hypothetical } }, signal);
+    const { state, leaderStats, hypothetical } = request;
+    return this.#runForOperator(
+      { state, leaderStats, question: { kind: "plan", hypothetical } },
+      signal,
+    );
   }
 
   /** Calculates the moves that would balance these indices, or all if there are none. */
   rebalance(
-    asked: Pick<ThreadRequest, "state"> & { readonly indexNames: readonly string[] },
+    request: Pick<ThreadRequest, "state"> & { readonly indexNames: readonly string[] },
     signal: CancelSignal,
   ): Promise<readonly PlannedRelocation[]> {
-    const { state, indexNames } = asked;
+    const { state, indexNames } = request;
     const question = { kind: "rebalance", indexNames } as const;
-    return this.#answer({ state, leaderStats: noLeaderStats, question }, signal);
+    return this.#runForOperator({ state, leaderStats: noLeaderStats, question }, signal);
   }
 
-  /** Has the lowest priority: an operator's plan prevents its start, or cancels it. */
+  /**
+   * Simulates lost nodes and zones. An operator's plan prevents the start of this call, or cancels
+   * it.
+   */
   async losses(
-    asked: Pick<ThreadRequest, "state" | "leaderStats"> & {
+    request: Pick<ThreadRequest, "state" | "leaderStats"> & {
       readonly history: readonly UsageSample[];
     },
     signal: CancelSignal,
   ): Promise<LossReport> {
-    if (this.#threadsCount > 0 || this.#background !== undefined) {
+    if (this.#threadsCount > 0 || this.#lossCheck !== undefined) {
       throw new MasterError("overloaded", "a plan is running; try again later");
     }
-    const { state, leaderStats, history } = asked;
+    const { state, leaderStats, history } = request;
     const ending = new AbortController();
     const end = (): void => {
       ending.abort();
     };
-    this.#background = ending;
+    this.#lossCheck = ending;
     signal.addEventListener("abort", end, { once: true });
     if (signal.aborted) end();
     try {
@@ -80,48 +86,52 @@ export class WhatIfThreads {
       return await this.#inThread({ state, leaderStats, question }, ending.signal);
     } finally {
       signal.removeEventListener("abort", end);
-      this.#background = undefined;
+      this.#lossCheck = undefined;
     }
   }
 
-  async #answer<Answer>(asked: ThreadRequest, signal: CancelSignal): Promise<Answer> {
+  async #runForOperator<Answer>(request: ThreadRequest, signal: CancelSignal): Promise<Answer> {
     if (this.#threadsCount >= threadsCountMax) {
       const text = `${String(threadsCountMax)} plans are already running, the maximum; try again later`;
       throw new MasterError("overloaded", text);
     }
-    this.#background?.abort();
+    this.#lossCheck?.abort();
     this.#threadsCount += 1;
     try {
-      return await this.#inThread(asked, signal);
+      return await this.#inThread(request, signal);
     } finally {
       this.#threadsCount -= 1;
     }
   }
 
-  async #inThread<Answer>(asked: ThreadRequest, signal: CancelSignal): Promise<Answer> {
+  async #inThread<Answer>(request: ThreadRequest, signal: CancelSignal): Promise<Answer> {
     const { url, options } = threadProgram("what-if-worker", import.meta.url);
     const worker = new Worker(url, options);
     try {
-      return await this.#ask<Answer>(worker, asked, signal);
+      return await this.#awaitResult<Answer>(worker, request, signal);
     } finally {
       await worker.terminate();
     }
   }
 
-  #ask<Answer>(worker: Worker, asked: ThreadRequest, signal: CancelSignal): Promise<Answer> {
+  #awaitResult<Answer>(
+    worker: Worker,
+    request: ThreadRequest,
+    signal: CancelSignal,
+  ): Promise<Answer> {
     return new Promise((resolve, reject) => {
-      const giveUp = (): void => {
+      const onAbort = (): void => {
         reject(new MasterError("cancelled", "the caller has gone"));
       };
-      signal.addEventListener("abort", giveUp, { once: true });
+      signal.addEventListener("abort", onAbort, { once: true });
       worker.on("message", resolve);
       worker.on("error", reject);
       worker.on("exit", () => {
-        signal.removeEventListener("abort", giveUp);
+        signal.removeEventListener("abort", onAbort);
         reject(new MasterError("internal", "the planning thread ended without a result"));
       });
-      if (signal.aborted) giveUp();
-      else this.#send(worker, asked, signal);
+      if (signal.aborted) onAbort();
+      else this.#send(worker, request, signal);
     });
   }
 

@@ -10,7 +10,7 @@ import { PlacementDecoder, type SnapshotPortion } from "./messages.js";
 import type { Hypothetical } from "../explain/what-if-types.js";
 import { assert } from "../../base/assert.js";
 
-/** Must follow the data. */
+/** The request, which must arrive after all portions of the data. */
 export type LongQuestion =
   | { readonly kind: "plan"; readonly hypothetical: Hypothetical }
   | { readonly kind: "losses"; readonly history: readonly UsageSample[] }
@@ -21,11 +21,11 @@ export type WhatIfMessage =
 
 const port = parentPort;
 assert(port !== null, "this program runs in a separate thread");
-const leader = new PlacementDecoder();
+const decoder = new PlacementDecoder();
 
 port.on("message", (message: WhatIfMessage) => {
   if (message.kind === "portion") {
-    leader.take(message.portion);
+    decoder.take(message.portion);
     return;
   }
   port.postMessage(answerTo(message));
@@ -33,8 +33,8 @@ port.on("message", (message: WhatIfMessage) => {
 });
 
 function answerTo(question: LongQuestion): unknown {
-  const view = leader.view();
+  const view = decoder.view();
   if (question.kind === "rebalance") return planRebalance(view.state, question.indexNames);
-  if (question.kind === "losses") return checkLosses(view, leader.leaderStats(), question.history);
-  return planWhatIf(view, leader.leaderStats(), question.hypothetical, () => new Planner());
+  if (question.kind === "losses") return checkLosses(view, decoder.leaderStats(), question.history);
+  return planWhatIf(view, decoder.leaderStats(), question.hypothetical, () => new Planner());
 }

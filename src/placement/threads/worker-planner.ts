@@ -116,18 +116,18 @@ export class WorkerPlanner implements PlannerPort {
       buffers = [];
     };
     let copies = 0;
-    let told = 0;
-    while (told < this.#unsent.length && copies < limits.packedCopiesPerSliceCountMax) {
-      const unsent = assertDefined(this.#unsent[told], "it waits");
+    let sentCount = 0;
+    while (sentCount < this.#unsent.length && copies < limits.packedCopiesPerSliceCountMax) {
+      const unsent = assertDefined(this.#unsent[sentCount], "it waits");
       if (unsent.kind === "order") {
         post();
         this.#worker.postMessage(unsent.order);
-        told += 1;
+        sentCount += 1;
         continue;
       }
       const next = unsent.items.next();
       if (next.done === true) {
-        told += 1;
+        sentCount += 1;
         continue;
       }
       for (const packed of this.#packer.pack(next.value)) {
@@ -140,7 +140,7 @@ export class WorkerPlanner implements PlannerPort {
       }
     }
     post();
-    this.#unsent.splice(0, told);
+    this.#unsent.splice(0, sentCount);
   }
 
   #onReport(report: PlannerReport): void {

@@ -11,7 +11,7 @@ import { reportOf, type PlannerOrder } from "./messages.js";
 const port = parentPort;
 assert(port !== null, "this program runs in a separate thread");
 const runner = new PlanRunner();
-let isAwake = false;
+let isScheduled = false;
 let searchedMs = 0;
 let interimAtMs = 0;
 
@@ -39,10 +39,10 @@ port.on("message", (order: PlannerOrder) => {
 });
 
 function searchSoon(): void {
-  if (isAwake) return;
-  isAwake = true;
+  if (isScheduled) return;
+  isScheduled = true;
   setImmediate(() => {
-    isAwake = false;
+    isScheduled = false;
     if (runner.hasWork) search();
   });
 }

@@ -1,7 +1,8 @@
 /**
- * Indexes of the cluster state for planning and for the management of data nodes: the copies on
- * each node, the spread of each index, and the unassigned copies. Each applied entry updates them,
- * so that a change of one shard takes the same time in a cluster of any size.
+ * Lookup tables that the leader derives from the cluster state to place copies and to manage data
+ * nodes: the copies on each node, the spread of each index, and the unassigned copies. Each applied
+ * log entry updates the tables, so that a change of one shard takes the same time in a cluster of
+ * any size.
  */
 import { assert } from "../../base/assert.js";
 import { compareStrings } from "../../base/sorted.js";
@@ -64,7 +65,7 @@ export interface NodeLoad {
   readonly returning: Set<string>;
   /** Number of copies in `returning` that were lost because the node left. */
   awaited: number;
-  /** Shards with a superseded copy on the node. */
+  /** Shards with a replaced copy whose files the node has not deleted yet. */
   readonly superseded: Set<string>;
   /** UUIDs of deleted indices whose files may be on the node, by index name. */
   readonly deleted: Map<string, Set<string>>;
@@ -100,7 +101,7 @@ interface Observation {
   readonly atMs: number;
 }
 
-/** Only the receiver of the changes may call `apply`. */
+/** Many components read the view, but only its owner may call `apply`. */
 export class ClusterView {
   readonly pending: PendingShards = new PendingShards();
   readonly reserved: ReservedPlaces = new ReservedPlaces((nodeId, by) => {
@@ -135,8 +136,8 @@ export class ClusterView {
 
   /**
    * Builds the view of a large state index by index, sorted by name. Other work can run between the
-   * steps. `timeMs` is `nowMs` on the clock of times in the state. Without it, the wait after a mass
-   * loss starts again.
+   * steps. `timeMs` is the current time on the clock of the state's timestamps. Without `timeMs`,
+   * the wait after a mass loss starts again.
    */
   static *buildInSteps(
     state: ClusterState,
@@ -208,8 +209,8 @@ export class ClusterView {
   }
 
   /**
-   * Number of changes of nodes, settings and intents. A place that was chosen before such a change
-   * may no longer be the best.
+   * Number of changes of nodes, settings and intents. A node that was chosen for a copy before such
+   * a change may no longer be the best.
    */
   get topologyNo(): number {
     return this.#topologyNo;
@@ -237,19 +238,19 @@ export class ClusterView {
     return this.#intents().byReplacement.get(nodeId) ?? none;
   }
 
-  /** Returns true while the loads of nodes are temporary; see {@link LostNodes.isAnyAwaited}. */
+  /** Returns true while copies may still return to a node, so that rebalancing should wait. */
   awaitsNodes(nowMs: number): boolean {
     return this.lostNodes.isAnyAwaited(nowMs);
   }
 
   /** Callers must not change the result. */
   load(nodeId: string): NodeLoad {
-    return this.#loads.get(nodeId) ?? nothingHeld;
+    return this.#loads.get(nodeId) ?? sharedEmptyLoad;
   }
 
   /**
-   * Returns these nodes in the order of their copies, including reserved ones. Callers that count
-   * further copies must copy it.
+   * Returns these nodes sorted by their number of copies, including reserved ones. Callers must
+   * clone the result before they change it.
    */
   orderOf(nodes: readonly NodeRecord[]): LoadOrder {
     const copiesOn = (nodeId: string): number =>
@@ -284,8 +285,8 @@ export class ClusterView {
     return this.#origin.#observationsOf(key);
   }
 
-  /** Clones the load first if a fork shares it. */
-  #own(nodeId: string): NodeLoad {
+  /** Returns the load for a change, and clones it first if a fork shares it. */
+  #mutableLoad(nodeId: string): NodeLoad {
     const known = this.#loads.get(nodeId);
     if (known !== undefined && !this.#shared.delete(nodeId)) return known;
     const own = known === undefined ? emptyLoad() : clonedLoad(known);
@@ -293,9 +294,9 @@ export class ClusterView {
     return own;
   }
 
-  #forgetLoads(): void {
+  #dropUnusedLoads(): void {
     for (const [nodeId, load] of this.#loads) {
-      if (this.#state.nodes.has(nodeId) || !isNothing(load)) continue;
+      if (this.#state.nodes.has(nodeId) || !isEmptyLoad(load)) continue;
       this.#loads.delete(nodeId);
       this.#shared.delete(nodeId);
     }
@@ -313,13 +314,13 @@ export class ClusterView {
         return;
       case "settings":
         this.#topologyChanged(nowMs);
-        this.#causeChanged();
+        this.#invalidateChoices();
         return;
       case "node":
         this.#dataNodes = undefined;
         this.#topologyChanged(nowMs);
-        if (isOtherPlace(change.before, change.after)) this.#causeChanged();
-        if (change.after === undefined) this.#forgetLoads();
+        if (affectsPlacement(change.before, change.after)) this.#invalidateChoices();
+        if (change.after === undefined) this.#dropUnusedLoads();
         return;
       case "index":
         this.#applyIndex(change, nowMs);
@@ -333,7 +334,7 @@ export class ClusterView {
       case "intent":
         this.#intentIndex = undefined;
         this.#topologyChanged(nowMs);
-        this.#causeChanged();
+        this.#invalidateChoices();
         return;
       case "token":
       case "template":
@@ -346,7 +347,7 @@ export class ClusterView {
     const { indexName, before, after } = change;
     if (before !== undefined) this.#removeShard(indexName, before);
     if (after !== undefined) this.#addShard(indexName, after, nowMs);
-    if (before !== undefined) this.#noteRoom(indexName, before);
+    if (before !== undefined) this.#releaseWaiting(indexName, before);
   }
 
   #applyIndex(change: Extract<Change, { kind: "index" }>, nowMs: number): void {
@@ -357,7 +358,7 @@ export class ClusterView {
     } else if (before !== undefined && after === undefined) {
       for (const shard of before.shards) this.#removeShard(name, shard);
       for (const shard of before.shards) this.#forgetShard(shardKey(name, shard.number));
-      for (const shard of before.shards) this.#noteRoom(name, shard);
+      for (const shard of before.shards) this.#releaseWaiting(name, shard);
     } else if (after !== undefined) {
       for (const shard of after.shards) {
         const key = shardKey(name, shard.number);
@@ -383,7 +384,7 @@ export class ClusterView {
 
   #countTombstone({ indexUuid, indexName, holders, kept }: Tombstone, sign: 1 | -1): void {
     for (const nodeId of Object.keys(holders)) {
-      const { deleted, deleting } = this.#own(nodeId);
+      const { deleted, deleting } = this.#mutableLoad(nodeId);
       if (sign > 0 && kept === undefined) deleting.add(indexUuid);
       else deleting.delete(indexUuid);
       const uuids = deleted.get(indexName) ?? new Set<string>();
@@ -400,28 +401,28 @@ export class ClusterView {
     this.touchAllUnassigned();
   }
 
-  /** Reservations and orders depend on nodes, settings and intents. */
-  #causeChanged(): void {
+  /** Reservations and the sorted node lists depend on nodes, settings and intents. */
+  #invalidateChoices(): void {
     this.#topologyNo += 1;
     this.reserved.clear();
     this.#orders.clear();
   }
 
-  /** Releases shards that wait for a free slot on a node, or for the end of a recovery. */
-  #noteRoom(indexName: string, before: ShardRecord): void {
+  /** Releases shards that wait for capacity on a node, or for the end of a recovery. */
+  #releaseWaiting(indexName: string, before: ShardRecord): void {
     const key = shardKey(indexName, before.number);
-    let isGone = false;
+    let hasFreedCapacity = false;
     for (const copy of before.copies) {
       if (copy.state === "UNASSIGNED") continue;
       const load = this.load(copy.nodeId);
-      if (!load.held.has(key)) isGone = true;
+      if (!load.held.has(key)) hasFreedCapacity = true;
       if (copy.state !== "INITIALIZING" || load.incoming.has(key)) continue;
       this.pending.release(anyRecovery);
       this.pending.release(copy.nodeId);
       const source = primaryOf(before)?.nodeId ?? copy.nodeId;
       if (source !== copy.nodeId) this.pending.release(source);
     }
-    if (isGone) this.pending.release(anyRoom);
+    if (hasFreedCapacity) this.pending.release(anyRoom);
   }
 
   #forgetShard(key: string): void {
@@ -437,7 +438,7 @@ export class ClusterView {
   #addShard(indexName: string, shard: ShardRecord, nowMs: number, timeMs = 0): void {
     const key = shardKey(indexName, shard.number);
     for (const copy of shard.copies) this.#count({ indexName, key, shard, copy, sign: 1 });
-    for (const old of shard.superseded) this.#own(old.nodeId).superseded.add(key);
+    for (const old of shard.superseded) this.#mutableLoad(old.nodeId).superseded.add(key);
     const waiting = shard.copies.filter((copy) => copy.state === "UNASSIGNED");
     if (waiting.length === 0) {
       this.#forgetShard(key);
@@ -445,10 +446,10 @@ export class ClusterView {
     }
     this.unassigned.add(key);
     this.pending.touch(key, urgencyOf(shard));
-    this.#forgetPlaced(key, waiting);
+    this.#dropObsoleteReservations(key, waiting);
     const observed = new Map<number, Observation>();
     for (const copy of waiting) {
-      const marker = markerOf(copy);
+      const marker = reasonKeyOf(copy);
       const known = this.#observationsOf(key)?.get(copy.slot);
       const isKnown = known?.marker === marker;
       observed.set(copy.slot, isKnown ? known : { marker, atMs: nowMs });
@@ -457,10 +458,10 @@ export class ClusterView {
     this.#observed.set(key, observed);
   }
 
-  #forgetPlaced(key: string, waiting: readonly ShardCopy[]): void {
-    const meant = this.reserved.ofShard(key);
-    if (meant === undefined) return;
-    for (const slot of [...meant.keys()]) {
+  #dropObsoleteReservations(key: string, waiting: readonly ShardCopy[]): void {
+    const reservations = this.reserved.ofShard(key);
+    if (reservations === undefined) return;
+    for (const slot of [...reservations.keys()]) {
       if (!waiting.some((copy) => copy.slot === slot)) this.reserved.drop(key, slot);
     }
   }
@@ -468,14 +469,14 @@ export class ClusterView {
   #removeShard(indexName: string, shard: ShardRecord): void {
     const key = shardKey(indexName, shard.number);
     for (const copy of shard.copies) this.#count({ indexName, key, shard, copy, sign: -1 });
-    for (const old of shard.superseded) this.#own(old.nodeId).superseded.delete(key);
+    for (const old of shard.superseded) this.#mutableLoad(old.nodeId).superseded.delete(key);
     this.unassigned.delete(key);
   }
 
   #count(entry: CountedCopy): void {
     const { indexName, key, shard, copy, sign } = entry;
     if (copy.nodeId === "") return;
-    const load = this.#own(copy.nodeId);
+    const load = this.#mutableLoad(copy.nodeId);
     if (copy.state === "UNASSIGNED") {
       if (sign > 0) load.returning.add(key);
       else load.returning.delete(key);
@@ -484,7 +485,7 @@ export class ClusterView {
     }
     if (sign > 0) load.held.add(key);
     else load.held.delete(key);
-    if (copy.state === "INITIALIZING") this.#countUnderWay({ ...entry, copy }, load);
+    if (copy.state === "INITIALIZING") this.#countInitializing({ ...entry, copy }, load);
     if (copy.state === "RELOCATING") {
       this.#relocations += sign;
       if (sign > 0) load.leaving.add(key);
@@ -499,7 +500,7 @@ export class ClusterView {
     addToIndex(load, indexName, { copies: sign, primaries, held: sign });
   }
 
-  #countUnderWay(
+  #countInitializing(
     { key, shard, copy, sign }: CountedCopy & { readonly copy: InitializingCopy },
     load: NodeLoad,
   ): void {
@@ -512,7 +513,7 @@ export class ClusterView {
     if (sign > 0) load.incoming.add(key);
     else load.incoming.delete(key);
     const source = primaryOf(shard)?.nodeId ?? "";
-    if (source !== "") this.#own(source).outgoing += sign;
+    if (source !== "") this.#mutableLoad(source).outgoing += sign;
   }
 }
 
@@ -535,7 +536,7 @@ function addToList<V>(lists: Map<string, V[]>, key: string, value: V): void {
 }
 
 /** Returns true if the change affects which copies the node may have. */
-function isOtherPlace(before: NodeRecord | undefined, after: NodeRecord | undefined): boolean {
+function affectsPlacement(before: NodeRecord | undefined, after: NodeRecord | undefined): boolean {
   if (before === undefined || after === undefined) return true;
   return (
     before.status !== after.status ||
@@ -569,10 +570,10 @@ function emptyLoad(): NodeLoad {
   };
 }
 
-/** Load of a node without copies. Never changed. */
-const nothingHeld: NodeLoad = emptyLoad();
+/** Shared by all nodes without copies, so it must never change. */
+const sharedEmptyLoad: NodeLoad = emptyLoad();
 
-function isNothing({ held, returning, superseded, deleted, outgoing }: NodeLoad): boolean {
+function isEmptyLoad({ held, returning, superseded, deleted, outgoing }: NodeLoad): boolean {
   return held.size + returning.size + superseded.size + deleted.size + outgoing === 0;
 }
 
@@ -591,10 +592,10 @@ function clonedLoad(load: NodeLoad): NodeLoad {
 }
 
 function addToIndex(load: NodeLoad, indexName: string, by: IndexLoad): void {
-  const of = load.indices.get(indexName) ?? { copies: 0, primaries: 0, held: 0 };
-  const copies = of.copies + by.copies;
-  const primaries = of.primaries + by.primaries;
-  const held = of.held + by.held;
+  const current = load.indices.get(indexName) ?? { copies: 0, primaries: 0, held: 0 };
+  const copies = current.copies + by.copies;
+  const primaries = current.primaries + by.primaries;
+  const held = current.held + by.held;
   assert(copies >= 0 && primaries >= 0, "only counted copies are subtracted");
   assert(held >= copies, "a copy that stays also occupies the node");
   if (held === 0) load.indices.delete(indexName);
@@ -621,6 +622,6 @@ function willBePrimary(shard: ShardRecord, copy: ShardCopy): boolean {
 }
 
 /** Identifies the reason for which a copy is unassigned. */
-function markerOf(copy: UnassignedCopy): string {
+function reasonKeyOf(copy: UnassignedCopy): string {
   return `${copy.reason} ${String(copy.failedAttempts)} ${copy.allocationId} ${copy.nodeId}`;
 }

@@ -1,4 +1,7 @@
-/** Data about data nodes that only the leader has, because it is not part of the cluster state. */
+/**
+ * Statistics that the leader collects from data nodes, such as disk usage and workloads. Placement
+ * uses them, but they are not part of the replicated state.
+ */
 import type { ShardRef } from "../../state/model.js";
 
 export interface DiskFigures {
@@ -40,7 +43,7 @@ export interface WorkloadSummary {
   readonly typicalMsPerSec: number;
   /** False while the figures are too new or incomplete to be the reason for a move. */
   readonly isSteady: boolean;
-  /** Falls from 1 to 0 while the averages cover more and more of their full time. */
+  /** Uncertainty of the averages: 1 at first, and 0 once they cover their full time window. */
   readonly doubt: number;
   /** Nodes that report workloads. */
   readonly nodeIds: readonly string[];
@@ -48,7 +51,7 @@ export interface WorkloadSummary {
 
 export interface Workloads {
   readonly summary: WorkloadSummary;
-  /** Returns undefined if the node reports none. */
+  /** Returns undefined if the node reports no workload. */
   ofNode(nodeId: string): number | undefined;
   /** Returns undefined if all copies are idle. */
   ofShard(key: string): ShardWorkload | undefined;
@@ -56,7 +59,7 @@ export interface Workloads {
   newCopies(nodeId: string): number;
 }
 
-/** Size of a shard as its primary reported it last. For display. */
+/** Size of a shard from the last report of its primary, for display. */
 export interface ShardFigures {
   readonly indexName: string;
   readonly shard: number;
@@ -69,8 +72,9 @@ export interface RecoveringCopy {
   readonly allocationId: string;
 }
 
+/** A copy as a data node reports it, whether or not the cluster state contains it. */
 export interface ShownShard {
-  /** This field and the next one are empty if the node does not know them. */
+  /** `indexUuid` and `allocationId` are empty if the node does not know them. */
   readonly indexUuid: string;
   readonly allocationId: string;
   readonly primaryTerm: number;
@@ -109,8 +113,8 @@ export interface NodeFigures {
   readonly disk: DiskFigures | undefined;
   readonly heat: NodeHeat | undefined;
   /**
-   * Time since the last heartbeat. Before the first one, time since this leader knows the process.
-   * Undefined for nodes that send no heartbeats.
+   * Time since the last heartbeat. Before the first one, time since this leader first saw the
+   * process. Undefined for nodes that send no heartbeats.
    */
   readonly heartbeatAgeMs?: number | undefined;
   /** True if this leader has received a heartbeat from its process. */
@@ -119,9 +123,7 @@ export interface NodeFigures {
   readonly workload?: NodeWorkload | undefined;
 }
 
-/**
- * Figures that a node reports about itself. All are finite. For display, except `disk` and `heat`.
- */
+/** Finite numbers that a node reports about itself. Only `disk` and `heat` affect placement. */
 export interface ReportedStats {
   readonly totalShards: number;
   readonly docsCount: number;
@@ -166,7 +168,10 @@ export interface LeaderStats {
   disk(nodeId: string): DiskFigures | undefined;
   /** Returns the bytes of the largest reported copy of a shard, or 0 if they are unknown. */
   shardBytes(key: string): number;
-  /** Returns the mean load of the last minutes, or undefined if it is unknown. */
+  /**
+   * Returns the mean CPU usage and request rates of the last minutes, or undefined if it is
+   * unknown.
+   */
   heat(nodeId: string): NodeHeat | undefined;
   /** Undefined unless a node was busy recently. Without it, decisions ignore workloads. */
   readonly workloads?: Workloads | undefined;

@@ -1,6 +1,6 @@
 /**
- * Sorts nodes by their number of copies, so that a search for a place can start with the nodes that
- * have the fewest. The order is updated for each copy instead of being sorted again.
+ * Sorts nodes by their number of copies, so that the allocator's search for a node can start with
+ * the nodes that have the fewest. The order is updated for each copy instead of being sorted again.
  */
 import { assert } from "../../base/assert.js";
 import { compareStrings } from "../../base/sorted.js";
@@ -18,7 +18,7 @@ interface NumberedNodes {
 
 export class LoadOrder {
   readonly #numbered: NumberedNodes;
-  /** Numbers of the nodes in this order. */
+  /** Node numbers, fewest copies first. */
   readonly #order: Int32Array;
   /** By node number: the position in the order, and the number of copies. */
   readonly #positions: Int32Array;
@@ -69,8 +69,8 @@ export class LoadOrder {
   }
 
   /**
-   * Adds or removes one copy. This takes a binary search, but nodes with equal numbers of copies
-   * are no longer sorted by ID. Ignores nodes that are not in the order.
+   * Adds or removes one copy. It needs only a binary search, but leaves nodes with equal numbers of
+   * copies unsorted. Ignores nodes that are not in the order.
    */
   count(nodeId: string, by: 1 | -1): void {
     const number = this.#numbered.numbers.get(nodeId);
@@ -130,9 +130,9 @@ function int(column: Int32Array, at: number): number {
 }
 
 /**
- * Orders of the lists of nodes that indices may use. They are kept between plans, so that a plan
- * only has to apply the changes. Changes are added up until an order is needed, because many cancel
- * out: a copy that only changes its state is removed and added again.
+ * One {@link LoadOrder} for each list of nodes that indices may use. They are cached between
+ * allocator runs, so that a run only applies the changes. Changes are added up until an order is
+ * needed, because many cancel out: a copy that only changes its state is removed and added again.
  */
 export class LoadOrders {
   /** By list of nodes. There is a new list when a node or a rule has changed. */

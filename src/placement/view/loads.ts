@@ -1,4 +1,7 @@
-/** Numbers of copies on each node after the decisions of a plan, and the cost of one more copy. */
+/**
+ * Counts the copies on each node during an allocator run, including its decisions so far. Also
+ * defines the costs by which the allocator chooses between allowed nodes.
+ */
 import { assert } from "../../base/assert.js";
 import { hasCapability, type NodeRecord, primaryOf } from "../../state/model.js";
 import type { ClusterView, NodeLoad } from "./cluster-view.js";
@@ -37,8 +40,8 @@ interface Planned {
 }
 
 /**
- * The loads in a {@link ClusterView}, plus the decisions since. Each plan creates its own object.
- * The view stays unchanged, except for reservations.
+ * The loads in a {@link ClusterView}, plus the decisions since. Each allocator run creates its own
+ * object. The view stays unchanged, except for reservations.
  */
 export class Loads {
   readonly #view: ClusterView;
@@ -57,21 +60,21 @@ export class Loads {
 
   /** Number of copies, excluding those that are leaving. */
   copies(nodeId: string): number {
-    return this.#base(nodeId).copies + (this.#planned.get(nodeId)?.copies ?? 0);
+    return this.#viewLoad(nodeId).copies + (this.#planned.get(nodeId)?.copies ?? 0);
   }
 
   primaries(nodeId: string): number {
-    return this.#base(nodeId).primaries + (this.#planned.get(nodeId)?.primaries ?? 0);
+    return this.#viewLoad(nodeId).primaries + (this.#planned.get(nodeId)?.primaries ?? 0);
   }
 
   indexCopies(nodeId: string, indexName: string): number {
     const planned = this.#planned.get(nodeId)?.indexCopies.get(indexName) ?? 0;
-    return (this.#base(nodeId).indices.get(indexName)?.copies ?? 0) + planned;
+    return (this.#viewLoad(nodeId).indices.get(indexName)?.copies ?? 0) + planned;
   }
 
   indexPrimaries(nodeId: string, indexName: string): number {
     const planned = this.#planned.get(nodeId)?.indexPrimaries.get(indexName) ?? 0;
-    return (this.#base(nodeId).indices.get(indexName)?.primaries ?? 0) + planned;
+    return (this.#viewLoad(nodeId).indices.get(indexName)?.primaries ?? 0) + planned;
   }
 
   /** Number of copies, including reserved ones, but not those that are leaving. */
@@ -79,12 +82,12 @@ export class Loads {
     return this.copies(nodeId) + this.#view.reserved.copies(nodeId);
   }
 
-  /** Number of copies that the plan has placed or reserved, minus those that it moves away. */
+  /** Number of copies that this run has placed or reserved, minus those that it moves away. */
   added(nodeId: string): number {
     return (this.#planned.get(nodeId)?.copies ?? 0) + this.#view.reserved.copies(nodeId);
   }
 
-  /** Sum of {@link added} over all nodes, without reservations of earlier plans. */
+  /** Sum of {@link added} over all nodes, without reservations of earlier runs. */
   get addedCount(): number {
     return this.#addedCount;
   }
@@ -118,33 +121,35 @@ export class Loads {
     this.#count(nodeId, -1);
   }
 
-  /** Adds or removes a copy of the shard for the rules only, without counting it. */
-  suppose(key: string, nodeId: string, isThere: boolean): void {
+  /** Adds a node to {@link nodesOf} or removes it, without changing any count. */
+  suppose(key: string, nodeId: string, hasCopy: boolean): void {
     const nodes = this.#mutableNodesOf(key);
-    if (isThere) nodes.add(nodeId);
+    if (hasCopy) nodes.add(nodeId);
     else nodes.delete(nodeId);
   }
 
   indexHeld(nodeId: string, indexName: string): number {
     const planned = this.#planned.get(nodeId)?.indexHeld.get(indexName) ?? 0;
-    return (this.#base(nodeId).indices.get(indexName)?.held ?? 0) + planned;
+    return (this.#viewLoad(nodeId).indices.get(indexName)?.held ?? 0) + planned;
   }
 
   /** Number of copies on the node, including those that are leaving. */
   held(nodeId: string): number {
-    return this.#base(nodeId).held.size + (this.#planned.get(nodeId)?.held ?? 0);
+    return this.#viewLoad(nodeId).held.size + (this.#planned.get(nodeId)?.held ?? 0);
   }
 
   incoming(nodeId: string): number {
-    return this.#base(nodeId).incoming.size + (this.#planned.get(nodeId)?.incoming.size ?? 0);
+    return this.#viewLoad(nodeId).incoming.size + (this.#planned.get(nodeId)?.incoming.size ?? 0);
   }
 
   outgoing(nodeId: string): number {
-    return this.#base(nodeId).outgoing + (this.#planned.get(nodeId)?.outgoing ?? 0);
+    return this.#viewLoad(nodeId).outgoing + (this.#planned.get(nodeId)?.outgoing ?? 0);
   }
 
   initialPrimaries(nodeId: string): number {
-    return this.#base(nodeId).initialPrimaries + (this.#planned.get(nodeId)?.initialPrimaries ?? 0);
+    return (
+      this.#viewLoad(nodeId).initialPrimaries + (this.#planned.get(nodeId)?.initialPrimaries ?? 0)
+    );
   }
 
   /** Number of copies that are being sent in the cluster, including those that are moving. */
@@ -159,7 +164,7 @@ export class Loads {
   /** Bytes that the node has yet to receive. Unknown sizes count as 0. */
   arrivingBytes(nodeId: string): number {
     let bytes = 0;
-    for (const key of this.#base(nodeId).incoming) bytes += this.#leaderStats.shardBytes(key);
+    for (const key of this.#viewLoad(nodeId).incoming) bytes += this.#leaderStats.shardBytes(key);
     const planned = this.#planned.get(nodeId);
     if (planned === undefined) return bytes;
     for (const key of planned.incoming) bytes += this.#leaderStats.shardBytes(key);
@@ -172,7 +177,7 @@ export class Loads {
    * files.
    */
   leavingBytes(nodeId: string): number {
-    const base = this.#base(nodeId);
+    const base = this.#viewLoad(nodeId);
     let bytes = 0;
     for (const key of base.leaving) bytes += this.#leaderStats.shardBytes(key);
     for (const key of this.#planned.get(nodeId)?.leaving ?? none) {
@@ -189,7 +194,9 @@ export class Loads {
 
   /** Returns true if the node has a copy of the shard, or will get one. */
   holds(nodeId: string, key: string): boolean {
-    return this.#base(nodeId).held.has(key) || this.#planned.get(nodeId)?.keys.has(key) === true;
+    return (
+      this.#viewLoad(nodeId).held.has(key) || this.#planned.get(nodeId)?.keys.has(key) === true
+    );
   }
 
   /**
@@ -263,7 +270,7 @@ export class Loads {
     addTo(planned.indexPrimaries, indexName, sign);
   }
 
-  #base(nodeId: string): NodeLoad {
+  #viewLoad(nodeId: string): NodeLoad {
     return this.#view.load(nodeId);
   }
 

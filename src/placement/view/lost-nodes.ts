@@ -1,4 +1,7 @@
-/** The leader's record of lost nodes with unassigned copies, and the delay after a mass loss. */
+/**
+ * Tracks the lost nodes that unassigned copies wait for. After a mass loss (see
+ * state/mass-loss.ts), copies wait longer before they are rebuilt.
+ */
 import {
   findMassLoss,
   isGivenUp,
@@ -23,7 +26,10 @@ export const lateNodeWaitMs = 300_000;
 interface Entry extends NodeLoss {
   /** `sinceMs` on the leader's monotonic clock. */
   readonly atMs: number;
-  /** Stays true after the intent expires, so that the copies are then replaced. */
+  /**
+   * True if a restart was announced. Stays true after that expires, so that the copies are then
+   * rebuilt.
+   */
   isAnnounced: boolean;
   /** Latest end of the wait. Infinite during a mass loss, undefined if never part of one. */
   latestMs: number | undefined;
@@ -97,13 +103,13 @@ export class LostNodes {
     this.#isChanged = true;
   }
 
-  /** Records a change of nodes, settings or intents. */
+  /** Must be called when nodes, settings or intents change. */
   noteChange(): void {
     this.#isChanged = true;
     this.#hasSilentNode = undefined;
   }
 
-  /** Must be called after all changes of a version. */
+  /** Must be called after all changes of a state version. */
   update(nowMs: number): void {
     if (!this.#isChanged) return;
     this.#isChanged = false;

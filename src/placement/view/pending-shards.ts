@@ -1,11 +1,12 @@
 /**
- * Shards with unassigned copies: the order in which they are checked, and the nodes reserved for
- * them.
+ * The allocator's queue of shards with unassigned copies, and the nodes that it has reserved for
+ * these copies.
  */
 import { assert, assertDefined } from "../../base/assert.js";
 import { limits } from "../limits.js";
 import { TimeQueue } from "./time-queue.js";
 
+/** Conditions under which the allocator checks a waiting shard again. */
 export interface Parking {
   /**
    * IDs of nodes whose recoveries must end, {@link anyRoom} or {@link anyRecovery}. One of these
@@ -16,7 +17,7 @@ export interface Parking {
   readonly atMs: number | undefined;
 }
 
-/** In {@link Parking.waitsFor}: no node has free capacity for the shard. */
+/** In {@link Parking.waitsFor}: any node must free some capacity. */
 export const anyRoom = "";
 
 /** In {@link Parking.waitsFor}: any recovery in the cluster must end. */
@@ -39,8 +40,8 @@ const nothing: readonly string[] = [];
 
 /**
  * Chooses the next shard to check, the most endangered first. A shard is ready after a change that
- * affects it. Otherwise, it waits for a time or an event, so that a plan does not check all
- * unassigned shards. When nodes or settings change, a new round starts, in which every shard is
+ * affects it. Otherwise, it waits for a time or an event, so that an allocator run does not check
+ * all unassigned shards. When nodes or settings change, a new round starts, in which every shard is
  * checked once. Shards are given by their keys in {@link ClusterView}.
  */
 export class PendingShards {
@@ -80,7 +81,9 @@ export class PendingShards {
     return undefined;
   }
 
-  /** Marks a shard for a check. Callers must give the urgency of new and changed shards. */
+  /**
+   * Marks a shard as ready for a check. Callers must give the urgency of new and changed shards.
+   */
   touch(key: string, urgency?: Urgency): void {
     let entry = this.#entries.get(key);
     if (entry !== undefined && urgency !== undefined && entry.urgency !== urgency) {
@@ -99,7 +102,7 @@ export class PendingShards {
       this.#entries.set(key, entry);
     }
     this.#stopWaiting(key, entry);
-    this.#toEnd(key, entry);
+    this.#moveToEnd(key, entry);
     queueOf(this.#ready, entry.urgency).add(key);
   }
 
@@ -121,7 +124,7 @@ export class PendingShards {
     if (entry === undefined) return;
     this.#stopWaiting(key, entry);
     queueOf(this.#ready, entry.urgency).delete(key);
-    this.#toEnd(key, entry);
+    this.#moveToEnd(key, entry);
     entry.releasesCount = this.#releasesCount;
     entry.waitsFor = parking.waitsFor;
     entry.atMs = parking.atMs;
@@ -133,7 +136,7 @@ export class PendingShards {
     if (parking.atMs !== undefined) this.#times.add(key, parking.atMs);
   }
 
-  /** Marks some of the shards that wait for a slot on the node. */
+  /** Marks some of the shards that wait for a recovery slot on the node as ready. */
   release(nodeId: string): void {
     this.#releasesCount += 1;
     const few = this.#waiting.get(nodeId)?.firstFew(limits.releasedPerRoomCountMax);
@@ -141,8 +144,9 @@ export class PendingShards {
   }
 
   /**
-   * Passes on a free slot that a released shard could not use. Skips shards that were checked since
-   * the last release. Otherwise, two shards could pass the slot to each other forever.
+   * Offers other shards a recovery slot that a released shard could not use. Skips shards that were
+   * checked since the last release. Otherwise, two shards could pass the slot to each other
+   * forever.
    */
   passOn(nodeId: string): void {
     for (const key of this.#waiting.get(nodeId)?.firstFew(limits.releasedPerRoomCountMax) ??
@@ -155,7 +159,7 @@ export class PendingShards {
     }
   }
 
-  /** Marks some of the shards of each urgency that have waited longest. */
+  /** For each urgency, marks the shards that have waited longest as ready. */
   releaseOldest(): void {
     for (const all of this.#all) {
       for (const key of all.firstFew(limits.releasedPerRoomCountMax)) this.touch(key);
@@ -170,7 +174,7 @@ export class PendingShards {
     return this.#times.nextMs();
   }
 
-  #toEnd(key: string, entry: Entry): void {
+  #moveToEnd(key: string, entry: Entry): void {
     entry.round = this.#round;
     queueOf(this.#all, entry.urgency).addLast(key);
   }
@@ -200,10 +204,10 @@ function queueOf(queues: readonly KeyQueue[], urgency: Urgency): KeyQueue {
  */
 class KeyQueue {
   readonly #keys = new Set<string>();
-  #rest: Iterator<string> = this.#keys.values();
+  #cursor: Iterator<string> = this.#keys.values();
   /**
-   * The first key, or undefined if it must be searched. All keys before `#rest` except this one are
-   * deleted.
+   * The first key, or undefined if it must be searched. All keys before `#cursor` except this one
+   * are deleted.
    */
   #first: string | undefined;
 
@@ -217,10 +221,10 @@ class KeyQueue {
 
   first(): string | undefined {
     if (this.#first !== undefined || this.#keys.size === 0) return this.#first;
-    let next = this.#rest.next();
+    let next = this.#cursor.next();
     if (next.done === true) {
-      this.#rest = this.#keys.values();
-      next = this.#rest.next();
+      this.#cursor = this.#keys.values();
+      next = this.#cursor.next();
     }
     this.#first = next.done === true ? undefined : next.value;
     return this.#first;
@@ -237,7 +241,7 @@ class KeyQueue {
     return few;
   }
 
-  /** Does not move a key that exists. */
+  /** An existing key keeps its position. */
   add(key: string): void {
     this.#keys.add(key);
   }
@@ -264,13 +268,13 @@ const noneOfIndex: ReadonlyMap<string, number> = new Map();
 
 /**
  * Nodes that are reserved for unassigned copies. They are chosen when a shard is first checked.
- * Copies of one index are placed by many plans, each when its primary has started, and reservations
- * spread them as if one plan had placed them all. They affect only the choice of nodes: the rules
- * are checked again before a copy is placed.
+ * Copies of one index are placed in many allocator runs, each when its primary has started.
+ * Reservations spread them as if one run had placed them all. Reservations affect only the choice
+ * of nodes: the rules are checked again before a copy is placed.
  */
 export class ReservedPlaces {
   /** Node IDs by key and slot. */
-  readonly #places = new Map<string, Map<number, string>>();
+  readonly #nodeBySlot = new Map<string, Map<number, string>>();
   readonly #nodes = new Map<string, Reserved>();
   readonly #onCount: (nodeId: string, by: 1 | -1) => void;
 
@@ -279,15 +283,15 @@ export class ReservedPlaces {
   }
 
   of(key: string, slot: number): string | undefined {
-    return this.#places.get(key)?.get(slot);
+    return this.#nodeBySlot.get(key)?.get(slot);
   }
 
   isMeantFor(key: string, nodeId: string): boolean {
-    return this.#nodes.get(nodeId)?.indices.get(indexOf(key))?.has(key) === true;
+    return this.#nodes.get(nodeId)?.indices.get(indexNameOf(key))?.has(key) === true;
   }
 
   ofShard(key: string): ReadonlyMap<number, string> | undefined {
-    return this.#places.get(key);
+    return this.#nodeBySlot.get(key);
   }
 
   copies(nodeId: string): number {
@@ -306,45 +310,45 @@ export class ReservedPlaces {
   set(key: string, slot: number, nodeId: string): void {
     assert(!this.isMeantFor(key, nodeId), "a node is reserved for one copy of a shard");
     assert(this.of(key, slot) === undefined, "a copy has one reservation");
-    const slots = this.#places.get(key);
-    if (slots === undefined) this.#places.set(key, new Map([[slot, nodeId]]));
+    const slots = this.#nodeBySlot.get(key);
+    if (slots === undefined) this.#nodeBySlot.set(key, new Map([[slot, nodeId]]));
     else slots.set(slot, nodeId);
     const reserved: Reserved = this.#nodes.get(nodeId) ?? { copies: 0, indices: new Map() };
     this.#nodes.set(nodeId, reserved);
     reserved.copies += 1;
     this.#onCount(nodeId, 1);
-    const keys = reserved.indices.get(indexOf(key)) ?? new Map<string, number>();
-    reserved.indices.set(indexOf(key), keys);
+    const keys = reserved.indices.get(indexNameOf(key)) ?? new Map<string, number>();
+    reserved.indices.set(indexNameOf(key), keys);
     keys.set(key, slot);
   }
 
   drop(key: string, slot: number): void {
-    const slots = this.#places.get(key);
+    const slots = this.#nodeBySlot.get(key);
     const nodeId = slots?.get(slot);
     if (slots === undefined || nodeId === undefined) return;
     slots.delete(slot);
-    if (slots.size === 0) this.#places.delete(key);
+    if (slots.size === 0) this.#nodeBySlot.delete(key);
     const reserved = assertDefined(this.#nodes.get(nodeId), "reservations are counted");
     reserved.copies -= 1;
     this.#onCount(nodeId, -1);
-    const keys = assertDefined(reserved.indices.get(indexOf(key)), "counted by index");
+    const keys = assertDefined(reserved.indices.get(indexNameOf(key)), "counted by index");
     keys.delete(key);
-    if (keys.size === 0) reserved.indices.delete(indexOf(key));
+    if (keys.size === 0) reserved.indices.delete(indexNameOf(key));
   }
 
   forget(key: string): void {
-    const slots = this.#places.get(key);
+    const slots = this.#nodeBySlot.get(key);
     if (slots === undefined) return;
     for (const slot of [...slots.keys()]) this.drop(key, slot);
   }
 
   /** Removes all reservations without calling `onCount`. */
   clear(): void {
-    this.#places.clear();
+    this.#nodeBySlot.clear();
     this.#nodes.clear();
   }
 }
 
-function indexOf(key: string): string {
+function indexNameOf(key: string): string {
   return key.slice(0, key.lastIndexOf("/"));
 }

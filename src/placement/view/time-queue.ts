@@ -1,4 +1,4 @@
-/** A queue of keys, sorted by time. */
+/** A queue of keys, sorted by time, for shards and nodes that are due for a check. */
 import { assertDefined } from "../../base/assert.js";
 import { limits } from "../limits.js";
 
@@ -8,9 +8,9 @@ interface Due {
 }
 
 /**
- * A heap. To change the time of a key, add the key again. `isValid` must then return true only for
- * the new time. Invalid entries are skipped when their time comes, or removed when they outnumber
- * the valid ones.
+ * To change the time of a key, add the key again. `isValid` must then return true only for the new
+ * time. Invalid entries are skipped when their time comes, or removed when they outnumber the valid
+ * ones.
  */
 export class TimeQueue {
   readonly #isValid: (key: string, atMs: number) => boolean;
