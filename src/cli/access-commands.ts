@@ -1,4 +1,4 @@
-/** The commands `tls` and `token`. */
+/** Defines the help and arguments of the `tls` and `token` commands. */
 import { accessRoles } from "../base/access-role.js";
 import { durationMs, host, name, wholeNumber } from "../config/values.js";
 import type { CertificateRequest } from "../security/tls/authority.js";
@@ -51,7 +51,7 @@ export const accessCommands: readonly Command[] = [
     name: "revoke",
     operands: ["NAME"],
     flags: ["dir", "yes"],
-    summary: "Revoke all certificates of a name",
+    summary: "Revoke all certificates that were issued to NAME",
     details: [
       "Masters reject them after you copy revoked.txt from the CA directory to each master, to",
       "the path in tls.revoked_file. They do not need a restart.",

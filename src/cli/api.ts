@@ -1,4 +1,4 @@
-/** The command `api get`, and HTTP requests to masters. */
+/** Implements `api get`, and the HTTP requests to masters that `debug bundle` also uses. */
 import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
 import { text } from "node:stream/consumers";
@@ -18,10 +18,10 @@ export async function getPath(
   { connection, clock, terminal }: Pick<CommandContext, "connection" | "clock" | "terminal">,
 ): Promise<void> {
   const startMs = clock.monotonicMs();
-  const known = await withHttpPorts(connection, clock);
+  const resolved = await withHttpPorts(connection, clock);
   const { timeoutMs = callTimeoutDefaultMs } = connection;
   const leftMs = Math.max(1, startMs + timeoutMs - clock.monotonicMs());
-  const { status, body } = await firstResponse(path, { ...known, timeoutMs: leftMs });
+  const { status, body } = await firstResponse(path, { ...resolved, timeoutMs: leftMs });
   if (body !== "") terminal.out(body.trimEnd());
   if (status >= 400)
     throw new FatalError(refusedExit, `the response has the status ${String(status)}`);
@@ -39,13 +39,13 @@ async function withHttpPorts(connection: Connection, clock: Clock): Promise<Conn
       const address = answer?.http_address;
       if (address !== undefined) ports.set(endpoint, splitAddress(address).port);
     }
-    const at = (api: string, guess: string): string => {
+    const httpEndpointOf = (api: string, guess: string): string => {
       const port = ports.get(api);
       return port === undefined ? guess : hostPortText({ ...splitAddress(api), port });
     };
     return {
       ...connection,
-      endpoints: apis.map((api, position) => at(api, endpoints[position] ?? "")),
+      endpoints: apis.map((api, position) => httpEndpointOf(api, endpoints[position] ?? "")),
     };
   } finally {
     client.close();

@@ -49,7 +49,7 @@ export function parseAdminArguments(
 ): Invocation {
   const problem = typographyProblem(args);
   if (problem !== undefined) throw usageError(problem, subjectOf(args));
-  const { words, flags } = split(withFlag(args));
+  const { words, flags } = split(withHelpAsFlag(args));
   if (flags.has("version")) return { kind: "version" };
   const [group, name, ...operands] = words;
   const subject = subjectOf(words);
@@ -64,7 +64,7 @@ export function parseAdminArguments(
     throw usageError(unknownCommandText(subject, name), subject);
   }
   if (flags.has("help")) return { kind: "help", text: helpText(subject) };
-  checkShape(subject, operands, flags);
+  checkFlagsAndOperands(subject, operands, flags);
   checkDashes(subject, operands, args);
   const line = new CommandLine(subject, operands, flags);
   const form = formOf(line);
@@ -101,8 +101,8 @@ function subjectOf([group, name = ""]: readonly string[]): HelpSubject {
 }
 
 /**
- * Separates words and flags. A command can give a value to a flag that usually has none. In that
- * case, a second pass separates that value from the words.
+ * Separates positional words from flags. A command can redefine a switch to take a value, as
+ * `upgrade check` does with `--wait`. The arguments are then parsed again with its definitions.
  */
 function split(
   args: readonly string[],
@@ -139,8 +139,8 @@ function valueProblem(
 ): string | undefined {
   const { value, inlineValue } = token;
   if (!takesValue) return value === undefined ? undefined : "takes no value";
-  const isForgotten = value === undefined || (value.startsWith("--") && inlineValue !== true);
-  return isForgotten ? "needs a value" : undefined;
+  const isMissing = value === undefined || (value.startsWith("--") && inlineValue !== true);
+  return isMissing ? "needs a value" : undefined;
 }
 
 function optionsOf(takesValue: (name: FlagName) => boolean): ParseArgsOptionsConfig {
@@ -153,7 +153,7 @@ function optionsOf(takesValue: (name: FlagName) => boolean): ParseArgsOptionsCon
   );
 }
 
-function checkShape(command: Command, operands: readonly string[], flags: Flags): void {
+function checkFlagsAndOperands(command: Command, operands: readonly string[], flags: Flags): void {
   for (const name of flags.keys()) {
     // Every command that accepts --json also accepts --output.
     if (command.flags.includes(name === "output" ? "json" : name)) continue;
@@ -186,25 +186,25 @@ function surplusHint(word: string, command: Command, flags: Flags): string {
   return key === undefined ? "" : `, perhaps --set ${key.replace(/=$/, "")}=${word}`;
 }
 
-/** Names that other programs use for a group. */
-const otherNames: ReadonlyMap<string, GroupName> = new Map([
+/** Names that users know from other tools, with the group to suggest instead. */
+const groupAliases: ReadonlyMap<string, GroupName> = new Map([
   ["health", "status"],
   ["indices", "index"],
   ["masters", "member"],
   ["peers", "member"],
 ]);
 
-/** Accepts `help` and `version` as commands, as other programs do. */
-function withFlag(args: readonly string[]): readonly string[] {
+/** Converts the commands `help` and `version` to the flags `--help` and `--version`. */
+function withHelpAsFlag(args: readonly string[]): readonly string[] {
   const [first, ...others] = args;
   return first === "help" || first === "version" ? [...others, `--${first}`] : args;
 }
 
 function unknownGroup(words: readonly string[]): FatalError {
-  const names = [...groups, ...otherNames.keys()];
+  const names = [...groups, ...groupAliases.keys()];
   // For `get nodes`, the second word is the group.
   const [name = ""] = words.flatMap((word) => nearestKey(word, names) ?? []);
-  const guess = otherNames.get(name) ?? groups.find((one) => one === name);
+  const guess = groupAliases.get(name) ?? groups.find((one) => one === name);
   const perhaps = guess === undefined ? "" : `, perhaps '${guess}'`;
   return usageError(`there is no command ${JSON.stringify(words[0])}${perhaps}`, guess);
 }
@@ -249,8 +249,8 @@ const typographicNames: Readonly<Record<string, string>> = {
 const typographic = new RegExp(`[${Object.keys(typographicNames).join("")}]`, "u");
 
 /**
- * Describes the first word with a typographic character, which is hard to see and to type in a
- * name. Free text, paths and words after `--` may contain such characters.
+ * Describes the first argument with a typographic character, such as a dash that was pasted from a
+ * document. Such characters are allowed in free text, in paths and after `--`.
  */
 function typographyProblem(args: readonly string[]): string | undefined {
   for (const [position, word] of args.entries()) {
@@ -260,14 +260,14 @@ function typographyProblem(args: readonly string[]): string | undefined {
     const found = typographic.exec(isFreeText(flag) ? flag : word)?.[0];
     if (found === undefined) continue;
     return (
-      `${word} contains ${typographicNames[found] ?? found}: use ${typedFor(found)} instead; ` +
+      `${word} contains ${typographicNames[found] ?? found}: use ${plainReplacementOf(found)} instead; ` +
       "if it belongs to a name, put -- before that name"
     );
   }
   return undefined;
 }
 
-function typedFor(character: string): string {
+function plainReplacementOf(character: string): string {
   if (/[\u2010-\u2015\u2212]/.test(character)) return "-";
   return /\s|\u200b/.test(character) ? "a space" : `" or '`;
 }

@@ -1,6 +1,6 @@
 /**
- * Saves a backup from a master. The file gets its name after it was written and verified. Only then
- * are older backups deleted.
+ * Writes the file for `backup create`. The file gets its final name only after it was written and
+ * verified. Only then are older backups deleted.
  */
 import { basename, dirname, join, resolve } from "node:path";
 
@@ -36,8 +36,8 @@ export interface BackupDeps {
   readonly showProgress?: ((text: string) => void) | undefined;
 }
 
-/** If `name` is undefined, it is derived from the backup. */
-interface Place {
+/** If `name` is undefined, the file is named after the cluster, time and version of the backup. */
+interface Destination {
   readonly folder: string;
   readonly name: string | undefined;
 }
@@ -54,8 +54,8 @@ export async function createBackup(
   deps: BackupDeps,
 ): Promise<number> {
   const { disk, self, atExit } = deps;
-  const place = placeOf(path, keepCount, disk);
-  const file = BackupFile.begin(disk, place.folder, self);
+  const destination = destinationOf(path, keepCount, disk);
+  const file = BackupFile.begin(disk, destination.folder, self);
   const discard = (): void => {
     file.discard();
   };
@@ -65,13 +65,13 @@ export async function createBackup(
     await file.complete();
     await verifyWritten(file, disk);
     const target =
-      place.name === undefined
-        ? freePlace(disk, place.folder, backupName(namedBy(summary)))
-        : join(place.folder, place.name);
+      destination.name === undefined
+        ? freePlace(disk, destination.folder, backupName(namePartsOf(summary)))
+        : join(destination.folder, destination.name);
     refuseExisting(target, disk);
     await file.publish(target);
-    const kept = { clusterUuid: summary.cluster_uuid, keepCount: keepCount ?? Infinity };
-    const { removed, left } = await removeOldBackups(disk, place.folder, kept);
+    const retention = { clusterUuid: summary.cluster_uuid, keepCount: keepCount ?? Infinity };
+    const { removed, left } = await removeOldBackups(disk, destination.folder, retention);
     for (const { path: one, why } of left) {
       context.terminal.err(`warning: did not delete ${one}: it ${why}`);
     }
@@ -82,7 +82,7 @@ export async function createBackup(
   }
 }
 
-function placeOf(given: string, keepCount: number | undefined, disk: Disk): Place {
+function destinationOf(given: string, keepCount: number | undefined, disk: Disk): Destination {
   const path = resolve(given);
   const isFolder = disk.stat(path)?.isDirectory === true;
   if (isFolder) return { folder: path, name: undefined };
@@ -135,7 +135,7 @@ async function verifyWritten({ path }: BackupFile, disk: Disk): Promise<void> {
   }
 }
 
-function namedBy(summary: BackupSummary__Output): Parameters<typeof backupName>[0] {
+function namePartsOf(summary: BackupSummary__Output): Parameters<typeof backupName>[0] {
   const { cluster_name: clusterName, taken_at_ms: takenAtMs, version } = summary;
   return { clusterName, takenAtMs, version };
 }
@@ -147,7 +147,7 @@ function report(
   { terminal, json }: RunContext,
 ): void {
   const { cluster_uuid: clusterUuid, version, taken_at_ms: takenAtMs } = summary;
-  const { clusterName } = namedBy(summary);
+  const { clusterName } = namePartsOf(summary);
   const takenAt = new Date(takenAtMs).toISOString();
   if (json) {
     terminal.out(toJson({ file, bytes, clusterUuid, clusterName, version, takenAt, removed }));

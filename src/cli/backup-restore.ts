@@ -1,6 +1,6 @@
 /**
- * The command `backup restore`: writes a backup to the empty data directory of one master. The next
- * start of this master restarts the cluster. Fails if a master can still have newer data.
+ * Implements `backup restore`: writes a backup to the empty data directory of one master, which
+ * restarts the cluster at its next start. The command fails if another master may have newer data.
  */
 import { basename, resolve } from "node:path";
 
@@ -46,7 +46,7 @@ export interface RestoreDeps extends Pick<RunContext, "clock" | "terminal" | "js
     security: OutgoingSecurity | undefined,
     budgetMs: number,
   ) => Promise<readonly MasterOutcome[]>;
-  /** Returns the owner of a data directory, if this process has another user. */
+  /** Returns the owner of a data directory, or undefined if this process runs as that user. */
   readonly otherOwner: (dataDirectory: string) => string | undefined;
   /** Returns a random positive safe integer. */
   readonly newId: () => number;
@@ -57,7 +57,7 @@ export interface RestoreOptions {
   readonly path: string;
   /** Default: the data directory in the configuration of the master. */
   readonly directory: string | undefined;
-  /** Creates a separate cluster. */
+  /** True with `--new-uuid`: creates a separate cluster. */
   readonly isCopy: boolean;
 }
 
@@ -89,8 +89,8 @@ export async function restoreBackup(
   const directory = directoryOf(command.directory ?? master.dataDir);
   requireOwner(file, directory, deps);
   requireEmpty(directory, deps);
-  const head = await verified(file, disk);
-  if (!command.isCopy) await requireLost(head, connection, deps);
+  const head = await readVerifiedHead(file, disk);
+  if (!command.isCopy) await requireNoLiveMaster(head, connection, deps);
   const copyUuid = command.isCopy ? newClusterUuid() : undefined;
   const restorer = { memberId: newId(), nodeId: master.nodeId, nowMs: clock.wallMs(), copyUuid };
   const hasLock = disk.stat(dataPaths(directory).lock) !== undefined;
@@ -112,7 +112,7 @@ function directoryOf(given: string): string {
   throw new FatalError(refusedExit, text);
 }
 
-async function verified(file: string, disk: Disk): Promise<BackupHead> {
+async function readVerifiedHead(file: string, disk: Disk): Promise<BackupHead> {
   const { head, pages } = await openBackup(disk, file);
   while ((await pages.next()).done !== true);
   return head;
@@ -153,7 +153,7 @@ function requireEmpty(directory: string, { disk, socketName }: RestoreDeps): voi
 }
 
 /** Fails if a master of the cluster responds, because it can have newer data than the backup. */
-async function requireLost(
+async function requireNoLiveMaster(
   { clusterUuid, masters }: BackupHead,
   { endpoints, isLocal = false, security, timeoutMs = restoreLookMs }: Connection,
   { askMasters }: RestoreDeps,

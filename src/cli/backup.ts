@@ -1,4 +1,4 @@
-/** The commands `backup create`, `backup verify` and `state export`. */
+/** Implements `backup create`, `backup verify` and `state export`. */
 import { hostname, tmpdir } from "node:os";
 import { resolve } from "node:path";
 
@@ -31,6 +31,7 @@ function backupDeps({ terminal }: CommandContext): BackupDeps {
   };
 }
 
+/** Saves a backup, then reports it to the cluster, which records its last backup. */
 export async function createReportedBackup(
   options: CreateOptions,
   given: CommandContext,
@@ -38,7 +39,7 @@ export async function createReportedBackup(
 ): Promise<void> {
   const { client, terminal } = given;
   terminal.interruptNote = "no backup was saved";
-  const context = await connected(given);
+  const context = await findMaster(given);
   const pieces = (): ReturnType<MasterClient["readBackup"]> =>
     client.readBackup(callBudgetMs(context));
   const version = await createBackup(options, pieces, context, deps);
@@ -53,11 +54,11 @@ export async function createReportedBackup(
 }
 
 /** Finds a master that responds, and returns a context with the deadline of the command. */
-async function connected(context: CommandContext): Promise<CommandContext> {
+async function findMaster(context: CommandContext): Promise<CommandContext> {
   const { client, clock } = context;
   const endMs = context.endMs ?? clock.monotonicMs() + backupTimeoutDefaultMs;
   const budgetMs = Math.min(callTimeoutDefaultMs, callBudgetMs({ clock, endMs }));
-  // No setting has this prefix, so the response is empty.
+  // Only tests the connection: no setting has this prefix, so the response is empty.
   await client.look("GetClusterSettings", { prefixes: ["."] }, budgetMs);
   return { ...context, endMs };
 }
@@ -69,7 +70,7 @@ async function connected(context: CommandContext): Promise<CommandContext> {
 export async function exportState(given: CommandContext): Promise<void> {
   const { client, terminal } = given;
   const { disk, self, atExit } = backupDeps(given);
-  const context = await connected(given);
+  const context = await findMaster(given);
   await withFileErrors(tmpdir(), async () => {
     const file = BackupFile.begin(disk, tmpdir(), self);
     const discard = (): void => {
@@ -142,7 +143,7 @@ async function verifyFile(
       for (const [key, value] of page) {
         const kind = kinds[key.slice(0, Math.max(0, key.indexOf("/"))) as keyof typeof kinds];
         if (kind in counts) counts[kind] += 1;
-        if (key === "meta") clusterName = nameIn(value);
+        if (key === "meta") clusterName = clusterNameIn(value);
       }
     }
     const bytes = disk.stat(file)?.bytes ?? 0;
@@ -188,7 +189,7 @@ function linesOf(
   ];
 }
 
-function nameIn(meta: string): string {
+function clusterNameIn(meta: string): string {
   const { clusterName } = JSON.parse(meta) as { readonly clusterName?: unknown };
   return typeof clusterName === "string" ? clusterName : "";
 }
@@ -217,7 +218,7 @@ function recordText([key, value]: Item): string {
   return `${JSON.stringify(key)}:${key.startsWith("token/") ? withoutHashes(value) : value}`;
 }
 
-/** A token has the hash of its secret, and of the previous one while that is valid. */
+/** Removes the hashes of the current and the previous secret from a token record. */
 function withoutHashes(value: string): string {
   return JSON.stringify(
     JSON.parse(value, (name, one: unknown) => (name === "hash" ? undefined : one)),

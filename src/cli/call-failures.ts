@@ -1,4 +1,4 @@
-/** Converts errors of gRPC calls to messages and exit statuses. */
+/** Converts errors of gRPC calls to messages and exit statuses, and decides if a retry is safe. */
 import { status, type ChannelOptions, type ServiceError } from "@grpc/grpc-js";
 
 import { exitCode, FatalError, refusedExit } from "../base/errors.js";
@@ -12,7 +12,7 @@ export const channelOptions: ChannelOptions = {
   "grpc.max_reconnect_backoff_ms": reconnectMsMax,
 };
 
-/** Sets the detail `isOutcomeUnknown` if the change may have taken effect. */
+/** Returns the error for a failed change, with `isOutcomeUnknown` if it may have taken effect. */
 export function changeFailure(
   error: ServiceError,
   call: {
@@ -31,13 +31,13 @@ export function changeFailure(
       `${endpoint}: ${reason}\nnothing was changed; try again`,
     );
   }
-  if (error.code !== status.UNIMPLEMENTED && unknownCodes.includes(code)) {
+  if (error.code !== status.UNIMPLEMENTED && unknownOutcomeCodes.includes(code)) {
     const text =
       `${endpoint}: ${reason}\nthe change may have been made. Before you repeat it, run: ` +
       `quidditch-admin ${look}`;
     return new FatalError(exitCode.temporary, text, { isOutcomeUnknown: true });
   }
-  if (laterCodes.includes(code)) {
+  if (retryableCodes.includes(code)) {
     return new FatalError(exitCode.temporary, `${reason}\nnothing was changed; try again`);
   }
   return rejection(reason);
@@ -50,7 +50,7 @@ export function rejection(reason: string): FatalError {
 /** True if every other master would reject the call, too. */
 export function isFinal(error: ServiceError): boolean {
   const code = codeOf(error);
-  return !unknownCodes.includes(code) && !laterCodes.includes(code);
+  return !unknownOutcomeCodes.includes(code) && !retryableCodes.includes(code);
 }
 
 /** True if this master did not make the change, but another one can. */
@@ -74,15 +74,15 @@ function codeOf(error: ServiceError): string | undefined {
   return error.metadata.get("quidditch-error-code")[0]?.toString();
 }
 
-/** Errors after which a change may have been made. Undefined: no response. */
-const unknownCodes: readonly (string | undefined)[] = [
+/** Errors after which a change may have been made, with `undefined` for a missing response. */
+const unknownOutcomeCodes: readonly (string | undefined)[] = [
   undefined,
   "leader_lost",
   "deadline",
   "cancelled",
 ];
 /** Errors after which nothing was changed, and a retry can succeed. */
-const laterCodes: readonly (string | undefined)[] = [
+const retryableCodes: readonly (string | undefined)[] = [
   "no_leader",
   "not_leader",
   "stopping",
@@ -90,7 +90,7 @@ const laterCodes: readonly (string | undefined)[] = [
   "falling_behind",
 ];
 
-/** Remedies by error code, which masters omit because other programs read their errors too. */
+/** Advice by error code. Masters omit it, because other clients receive their errors too. */
 const hints: Readonly<Record<string, string>> = {
   index_not_found: "'quidditch-admin index list' shows the existing ones",
   node_not_found: "'quidditch-admin node list' shows the registered ones",
@@ -108,13 +108,13 @@ const unexpectedCodes: readonly (string | undefined)[] = [
   ...["internal", "corrupt", "leader_lost", "deadline"],
 ];
 
-function requestOf(error: ServiceError): string {
+function requestIdSuffix(error: ServiceError): string {
   const id = error.metadata.get("x-request-id")[0]?.toString() ?? "";
-  const isWanted = id !== "" && unexpectedCodes.includes(codeOf(error));
-  return isWanted && !error.details.includes(id) ? ` (request ${id})` : "";
+  const isUseful = id !== "" && unexpectedCodes.includes(codeOf(error));
+  return isUseful && !error.details.includes(id) ? ` (request ${id})` : "";
 }
 
-/** OpenSSL reports an alert from the peer as `alert NAME`. */
+/** Explanations of connection errors. OpenSSL reports an alert from the peer as `alert NAME`. */
 const connectionReasons = [
   {
     pattern: /ECONNREFUSED/,
@@ -165,7 +165,7 @@ const connectionReasons = [
 ] as const;
 
 export function reasonOf(error: ServiceError, budgetMs: number): string {
-  if (isFromMember(error)) return `${error.details}${hintFor(error)}${requestOf(error)}`;
+  if (isFromMember(error)) return `${error.details}${hintFor(error)}${requestIdSuffix(error)}`;
   if (error.code === status.DEADLINE_EXCEEDED) return `no response within ${span(budgetMs)}`;
   if (error.code === status.UNIMPLEMENTED) {
     return (

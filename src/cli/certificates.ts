@@ -1,4 +1,4 @@
-/** The `tls` commands, which manage a local CA and call no master. */
+/** Implements the `tls` commands, which manage a CA in a local directory and call no master. */
 import { exitCode, FatalError, type ExitCode } from "../base/errors.js";
 import {
   CertificateAuthority,
@@ -12,7 +12,7 @@ export function createAuthority(
   { directory, cluster }: { readonly directory: string; readonly cluster: string },
   { clock, terminal }: RunContext,
 ): Promise<ExitCode> {
-  return reported(() => {
+  return withFileErrors(() => {
     CertificateAuthority.create(directory, cluster, () => clock.wallMs());
     terminal.out(`created the CA certificate ${directory}/${fileNames.authority}`);
   });
@@ -22,7 +22,7 @@ export function issueCertificate(
   { directory, request }: { readonly directory: string; readonly request: CertificateRequest },
   context: RunContext,
 ): Promise<ExitCode> {
-  return reported(() => {
+  return withFileErrors(() => {
     const files = open(directory, context).issue(request);
     context.terminal.out(
       `issued a certificate for the ${request.role} ${request.name}. Copy this directory to its ` +
@@ -36,7 +36,7 @@ export async function revokeCertificates(
   context: RunContext,
 ): Promise<ExitCode> {
   await confirm(`Revoke all certificates of ${holder} permanently?`, context);
-  return reported(() => {
+  return withFileErrors(() => {
     const file = open(directory, context).revoke(holder);
     context.terminal.out(
       `revoked all certificates of ${holder}. Copy ${file} to each master, to the path in ` +
@@ -46,7 +46,7 @@ export async function revokeCertificates(
 }
 
 export function listCertificates(directory: string, context: RunContext): Promise<ExitCode> {
-  return reported(() => {
+  return withFileErrors(() => {
     const { certificates } = open(directory, context);
     if (context.json) context.terminal.out(toJson({ certificates }));
     else for (const line of tableOf(certificates)) context.terminal.out(line);
@@ -58,7 +58,7 @@ function open(directory: string, { clock }: RunContext): CertificateAuthority {
 }
 
 /** Reports errors of the file system without a stack trace. */
-async function reported(run: () => void): Promise<ExitCode> {
+async function withFileErrors(run: () => void): Promise<ExitCode> {
   try {
     await Promise.resolve();
     run();

@@ -1,4 +1,4 @@
-/** The commands `wal`, `snapshot`, `cluster`, `backup` and `state`. */
+/** Defines the help and arguments of `wal`, `snapshot`, `cluster`, `backup` and `state`. */
 import { local, online, type Command, type CommandLine } from "./command.js";
 import type { MoveRequest } from "./kubernetes.js";
 import { backupsKeptCountMax } from "./limits.js";

@@ -1,6 +1,6 @@
 /**
- * Types and helpers for defining commands. Help, manual page, completion scripts, parser and
- * execution all use the same definitions.
+ * Types and helpers for the command definitions in the `*-commands.ts` files. The parser, the help,
+ * the manual page and the completion scripts all read these definitions.
  */
 import { exitCode, FatalError, type ExitCode } from "../base/errors.js";
 import { wholeNumber, type Parser } from "../config/values.js";
@@ -14,7 +14,10 @@ interface Flag {
   readonly isExplainedElsewhere?: boolean;
 }
 
-/** Default definitions, which a command can override with `flagTexts` and `flagValues`. */
+/**
+ * All flags, with their defaults in parentheses at the end of the text. A command can override a
+ * definition with `flagTexts` and `flagValues`.
+ */
 const flags = {
   endpoint: {
     value: "HOST:PORT",
@@ -57,7 +60,7 @@ const flags = {
   overlap: { value: "TIME", text: "time until the old secret expires; 0s revokes it at once (1h)" },
   "without-aliases": { text: "restore the index without its aliases" },
   "dry-run": { text: "show the result, but change nothing" },
-  "accept-data-loss": { text: "confirm that documents are lost (required)" },
+  "accept-data-loss": { text: "confirm that you accept the loss of documents (required)" },
   "replace-active": {
     text: "replace the active copies with an unused one that 'shard explain' lists",
   },
@@ -69,14 +72,14 @@ const flags = {
   "accept-health": {
     text: "continue even if more nodes or copies are down than when the rollout began",
   },
-  "take-over": { text: "resume the set of an earlier run or script at once; it must have ended" },
+  "take-over": { text: "confirm that an earlier run or script has ended, and resume its set now" },
   future: { text: "accept a node that has not joined yet" },
   follow: { text: "wait for new changes until Ctrl-C" },
   limit: { value: "N", text: "maximum number of events (50)" },
   drain: { value: "NODE", text: "drain this node; repeatable", isRepeatable: true },
   "add-nodes": {
     value: "N[,KEY=VALUE]",
-    text: "add N nodes with tier=, disk=BYTES or labels; repeatable",
+    text: "add N nodes, such as 3,tier=hot,disk=4TB,zone=c; repeatable",
     isRepeatable: true,
   },
   "remove-node": { value: "NODE", text: "remove this node; repeatable", isRepeatable: true },
@@ -180,14 +183,13 @@ interface Description {
   readonly forms?: readonly OutputForm[];
   /** One imperative line without a final full stop. */
   readonly summary: string;
-  /** Description, in parts of any length. An empty part starts a paragraph. */
+  /** Long description, which the help joins and wraps. An empty string starts a paragraph. */
   readonly details?: readonly string[];
   readonly flagTexts?: Partial<Readonly<Record<FlagName, string>>>;
   readonly flagValues?: Partial<Readonly<Record<FlagName, string>>>;
 }
 
 export type PreparedCommand = {
-  /** The result of `read`. */
   readonly options: unknown;
 } & (
   | { readonly isOnline: true; readonly run: (context: CommandContext) => Promise<ExitCode> }
@@ -202,8 +204,9 @@ export interface Command extends Required<Omit<Description, "flagTexts" | "flagV
 }
 
 interface Definition<Options, Context, Result> extends Description {
+  /** Converts the arguments to the options of `run`. */
   readonly read?: (line: CommandLine) => Options;
-  /** Loads the code of the command, so that other commands start without it. */
+  /** Runs the command. It imports its code on demand, so that the program starts quickly. */
   readonly run: (options: Options, context: Context) => Promise<Result>;
 }
 
@@ -220,7 +223,7 @@ export function online<Options = undefined>(
   const { read, run, hasJson = true, ...description } = definition;
   const json = hasJson ? (["json"] as const) : [];
   return {
-    ...complete(description),
+    ...withDefaults(description),
     flags: [...connectionFlags, ...json, ...(description.flags ?? [])],
     prepare: (line) => {
       const options = read?.(line) as Options;
@@ -239,7 +242,7 @@ export function local<Options = undefined>(
 ): Command {
   const { read, run, ...description } = definition;
   return {
-    ...complete(description),
+    ...withDefaults(description),
     prepare: (line) => {
       const options = read?.(line) as Options;
       return { options, isOnline: false, run: (context) => run(options, context) };
@@ -247,7 +250,7 @@ export function local<Options = undefined>(
   };
 }
 
-function complete(description: Description): Omit<Command, "prepare"> {
+function withDefaults(description: Description): Omit<Command, "prepare"> {
   return { operands: [], flags: [], forms: outputForms, details: [], ...description };
 }
 

@@ -1,14 +1,13 @@
 /**
- * Completion scripts for shells, from the definitions of the commands. The scripts are static: they
- * call no master and start no program.
+ * Generates the scripts for `completion bash`, `zsh` and `fish` from the command definitions. The
+ * scripts are static: they call no master and start no program.
  */
 import { flagNames, flagOf, groupSummaries, type Command, type GroupName } from "./command.js";
 import { commands, commandsOf, groups } from "./commands.js";
 import type { Shell } from "./context.js";
 
 const program = "quidditch-admin";
-/** Flags that take the next word as their value. */
-const valued = flagNames.filter((name) => flagOf(name).value !== undefined);
+const flagsWithValue = flagNames.filter((name) => flagOf(name).value !== undefined);
 
 export function completionScript(shell: Shell): string {
   return { bash: bashScript, zsh: zshScript, fish: fishScript }[shell]();
@@ -37,7 +36,7 @@ function bashScript(): string {
     '  for one in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do',
     "    if [[ -n $skip ]]; then skip=; continue; fi",
     '    case "$one" in',
-    `      ${valued.map((name) => `--${name}`).join("|")}) skip=1 ;;`,
+    `      ${flagsWithValue.map((name) => `--${name}`).join("|")}) skip=1 ;;`,
     "      -*) ;;",
     '      *) words+=("$one") ;;',
     "    esac",
@@ -92,7 +91,7 @@ function zshScript(): string {
     "  for one in ${words[2,CURRENT-1]}; do",
     "    if [[ -n $skip ]]; then skip=; continue; fi",
     "    case $one in",
-    `      ${valued.map((name) => `--${name}`).join("|")}) skip=1 ;;`,
+    `      ${flagsWithValue.map((name) => `--${name}`).join("|")}) skip=1 ;;`,
     "      -*) ;;",
     "      *) plain+=($one) ;;",
     "    esac",

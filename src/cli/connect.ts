@@ -1,4 +1,6 @@
-/** Opens the connection of a command: finds a local socket, and reads the files for TLS. */
+/**
+ * Prepares the connection of a command: finds the local socket, and loads certificates and token.
+ */
 import { connect as connectSocket } from "node:net";
 
 import { logVerbosity, setLogVerbosity } from "@grpc/grpc-js";
@@ -30,7 +32,8 @@ export async function openConnection(
     if (trouble !== undefined) terminal.err(`warning: ${trouble}`);
     return { ...connection, endpoints, security };
   } catch (thrown) {
-    // A local socket needs no credentials. Other masters are only called for additional data.
+    // The local socket needs no credentials, so the command can run without them. They only serve
+    // optional calls to other masters.
     if (!socket || !(thrown instanceof FatalError)) throw thrown;
     return { ...connection, endpoints };
   }
@@ -69,7 +72,7 @@ function connectErrorOf(path: string): Promise<string | undefined> {
 }
 
 /**
- * Returns undefined for plain text.
+ * Loads the certificates and the token, or returns undefined for a connection without TLS.
  *
  * @throws FatalError with exit status 78 for an unusable file, or 64 for a token without TLS.
  */
@@ -89,7 +92,7 @@ export async function openCredentials(
   return { credentials: dialer, connect: (address) => dialer.connect(address), token };
 }
 
-/** Explains why masters will reject the client certificate, because they send no reason. */
+/** Returns a warning if masters will reject the client certificate, since they send no reason. */
 export async function certificateTrouble(
   { tls }: Pick<Connection, "tls">,
   clock: Pick<Clock, "wallMs">,
@@ -102,7 +105,8 @@ export async function certificateTrouble(
 }
 
 /**
- * Explains that the CA of the client certificate is unknown here, although masters may trust it.
+ * Returns a warning if the CA in `--ca` did not issue the client certificate. This is not always an
+ * error, because the masters may trust other CAs.
  */
 export async function certificateDoubt(
   { tls }: Pick<Connection, "tls">,

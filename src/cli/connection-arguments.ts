@@ -1,4 +1,6 @@
-/** Reads the connection of a command from flags and environment variables. */
+/**
+ * Reads the endpoints, timeout and credentials of a command from flags and environment variables.
+ */
 import { hostPortText, splitAddress } from "../base/host-port.js";
 import { durationMs, hostPort } from "../config/values.js";
 import type { TlsPaths } from "../security/tls/material.js";
@@ -12,12 +14,18 @@ export type ConnectionVariables = Readonly<
   Partial<Record<"endpoint" | "ca" | "cert" | "key" | "token-file", string>>
 >;
 
-const identityFlags: readonly FlagName[] = ["endpoint", "ca", "cert", "key", "token-file"];
+const explicitConnectionFlags: readonly FlagName[] = [
+  "endpoint",
+  "ca",
+  "cert",
+  "key",
+  "token-file",
+];
 
 /** @throws FatalError with exit status 64 if a value is invalid. */
 export function connectionOf(line: CommandLine, variables: ConnectionVariables): Connection {
   const isHttp = line.command.group === "api";
-  const isNamed = identityFlags.some((flag) => line.has(flag)) || !!variables.endpoint;
+  const isExplicit = explicitConnectionFlags.some((flag) => line.has(flag)) || !!variables.endpoint;
   // The environment variable lists gRPC ports, so the HTTP ports are a guess.
   const isGuess = isHttp && !line.has("endpoint") && !!variables.endpoint;
   const endpoints = endpointsOf(line, variables, isHttp && !isGuess);
@@ -25,7 +33,7 @@ export function connectionOf(line: CommandLine, variables: ConnectionVariables):
     endpoints: isGuess ? endpoints.map(atHttpPort) : endpoints,
     ...(isGuess && { apis: endpoints }),
     // The socket only serves gRPC.
-    isLocal: !isHttp && !isNamed,
+    isLocal: !isHttp && !isExplicit,
     timeoutMs: line.value("timeout", durationMs(timeoutMsMin, timeoutMsMax)),
     tls: tlsOf(line, variables),
     tokenFile: fileOf("token-file", line, variables),
@@ -56,9 +64,9 @@ function atHttpPort(endpoint: string): string {
 /** Accepts addresses from other tools, such as `http://master-1:9301/`. */
 function withoutScheme(text: string, line: CommandLine, variables: ConnectionVariables): string {
   const [, scheme = "", address = ""] = /^(https?:\/\/)?(.*?)\/?$/i.exec(text.trim()) ?? [];
-  // Without TLS, a token would be sent in plain text, although the user asks for https.
-  const isSecret = scheme.toLowerCase() === "https://";
-  if (!isSecret || tlsOf(line, variables) !== undefined) return address;
+  // Rejects https:// without a CA: the connection, and any token, would not be encrypted.
+  const isHttps = scheme.toLowerCase() === "https://";
+  if (!isHttps || tlsOf(line, variables) !== undefined) return address;
   throw line.error("--endpoint: https:// needs --ca FILE, the CA certificate of the masters");
 }
 

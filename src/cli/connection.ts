@@ -1,4 +1,4 @@
-/** The masters that a command calls, and its identity. */
+/** Describes the connection of a command: the masters that it calls, and its credentials. */
 import type { OutgoingSecurity } from "../net/protocol/security.js";
 import type { TlsPaths } from "../security/tls/material.js";
 
@@ -8,11 +8,11 @@ export interface Connection {
   /** At least one address of a master: `HOST:PORT` or `unix:PATH`. */
   readonly endpoints: readonly string[];
   /**
-   * gRPC addresses at which an HTTP command queries the HTTP ports. Omitted if the user named the
-   * HTTP ports.
+   * For `api get` without `--endpoint`: gRPC addresses at which the masters report their HTTP
+   * ports. `endpoints` is then only a guess.
    */
   readonly apis?: readonly string[];
-  /** True if the user named no master and no identity, so the local socket is tried first. */
+  /** True if the user named no endpoint and no credentials: the local socket is tried first. */
   readonly isLocal?: boolean;
   /** Undefined: the default of the command. */
   readonly timeoutMs: number | undefined;

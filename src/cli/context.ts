@@ -1,4 +1,4 @@
-/** The context of a command, and its output: results, progress and questions. */
+/** The context that every command receives, with helpers for output, timeouts and confirmation. */
 import type { Clock } from "../base/clock.js";
 import { FatalError, refusedExit } from "../base/errors.js";
 import type { Connection } from "./connection.js";
@@ -39,7 +39,7 @@ export function show(
   else for (const line of lines()) terminal.out(line);
 }
 
-/** With `--json`, the sentence goes to stderr: stdout has one document only. */
+/** Prints a status message. With `--json`, it goes to stderr, so that stdout stays valid JSON. */
 export function say(sentence: string, { json, terminal }: RunContext): void {
   if (json) terminal.err(sentence);
   else terminal.out(sentence);
@@ -52,14 +52,18 @@ export function warn(
   for (const warning of warnings) terminal.err(`warning: ${warning}`);
 }
 
+/** Timeout for the next call: the rest of `--timeout`, or the default without that flag. */
 export function callBudgetMs({ endMs, clock }: Pick<RunContext, "endMs" | "clock">): number {
   return endMs === undefined ? callTimeoutDefaultMs : Math.max(1, endMs - clock.monotonicMs());
 }
 
-/** Prepares a change. After Ctrl-C, the program suggests the command `look` to check the result. */
-export function changeCall(look: string, context: RunContext): ChangeCall {
-  context.terminal.interruptNote = `the change may have been made; to check: quidditch-admin ${look}`;
-  return { budgetMs: callBudgetMs(context), look };
+/**
+ * Returns the options for a call that changes the cluster. From now on, Ctrl-C suggests running
+ * `checkCommand` to see whether the change took effect.
+ */
+export function changeCall(checkCommand: string, context: RunContext): ChangeCall {
+  context.terminal.interruptNote = `the change may have been made; to check: quidditch-admin ${checkCommand}`;
+  return { budgetMs: callBudgetMs(context), look: checkCommand };
 }
 
 /**
@@ -77,7 +81,7 @@ export async function confirm(
   if (!(await terminal.ask(question))) throw new FatalError(refusedExit, declined);
 }
 
-/** Like {@link confirm}. In the returned context, `--timeout` does not include the answer time. */
+/** Like {@link confirm}, but returns a context whose deadline excludes the time at the prompt. */
 export async function confirmed<C extends RunContext>(
   question: string,
   context: C,
@@ -122,19 +126,19 @@ export function toJson(value: unknown): string {
 }
 
 function messageJson(message: unknown): string {
-  return JSON.stringify(withoutMarks(message), undefined, 2);
+  return JSON.stringify(withoutOneofMarkers(message), undefined, 2);
 }
 
 export function messageLine(message: unknown): string {
-  return JSON.stringify(withoutMarks(message));
+  return JSON.stringify(withoutOneofMarkers(message));
 }
 
 /** Removes the properties by which the protobuf library marks optional fields: `_size: "size"`. */
-function withoutMarks(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(withoutMarks);
+function withoutOneofMarkers(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(withoutOneofMarkers);
   if (typeof value !== "object" || value === null) return value;
   const fields = Object.entries(value).filter(([name, field]) => name !== `_${String(field)}`);
-  return Object.fromEntries(fields.map(([name, field]) => [name, withoutMarks(field)]));
+  return Object.fromEntries(fields.map(([name, field]) => [name, withoutOneofMarkers(field)]));
 }
 
 function withSnakeCase(value: unknown): unknown {

@@ -1,4 +1,4 @@
-/** Checks of a data directory before a command reads or changes it. */
+/** Checks the owner and lock of a data directory, for commands that access its files directly. */
 import { readdirSync, readFileSync, readlinkSync, realpathSync, statSync } from "node:fs";
 import { join } from "node:path";
 
@@ -59,8 +59,8 @@ function nameOf(userId: number): string {
 }
 
 /**
- * Returns the ID of the process that uses the data directory: it has the lock file open. Processes
- * of other users and containers are not visible, so this is only good for a warning.
+ * Returns the ID of the process that has the lock file of the data directory open. Processes of
+ * other users and containers are not visible, so use the result only for warnings.
  */
 export function runningMaster(
   dataDirectory: string,

@@ -1,6 +1,6 @@
 /**
- * The commands `debug`. The bundle only contains data for the role reader: no keys, tokens or
- * certificates.
+ * Implements `debug bundle` and `debug log-level`. The bundle contains only data that the role
+ * `reader` may see: no keys, tokens or certificates.
  */
 import { writeFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
@@ -28,17 +28,17 @@ export async function writeDebugBundle(
   const leftMs = (): number => Math.max(1, endMs - clock.monotonicMs());
   const madeAt = new Date(clock.wallMs()).toISOString();
   /** If a part cannot be collected, the bundle contains the error instead. */
-  const part = async (
+  const collect = async (
     name: string,
-    asked: Promise<unknown>,
+    pending: Promise<unknown>,
   ): Promise<readonly [string, unknown]> => {
     terminal.err(`collecting ${name}`);
-    return [name, await asked.catch((thrown: unknown) => ({ failed: String(thrown) }))];
+    return [name, await pending.catch((thrown: unknown) => ({ failed: String(thrown) }))];
   };
   // Leaves most of the time for collecting the parts.
   const viewMs = Math.min(ownViewMs, timeoutMs / 4);
-  const own = await client.lookAtEach("ListMembers", { local: true }, viewMs);
-  const members = own.flatMap((answer) => answer.members?.members ?? []);
+  const firstViews = await client.lookAtEach("ListMembers", { local: true }, viewMs);
+  const members = firstViews.flatMap((answer) => answer.members?.members ?? []);
   client.learn(members.map((one) => one.grpc_address).filter((address) => address !== ""));
   const views = await client.lookAtEach("ListMembers", { local: true }, viewMs);
   const moves = { page_size: bundleMovesCount };
@@ -47,14 +47,14 @@ export async function writeDebugBundle(
   const endpoints = [...new Set(views.flatMap(httpAddressOf))];
   // Concurrent, so that one unresponsive master does not use up the time of the others.
   const parts = await Promise.all([
-    part("members", client.look("ListMembers", {}, budgetMs)),
-    part("data nodes", client.look("ListDataNodes", { page_size: 1_000 }, budgetMs)),
-    part("indices", client.look("ListIndices", { page_size: 1_000 }, budgetMs)),
-    part("settings", client.look("GetClusterSettings", {}, budgetMs)),
-    part("intents", client.look("ListNodeIntents", {}, budgetMs)),
-    part("moves", client.look("ListMoves", moves, budgetMs)),
+    collect("members", client.look("ListMembers", {}, budgetMs)),
+    collect("data nodes", client.look("ListDataNodes", { page_size: 1_000 }, budgetMs)),
+    collect("indices", client.look("ListIndices", { page_size: 1_000 }, budgetMs)),
+    collect("settings", client.look("GetClusterSettings", {}, budgetMs)),
+    collect("intents", client.look("ListNodeIntents", {}, budgetMs)),
+    collect("moves", client.look("ListMoves", moves, budgetMs)),
     ...endpoints.flatMap((endpoint) =>
-      paths.map((path) => part(`${endpoint}${path}`, httpGet(endpoint, path, http))),
+      paths.map((path) => collect(`${endpoint}${path}`, httpGet(endpoint, path, http))),
     ),
   ]);
   const bundle = {
@@ -100,7 +100,7 @@ export async function setLogLevel(
   const { endpoints, security, timeoutMs: budgetMs = callTimeoutDefaultMs } = connection;
   terminal.interruptNote = "changed levels stay in effect until their time ends";
   const request = { level, for_ms: forMs };
-  const asked = await Promise.allSettled(
+  const results = await Promise.allSettled(
     endpoints.map((endpoint) => {
       const client = new MasterClient([endpoint], clock, security);
       const call = { budgetMs, look: "debug log-level --help" };
@@ -109,8 +109,10 @@ export async function setLogLevel(
       });
     }),
   );
-  const answers = asked.flatMap((one) => (one.status === "fulfilled" ? one.value : []));
-  const failures = asked.flatMap((one) => (one.status === "rejected" ? [one.reason as Error] : []));
+  const answers = results.flatMap((one) => (one.status === "fulfilled" ? one.value : []));
+  const failures = results.flatMap((one) =>
+    one.status === "rejected" ? [one.reason as Error] : [],
+  );
   const lines = answers.map(
     (one) =>
       `log level of ${one.node_id}: ${one.level} until ${timeText(one.until_ms)}, ` +

@@ -1,4 +1,4 @@
-/** The commands `index deleted`, `index undelete` and `index purge`. */
+/** Implements `index deleted`, `index undelete` and `index purge`. */
 import type { DeletedIndex__Output } from "../net/protocol/gen/quidditch/master/DeletedIndex.js";
 import { callBudgetMs, changeCall, type CommandContext, confirmed, show, warn } from "./context.js";
 import { renderTable, timeText } from "./table.js";

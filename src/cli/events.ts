@@ -1,4 +1,4 @@
-/** The command `events`. */
+/** Implements `events`, which watches the cluster state and prints each change. */
 import { exitCode, FatalError } from "../base/errors.js";
 import type { ClusterStateEvent__Output } from "../net/protocol/gen/quidditch/master/ClusterStateEvent.js";
 import { messages } from "../net/protocol/load.js";
@@ -31,26 +31,27 @@ export async function showEvents(
   const untilVersion = follow ? Infinity : newest.version;
   const cluster = newest.cluster_uuid;
   // With version 0, the master sends the whole state.
-  const wanted = Math.max(1, since ?? newest.version - eventsListedDefault);
-  const range = { wanted, newestVersion: newest.version, cluster };
+  const startVersion = Math.max(1, since ?? newest.version - eventsListedDefault);
+  const range = { wanted: startVersion, newestVersion: newest.version, cluster };
   const first = await firstAvailable(range, client, leftMs);
-  if (first > wanted) {
+  if (first > startVersion) {
     terminal.err(`events up to version ${String(first)} are no longer available`);
   }
-  const feed = new Feed(first, { terminal, json });
+  const printer = new EventPrinter(first, { terminal, json });
   if (first > newest.version) {
     terminal.err(`no changes: the cluster is at version ${String(newest.version)}`);
   }
-  while (feed.version < untilVersion && leftMs() > 0) {
-    const from = { from_version: feed.version, cluster_uuid: cluster };
-    const onEvent = (event: ClusterStateEvent__Output): boolean => feed.show(event) < untilVersion;
+  while (printer.version < untilVersion && leftMs() > 0) {
+    const from = { from_version: printer.version, cluster_uuid: cluster };
+    const onEvent = (event: ClusterStateEvent__Output): boolean =>
+      printer.show(event) < untilVersion;
     const problem = await client.watchState(from, leftMs(), onEvent);
     if (problem === undefined) continue;
     if (problem.isFinal) throw problem.error;
     client.rotate();
     await pause(clock, eventsRetryMs);
   }
-  if (feed.version >= untilVersion || follow) return;
+  if (printer.version >= untilVersion || follow) return;
   throw new FatalError(
     exitCode.temporary,
     "the masters did not send all events in time; try again",
@@ -87,7 +88,7 @@ async function firstAvailable(
   return available;
 }
 
-class Feed {
+class EventPrinter {
   readonly #terminal: Terminal;
   readonly #json: boolean;
   version: number;
@@ -98,7 +99,7 @@ class Feed {
     this.#json = to.json;
   }
 
-  /** Returns the last complete version. */
+  /** Prints an event, and returns the newest version whose events have all been printed. */
   show({ version, type, payload, last_of_version: isLast }: ClusterStateEvent__Output): number {
     if (type === "EVENT_TYPE_SNAPSHOT") {
       if (isLast === true && version > this.version) {

@@ -1,4 +1,4 @@
-/** Renders shard explanations, advice and moves of copies as text. */
+/** Renders the output of `shard explain`, and allocation advice for other commands. */
 import { counted } from "../base/counted.js";
 import type { AllocationAdvice__Output } from "../net/protocol/gen/quidditch/master/AllocationAdvice.js";
 import type { AllocationDecision__Output } from "../net/protocol/gen/quidditch/master/AllocationDecision.js";
@@ -37,9 +37,9 @@ export function adviceLines(advice: AllocationAdvice__Output | null): string[] {
 export function decisionText(decision: AllocationDecision__Output | null): string {
   if (decision === null) return "-";
   const { text, code, setting, retry_in_ms: retryMs } = decision;
-  const governed = setting === "" || text.includes(setting) ? "" : ` [${setting}]`;
+  const settingSuffix = setting === "" || text.includes(setting) ? "" : ` [${setting}]`;
   const later = retryMs === undefined ? "" : `, next try in ${span(retryMs)}`;
-  return `${text === "" ? code : text}${governed}${later}`;
+  return `${text === "" ? code : text}${settingSuffix}${later}`;
 }
 
 export function commandLines({ changes }: AllocationAdvice__Output): string[] {
@@ -48,11 +48,11 @@ export function commandLines({ changes }: AllocationAdvice__Output): string[] {
 }
 
 function danglingLines(
-  { node_id: nodeId, docs_count: docs, primary_docs_count: used }: UnservedCopy__Output,
+  { node_id: nodeId, docs_count: docs, primary_docs_count: primaryDocs }: UnservedCopy__Output,
   { index_name: index, shard_id: shard }: ExplainShardResponse__Output,
 ): string[] {
   const count = docs === undefined ? "does not respond" : `has ${counted(docs, "document")}`;
-  const other = used === undefined ? "" : `, the primary has ${String(used)}`;
+  const other = primaryDocs === undefined ? "" : `, the primary has ${String(primaryDocs)}`;
   return [
     `dangling: node ${nodeId} returned with a copy after the cluster had replaced it. It ${count}${other}`,
     "  to use it instead, and lose all later documents:",

@@ -1,4 +1,4 @@
-/** Converts the JSON output of a command to YAML, to a table with all fields, or to names. */
+/** Implements `-o yaml`, `-o wide` and `-o name` by converting the JSON output of a command. */
 import { stringify, type ScalarTag } from "yaml";
 
 import { isJsonObject, type JsonObject } from "../base/canonical-json.js";
@@ -10,6 +10,7 @@ import type { Terminal } from "./terminal.js";
 /** Fields with the name of an object, in order of preference. */
 const nameFields = ["index_name", "node_id", "name", "id", "member_id", "file"];
 
+/** Returns a terminal that converts each JSON document before it prints it. */
 export function inForm(terminal: Terminal, form: OutputForm): Terminal {
   if (form === "table" || form === "json") return terminal;
   const out = (text: string): void => {
@@ -31,7 +32,7 @@ export function inForm(terminal: Terminal, form: OutputForm): Terminal {
   };
 }
 
-/** Writes an {@link ExactNumber} with all its digits. */
+/** Makes YAML print an {@link ExactNumber} with all its digits. */
 const exactNumberTag: ScalarTag = {
   tag: "tag:yaml.org,2002:float",
   default: true,
@@ -44,7 +45,7 @@ function linesOf(document: unknown, form: "wide" | "yaml" | "name"): string[] {
   // `---` separates the documents of commands that print several, such as `events`.
   if (form === "yaml")
     return ["---", stringify(document, { customTags: [exactNumberTag] }).trimEnd()];
-  const rows = mainList(document);
+  const rows = rowsOf(document);
   if (form === "name") return rows.map(nameOf);
   const titles = [...new Set(rows.flatMap((row) => Object.keys(row).filter(isScalarIn(row))))];
   const columns = titles.map((title) => ({ title: title.toUpperCase(), align: "left" as const }));
@@ -55,15 +56,15 @@ function linesOf(document: unknown, form: "wide" | "yaml" | "name"): string[] {
 }
 
 /**
- * Returns the rows of a document: its least nested list of objects. If this list is empty, there
- * are no rows. A document without a list is a single row, and so is one that has a name and only
- * empty lists. Ignores lists of messages, whose first field is `text`.
+ * Returns the rows for a table: the least nested list of objects in the document. If there is no
+ * list, the document itself is the only row. If that list is empty, there are no rows, unless the
+ * document has a name field. Lists of messages, whose first field is `text`, are ignored.
  */
-function mainList(document: unknown): readonly JsonObject[] {
-  const isNamed = (value: unknown): value is JsonObject =>
+function rowsOf(document: unknown): readonly JsonObject[] {
+  const isRow = (value: unknown): value is JsonObject =>
     isJsonObject(value) && Object.keys(value)[0] !== "text";
   for (let level = [document]; level.length > 0;) {
-    const lists = level.filter((value) => Array.isArray(value) && value.every(isNamed));
+    const lists = level.filter((value) => Array.isArray(value) && value.every(isRow));
     const [first] = lists.filter((list) => (list as unknown[]).length > 0);
     if (first !== undefined) return first;
     if (

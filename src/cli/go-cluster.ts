@@ -1,7 +1,7 @@
 /**
- * Reads the state of a Go master, and of its data nodes. Parts of that state are wrong: every shard
- * is shown as started, the routing table contains deleted indices, and each shard has only one
- * node, which can be any of its copies.
+ * Reads the state of a Go master (the older implementation) and of its data nodes, for `import`.
+ * Parts of that state are wrong: every shard is shown as started, the routing table contains
+ * deleted indices, and each shard lists only one node, which can hold any of its copies.
  */
 import { credentials, type ServiceError } from "@grpc/grpc-js";
 
@@ -105,7 +105,7 @@ function isWildcard(host: string): boolean {
 
 export interface ShownNode {
   readonly nodeId: string;
-  /** Number of documents written since its start, by shard: `books/0`. */
+  /** Number of documents written since the node started, by shard name such as `books/0`. */
   readonly shards: ReadonlyMap<string, number>;
 }
 
@@ -127,9 +127,9 @@ export class GoDataNodes {
     this.#deadlineMs = deadlineMs;
   }
 
-  /** Undefined if there is no response. */
+  /** Returns the ID and shards of the node at an address, or undefined if it does not respond. */
   async show(at: HostPort): Promise<ShownNode | undefined> {
-    const answer = await this.#ask<DataNodeStats__Output>((options, reply) =>
+    const answer = await this.#call<DataNodeStats__Output>((options, reply) =>
       this.#client(at).GetNodeStats({ include_shards: true }, options, reply),
     );
     if (answer === undefined) return undefined;
@@ -142,11 +142,11 @@ export class GoDataNodes {
   /** Counts the documents of a shard by a search. Undefined if there is no response. */
   async countDocuments(
     at: HostPort,
-    place: { readonly indexName: string; readonly shard: number },
+    shardId: { readonly indexName: string; readonly shard: number },
   ): Promise<number | undefined> {
     const query = Buffer.from('{"match_all":{}}');
-    const request = { index_name: place.indexName, shard_id: place.shard, query };
-    const answer = await this.#ask<SearchResponse__Output>((options, reply) =>
+    const request = { index_name: shardId.indexName, shard_id: shardId.shard, query };
+    const answer = await this.#call<SearchResponse__Output>((options, reply) =>
       this.#client(at).Search(request, options, reply),
     );
     return answer === undefined ? undefined : (answer.hits?.total?.value ?? 0);
@@ -166,7 +166,7 @@ export class GoDataNodes {
     return client;
   }
 
-  #ask<T>(
+  #call<T>(
     send: (options: { readonly deadline: number }, reply: Reply<T>) => unknown,
   ): Promise<T | undefined> {
     const deadline = Date.now() + this.#deadlineMs;

@@ -1,4 +1,4 @@
-/** The help and the manual page of quidditch-admin, from the definitions of its commands. */
+/** Generates the help and the manual page of quidditch-admin from the command definitions. */
 import { wrapped } from "../base/text.js";
 import {
   callOf,
@@ -17,7 +17,7 @@ const wordsIndent = 16;
 const exitCodesText =
   "exit status: 0 ok, 1 failed, 10 unhealthy, 64 usage, 75 no response or timeout, 78 config, 79 damage";
 
-/** Fits on a screen of 24 lines. */
+/** Lists all groups, or the commands of one group. The text must fit on a screen of 24 lines. */
 export function overviewText(group?: GroupName): string {
   const subject = group === undefined ? "GROUP [COMMAND]" : `${group} COMMAND`;
   return [

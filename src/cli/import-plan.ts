@@ -1,6 +1,7 @@
 /**
- * Decides which nodes and indices of a Go master can be imported. An import never creates an empty
- * shard: if the node of one shard is uncertain, the whole index is rejected.
+ * Decides which nodes and indices of a Go master `import` can take over. The action `here` means
+ * that this cluster already has the node or index. An import never creates an empty shard: if the
+ * node of one shard is uncertain, the whole index is rejected.
  */
 import { indexNameProblem } from "../state/validation.js";
 import {
@@ -21,13 +22,13 @@ export type PlannedIndex =
   | { readonly action: "refused"; readonly problem: string };
 
 export interface IndexSources {
-  /** UUIDs of existing indices by name. */
+  /** UUIDs of the indices in this cluster, by name. */
   readonly ours: ReadonlyMap<string, string>;
   readonly nodes: ReadonlyMap<string, PlannedNode>;
   readonly dataNodes: Pick<GoDataNodes, "countDocuments">;
 }
 
-type Place = { readonly nodeId: string } | { readonly problem: string };
+type ShardLocation = { readonly nodeId: string } | { readonly problem: string };
 
 export async function planIndex(index: GoIndex, sources: IndexSources): Promise<PlannedIndex> {
   const { name, metadata, nodeIds } = index;
@@ -39,19 +40,22 @@ export async function planIndex(index: GoIndex, sources: IndexSources): Promise<
       `quidditch-admin index delete ${name}`;
     return { action: "refused", problem };
   }
-  const problem = shapeProblem(index);
+  const problem = nameOrShardsProblem(index);
   if (problem !== undefined) return { action: "refused", problem };
   const found: string[] = [];
   for (const [shard, nodeId] of nodeIds.entries()) {
-    const asked = { index, shard, nodeId };
-    const place = index.replicasCount > 0 ? await amongCopies(asked, sources) : at(asked, sources);
-    if ("problem" in place) return { action: "refused", problem: place.problem };
-    found.push(place.nodeId);
+    const goShard = { index, shard, nodeId };
+    const location =
+      index.replicasCount > 0
+        ? await locateReplicatedShard(goShard, sources)
+        : locateSingleCopy(goShard, sources);
+    if ("problem" in location) return { action: "refused", problem: location.problem };
+    found.push(location.nodeId);
   }
   return { action: "take", nodeIds: found };
 }
 
-function shapeProblem({ name, nodeIds }: GoIndex): string | undefined {
+function nameOrShardsProblem({ name, nodeIds }: GoIndex): string | undefined {
   const wrong = indexNameProblem("index", name);
   if (wrong !== undefined) {
     return (
@@ -64,14 +68,17 @@ function shapeProblem({ name, nodeIds }: GoIndex): string | undefined {
   return `index ${name} has no shards, so it has no documents. Create it here`;
 }
 
-interface Asked {
+interface GoShard {
   readonly index: GoIndex;
   readonly shard: number;
   readonly nodeId: string;
 }
 
 /** Finds the node of a shard without replicas. If that node is down, the shard will wait for it. */
-function at({ index: { name }, shard, nodeId }: Asked, { nodes }: IndexSources): Place {
+function locateSingleCopy(
+  { index: { name }, shard, nodeId }: GoShard,
+  { nodes }: IndexSources,
+): ShardLocation {
   const where = `shard ${String(shard)} of index ${name}`;
   if (nodeId === "") {
     const problem =
@@ -100,8 +107,11 @@ function at({ index: { name }, shard, nodeId }: Asked, { nodes }: IndexSources):
  * Finds the copy that has the documents of a shard with replicas. Writes only went to one copy, and
  * the Go master does not know which one.
  */
-async function amongCopies(asked: Asked, { nodes, dataNodes }: IndexSources): Promise<Place> {
-  const { index, shard, nodeId: named } = asked;
+async function locateReplicatedShard(
+  goShard: GoShard,
+  { nodes, dataNodes }: IndexSources,
+): Promise<ShardLocation> {
+  const { index, shard, nodeId: named } = goShard;
   const where = `shard ${String(shard)} of index ${index.name}`;
   const silent = [...nodes.values()].filter(({ shown }) => shown === undefined);
   if (silent.length > 0) {
@@ -113,27 +123,27 @@ async function amongCopies(asked: Asked, { nodes, dataNodes }: IndexSources): Pr
   }
   const key = shardName(index.name, shard);
   const holders = [...nodes.values()].filter(({ shown }) => shown?.shards.has(key) === true);
-  const filled: string[] = [];
+  const nodesWithDocuments: string[] = [];
   for (const { nodeId, at, shown } of holders) {
     if (at === undefined) continue;
     const written = shown?.shards.get(key) ?? 0;
-    const place = { indexName: index.name, shard };
-    const count = written > 0 ? written : await dataNodes.countDocuments(at, place);
+    const shardId = { indexName: index.name, shard };
+    const count = written > 0 ? written : await dataNodes.countDocuments(at, shardId);
     if (count === undefined) {
       return {
         problem: `node ${nodeId} did not report the number of documents in ${where}; try again`,
       };
     }
-    if (count > 0) filled.push(nodeId);
+    if (count > 0) nodesWithDocuments.push(nodeId);
   }
-  if (filled.length > 1) {
+  if (nodesWithDocuments.length > 1) {
     const problem =
-      `${where} has documents on several nodes (${filled.join(", ")}). Decide which copy to keep. Stop ` +
+      `${where} has documents on several nodes (${nodesWithDocuments.join(", ")}). Decide which copy to keep. Stop ` +
       `the other nodes, and move the directory ${index.name}/shard_${String(shard)} out of their data ` +
       "directories";
     return { problem };
   }
-  if (filled[0] !== undefined) return { nodeId: filled[0] };
+  if (nodesWithDocuments[0] !== undefined) return { nodeId: nodesWithDocuments[0] };
   const holder = holders.find(({ nodeId }) => nodeId === named) ?? holders[0];
   if (holder !== undefined && holders.length > index.replicasCount) {
     return { nodeId: holder.nodeId };
@@ -146,9 +156,9 @@ async function amongCopies(asked: Asked, { nodes, dataNodes }: IndexSources): Pr
 
 export interface PlannedNode {
   readonly nodeId: string;
-  /** Undefined if the address is unknown. */
+  /** Address of the node, if it is known. */
   readonly at: HostPort | undefined;
-  /** Undefined if the node does not respond. */
+  /** The ID and shards that the node reports, or undefined if it does not respond. */
   readonly shown: ShownNode | undefined;
   readonly action: "register" | "here" | "refused";
   /** Reason and remedy if `action` is `refused`. */
@@ -158,7 +168,7 @@ export interface PlannedNode {
 interface NodeSources {
   readonly go: GoCluster;
   readonly addresses: ReadonlyMap<string, HostPort>;
-  /** Registered nodes by ID. */
+  /** Nodes that are registered in this cluster, by ID. */
   readonly ours: ReadonlyMap<string, NodeInfo__Output>;
   readonly dataNodes: Pick<GoDataNodes, "show">;
 }
@@ -199,14 +209,14 @@ async function compareRegistered(
   { at, shown }: { readonly at: HostPort; readonly shown: ShownNode | undefined },
   { dataNodes }: NodeSources,
 ): Promise<Pick<PlannedNode, "action" | "problem">> {
-  const there = { host: known.bind_addr, port: known.grpc_port };
-  const here = { action: "here", problem: "" } as const;
-  if (hostPortText(there) === hostPortText(at)) return here;
+  const registeredAddress = { host: known.bind_addr, port: known.grpc_port };
+  const alreadyRegistered = { action: "here", problem: "" } as const;
+  if (hostPortText(registeredAddress) === hostPortText(at)) return alreadyRegistered;
   if (known.status === "NODE_STATUS_OFFLINE") return { action: "register", problem: "" };
-  const other = await dataNodes.show(there);
-  if (other !== undefined && shown !== undefined && isSame(other, shown)) return here;
+  const other = await dataNodes.show(registeredAddress);
+  if (other !== undefined && shown !== undefined && isSame(other, shown)) return alreadyRegistered;
   const problem =
-    `node ID ${known.node_id} is used by two nodes: at ${hostPortText(there)}, and for the Go master at ` +
+    `node ID ${known.node_id} is used by two nodes: at ${hostPortText(registeredAddress)}, and for the Go master at ` +
     `${hostPortText(at)}. Change the node_id of one of them, and restart it`;
   return { action: "refused", problem };
 }

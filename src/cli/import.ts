@@ -1,7 +1,7 @@
 /**
- * The command `import`: registers the data nodes of a running Go master, and creates indices from
- * their shards. It only reads from the Go master and the nodes. After an interrupt, another run
- * continues.
+ * Implements `import`: registers the data nodes of a running Go master (the older implementation)
+ * in this cluster, and creates indices from their shards. It only reads from the Go master and the
+ * nodes. After an interruption, another run continues the import.
  */
 import { counted } from "../base/counted.js";
 import { exitCode, FatalError, refusedExit } from "../base/errors.js";
@@ -46,7 +46,7 @@ interface ImportOptions {
 
 interface Context extends CommandContext {
   readonly options: ImportOptions;
-  readonly own: OwnCluster;
+  readonly own: TargetCluster;
   readonly dataNodes: GoDataNodes;
   readonly progress: ProgressLines;
 }
@@ -57,7 +57,7 @@ export async function importCluster(options: ImportOptions, given: CommandContex
   const { timeoutMs = importTimeoutDefaultMs } = connection;
   const context = { ...given, endMs: given.endMs ?? clock.monotonicMs() + timeoutMs };
   const dataNodes = new GoDataNodes(Math.min(goCallMs, timeoutMs));
-  const own = new OwnCluster(client, context);
+  const own = new TargetCluster(client, context);
   const progress = new ProgressLines(context);
   try {
     const report = await importAll({ ...context, options, own, dataNodes, progress });
@@ -83,24 +83,25 @@ function finish(report: ImportReport, { terminal }: Pick<RunContext, "terminal">
 
 async function importAll(context: Context): Promise<ImportReport> {
   const { options, own, terminal } = context;
-  const early = upgradeNeeded(await own.featureVersion(), "adoption", "an import");
-  if (early !== undefined) throw new FatalError(refusedExit, `refused: ${early.message}`);
+  const upgradeError = upgradeNeeded(await own.featureVersion(), "adoption", "an import");
+  if (upgradeError !== undefined)
+    throw new FatalError(refusedExit, `refused: ${upgradeError.message}`);
   const from = hostPortText(options.from);
-  const taken = new Map<string, IndexOutcome>();
+  const imported = new Map<string, IndexOutcome>();
   let go = await readGo(context);
   for (let pass = 1; ; pass += 1) {
     const { nodes, indices } = await importOnce(go, context);
-    for (const one of indices) if (one.outcome === "taken") taken.set(one.indexName, one);
-    const outcomes = indices.map((one) => taken.get(one.indexName) ?? one);
+    for (const one of indices) if (one.outcome === "taken") imported.set(one.indexName, one);
+    const outcomes = indices.map((one) => imported.get(one.indexName) ?? one);
     const { isDryRun } = options;
     const report = { from, isDryRun, indices: outcomes, nodes, waiting: [], leftOver: [] };
     if (isDryRun) return { ...report, version: go.version };
-    const waiting = await missingShards([...taken.values()], context);
+    const waiting = await missingShards([...imported.values()], context);
     const later = await readGo(context);
     if (later.version === go.version) {
       const dangling = await own.danglingOn(nodes.map(({ nodeId }) => nodeId));
       const leftOver = danglingShards(dangling, outcomes);
-      warnOfDeleted(taken, later, context);
+      warnOfDeleted(imported, later, context);
       return { ...report, version: go.version, waiting, leftOver };
     }
     if (pass === importPassesMax) {
@@ -153,7 +154,7 @@ async function importOnce(
   return { nodes: [...nodes.values()], indices };
 }
 
-function limited(context: Context): Context {
+function withCallTimeout(context: Context): Context {
   const budgetMs = Math.min(callBudgetMs(context), callTimeoutDefaultMs);
   return { ...context, endMs: context.clock.monotonicMs() + budgetMs };
 }
@@ -162,7 +163,11 @@ async function register({ nodeId, at }: PlannedNode, context: Context): Promise<
   if (at === undefined) return;
   const node = { node_id: nodeId, node_type: "NODE_TYPE_DATA" } as const;
   const request = { ...node, bind_addr: at.host, grpc_port: at.port };
-  await context.client.change("RegisterNode", request, changeCall("node list", limited(context)));
+  await context.client.change(
+    "RegisterNode",
+    request,
+    changeCall("node list", withCallTimeout(context)),
+  );
   context.terminal.interruptNote = "imported indices remain; to continue, run this command again";
 }
 
@@ -183,11 +188,11 @@ async function importIndex(
   };
   if (plan.action === "here") return { ...known, outcome: "here" };
   if (plan.action === "refused") return { ...known, outcome: "refused", problem: plan.problem };
-  const places = { ...known, nodeIds: plan.nodeIds };
-  if (context.options.isDryRun) return { ...places, outcome: "planned" };
-  const taken = await adopt(index, plan.nodeIds, context);
-  if ("problem" in taken) return { ...places, ...taken, outcome: "refused" };
-  return { ...places, ...taken, outcome: "taken" };
+  const located = { ...known, nodeIds: plan.nodeIds };
+  if (context.options.isDryRun) return { ...located, outcome: "planned" };
+  const adopted = await adopt(index, plan.nodeIds, context);
+  if ("problem" in adopted) return { ...located, ...adopted, outcome: "refused" };
+  return { ...located, ...adopted, outcome: "taken" };
 }
 
 async function adopt(
@@ -207,7 +212,7 @@ async function adopt(
     created_at_ms: (createdAt?.seconds ?? 0) * 1_000,
     node_ids: [...nodeIds],
   };
-  const call = changeCall(`index show ${name}`, limited(context));
+  const call = changeCall(`index show ${name}`, withCallTimeout(context));
   try {
     const answer = await context.client.change("AdoptIndex", request, call);
     const away = answer.shards.filter((shard) => shard.is_away).map((shard) => shard.node_id);
@@ -220,7 +225,7 @@ async function adopt(
   }
 }
 
-/** Waits for shards on responding nodes. Returns the indices with missing shards, and their nodes. */
+/** Waits for the shards of responding nodes, then lists incomplete indices as `INDEX (NODES)`. */
 async function missingShards(
   indices: readonly IndexOutcome[],
   context: Context,
@@ -250,10 +255,10 @@ function danglingShards(
   dangling: readonly DanglingShard[],
   indices: readonly IndexOutcome[],
 ): readonly string[] {
-  const places = new Map(indices.map(({ indexName, nodeIds }) => [indexName, nodeIds]));
+  const importedNodeIds = new Map(indices.map(({ indexName, nodeIds }) => [indexName, nodeIds]));
   const nodesOf = new Map<string, Set<string>>();
   for (const { nodeId, indexName, shard } of dangling) {
-    if (places.get(indexName)?.[shard] === nodeId) continue;
+    if (importedNodeIds.get(indexName)?.[shard] === nodeId) continue;
     nodesOf.set(indexName, (nodesOf.get(indexName) ?? new Set()).add(nodeId));
   }
   return sortedStrings(nodesOf.keys()).map((name) => {
@@ -262,12 +267,12 @@ function danglingShards(
 }
 
 function warnOfDeleted(
-  taken: ReadonlyMap<string, IndexOutcome>,
+  imported: ReadonlyMap<string, IndexOutcome>,
   { indices }: GoCluster,
   { terminal }: Context,
 ): void {
   const left = new Set(indices.map(({ name }) => name));
-  for (const name of taken.keys()) {
+  for (const name of imported.keys()) {
     if (left.has(name)) continue;
     terminal.err(
       `warning: index ${name} was deleted on the Go master after its import. To delete it here:`,
@@ -287,7 +292,7 @@ interface IndexOutcome {
   readonly nodeIds: readonly string[];
   /** Nodes that did not respond during the import. */
   readonly awayNodeIds: readonly string[];
-  /** Reason and solution, if it was not imported. */
+  /** Reason and solution, if the index was not imported. */
   readonly problem: string;
 }
 
@@ -298,7 +303,6 @@ interface ImportReport {
   readonly isDryRun: boolean;
   readonly indices: readonly IndexOutcome[];
   readonly nodes: readonly Pick<PlannedNode, "nodeId" | "at" | "action" | "problem" | "shown">[];
-  /** Imported indices with missing shards, and the nodes of these shards. */
   readonly waiting: readonly string[];
   readonly leftOver: readonly string[];
 }
@@ -325,7 +329,7 @@ function importLines(report: ImportReport): string[] {
     ...[index.indexName, String(index.shardsCount), orDash([...new Set(index.nodeIds)].join(","))],
     outcomes[index.outcome],
   ]);
-  const without = indices.filter(
+  const withoutReplicas = indices.filter(
     ({ formerReplicasCount: count, outcome }) => count > 0 && outcome !== "refused",
   );
   return [
@@ -334,7 +338,7 @@ function importLines(report: ImportReport): string[] {
     ...renderTable(columns("INDEX", "SHARDS", "ON", ""), indexRows),
     ...listed(
       "imported without replicas, because Go data nodes cannot copy shards",
-      without.map(nameOf),
+      withoutReplicas.map(nameOf),
     ),
     ...listed("waiting for their nodes", waiting),
     ...listed(
@@ -372,7 +376,7 @@ interface DanglingShard {
   readonly shard: number;
 }
 
-class OwnCluster {
+class TargetCluster {
   readonly #client: MasterClient;
   readonly #context: RunContext;
 

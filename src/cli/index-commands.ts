@@ -1,4 +1,4 @@
-/** The commands `settings` and `index`. */
+/** Defines the help and arguments of the `settings` and `index` commands. */
 import { durationMs, wholeNumber } from "../config/values.js";
 import { limits } from "../state/limits.js";
 import { online, type Command, type CommandLine } from "./command.js";
@@ -240,7 +240,8 @@ export const indexCommands: readonly Command[] = [
     operands: ["INDEX", "[NODE...]"],
     flags: ["accept-data-loss", "yes", "dry-run"],
     flagTexts: {
-      "accept-data-loss": "confirm that documents are lost (required without --dry-run)",
+      "accept-data-loss":
+        "confirm that you accept the loss of documents (required without --dry-run)",
     },
     summary: "Delete the dangling shards of an index",
     details: [

@@ -1,4 +1,4 @@
-/** The commands `index`. */
+/** Implements the `index` commands, except those in deleted-indices.ts. */
 import { checkSetting, fullName } from "../state/requested-settings.js";
 import { neverAllocated } from "../state/index-outlook.js";
 import { exitCode, FatalError } from "../base/errors.js";
@@ -122,13 +122,13 @@ export async function createIndex(
   const answer = await context.client.change("CreateIndex", request, call);
   context.terminal.interruptNote = `index ${name} was created`;
   show(answer, () => [`created index ${name}`], context);
-  const isExplained = await warnOfMissing(name, context);
+  const isExplained = await warnOfUnassigned(name, context);
   const others = answer.warnings.filter((text) => !isExplained || !text.includes(neverAllocated));
   warn(others, context);
 }
 
-/** Warns about copies that cannot be allocated, with the solution. True if there are any. */
-async function warnOfMissing(name: string, context: CommandContext): Promise<boolean> {
+/** Warns about copies that cannot be allocated, and returns true if there are any. */
+async function warnOfUnassigned(name: string, context: CommandContext): Promise<boolean> {
   const { client, terminal } = context;
   const request = { index_name: name, nodes_max: 1 };
   try {
@@ -264,11 +264,11 @@ function renderIndexSettings(settings: IndexSettings__Output): string[] {
   return renderTable(columns, rows);
 }
 
-/** A key that has a dedicated field has no effect in `custom`. */
+/** True if masters use this entry of `custom`. They ignore keys that have a dedicated field. */
 function hasEffect(key: string, value: string): boolean {
-  const judged = checkSetting("index", key, value);
-  if (typeof judged === "string" || judged.key !== key) return false;
-  return judged.hasEffect && !Object.values(indexFields).some((field) => field === judged.row);
+  const checked = checkSetting("index", key, value);
+  if (typeof checked === "string" || checked.key !== key) return false;
+  return checked.hasEffect && !Object.values(indexFields).some((field) => field === checked.row);
 }
 
 export function healthOf(status: string): string {
@@ -281,11 +281,11 @@ function isUnassigned(copy: ShardCopy__Output): boolean {
 
 function copyCells(copy: ShardCopy__Output): string[] {
   const { relocating_node_id: target, unassigned_reason: reason, unassigned_detail: detail } = copy;
-  const place = isUnassigned(copy) ? "" : copy.node_id;
+  const nodeId = isUnassigned(copy) ? "" : copy.node_id;
   return [
     copy.is_primary ? "primary" : "replica",
     copy.state.replace("SHARD_STATE_", "").toLowerCase(),
-    target === "" ? orDash(place) : `${place} -> ${target}`,
+    target === "" ? orDash(nodeId) : `${nodeId} -> ${target}`,
     orDash(detail === "" ? reason.replaceAll("_", " ") : detail),
   ];
 }
@@ -311,7 +311,7 @@ export async function adoptIndex(options: AdoptOptions, given: CommandContext): 
   };
   const question = `Create index ${indexName}, even if documents are lost?`;
   const context = acceptDataLoss && !isDryRun ? await confirmed(question, given) : given;
-  const call = callOf(`index show ${indexName}`, isDryRun, context);
+  const call = changeOrDryRunCall(`index show ${indexName}`, isDryRun, context);
   const response = await context.client.change("AdoptIndex", request, call);
   const verb = isDryRun ? "would create" : "created";
   const head = `${verb} index ${indexName} from dangling shards`;
@@ -338,16 +338,22 @@ export async function discardShards(options: DiscardOptions, given: CommandConte
   const where = nodeIds.length === 0 ? "all nodes" : nodeIds.join(", ");
   const question = `Delete the dangling shards of ${index} on ${where}, with their documents?`;
   const context = acceptDataLoss && !isDryRun ? await confirmed(question, given) : given;
-  const call = callOf("api get /_dangling", isDryRun, context);
+  const call = changeOrDryRunCall("api get /_dangling", isDryRun, context);
   const response = await context.client.change("DiscardIndex", request, call);
   const verb = isDryRun ? "would delete" : "deleting";
   const head = `${verb} the dangling shards of ${index}`;
   show(response, () => [head, ...shardLines(response.shards)], context);
 }
 
-/** A dry run changes nothing, so an interrupt has no result to check. */
-function callOf(look: string, isDryRun: boolean, context: CommandContext): ChangeCall {
-  return isDryRun ? { budgetMs: callBudgetMs(context), look } : changeCall(look, context);
+/** Like `changeCall`, but Ctrl-C during a dry run does not warn of a possible change. */
+function changeOrDryRunCall(
+  checkCommand: string,
+  isDryRun: boolean,
+  context: CommandContext,
+): ChangeCall {
+  return isDryRun
+    ? { budgetMs: callBudgetMs(context), look: checkCommand }
+    : changeCall(checkCommand, context);
 }
 
 function shardLines(

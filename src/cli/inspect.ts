@@ -1,6 +1,6 @@
 /**
- * The commands `wal` and `snapshot`. They change nothing and take no lock, so they also work while
- * the master is writing.
+ * Implements `inspect` and `verify` for write-ahead logs and snapshots. These commands change
+ * nothing and take no lock, so they also work while the master is writing.
  */
 import { basename, dirname, join, resolve } from "node:path";
 
@@ -61,7 +61,7 @@ export async function inspectFiles(
   const path = resolve(options.path);
   try {
     return options.subject === "wal"
-      ? runWal(walPlace(path, deps.disk), { verb: options.verb, json }, deps)
+      ? runWal(walPathsOf(path, deps.disk), { verb: options.verb, json }, deps)
       : await runSnapshot(path, { verb: options.verb, json }, deps);
   } catch (thrown) {
     const code = systemCode(thrown);
@@ -73,18 +73,18 @@ export async function inspectFiles(
   }
 }
 
-interface How {
+interface ReportOptions {
   readonly verb: InspectOptions["verb"];
   readonly json: boolean;
 }
 
-interface WalPlace {
+interface WalPaths {
   readonly directory: string;
   readonly dataDirectory: string;
 }
 
 /** `path` can be a data directory or its `wal` subdirectory. */
-function walPlace(path: string, disk: Disk): WalPlace {
+function walPathsOf(path: string, disk: Disk): WalPaths {
   const stat = disk.stat(path);
   if (stat === undefined) {
     throw new FatalError(refusedExit, `there is no directory ${path}; ${noFilesHint}`);
@@ -96,27 +96,30 @@ function walPlace(path: string, disk: Disk): WalPlace {
   return { directory: path, dataDirectory: dirname(path) };
 }
 
-function runWal(place: WalPlace, { verb, json }: How, deps: InspectDeps): ExitCode {
+function runWal(paths: WalPaths, { verb, json }: ReportOptions, deps: InspectDeps): ExitCode {
   const { disk, terminal } = deps;
-  const { directory } = place;
-  const isRunning = warnIfRunning(place.dataDirectory, deps);
-  const claims = known(() => claimsOn(place, disk), verb, terminal);
-  const seen = verb === "inspect" ? inspectWal(disk, directory, claims) : undefined;
-  const verdict: WalVerdict | undefined = seen ?? verifyWal(disk, directory, claims);
-  if (verdict === undefined) return noLog(place, disk);
+  const { directory } = paths;
+  const isRunning = warnIfRunning(paths.dataDirectory, deps);
+  const claims = readIfPossible(() => expectationsOf(paths, disk), verb, terminal);
+  const inspection = verb === "inspect" ? inspectWal(disk, directory, claims) : undefined;
+  const verdict: WalVerdict | undefined = inspection ?? verifyWal(disk, directory, claims);
+  if (verdict === undefined) return noLog(paths, disk);
   if (json) terminal.out(toJson({ isRunning, ...verdict }));
   else
-    for (const line of seen === undefined ? renderWalVerdict(verdict) : renderWal(seen))
+    for (const line of inspection === undefined ? renderWalVerdict(verdict) : renderWal(inspection))
       terminal.out(line);
-  const isSound = verdict.decision === "open" || verdict.decision === "torn";
-  if (isSound || verb === "inspect") return exitCode.clean;
+  const isIntact = verdict.decision === "open" || verdict.decision === "torn";
+  if (isIntact || verb === "inspect") return exitCode.clean;
   if (isRunning)
     terminal.err("a batch that is being written looks damaged. Stop the master, then verify again");
   return exitCode.dataRefused;
 }
 
-/** Returns the facts that the log must match. Undefined outside of a data directory. */
-function claimsOn({ directory, dataDirectory }: WalPlace, disk: Disk): WalClaims | undefined {
+/**
+ * Returns the member ID, cluster UUID and applied index that the log must match. Undefined if the
+ * log is not in a data directory.
+ */
+function expectationsOf({ directory, dataDirectory }: WalPaths, disk: Disk): WalClaims | undefined {
   const { wal, state } = dataPaths(dataDirectory);
   const clusterUuid = directory === wal ? clusterOf(dataDirectory, disk) : undefined;
   if (clusterUuid === undefined) return undefined;
@@ -131,12 +134,16 @@ function claimsOn({ directory, dataDirectory }: WalPlace, disk: Disk): WalClaims
 /** Returns the cluster UUID of a data directory. Undefined if the directory is incomplete. */
 function clusterOf(dataDirectory: string, disk: Disk): string | undefined {
   const { identity, formation } = dataPaths(dataDirectory);
-  const isWhole = [identity, formation].every((path) => disk.stat(path) !== undefined);
-  return isWhole ? readFormation(disk, dataDirectory)?.clusterUuid : undefined;
+  const isComplete = [identity, formation].every((path) => disk.stat(path) !== undefined);
+  return isComplete ? readFormation(disk, dataDirectory)?.clusterUuid : undefined;
 }
 
 /** If `read` fails, `inspect` continues without its result, but `verify` fails. */
-function known<T>(read: () => T, verb: InspectOptions["verb"], terminal: Terminal): T | undefined {
+function readIfPossible<T>(
+  read: () => T,
+  verb: InspectOptions["verb"],
+  terminal: Terminal,
+): T | undefined {
   try {
     return read();
   } catch (thrown) {
@@ -147,7 +154,7 @@ function known<T>(read: () => T, verb: InspectOptions["verb"], terminal: Termina
 }
 
 /** Throws the error for a directory without segments, whose log may have been deleted. */
-function noLog({ directory, dataDirectory }: WalPlace, disk: Disk): never {
+function noLog({ directory, dataDirectory }: WalPaths, disk: Disk): never {
   const { formation, wal } = dataPaths(dataDirectory);
   if (directory === wal && disk.stat(formation) !== undefined) refuseLostLog(disk, dataDirectory);
   throw new FatalError(refusedExit, `there is no log in ${directory}`);
@@ -155,7 +162,7 @@ function noLog({ directory, dataDirectory }: WalPlace, disk: Disk): never {
 
 async function runSnapshot(
   path: string,
-  { verb, json }: How,
+  { verb, json }: ReportOptions,
   deps: InspectDeps,
 ): Promise<ExitCode> {
   const { disk, terminal } = deps;
@@ -168,17 +175,17 @@ async function runSnapshot(
   const isRunning = warnIfRunning(dataDirectory, deps);
   const isInPlace = dirname(path) === dataPaths(dataDirectory).snapshots;
   const clusterUuid = isInPlace
-    ? known(() => clusterOf(dataDirectory, disk), verb, terminal)
+    ? readIfPossible(() => clusterOf(dataDirectory, disk), verb, terminal)
     : undefined;
-  const seen = await inspectSnapshot(disk, path, clusterUuid);
+  const inspection = await inspectSnapshot(disk, path, clusterUuid);
   if (json) {
-    const header = seen.header && {
-      ...seen.header,
-      meta: readMeta(seen.header.meta) ?? seen.header.meta,
+    const header = inspection.header && {
+      ...inspection.header,
+      meta: readMeta(inspection.header.meta) ?? inspection.header.meta,
     };
-    terminal.out(toJson({ isRunning, ...seen, header }));
-  } else for (const line of renderSnapshot(seen)) terminal.out(line);
-  return seen.isWhole || verb === "inspect" ? exitCode.clean : exitCode.dataRefused;
+    terminal.out(toJson({ isRunning, ...inspection, header }));
+  } else for (const line of renderSnapshot(inspection)) terminal.out(line);
+  return inspection.isWhole || verb === "inspect" ? exitCode.clean : exitCode.dataRefused;
 }
 
 function directoryText(path: string, disk: Disk): string {

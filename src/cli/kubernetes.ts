@@ -1,4 +1,7 @@
-/** The commands `cluster move` and `cluster rewrite`, and `member` commands in Kubernetes mode. */
+/**
+ * Implements `cluster move` and `cluster rewrite`, and the errors of `member` commands that
+ * Kubernetes mode does not support.
+ */
 import { exitCode, FatalError, refusedExit } from "../base/errors.js";
 import { pause } from "../host/pause.js";
 import type { MoveClusterResponse__Output } from "../net/protocol/gen/quidditch/master/MoveClusterResponse.js";
@@ -22,7 +25,7 @@ export async function moveCluster(request: MoveRequest, given: CommandContext): 
   let hasStarted = false;
   while (clock.monotonicMs() < context.endMs) {
     const response = await call(endpoints, request, context).catch((thrown: unknown) => {
-      // The request is idempotent, even across a change of leader.
+      // A retry is safe, because the request is idempotent even across a change of leader.
       const isTemporary = thrown instanceof FatalError && thrown.exit === exitCode.temporary;
       const isElecting = clock.monotonicMs() < startMs + electionMs;
       if (isTemporary && (hasStarted || isElecting)) return undefined;
@@ -67,8 +70,8 @@ export async function rewriteLog(context: CommandContext): Promise<void> {
   // There is no leader while the log is damaged, so the connected master receives the call.
   const response = await context.client.changeNow("RewriteLog", {}, changeCall("status", context));
   const { log_position: position, version } = response;
-  const place = `position ${String(position)}, version ${String(version)}`;
-  show(response, () => [`rebuilt the log from ${place}; the other masters follow it`], context);
+  const origin = `position ${String(position)}, version ${String(version)}`;
+  show(response, () => [`rebuilt the log from ${origin}; the other masters follow it`], context);
 }
 
 const alternatives = {

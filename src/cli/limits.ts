@@ -1,13 +1,13 @@
 /** Limits and default values of quidditch-admin. */
 import { assert } from "../base/assert.js";
 
-/** Maximum time for a command, except for those below. */
+/** Default of `--timeout`, for commands without a separate default below. */
 export const callTimeoutDefaultMs: number = 10_000;
 /**
  * Share of the timeout that `member list` reserves for querying each member if there is no leader.
  */
 export const ownViewsPercent = 20;
-/** Maximum time for a master to report its own view. */
+/** Maximum time for a master to report its local view of the members. */
 export const ownViewMs: number = 1_000;
 /** Maximum time that `status` waits for the end of an election. */
 export const leaderWaitMs: number = 3_000;
@@ -18,11 +18,11 @@ export const masterSilentMs: number = 25_000;
 /** Time that `upgrade check` gives masters to send a heartbeat and to catch up. */
 export const catchUpMs: number = 1_000;
 export const catchUpLookMs = 50;
-/** Lag that `upgrade check` tolerates for a master if only the leader's view is available. */
+/** Lag that `upgrade check` tolerates if a master does not report its position directly. */
 export const catchUpEntriesCountMax = 1_000;
-/** A plan takes seconds in a large cluster. */
+/** Computing a plan takes seconds in a large cluster. */
 export const planTimeoutDefaultMs: number = 60_000;
-/** Maximum time until a new member is a voter. */
+/** Default time to wait until a new member is a voter, or until `cluster move` has finished. */
 export const followTimeoutDefaultMs: number = 600_000;
 export const timeoutMsMin: number = 100;
 export const timeoutMsMax: number = 86_400_000;
@@ -48,10 +48,10 @@ export const overlapMsDefault: number = 3_600_000;
 export const backupTimeoutDefaultMs: number = 900_000;
 /** Maximum time between two parts of a backup. */
 export const backupSilenceMs: number = 30_000;
-/** Maximum time for masters to respond before a restore. */
+/** Time that `backup restore` waits for a master before it treats that master as absent. */
 export const restoreLookMs: number = 3_000;
 export const backupsKeptCountMax: number = 10_000;
-/** Pause before the command watches a drain through the next master. */
+/** Pause before a command that follows a drain connects to the next master. */
 export const drainRetryMs: number = 500;
 export const logLevelMsDefault: number = 600_000;
 export const logLevelMsMin: number = 1_000;
@@ -60,7 +60,6 @@ export const bundleMovesCount = 1_000;
 export const eventsListedDefault = 100;
 /** Pause before events are read from the next master. */
 export const eventsRetryMs: number = 500;
-/** Number of nodes that `shard explain` lists for each copy. */
 export const explainedNodesDefault: number = 5;
 export const explainedNodesMax: number = 500;
 export const listedRowsDefault: number = 50;
@@ -77,12 +76,12 @@ export const reconnectMsMax: number = 1_000;
 export const importTimeoutDefaultMs: number = 3_600_000;
 /** Maximum time for a response of a Go master or a Go data node. */
 export const goCallMs: number = 10_000;
-/** Maximum number of times that an import starts again because the Go master has changed. */
+/** Maximum number of passes of an import, which repeats if the Go master has changed meanwhile. */
 export const importPassesMax = 5;
 /** Maximum time until imported shards can be searched. */
 export const servedWaitMs: number = 30_000;
 export const removedIdsShownCount = 8;
-/** The maximum is the lifetime of the CA certificate. */
+/** Validity of certificates. The maximum is the lifetime of the CA certificate. */
 export const certificateDaysDefault = 365;
 export const certificateDaysMax = 3_650;
 
@@ -90,15 +89,15 @@ export const rolloutLimits = {
   checkIntervalMs: 1_000,
   /** Time in which the leader notices a stopped node, or starts the next recovery. */
   settleMs: 5_000,
-  /** Interval at which a run renews one of its announcements. */
+  /** Interval at which a run renews an announcement, to show other runs that it is active. */
   renewIntervalMs: 10_000,
   /** Time without a renewal after which a run counts as ended. */
   takeOverMs: 30_000,
   /** Time in which a node must stop after its command has succeeded. */
   stopWaitMs: 120_000,
-  /** Time without a completed recovery after which a smaller set starts. */
+  /** Maximum time to wait for a larger set while no recovery completes. */
   largerSetWaitMs: 120_000,
-  /** Longer than the default delay before the copies of a lost node are rebuilt. */
+  /** Time to wait for a second copy, longer than the default delay before copies are rebuilt. */
   secondCopyWaitMs: 90_000,
   /** Time for which the health can be worse than at the start. */
   worseWaitMs: 60_000,

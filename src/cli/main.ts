@@ -1,4 +1,4 @@
-/** The program quidditch-admin. */
+/** Entry point of quidditch-admin: connects run.ts to the terminal, signals and the exit status. */
 import { exitCode, FatalError } from "../base/errors.js";
 import { runCommandLine } from "./run.js";
 import { askYesNo, Screen } from "./terminal.js";
@@ -23,7 +23,7 @@ process.stdout.on("error", (error: NodeJS.ErrnoException) => {
     screen.err(`quidditch-admin: cannot write the output: ${error.message}`);
   process.exit(exitCode.temporary);
 });
-// There is no other stream for this error.
+// Errors of stderr cannot be reported anywhere.
 process.stderr.on("error", () => undefined);
 process.once("SIGINT", () => {
   screen.err(`quidditch-admin: interrupted: ${screen.interruptNote}`);

@@ -1,6 +1,6 @@
 /**
- * Calls masters. A read is sent to one master after the other, until one responds. A change is only
- * sent to another master if it was certainly not made before.
+ * The gRPC client of the commands. It sends a read to one master after the other, until one
+ * responds. It sends a change to another master only if the first one certainly did not apply it.
  */
 import {
   Client,
@@ -33,7 +33,7 @@ import {
 import { backupSilenceMs, endpointsCountMax } from "./limits.js";
 import { isSocket } from "./connection.js";
 
-type LookMethod =
+type IdempotentMethod =
   | "ListFindings"
   | "ListMembers"
   | "GetUpgrade"
@@ -95,7 +95,7 @@ const methods: Services = Object.assign(
   wire.AllocationAdmin.service,
   wire.AdminService.service,
 );
-type Method = LookMethod | ChangeMethod | "WatchClusterState" | "ReportBackup";
+type Method = IdempotentMethod | ChangeMethod | "WatchClusterState" | "ReportBackup";
 type RequestOf<M extends Method> = Parameters<Services[M]["requestSerialize"]>[0];
 type ResponseOf<M extends Method> = ReturnType<Services[M]["responseDeserialize"]>;
 
@@ -120,28 +120,28 @@ export class MasterClient {
   }
 
   /**
-   * Reads from the leader, through any master.
+   * Sends a read or another idempotent call to the leader, through any master.
    *
-   * @throws FatalError if the call is rejected, or if there is no response of a leader. The detail
-   *   `said` has the error of a master, if one responded.
+   * @throws FatalError if the call is rejected, or if no leader responds. The detail `said` has the
+   * error text of a master, if one responded.
    */
-  async look<M extends LookMethod>(
+  async look<M extends IdempotentMethod>(
     method: M,
     request: RequestOf<M>,
     budgetMs: number,
   ): Promise<ResponseOf<M>> {
     const endMs = this.#clock.monotonicMs() + budgetMs;
-    const asked = this.#endpoints;
+    const endpoints = this.#endpoints;
     const reasons: string[] = [];
     let said: string | undefined;
     let isLeaderless = false;
-    for (const [position, endpoint] of asked.entries()) {
+    for (const [position, endpoint] of endpoints.entries()) {
       const leftMs = endMs - this.#clock.monotonicMs();
       if (leftMs <= 0) break;
-      const shareMs = leftMs / (asked.length - position);
+      const shareMs = leftMs / (endpoints.length - position);
       try {
         const answer = await this.#call(endpoint, { method, request, budgetMs: shareMs });
-        this.#remember(endpoint);
+        this.#moveToFront(endpoint);
         return answer;
       } catch (thrown) {
         const error = thrown as ServiceError;
@@ -159,19 +159,19 @@ export class MasterClient {
     );
   }
 
-  /** Returns the responses of all masters, also without a leader. */
-  async lookAtEach<M extends LookMethod>(
+  /** Calls all masters at once, and returns the successful responses. It needs no leader. */
+  async lookAtEach<M extends IdempotentMethod>(
     method: M,
     request: RequestOf<M>,
     budgetMs: number,
   ): Promise<ResponseOf<M>[]> {
-    const asked = this.#endpoints.map((endpoint) =>
+    const calls = this.#endpoints.map((endpoint) =>
       this.#call(endpoint, { method, request, budgetMs }).catch(() => undefined),
     );
-    return (await Promise.all(asked)).filter((answer) => answer !== undefined);
+    return (await Promise.all(calls)).filter((answer) => answer !== undefined);
   }
 
-  /** Returns each master's own view of the members, or its error. */
+  /** Returns each master's local view of the members, or its error. */
   async askEach(budgetMs: number): Promise<
     {
       readonly endpoint: string;
@@ -202,7 +202,7 @@ export class MasterClient {
     { budgetMs, look }: ChangeCall,
   ): Promise<ResponseOf<M>> {
     const endMs = this.#clock.monotonicMs() + budgetMs;
-    // No setting has this prefix. A response means that the master can reach a leader.
+    // Finds a master that can reach a leader. No setting has this prefix, so the response is empty.
     await this.look("GetClusterSettings", { prefixes: ["."] }, budgetMs);
     const leftMs = Math.max(1, endMs - this.#clock.monotonicMs());
     return this.changeNow(method, request, { budgetMs: leftMs, look });
@@ -221,7 +221,7 @@ export class MasterClient {
       if (failure !== undefined && leftMs <= 0) break;
       try {
         const answer = await this.#call(endpoint, { method, request, budgetMs: leftMs });
-        this.#remember(endpoint);
+        this.#moveToFront(endpoint);
         return answer;
       } catch (thrown) {
         const error = thrown as ServiceError;
@@ -368,7 +368,6 @@ export class MasterClient {
     return unaryCall(this.#channel(endpoint), definition, { request, deadline, metadata });
   }
 
-  /** A local socket needs no token. */
   #metadata(endpoint: string): Metadata {
     const metadata = new Metadata();
     const token = this.#security?.token;
@@ -386,7 +385,7 @@ export class MasterClient {
     return channel;
   }
 
-  #remember(endpoint: string): void {
+  #moveToFront(endpoint: string): void {
     this.#endpoints = [...new Set([endpoint, ...this.#endpoints])];
   }
 }
@@ -403,26 +402,27 @@ async function* backupPieces(
   clock: Clock,
 ): AsyncGenerator<ReadBackupResponse__Output, undefined> {
   const silence = { isOver: false };
-  const patience = (): { cancel(): void } =>
+  const startSilenceTimer = (): { cancel(): void } =>
     clock.after(backupSilenceMs, () => {
       silence.isOver = true;
       stream.cancel();
     });
-  let timer = patience();
+  let timer = startSilenceTimer();
   try {
     for await (const piece of stream as AsyncIterable<ReadBackupResponse__Output>) {
       // Time spent in the consumer does not count as silence.
       timer.cancel();
       yield piece;
-      timer = patience();
+      timer = startSilenceTimer();
     }
     return undefined;
   } catch (thrown) {
     const error = thrown as Partial<ServiceError>;
     if (error.metadata === undefined) throw thrown;
-    const said = error as ServiceError;
-    if (isFromMember(said) && isFinal(said)) throw rejection(reasonOf(said, budgetMs));
-    if (said.code === status.UNIMPLEMENTED && !isFromMember(said)) {
+    const serviceError = error as ServiceError;
+    if (isFromMember(serviceError) && isFinal(serviceError))
+      throw rejection(reasonOf(serviceError, budgetMs));
+    if (serviceError.code === status.UNIMPLEMENTED && !isFromMember(serviceError)) {
       const text = `refused: ${endpoint} runs an older release without backups`;
       throw new FatalError(refusedExit, `${text}. Use a master with the new release`, {
         isTooOld: true,
@@ -430,7 +430,7 @@ async function* backupPieces(
     }
     const why = silence.isOver
       ? `it sent nothing for ${String(backupSilenceMs / 1000)} s`
-      : reasonOf(said, budgetMs);
+      : reasonOf(serviceError, budgetMs);
     const text = `${endpoint} did not send the whole backup: ${why}. No file was saved; try again`;
     throw new FatalError(exitCode.temporary, text, {}, thrown);
   } finally {

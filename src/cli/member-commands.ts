@@ -1,11 +1,11 @@
-/** The commands `status`, `member` and `upgrade`. */
+/** Defines the help and arguments of the `status`, `member` and `upgrade` commands. */
 import { hostPortText } from "../base/host-port.js";
 import { durationMs, hostPort } from "../config/values.js";
 import { online, type Command, type CommandLine } from "./command.js";
 import { timeoutMsMax, timeoutMsMin } from "./limits.js";
 
 const peerPortDefault = 9300;
-const followingTexts = { timeout: "maximum time for the command (10m; 10s with --no-wait)" };
+const waitingFlagTexts = { timeout: "maximum time for the command (10m; 10s with --no-wait)" };
 const namedMember = "MEMBER is a node ID or member ID from 'member list'.";
 
 export const memberCommands: readonly Command[] = [
@@ -35,7 +35,7 @@ export const memberCommands: readonly Command[] = [
     name: "add",
     operands: ["ADDRESS"],
     flags: ["wait", "no-wait", "learner", "spare"],
-    flagTexts: followingTexts,
+    flagTexts: waitingFlagTexts,
     summary: "Add a master that was started with --join",
     details: [
       "ADDRESS is the Raft address of the new master, host:port (default port: 9300). The new",
@@ -58,7 +58,7 @@ export const memberCommands: readonly Command[] = [
         address: addressOf(line, 0),
         learner,
         ...(spare && { spare }),
-        wait: isFollowed(line) && !learner,
+        wait: shouldWait(line) && !learner,
       };
     },
     run: async (options, context) => (await import("./members.js")).changeMembers(options, context),
@@ -68,10 +68,10 @@ export const memberCommands: readonly Command[] = [
     name: "promote",
     operands: ["MEMBER"],
     flags: ["wait", "no-wait"],
-    flagTexts: followingTexts,
+    flagTexts: waitingFlagTexts,
     summary: "Make a learner a voter after it has caught up",
     details: [namedMember],
-    read: (line) => ({ name: "promote" as const, member: line.operand(0), wait: isFollowed(line) }),
+    read: (line) => ({ name: "promote" as const, member: line.operand(0), wait: shouldWait(line) }),
     run: async (options, context) => (await import("./members.js")).changeMembers(options, context),
   }),
   online({
@@ -94,18 +94,18 @@ export const memberCommands: readonly Command[] = [
     name: "replace",
     operands: ["MEMBER", "ADDRESS"],
     flags: ["wait", "no-wait", "yes"],
-    flagTexts: followingTexts,
+    flagTexts: waitingFlagTexts,
     summary: "Replace a member with a master started with --join",
     details: [
       namedMember,
       "ADDRESS is the Raft address of the new master, host:port (default port: 9300). The old",
-      "member keeps its vote until the new one has caught up. Then both change in one step.",
+      "member keeps its vote until the new one has caught up. Then the vote moves in one step.",
     ],
     read: (line) => ({
       name: "replace" as const,
       member: line.operand(0),
       address: addressOf(line, 1),
-      wait: isFollowed(line),
+      wait: shouldWait(line),
     }),
     run: async (options, context) => (await import("./members.js")).changeMembers(options, context),
   }),
@@ -178,7 +178,7 @@ function addressOf(line: CommandLine, position: number): string {
   return hostPortText(line.parse("ADDRESS", line.operand(position), hostPort(peerPortDefault)));
 }
 
-function isFollowed(line: CommandLine): boolean {
+function shouldWait(line: CommandLine): boolean {
   if (line.has("wait") && line.has("no-wait")) {
     throw line.error("--wait and --no-wait exclude each other");
   }

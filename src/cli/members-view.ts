@@ -1,4 +1,4 @@
-/** The table of `member list`, and the names of members. */
+/** Renders the table of `member list`, and converts between names and IDs of members. */
 import { counted } from "../base/counted.js";
 import { FatalError, refusedExit } from "../base/errors.js";
 import { sortedBy } from "../base/sorted.js";
@@ -21,10 +21,10 @@ const columns: readonly Column[] = [
   { title: "LAST SEEN", align: "right" },
 ];
 
-/** The last column, so that scripts find the others at the same place. */
+/** This optional column comes last, so that it does not shift the others for scripts. */
 const zoneColumn: Column = { title: "ZONE", align: "left" };
 
-/** In Kubernetes mode, all masters share one log. */
+/** In Kubernetes mode, all masters share one log, so the Raft columns are omitted. */
 const kubernetesColumns: readonly Column[] = [
   { title: "NODE", align: "left" },
   { title: "ID", align: "right" },
@@ -86,9 +86,9 @@ export function nameOf(member: Pick<Member__Output, "node_id" | "member_id">): s
 }
 
 /**
- * Finds a member by its node ID or member ID.
+ * Returns the member ID for a word that is a node ID or a member ID.
  *
- * @throws FatalError if there is none, or if the word is an ID of two members.
+ * @throws FatalError if the word matches no member, or more than one.
  */
 export function idOf(word: string, view: Members__Output): number {
   const found = view.members.filter(

@@ -1,4 +1,4 @@
-/** The commands `member`. */
+/** Implements the `member` commands, which list and change the masters of the cluster. */
 import { counted } from "../base/counted.js";
 import { exitCode, FatalError, refusedExit } from "../base/errors.js";
 import { pause } from "../host/pause.js";
@@ -97,11 +97,11 @@ export async function changeMembers(command: MemberChange, given: CommandContext
   const request = requestOf(command, before);
   const question = questionOf(request, before);
   const context = question === undefined ? given : await confirmed(question, given);
-  const changed = await settledChange(request, before, context);
+  const changed = await sendChange(request, before, context);
   context.terminal.interruptNote = "the change is complete or continues automatically";
-  say(sentenceOf(command, changed, before), context);
-  const isFollowed = "wait" in command && command.wait;
-  const members = isFollowed ? await follow(changed, command, context) : changed.members;
+  say(resultText(command, changed, before), context);
+  const shouldWait = "wait" in command && command.wait;
+  const members = shouldWait ? await waitUntilVoter(changed, command, context) : changed.members;
   showMembers({ member_id: changed.memberId, members }, members, context);
 }
 
@@ -132,10 +132,10 @@ function learnMembers(
 }
 
 /**
- * If the result of a change is unknown, for example because the called member was removed, the list
- * of members shows whether it took effect.
+ * Sends the change. If its outcome is unknown, for example because the called member was removed,
+ * checks the list of members to see whether it took effect.
  */
-async function settledChange(
+async function sendChange(
   request: Request,
   before: Members__Output,
   context: CommandContext,
@@ -185,11 +185,11 @@ function changedMember(
 }
 
 function newLeader(
-  wanted: number,
+  requestedId: number,
   before: number | undefined,
   after: number | undefined,
 ): number | undefined {
-  const isDone = wanted === 0 ? after !== before : after === wanted;
+  const isDone = requestedId === 0 ? after !== before : after === requestedId;
   return isDone ? after : undefined;
 }
 
@@ -233,15 +233,15 @@ function questionOf(request: Request, before: Members__Output): string | undefin
   const running = others.filter(
     (one) => one.is_leader || (one.last_contact_ms ?? Infinity) < memberSilentMs,
   );
-  const spareCount = running.length - (Math.floor(others.length / 2) + 1);
+  const toleratedCount = running.length - (Math.floor(others.length / 2) + 1);
   const outlook =
-    spareCount > 0
-      ? `${counted(spareCount, "more master")} can then fail before the cluster stops.`
+    toleratedCount > 0
+      ? `${counted(toleratedCount, "more master")} can then fail before the cluster stops.`
       : "The cluster then stops if one more master fails.";
   return `${outlook}\n${question}`;
 }
 
-function sentenceOf(command: MemberChange, changed: Changed, before: Members__Output): string {
+function resultText(command: MemberChange, changed: Changed, before: Members__Output): string {
   const { memberId, members } = changed;
   const member = memberIn(members, memberId) ??
     memberIn(before, memberId) ?? { node_id: "", member_id: memberId };
@@ -268,7 +268,7 @@ function sentenceOf(command: MemberChange, changed: Changed, before: Members__Ou
 }
 
 /** Waits until the new member is a voter, and the member that it replaces is removed. */
-async function follow(
+async function waitUntilVoter(
   changed: Changed,
   command: MemberChange,
   context: CommandContext,
@@ -285,7 +285,7 @@ async function follow(
       throw new FatalError(refusedExit, text);
     }
     const remains = replaced !== 0 && memberIn(view, replaced) !== undefined;
-    // The old member may have lost its vote to a spare in the meantime.
+    // The new member ends as a spare if the old one has lost its vote to a spare in the meantime.
     const isSpare = replaced !== 0 && member.spare;
     if ((isVoter(member) || isSpare) && !view.is_joint && !remains) {
       const removed = command.name === "replace" ? `; removed ${command.member} permanently` : "";

@@ -1,4 +1,4 @@
-/** The commands `node`. */
+/** Defines the help and arguments of the `node` commands. */
 import { durationMs, wholeNumber } from "../config/values.js";
 import { online, type Command, type CommandLine } from "./command.js";
 import {
@@ -69,7 +69,7 @@ export const nodeCommands: readonly Command[] = [
     group: "node",
     name: "include",
     operands: ["NODE"],
-    summary: "Cancel an exclude or an announced restart of a node",
+    summary: "Cancel 'node exclude' or 'node restart'",
     details: [anyNode],
     read: (line) => line.operand(0),
     run: async (options, context) =>
@@ -80,8 +80,8 @@ export const nodeCommands: readonly Command[] = [
     name: "restart",
     operands: ["NODE"],
     flags: ["owner", "reason", "expires", "future"],
-    flagTexts: { expires: "time that copies wait for the node (15m)" },
-    summary: "Announce a restart, so that copies wait for the node",
+    flagTexts: { expires: "time to wait for the node before its copies are rebuilt (15m)" },
+    summary: "Announce a restart, so that copies are not rebuilt",
     details: [
       namedNode,
       "This command does not restart the node. Until the time in --expires has passed, the node",
@@ -122,7 +122,7 @@ export const nodeCommands: readonly Command[] = [
     group: "node",
     name: "intents",
     operands: ["[NODE]"],
-    summary: "Show drains, excludes, restarts and replacements",
+    summary: "Show drains, exclusions, restarts and replacements",
     details: [
       "Shows the progress of each one. For a stuck copy, also shows the reason and the solution.",
     ],

@@ -1,4 +1,7 @@
-/** The commands `node`. */
+/**
+ * Implements the `node` commands, except `node rollout`. An intent is an operator's request that
+ * the cluster stores for a data node: a drain, an exclusion, an announced restart or a replacement.
+ */
 import { exitCode, FatalError, refusedExit } from "../base/errors.js";
 import { nearestKey } from "../base/edit-distance.js";
 import type { NodeIntentKind } from "../net/protocol/gen/quidditch/master/NodeIntentKind.js";
@@ -25,7 +28,6 @@ import { adviceLines, commandLines, decisionText } from "./explain-view.js";
 import type { SafeToRestartResponse__Output } from "../net/protocol/gen/quidditch/master/SafeToRestartResponse.js";
 import type { NodeIntent__Output } from "../net/protocol/gen/quidditch/master/NodeIntent.js";
 
-/** A drain, an exclude, an announced restart or a replacement of a node. */
 export interface IntentOptions {
   readonly intent: "drain" | "exclude" | "restart" | "replace";
   readonly nodeId: string;
@@ -36,7 +38,7 @@ export interface IntentOptions {
   /** 0: until it is cancelled. */
   readonly expiresInMs: number;
   readonly wait: boolean;
-  /** Accepts a node that has not joined yet. */
+  /** True with `--future`: the node does not need to be registered yet. */
   readonly isFuture: boolean;
 }
 
@@ -74,13 +76,13 @@ export async function setIntent(command: IntentOptions, context: CommandContext)
     `the ${intent} continues. To see its progress: quidditch-admin node intents ${nodeId}. ` +
     `To cancel it: quidditch-admin node undrain ${nodeId}`;
   say(sentence, context);
-  await follow(command, context);
+  await followDrain(command, context);
 }
 
 /**
  * Rejects a misspelled name: a drain of a node that does not exist succeeds at once, and the
- * operator then stops the wrong machine. An exclude only gets a warning, because provisioning
- * scripts exclude nodes before they join.
+ * operator then stops a machine that still has copies. `node exclude` only warns, because
+ * provisioning scripts exclude nodes before they join.
  */
 async function requireNode(
   { nodeId, intent }: IntentOptions,
@@ -112,7 +114,7 @@ async function unknownNodeText(
   return `${text}; the data nodes are ${names.slice(0, namesShownCount).join(", ")}${more}`;
 }
 
-/** This is not an error: the copies stay on their node until the replacement joins. */
+/** An unknown replacement is no error: the copies stay on their node until it joins. */
 async function warnOfNoReplacement(nodeId: string, context: CommandContext): Promise<void> {
   const problem = await unknownNodeText(nodeId, context);
   if (problem === undefined) return;
@@ -133,7 +135,7 @@ function intentSentence({ intent, nodeId, replacementId }: IntentOptions): strin
 }
 
 /** Follows a drain until the node is empty. If a master stops responding, uses the next one. */
-async function follow(command: IntentOptions, context: CommandContext): Promise<void> {
+async function followDrain(command: IntentOptions, context: CommandContext): Promise<void> {
   const { nodeId, intent } = command;
   const { client, clock } = context;
   const startMs = clock.monotonicMs();
@@ -295,10 +297,11 @@ function renderNodes(
     orDash(node.intents.map(intentText).join(", ")),
     ...(hasLoad ? [loadText(node.load_ms_per_sec)] : []),
   ]);
-  const kinds = Object.entries(versions).map(
+  const versionTexts = Object.entries(versions).map(
     ([version, count]) => `${counted(count, "node runs", "nodes run")} ${orDash(version)}`,
   );
-  const mixed = kinds.length > 1 ? ["", `Versions differ: ${kinds.sort().join(", ")}.`] : [];
+  const mixed =
+    versionTexts.length > 1 ? ["", `Versions differ: ${versionTexts.sort().join(", ")}.`] : [];
   const table = renderTable(columns, rows);
   return [
     counted(nodes.length, "data node"),
@@ -336,12 +339,12 @@ const intentColumns: readonly Column[] = [
 
 function renderIntents(statuses: readonly NodeIntentStatus__Output[]): string[] {
   if (statuses.length === 0) return ["no intents"];
-  const rows = statuses.flatMap(({ intent, is_registered: isThere, progress }) => {
+  const rows = statuses.flatMap(({ intent, is_registered: isRegistered, progress }) => {
     if (intent === null) return [];
     const until = intent.expires_at_ms === 0 ? "cancelled" : timeText(intent.expires_at_ms);
     return [
       [
-        `${intent.node_id}${isThere ? "" : " (absent)"}`,
+        `${intent.node_id}${isRegistered ? "" : " (absent)"}`,
         intentText(intent),
         orDash(intent.owner),
         timeText(intent.since_ms),

@@ -1,4 +1,4 @@
-/** The commands `plan`. */
+/** Implements `plan`, which previews the moves that a change would cause, and `plan apply`. */
 
 import { counted } from "../base/counted.js";
 import type { AllocationPlan__Output } from "../net/protocol/gen/quidditch/master/AllocationPlan.js";
@@ -11,6 +11,7 @@ import type { SettingChange } from "./setting-arguments.js";
 import { toWireSetting } from "./settings.js";
 import { renderTable, sizeText, type Column } from "./table.js";
 
+/** The hypothetical change that `plan` previews. */
 export interface Supposition {
   readonly drain: readonly string[];
   readonly addNodes: readonly {
@@ -77,17 +78,17 @@ function toHypothetical(supposition: Supposition): object {
 function renderPlan(plan: AllocationPlan__Output, limit: number): string[] {
   const stepsCount = plan.steps.length + plan.steps_omitted_count;
   const shown = plan.steps.slice(0, limit);
-  const least = Math.min(...plan.rounds.map((round) => round.redundancy));
+  const copiesCountMin = Math.min(...plan.rounds.map((round) => round.redundancy));
   const risk =
     plan.rounds.length === 0
       ? []
-      : [`at least ${counted(least, "copy", "copies")} of each shard usable`];
+      : [`at least ${counted(copiesCountMin, "copy", "copies")} of each shard usable`];
   const facts = [
     counted(stepsCount, "step"),
     counted(plan.rounds.length, "round"),
     `${sizeText(plan.bytes_total)} to copy`,
     ...risk,
-    `imbalance ${figure(plan.imbalance_before)} -> ${figure(plan.imbalance_after)}`,
+    `imbalance ${twoDecimals(plan.imbalance_before)} -> ${twoDecimals(plan.imbalance_after)}`,
     ...(plan.is_complete ? [] : ["not all steps were computed"]),
   ];
   const omitted = stepsCount - shown.length;
@@ -109,10 +110,10 @@ function renderPlan(plan: AllocationPlan__Output, limit: number): string[] {
 function renderChanges(changes: readonly LastingChange__Output[], title: string): string[] {
   if (changes.length === 0) return [];
   const lines = changes.map(({ what, of, from, to, undo }) => {
-    const back = `to cancel: quidditch-admin ${undo}`;
-    if (what === "drain") return `  drain ${of}; ${back}`;
+    const undoText = `to cancel: quidditch-admin ${undo}`;
+    if (what === "drain") return `  drain ${of}; ${undoText}`;
     const values = `${from === "" ? "its default" : from} -> ${to === "" ? "its default" : to}`;
-    return `  ${of === "" ? "" : `index ${of}: `}${what}: ${values}; ${back}`;
+    return `  ${of === "" ? "" : `index ${of}: `}${what}: ${values}; ${undoText}`;
   });
   return ["", title, ...lines];
 }
@@ -172,6 +173,6 @@ function unassignedLines(plan: AllocationPlan__Output): string[] {
   return ["", `${count} unassigned:`, ...lines];
 }
 
-function figure(value: number): string {
+function twoDecimals(value: number): string {
   return String(Math.round(value * 100) / 100);
 }

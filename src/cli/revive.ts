@@ -1,6 +1,7 @@
 /**
- * The command `cluster revive`: shows up to which position the data of a member can be recovered,
- * and prepares its data directory. The next start of the member restarts the cluster.
+ * Implements `cluster revive`, for a cluster that has lost the data of most voters. It shows how
+ * much of one member's log is usable, and prepares its data directory. At its next start, that
+ * member restarts the cluster.
  */
 import { constants } from "node:fs";
 import { cp, mkdtemp, rm } from "node:fs/promises";
@@ -52,7 +53,7 @@ export function reviveHere(
   );
 }
 
-/** @throws FatalError 1 if the member is running, and 79 if its data cannot be recovered. */
+/** @throws FatalError with exit status 1 if the member runs, or 79 if its data is unusable. */
 export async function revive(
   command: ReviveOptions & { readonly isConfirmed?: boolean },
   deps: ReviveDeps,
@@ -94,8 +95,8 @@ export async function revive(
     const question = `Revive this member, and lose the changes that only others have?`;
     await confirm(question, { terminal, isConfirmed: command.isConfirmed ?? false });
     const plan = { ...remains, newMemberId: newId(), nowMs: nowMs() };
-    const place = planRevival(disk, directory, plan);
-    terminal.out(`Moved the old data to ${place}. Start this member, then the others.`);
+    const oldDataPath = planRevival(disk, directory, plan);
+    terminal.out(`Moved the old data to ${oldDataPath}. Start this member, then the others.`);
     return exitCode.clean;
   } finally {
     await lock.release();
@@ -122,14 +123,14 @@ async function describe(
     ...(isRemoved
       ? ["it was removed from the cluster: the remaining members have newer data"]
       : []),
-    ...reachOf(former),
-    ...damageOf(verifyWal(disk, paths.wal, claims)),
+    ...recoverableLines(former),
+    ...damageLines(verifyWal(disk, paths.wal, claims)),
     "Stop all other members first: changes that they accept from now on will be lost.",
   ];
 }
 
 /** Opens a copy, because opening a state store changes it: damaged parts are removed. */
-async function withCopyOf<T>(state: string, look: (copy: string) => Promise<T>): Promise<T> {
+async function withCopyOf<T>(state: string, read: (copy: string) => Promise<T>): Promise<T> {
   const folder = await mkdtemp(join(tmpdir(), "quidditch-revive-"));
   const copy = join(folder, "state");
   try {
@@ -142,33 +143,39 @@ async function withCopyOf<T>(state: string, look: (copy: string) => Promise<T>):
         throw new FatalError(exitCode.temporary, text, { state }, thrown);
       },
     );
-    return await look(copy);
+    return await read(copy);
   } finally {
     await rm(folder, { recursive: true, force: true });
   }
 }
 
-function reachOf({ state, leftOut }: RestartState): string[] {
-  const line = `can be recovered up to ${placeOf(state)}; later changes on other members would be lost`;
+function recoverableLines({ state, leftOut }: RestartState): string[] {
+  const line = `can be recovered up to ${positionText(state)}; later changes on other members would be lost`;
   if (leftOut === undefined) return [line];
   return [
     line,
-    `later entries in its log, up to ${placeOf(leftOut)}, would be lost, too: entries before them are ` +
+    `later entries in its log, up to ${positionText(leftOut)}, would be lost, too: entries before them are ` +
       "damaged or missing",
   ];
 }
 
-function placeOf({ term, logIndex }: { readonly term: number; readonly logIndex: number }): string {
+function positionText({
+  term,
+  logIndex,
+}: {
+  readonly term: number;
+  readonly logIndex: number;
+}): string {
   return `term ${String(term)}, position ${String(logIndex)}`;
 }
 
-function damageOf(log: WalVerdict | undefined): string[] {
+function damageLines(log: WalVerdict | undefined): string[] {
   if (log === undefined) return ["its log is missing"];
   const [problem] = log.findings;
   if (problem === undefined || log.decision === "open" || log.decision === "torn") return [];
   const { file, offset, expected, actual } = problem;
-  const place = `${file} at byte ${String(offset)}`;
-  return [`its log is damaged: ${place}: expected ${expected}, found ${actual}`];
+  const location = `${file} at byte ${String(offset)}`;
+  return [`its log is damaged: ${location}: expected ${expected}, found ${actual}`];
 }
 
 function warningsTo(terminal: Terminal): Logger {

@@ -1,4 +1,7 @@
-/** The calls of a rollout. All are idempotent, so they are retried after a change of leader. */
+/**
+ * The calls to the masters that `node rollout` (rollout.ts) needs. All are idempotent, so they are
+ * retried after a change of leader.
+ */
 import { exitCode, FatalError, refusedExit } from "../base/errors.js";
 import { splitAddress } from "../base/host-port.js";
 import { pause } from "../host/pause.js";
@@ -24,25 +27,27 @@ export interface RolloutNode {
   readonly nodeId: string;
   readonly host: string;
   readonly zone: string;
-  /** See {@link processMark}. */
+  /** Hash of the process ID, which changes at each restart. */
   readonly process: string;
   readonly isHealthy: boolean;
   /** True if the node is healthy and has reported its shards to the current leader. */
   readonly isUp: boolean;
+  /** True if the node supports peer recovery. */
   readonly canCopy: boolean;
   readonly activeCopiesCount: number;
   readonly incomingCount: number;
   readonly outgoingCount: number;
 }
 
+/** The parts of the cluster state that one check of a rollout reads. */
 export interface Snapshot {
   /** Sorted by node ID. A node that was stopped normally is not registered. */
   readonly nodes: ReadonlyMap<string, RolloutNode>;
-  /** Reasons of the announced restarts, by node ID. */
+  /** The `reason` of each announced restart, by node ID. */
   readonly restarts: ReadonlyMap<string, string>;
   /** Nodes that are being drained or replaced. */
   readonly leaving: ReadonlySet<string>;
-  /** The settings that contain the record. */
+  /** The cluster settings that store the {@link RolloutRecord}. */
   readonly stored: ReadonlyMap<string, string>;
 }
 
@@ -55,7 +60,7 @@ export interface Announcement {
 
 const awarenessKey = "cluster.routing.allocation.awareness.attributes";
 const restartKind = "NODE_INTENT_KIND_RESTART";
-const look = "node intents";
+const checkCommand = "node intents";
 
 export class RolloutCluster {
   readonly #context: RolloutContext;
@@ -71,7 +76,10 @@ export class RolloutCluster {
     return nowMs - (this.#reachableSinceMs ?? nowMs);
   }
 
-  /** Reads intents before nodes: an intent is only removed after its node has returned. */
+  /**
+   * Reads intents before nodes, because an intent is removed after its node has returned. In the
+   * other order, that node could appear to be down without an intent.
+   */
   async snapshot(): Promise<Snapshot> {
     const { client } = this.#context;
     const prefixes = [recordPrefix, awarenessKey];
@@ -96,7 +104,9 @@ export class RolloutCluster {
     };
   }
 
-  /** Undefined if one of the nodes has left since the snapshot. */
+  /**
+   * Checks which of the nodes can be down together. Undefined if one of them has left the cluster.
+   */
   async advice(nodeIds: readonly string[]): Promise<SafeToRestartResponse__Output | undefined> {
     const request = { node_ids: [...nodeIds] };
     try {
@@ -122,20 +132,20 @@ export class RolloutCluster {
     return missing;
   }
 
-  /** Returns false if the node has another announcement. */
-  async announce(nodeId: string, terms: Announcement): Promise<boolean> {
+  /** Announces a restart, or returns false if the node has a conflicting announcement. */
+  async announce(nodeId: string, announcement: Announcement): Promise<boolean> {
     const { client, userName } = this.#context;
     const request = {
       node_id: nodeId,
       kind: restartKind,
       owner: userName,
-      reason: terms.reason,
-      replaces_reason: terms.replaces,
-      expires_in_ms: Math.ceil(terms.expiresInMs),
+      reason: announcement.reason,
+      replaces_reason: announcement.replaces,
+      expires_in_ms: Math.ceil(announcement.expiresInMs),
     } as const;
     try {
       await this.#call((budgetMs) =>
-        client.changeNow("SetNodeIntent", request, { budgetMs, look }),
+        client.changeNow("SetNodeIntent", request, { budgetMs, look: checkCommand }),
       );
       return true;
     } catch (thrown) {
@@ -148,16 +158,20 @@ export class RolloutCluster {
     const { client } = this.#context;
     const request = { node_id: nodeId, kind: restartKind } as const;
     await this.#call((budgetMs) =>
-      client.changeNow("ClearNodeIntent", request, { budgetMs, look }),
+      client.changeNow("ClearNodeIntent", request, { budgetMs, look: checkCommand }),
     );
   }
 
-  /** Undefined removes the record. */
+  /** Stores the record, or removes it if `record` is undefined. */
   async store(record: RolloutRecord | undefined, { stored }: Snapshot): Promise<void> {
     const changes = recordChanges(record, stored);
     if (changes.length === 0) return;
     await this.#call((budgetMs) =>
-      this.#context.client.changeNow("UpdateClusterSettings", { changes }, { budgetMs, look }),
+      this.#context.client.changeNow(
+        "UpdateClusterSettings",
+        { changes },
+        { budgetMs, look: checkCommand },
+      ),
     );
   }
 
@@ -172,7 +186,9 @@ export class RolloutCluster {
     return pages;
   }
 
-  /** The first call is not retried, so that a wrong endpoint fails at once. */
+  /**
+   * Retries temporary errors, but only after one success, so that a wrong endpoint fails at once.
+   */
   async #call<T>(send: (budgetMs: number) => Promise<T>): Promise<T> {
     const { clock, client, terminal, endMs = Infinity } = this.#context;
     const lastMs = Math.min(endMs, clock.monotonicMs() + rolloutLimits.leaderWaitMs);

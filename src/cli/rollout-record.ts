@@ -1,6 +1,7 @@
 /**
- * The record of a rollout in the cluster settings. It lists the processes that ran at the start, so
- * progress needs no writes: a node counts as restarted once it runs a different process.
+ * Stores the record of a `node rollout` in the cluster settings, so that another run can continue
+ * it. The record lists the processes that ran at the start, so progress needs no writes: a node
+ * counts as restarted once it runs a different process.
  */
 import { createHash } from "node:crypto";
 
@@ -11,7 +12,7 @@ import { limits } from "../state/limits.js";
 
 export const recordPrefix = "cluster.metadata.rollout.";
 
-/** Health at the start, below which the rollout stops. */
+/** Health of the cluster at the start. The rollout stops if the health becomes worse. */
 export interface Baseline {
   readonly downNodes: readonly string[];
   readonly redShardsCount: number;

@@ -1,4 +1,6 @@
-/** Chooses the next step of a rollout after all nodes of the previous set have returned. */
+/**
+ * Chooses the next step of `node rollout` (rollout.ts): restart a set of nodes, wait, or finish.
+ */
 import { counted } from "../base/counted.js";
 import type { Clock } from "../base/clock.js";
 import { type ExitCode, refusedExit, unhealthyExit } from "../base/errors.js";
@@ -22,7 +24,7 @@ export interface RestartStep {
 
 export interface WaitStep {
   readonly kind: "wait";
-  /** Stays the same while the figures in `text` change. */
+  /** Identifies the reason for waiting, even while the numbers in `text` change. */
   readonly cause: string;
   readonly text: string;
   /** Error that ends the command if the cause lasts for `afterMs`. */
@@ -49,27 +51,29 @@ export function lostNodesStep(snapshot: Snapshot, record: RolloutRecord): WaitSt
     (id) => nodes.get(id)?.isUp !== true && !down.has(id) && !restarts.has(id) && !leaving.has(id),
   );
   if (lost.length === 0) return undefined;
-  return worse("nodes", `${nodesText(lost)} ${lost.length === 1 ? "is" : "are"} down`);
+  return worseHealthStep("nodes", `${nodesText(lost)} ${lost.length === 1 ? "is" : "are"} down`);
 }
 
 export const acceptAdvice: string =
   "Solve the problem and run this command again, or add --accept-health. For details:\n" +
   "  quidditch-admin status";
 
-function worse(cause: string, problem: string): WaitStep {
+function worseHealthStep(cause: string, problem: string): WaitStep {
   const text = `the cluster is worse than before the rollout: ${problem}. ${acceptAdvice}`;
   const stop = { afterMs: rolloutLimits.worseWaitMs, exit: unhealthyExit, text } as const;
   return { kind: "wait", cause, text: `waiting because ${problem}`, stop };
 }
 
 const recoveries = { kind: "wait", cause: "recoveries" } as const;
-const changed: WaitStep = {
+const nodeLeftStep: WaitStep = {
   kind: "wait",
   cause: "changed",
   text: "checking again, because a node has left",
 };
 
-/** Chooses one set. It remembers the progress of recoveries between its checks. */
+/**
+ * Chooses one set of nodes in repeated checks, and tracks the progress of recoveries between them.
+ */
 export class RolloutSteps {
   readonly #cluster: RolloutCluster;
   readonly #clock: Clock;
@@ -86,7 +90,7 @@ export class RolloutSteps {
     this.#progressAtMs = this.#recoveringAtMs;
   }
 
-  /** Includes the short pauses before and between recoveries. */
+  /** True while recoveries run, including the short pauses before and between them. */
   get #isRecovering(): boolean {
     return this.#clock.monotonicMs() - this.#recoveringAtMs < rolloutLimits.settleMs;
   }
@@ -106,9 +110,10 @@ export class RolloutSteps {
     const nodes = [...snapshot.nodes.values()];
     this.#noteProgress(nodes);
     const pending = nodes.filter((node) => node.isUp && isPending(node, record));
-    const free = pending.filter(({ nodeId }) => !snapshot.restarts.has(nodeId));
-    const step = await this.#choose(free, record);
+    const unannounced = pending.filter(({ nodeId }) => !snapshot.restarts.has(nodeId));
+    const step = await this.#choose(unannounced, record);
     if (step.kind === "wait" && step.stop === undefined) return step;
+    // Waits for restarts that were announced outside of this rollout.
     const announced = [...snapshot.restarts.keys()].filter((nodeId) => {
       const node = snapshot.nodes.get(nodeId);
       if (node?.isUp === true) return step.kind !== "restart" || step.causesDowntime === true;
@@ -129,7 +134,10 @@ export class RolloutSteps {
     this.#activeCopiesCountMax = Math.max(count, this.#activeCopiesCountMax);
   }
 
-  /** A safe set can start while other copies recover, but not if their recoveries have failed. */
+  /**
+   * Returns a wait step if more copies are missing than at the start. A safe set need not wait
+   * while recoveries are running.
+   */
   async #missingCopiesStep(
     step: Step,
     nodes: readonly RolloutNode[],
@@ -141,7 +149,7 @@ export class RolloutSteps {
     const { count } = await this.#cluster.missingCopies(record.newestIndexAtMs);
     if (count <= record.missingCopiesCount) return undefined;
     const copies = counted(count - record.missingCopiesCount, "more copy is", "more copies are");
-    if (!this.#isRecovering) return worse("copies", `${copies} unassigned`);
+    if (!this.#isRecovering) return worseHealthStep("copies", `${copies} unassigned`);
     return { ...recoveries, text: `waiting for ${counted(count, "copy", "copies")} to recover` };
   }
 
@@ -151,10 +159,13 @@ export class RolloutSteps {
     const unsafe: NodeRestart__Output[] = [];
     for (const candidates of candidatesByZone(pending)) {
       const advice = await this.#cluster.advice(candidates.map(({ nodeId }) => nodeId));
-      if (advice === undefined) return changed;
+      if (advice === undefined) return nodeLeftStep;
       const redCount = advice.already_down_count - record.redShardsCount;
       if (redCount > 0) {
-        return worse("red", `${counted(redCount, "more shard has", "more shards have")} no copy`);
+        return worseHealthStep(
+          "red",
+          `${counted(redCount, "more shard has", "more shards have")} no copy`,
+        );
       }
       const atRisk = advice.nodes.filter((node) => !node.is_safe);
       const together = new Set(advice.together);

@@ -1,8 +1,11 @@
 /**
- * The command `node rollout`. Invariant: a run restarts a node only while it holds the node's
- * announcement, and only after a safety check that started after it announced the whole set. The
- * check ignores copies on announced nodes, so if two runs have conflicting sets, it fails for at
- * least one of them.
+ * Implements `node rollout`, which restarts all data nodes in sets that are safe to stop together.
+ * A run is one invocation of the command. Before it restarts a node, it stores an announcement: a
+ * restart intent whose reason contains the ID of the run, and which serves as a lock.
+ *
+ * Invariant: a run restarts a node only while it holds the node's announcement, and only after a
+ * safety check that started after it announced the whole set. The check ignores copies on announced
+ * nodes, so if two runs have conflicting sets, it fails for at least one of them.
  */
 import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
@@ -39,13 +42,15 @@ export interface RolloutOptions extends SetRules {
 }
 
 export interface RolloutDeps {
-  /** Distinguishes the announcements of this run. */
   readonly runId: string;
   /** Resolves with the failure reason, or undefined on success. The signal kills the program. */
   readonly execute: (words: readonly string[], signal: AbortSignal) => Promise<string | undefined>;
 }
 
-/** Prefixes of announcement reasons. Only a run with a command renews its announcements. */
+/**
+ * Prefixes of announcement reasons: for a run with COMMAND, and for a run whose set a script
+ * restarts. Only the first kind renews its announcements.
+ */
 const runPrefix = "rollout, run ";
 const scriptPrefix = "rollout, script ";
 
@@ -62,7 +67,7 @@ export async function rollOut(options: RolloutOptions, context: CommandContext):
   return runRollout(options, context, { runId: randomBytes(4).toString("hex"), execute });
 }
 
-/** The output goes directly to stderr, so that the program survives the end of this process. */
+/** The child writes directly to stderr, without a pipe, so that it can outlive this process. */
 function execute(words: readonly string[], signal: AbortSignal): Promise<string | undefined> {
   const [program = "", ...args] = words;
   return new Promise((resolve) => {
@@ -93,7 +98,7 @@ export async function runRollout(
   if (options.isCancel) return cancel(first, snapshot, given);
   const stored = recordOf(snapshot.stored);
   requirePlainNames([...snapshot.nodes.values()]);
-  const context = await agreed(options, { snapshot, stored }, given);
+  const context = await confirmRollout(options, { snapshot, stored }, given);
   const cluster = new RolloutCluster(context);
   // The cluster may have changed during the confirmation prompt.
   const current = await cluster.snapshot();
@@ -134,7 +139,7 @@ async function baselineOf(
 }
 
 /** Prints a summary of the rollout, and prompts for confirmation. */
-async function agreed(
+async function confirmRollout(
   { command, isDryRun }: RolloutOptions,
   { snapshot, stored }: { readonly snapshot: Snapshot; readonly stored: RolloutRecord | undefined },
   context: RolloutContext,
@@ -163,7 +168,9 @@ function restartedIn({ nodes }: Snapshot, record: RolloutRecord): string[] {
   });
 }
 
-/** Nodes choose their own names, and commands such as ssh pass their arguments to a shell. */
+/**
+ * Rejects names with shell syntax: nodes choose their own names, and ssh passes them to a shell.
+ */
 function requirePlainNames(nodes: readonly RolloutNode[]): void {
   const texts = nodes.flatMap(({ nodeId, host }) => [nodeId, host]);
   const unsafe = texts.find((text) => !/^[\w:][\w.:@-]*$/.test(text));
@@ -181,7 +188,7 @@ function commandFor(command: readonly string[], node: RolloutNode): string[] {
   );
 }
 
-/** Keeps the announcements of nodes that a command may still be restarting. */
+/** Removes the record, but keeps the announcements of nodes that may still be restarting. */
 async function cancel(
   cluster: RolloutCluster,
   snapshot: Snapshot,
@@ -216,8 +223,11 @@ class Rollout {
   readonly #run: Run;
   readonly #lines: ProgressLines;
   readonly #reason: string;
-  /** Announcement reasons at the start of this run. An active run changes one at each renewal. */
-  readonly #inherited: ReadonlySet<string>;
+  /**
+   * Announcement reasons that existed when this run started. A new reason shows that another run is
+   * active, because each renewal changes one.
+   */
+  readonly #initialReasons: ReadonlySet<string>;
   #record: RolloutRecord;
   #snapshot: Snapshot;
   /** Monotonic time just before the first announcement of the current set. */
@@ -227,7 +237,7 @@ class Rollout {
     this.#run = run;
     this.#lines = new ProgressLines(run.context);
     this.#reason = `${run.options.command.length > 0 ? runPrefix : scriptPrefix}${run.runId}`;
-    this.#inherited = new Set(snapshot.restarts.values());
+    this.#initialReasons = new Set(snapshot.restarts.values());
     this.#record = record;
     this.#snapshot = snapshot;
   }
@@ -261,7 +271,7 @@ class Rollout {
         requirePlainNames(step.nodes);
         if (options.isDryRun || (await this.#announce(step))) return step.nodes;
       }
-      const { cause, text, stop } = step.kind === "wait" ? step : notAnnounced;
+      const { cause, text, stop } = step.kind === "wait" ? step : conflictStep;
       if (cause !== waiting.cause) waiting = { cause, sinceMs: startMs };
       if (stop !== undefined && startMs - waiting.sinceMs >= stop.afterMs) {
         throw new FatalError(stop.exit, stop.text);
@@ -298,7 +308,7 @@ class Rollout {
     const others = announced.filter(
       ([, reason]) => reason.startsWith(runPrefix) && !reason.startsWith(this.#reason),
     );
-    if (others.some(([, reason]) => !this.#inherited.has(reason))) {
+    if (others.some(([, reason]) => !this.#initialReasons.has(reason))) {
       const text = "another rollout is running. To see its nodes:\n  quidditch-admin node intents";
       throw new FatalError(refusedExit, text);
     }
@@ -314,21 +324,22 @@ class Rollout {
     const { options, cluster } = this.#run;
     const down: string[] = [];
     const idle: string[] = [];
-    const again: RolloutNode[] = [];
+    const toRestart: RolloutNode[] = [];
     for (const [nodeId, reason] of announced) {
       const node = this.#snapshot.nodes.get(nodeId);
       // A script does not renew announcements, so only --take-over shows that it has ended.
-      const isFree =
+      const canTakeOver =
         reason.startsWith(runPrefix) ||
         reason === this.#reason ||
-        (options.takesOver && this.#inherited.has(reason));
+        (options.takesOver && this.#initialReasons.has(reason));
       if (node?.isUp !== true) down.push(nodeId);
       else if (!isPending(node, this.#record)) {
         if (!options.isDryRun) await cluster.release(nodeId);
-      } else if (isFree) again.push(node);
+      } else if (canTakeOver) toRestart.push(node);
       else idle.push(nodeId);
     }
-    if (again.length > 0) return { kind: "restart", nodes: again.slice(0, options.nodesCountMax) };
+    if (toRestart.length > 0)
+      return { kind: "restart", nodes: toRestart.slice(0, options.nodesCountMax) };
     if (down.length > 0) {
       return { kind: "wait", cause: "down", text: `waiting for ${nodesText(down)} to return` };
     }
@@ -345,15 +356,15 @@ class Rollout {
     };
   }
 
-  /** Returns false and releases the set if it is no longer safe or has another announcement. */
+  /** Announces the set. If it is then unsafe or not fully held, releases it and returns false. */
   async #announce({ nodes, causesDowntime }: RestartStep): Promise<boolean> {
     const { cluster, options } = this.#run;
     const nodeIds = nodes.map(({ nodeId }) => nodeId);
     this.#announcedAtMs = this.#nowMs();
     for (const nodeId of nodeIds) {
       const replaces = this.#snapshot.restarts.get(nodeId) ?? this.#reason;
-      const terms = { reason: this.#reason, replaces, expiresInMs: options.expiresInMs };
-      if (!(await cluster.announce(nodeId, terms))) break;
+      const announcement = { reason: this.#reason, replaces, expiresInMs: options.expiresInMs };
+      if (!(await cluster.announce(nodeId, announcement))) break;
     }
     this.#snapshot = await cluster.snapshot();
     const held = nodeIds.filter((nodeId) => this.#holds(nodeId));
@@ -440,7 +451,7 @@ class Rollout {
     return "failed";
   }
 
-  /** Changes one reason as a heartbeat for other runs. The expiry stays the same. */
+  /** Changes the reason of one announcement, as a heartbeat for other runs. Its expiry stays. */
   async #renew(open: readonly Job[], endMs: number): Promise<void> {
     const nodeId = open.map((job) => job.nodeId).find((one) => this.#holds(one));
     const expiresInMs = endMs - this.#nowMs();
@@ -509,7 +520,7 @@ class Rollout {
   }
 }
 
-const notAnnounced: WaitStep = {
+const conflictStep: WaitStep = {
   kind: "wait",
   cause: "conflict",
   text: "choosing another set, because the cluster has changed",

@@ -1,4 +1,4 @@
-/** Runs a command line of quidditch-admin, without ending the process. */
+/** Runs a command line of quidditch-admin for main.ts and for tests, without ending the process. */
 import { userInfo } from "node:os";
 
 import type { Clock } from "../base/clock.js";
@@ -40,8 +40,8 @@ export async function runCommand(
   const context = { clock, terminal, json, isConfirmed, endMs: undefined };
   if (!invocation.isOnline) return invocation.run({ ...context, scriptOf });
   const { openConnection } = await import("./connect.js");
-  const wanted = assertDefined(connection, "the connection of an online command");
-  const opened = await openConnection(wanted, { clock, terminal });
+  const requested = assertDefined(connection, "the connection of an online command");
+  const opened = await openConnection(requested, { clock, terminal });
   try {
     return await runOnline(invocation.run, opened, { ...context, userName });
   } catch (thrown) {

@@ -1,4 +1,4 @@
-/** Parses `KEY=VALUE` arguments. */
+/** Parses the `KEY=VALUE` arguments of commands that change settings. */
 import type { CommandLine } from "./command.js";
 
 /** An undefined `value` resets the setting to its default. */
@@ -11,11 +11,11 @@ export interface SettingChange {
 export function settingsOf(line: CommandLine, words: readonly string[]): SettingChange[] {
   return words.map((word, position) => {
     const [next, afterNext] = words.slice(position + 1);
-    const isWhole = word.includes("=") && !(word.endsWith("=") && next?.includes("=") === false);
-    if (isWhole) return settingOf(line, "KEY=VALUE", word);
+    const isComplete = word.includes("=") && !(word.endsWith("=") && next?.includes("=") === false);
+    if (isComplete) return settingOf(line, "KEY=VALUE", word);
     const value = next === "=" ? afterNext : next?.replace(/^=/, "");
-    const meant = `${word.replace(/[=:]$/, "")}=${value ?? "VALUE"}`;
-    throw line.error(`${word} has no value; write ${meant}`);
+    const suggestion = `${word.replace(/[=:]$/, "")}=${value ?? "VALUE"}`;
+    throw line.error(`${word} has no value; write ${suggestion}`);
   });
 }
 

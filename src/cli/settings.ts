@@ -1,4 +1,4 @@
-/** The commands `settings`. */
+/** Implements the `settings` commands, which show and change the cluster settings. */
 
 import type { ClusterSetting__Output } from "../net/protocol/gen/quidditch/master/ClusterSetting.js";
 import type { PastSettingChange__Output } from "../net/protocol/gen/quidditch/master/PastSettingChange.js";

@@ -1,4 +1,4 @@
-/** The commands `shard` and `plan`. */
+/** Defines the help and arguments of the `shard` and `plan` commands. */
 import { sizeBytes } from "../config/values.js";
 import { wholeNumber } from "../config/values.js";
 import { limits } from "../state/limits.js";

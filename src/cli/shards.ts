@@ -1,4 +1,4 @@
-/** The commands `shard`. */
+/** Implements the `shard` commands, which explain and change the allocation of copies. */
 import { counted } from "../base/counted.js";
 import type { ExplainShardResponse__Output } from "../net/protocol/gen/quidditch/master/ExplainShardResponse.js";
 import { callBudgetMs, changeCall, type CommandContext, confirmed, show } from "./context.js";
@@ -24,6 +24,7 @@ export interface NamedShards {
   readonly shard: number | undefined;
 }
 
+/** A manual allocation command, such as `shard move`. */
 export interface CopyOrder extends NamedShard {
   readonly verb:
     | "move"
@@ -65,8 +66,8 @@ async function shardsOf(
 }
 
 /**
- * For several shards, the JSON has a list of all, followed by the fields of the first one. Scripts
- * for indices with one shard read those fields.
+ * For several shards, the JSON has the list `shards`. It also has the fields of the first shard at
+ * the top level, for scripts that expect the output for a single shard.
  */
 export async function explainShards(
   { shards, slot, nodesMax }: ExplainOptions,
@@ -116,8 +117,8 @@ export async function showMoves(command: MovesOptions, context: CommandContext):
   const request = { since_version: since ?? 0, page_size: limit };
   const answer = await context.client.look("ListMoves", request, callBudgetMs(context));
   // Scripts continue from the last version that they read, so they need the oldest moves first.
-  const isRest = since === undefined && !context.json && answer.next_page_token !== "";
-  const shown = isRest ? await newestMoves(answer.cluster_version, limit, context) : answer;
+  const needsNewest = since === undefined && !context.json && answer.next_page_token !== "";
+  const shown = needsNewest ? await newestMoves(answer.cluster_version, limit, context) : answer;
   show(shown, () => renderMoves(shown), context);
 }
 
@@ -231,7 +232,7 @@ export async function rerouteCopy(order: CopyOrder, given: CommandContext): Prom
   const response = await context.client.change(
     "Reroute",
     request,
-    changeCall(lookOf(order), context),
+    changeCall(checkCommandOf(order), context),
   );
   const [answer] = response.answers;
   show(response, () => (answer === undefined ? [] : renderAnswer(answer, isDryRun)), context);
@@ -239,7 +240,7 @@ export async function rerouteCopy(order: CopyOrder, given: CommandContext): Prom
   throw new FatalError(refusedExit, `refused: ${answer?.text ?? "the master gave no reason"}`);
 }
 
-function lookOf({ indexName, shard }: CopyOrder): string {
+function checkCommandOf({ indexName, shard }: CopyOrder): string {
   return `shard explain ${indexName} ${String(shard)}`;
 }
 
@@ -250,7 +251,7 @@ async function lossConfirmed(
   context: CommandContext,
 ): Promise<CommandContext> {
   if (context.terminal.ask === undefined || context.isConfirmed === true) return context;
-  const call = { budgetMs: callBudgetMs(context), look: lookOf(order) };
+  const call = { budgetMs: callBudgetMs(context), look: checkCommandOf(order) };
   const { answers } = await context.client.change("Reroute", { ...request, dry_run: true }, call);
   const [only] = answers;
   // The real request will fail and report the reason.

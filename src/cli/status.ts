@@ -1,4 +1,6 @@
-/** The command `status`. */
+/**
+ * Implements `status`: the health of the cluster, and findings (problems with advice to fix them).
+ */
 import { FatalError, unhealthyExit } from "../base/errors.js";
 import type { Members__Output } from "../net/protocol/gen/quidditch/master/Members.js";
 import { callBudgetMs, type CommandContext, show } from "./context.js";
@@ -28,7 +30,9 @@ type Details = Omit<ClusterStatus, "is_healthy" | "heading" | "findings" | "prob
 async function readStatus(context: CommandContext): Promise<ClusterStatus> {
   const report = await readFindings(context);
   const heading = headingFor(report);
-  const details = isLeaderless(report) ? await leaderless(context) : await led(context);
+  const details = isLeaderless(report)
+    ? await detailsWithoutLeader(context)
+    : await detailsFromLeader(context);
   const findings = report.findings.map(({ severity, since_ms, is_older, ...finding }) => ({
     ...finding,
     severity: severityOf(severity),
@@ -56,7 +60,7 @@ function toProblem({
   return { text, advice: sentences.join(". "), commands };
 }
 
-async function leaderless({ client }: CommandContext): Promise<Details> {
+async function detailsWithoutLeader({ client }: CommandContext): Promise<Details> {
   // The first call returns the addresses of other masters.
   await memberViews(client, ownViewMs);
   const views = await memberViews(client, ownViewMs);
@@ -75,7 +79,7 @@ async function leaderless({ client }: CommandContext): Promise<Details> {
   };
 }
 
-async function led(context: CommandContext): Promise<Details> {
+async function detailsFromLeader(context: CommandContext): Promise<Details> {
   const { client } = context;
   const { members: view } = await client.look("ListMembers", {}, callBudgetMs(context));
   const request = { include_nodes: true, consistency: "CONSISTENCY_LINEARIZABLE" } as const;
@@ -197,10 +201,10 @@ async function readFindings(context: CommandContext): Promise<Report> {
   const endMs = clock.monotonicMs() + Math.min(callBudgetMs(context), leaderWaitMs);
   for (;;) {
     const reports = await client.lookAtEach("ListFindings", {}, callBudgetMs(context));
-    const led = reports.find((report) => !isLeaderless(report));
-    const report = led ?? reports[0];
-    if (report === undefined) return olderReport(context);
-    if (led !== undefined || clock.monotonicMs() >= endMs) return report;
+    const withLeader = reports.find((report) => !isLeaderless(report));
+    const report = withLeader ?? reports[0];
+    if (report === undefined) return olderReleaseReport(context);
+    if (withLeader !== undefined || clock.monotonicMs() >= endMs) return report;
     await pause(clock, retryMs);
   }
 }
@@ -209,8 +213,11 @@ function isLeaderless({ findings }: Report): boolean {
   return findings.some(({ kind }) => ["no_leader", "no_cluster", "cluster_moved"].includes(kind));
 }
 
-/** Masters of older releases only report messages about themselves, and the health of the shards. */
-async function olderReport(context: CommandContext): Promise<Report> {
+/**
+ * Builds a report for masters of older releases, which have no findings. It uses their warnings
+ * about themselves, and the health of the shards.
+ */
+async function olderReleaseReport(context: CommandContext): Promise<Report> {
   const { client, clock } = context;
   const findings: Finding__Output[] = [];
   const answers = await client.lookAtEach("ListMembers", { local: true }, ownViewMs);
@@ -253,7 +260,7 @@ function severityOf(severity: string): "critical" | "warning" | "info" {
   return severity === "SEVERITY_INFO" ? "info" : "warning";
 }
 
-/** Returns the view of each master that responds. The client can call the masters that they name. */
+/** Returns the local view of each master that responds, and adds its members to the client. */
 async function memberViews(
   client: MasterClient,
   budgetMs: number,

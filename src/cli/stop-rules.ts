@@ -1,4 +1,4 @@
-/** The rules for stopping masters one after the other: their order, and reasons to wait. */
+/** The rules of `upgrade check`: the order in which to stop masters, and the reasons to wait. */
 import { counted } from "../base/counted.js";
 import type { Upgrade__Output } from "../net/protocol/gen/quidditch/master/Upgrade.js";
 
@@ -10,8 +10,9 @@ export interface MasterFacts {
   readonly isSilent: boolean;
   /** True for a spare that is gone. It has no vote, so an upgrade does not wait for it. */
   readonly isLostSpare: boolean;
-  /** Number of committed entries that it has not applied. */
+  /** Number of committed entries that the master has not applied. */
   readonly behindCount: number;
+  /** Problems of this master that make it unsafe to stop another one. */
   readonly troubles: readonly string[];
   /** Empty for older releases, undefined if it does not respond. */
   readonly release: string | undefined;
@@ -22,6 +23,7 @@ export interface ClusterFacts {
   readonly upgrade: Upgrade__Output | null;
   /** Number of voters that must run. In Kubernetes mode: 1. */
   readonly quorum: number;
+  /** Descriptions of membership changes and cluster moves in progress. */
   readonly changes: readonly string[];
   /** Text about the masters that could not be checked, or undefined if there are none. */
   readonly unchecked: string | undefined;

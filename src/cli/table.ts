@@ -1,4 +1,4 @@
-/** Tables, and text for times and sizes. */
+/** Formats tables, durations, sizes and times for the output of commands. */
 import { durationText } from "../base/text.js";
 
 export interface Column {

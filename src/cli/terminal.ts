@@ -1,4 +1,4 @@
-/** Output of quidditch-admin, and questions to the user. */
+/** The terminal of quidditch-admin: results on stdout, progress on stderr, and yes/no prompts. */
 import { styleText } from "node:util";
 import { createInterface } from "node:readline/promises";
 
@@ -75,7 +75,6 @@ export class Screen implements Terminal {
     this.#hasProgress = text !== "";
   };
 
-  /** Stops showing the elapsed time. */
   stopTimer(): void {
     clearInterval(this.#timer);
     this.#clear();

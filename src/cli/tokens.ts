@@ -1,4 +1,4 @@
-/** The commands `token`. */
+/** Implements the `token` commands, which create, list and revoke access tokens. */
 import type { AccessToken__Output } from "../net/protocol/gen/quidditch/master/AccessToken.js";
 import { callBudgetMs, changeCall, type CommandContext, confirmed, show } from "./context.js";
 import { renderTable, timeText } from "./table.js";
@@ -19,7 +19,7 @@ export async function createToken(token: NewToken, context: CommandContext): Pro
   const call = changeCall("token list", context);
   const response = await context.client.change("CreateToken", request, call);
   show(response, () => [response.secret], context);
-  if (response.token !== null && !context.json) context.terminal.err(noteOn(response.token));
+  if (response.token !== null && !context.json) context.terminal.err(creationNote(response.token));
 }
 
 export async function listTokens(context: CommandContext): Promise<void> {
@@ -34,7 +34,7 @@ export async function revokeToken(name: string, given: CommandContext): Promise<
   show(response, () => [`revoked token ${name}`], context);
 }
 
-function noteOn({
+function creationNote({
   name,
   role,
   expires_at_ms: ends,

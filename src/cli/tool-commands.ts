@@ -1,4 +1,4 @@
-/** The commands `import`, `events`, `api`, `debug` and `completion`. */
+/** Defines the help and arguments of `import`, `events`, `api`, `debug` and `completion`. */
 import { exitCode } from "../base/errors.js";
 import type { HostPort } from "../config/model.js";
 import { durationMs, hostPort, logLevel } from "../config/values.js";
@@ -61,7 +61,7 @@ export const toolCommands: readonly Command[] = [
     group: "events",
     name: "",
     flags: ["since", "follow"],
-    // Each event is a separate document, so there is no table of all.
+    // Each event is a separate JSON document, which `wide` and `name` cannot combine into one list.
     forms: ["table", "json", "yaml"],
     flagTexts: {
       timeout: "maximum time for the command (10s; no limit with --follow)",

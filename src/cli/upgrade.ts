@@ -1,4 +1,4 @@
-/** The commands `upgrade check` and `upgrade finish`, and the lines about upgrades in `member list`. */
+/** Implements `upgrade check` and `upgrade finish`, and the upgrade note in `member list`. */
 import { status, type ServiceError } from "@grpc/grpc-js";
 
 import { exitCode, FatalError, refusedExit } from "../base/errors.js";
@@ -32,15 +32,16 @@ import { obstaclesTo, stopOrder, type ClusterFacts, type Obstacle } from "./stop
 export async function finishUpgrade(given: CommandContext): Promise<void> {
   const { client } = given;
   const before = await client.look("GetUpgrade", {}, callBudgetMs(given));
-  // A leader of an earlier release can accept a version that it does not know, and then it exits.
+  // Checked here, because an older leader can accept a feature version that it does not know, and
+  // then exits.
   const lacking = before.upgrade?.waits_for ?? [];
   if (lacking.length > 0) throw rejection(lackingText(lacking));
   const question =
     "Older releases cannot read the data directories afterwards. Finish the upgrade?";
   const context = before.upgrade?.can_finish === true ? await confirmed(question, given) : given;
   const response = await client.changeNow("FinishUpgrade", {}, changeCall("member list", context));
-  const was = before.upgrade?.feature_version;
-  const lines = response.upgrade === null ? [] : [finishedText(response.upgrade, was)];
+  const previousVersion = before.upgrade?.feature_version;
+  const lines = response.upgrade === null ? [] : [finishedText(response.upgrade, previousVersion)];
   show(response, () => lines, context);
 }
 
@@ -56,16 +57,19 @@ function lackingText(lacking: readonly UpgradeObstacle__Output[]): string {
   );
 }
 
-function finishedText({ feature_version: now }: Upgrade__Output, was: number | undefined): string {
-  return was === now
-    ? `nothing to finish: feature version ${String(now)} is the newest that the masters know`
-    : `finished the upgrade: feature version ${String(now)}. Older releases can no longer join`;
+function finishedText(
+  { feature_version: currentVersion }: Upgrade__Output,
+  previousVersion: number | undefined,
+): string {
+  return previousVersion === currentVersion
+    ? `nothing to finish: feature version ${String(currentVersion)} is the newest that the masters know`
+    : `finished the upgrade: feature version ${String(currentVersion)}. Older releases can no longer join`;
 }
 
 export function upgradeLines(upgrade: Upgrade__Output | null): string[] {
   if (upgrade === null || upgrade.newest_feature_version <= upgrade.feature_version) return [];
-  const { feature_version: now, newest_feature_version: newest, waits_for } = upgrade;
-  const state = `feature version ${String(now)}; ${String(newest)} is available`;
+  const { feature_version: currentVersion, newest_feature_version: newest, waits_for } = upgrade;
+  const state = `feature version ${String(currentVersion)}; ${String(newest)} is available`;
   if (upgrade.can_finish) {
     return ["", `The upgrade is not finished (${state}). Run: quidditch-admin upgrade finish`];
   }
@@ -158,11 +162,11 @@ async function check(named: string | undefined, context: CommandContext): Promis
     const view = await leaderView(ownMs, context);
     if (view === undefined) return leaderless;
     const facts = await factsOf(view, { sinceMs, ownMs }, context);
-    const isCalm =
+    const isCaughtUp =
       facts.unchecked === undefined &&
       facts.masters.every((one) => one.isLostSpare || (!one.isSilent && one.behindCount === 0));
-    if (isCalm || clock.monotonicMs() - startMs >= Math.min(catchUpMs, partMs)) {
-      return resultOf(facts, named === undefined ? undefined : nameIn(view.members, named));
+    if (isCaughtUp || clock.monotonicMs() - startMs >= Math.min(catchUpMs, partMs)) {
+      return resultOf(facts, named === undefined ? undefined : nodeIdOf(view.members, named));
     }
     await pause(clock, catchUpLookMs);
   }
@@ -172,7 +176,7 @@ interface LeaderView extends ListMembersResponse__Output {
   readonly members: Members__Output;
 }
 
-/** Undefined if masters respond, but know no leader. */
+/** Returns the leader's view of the members, or undefined if masters respond but know no leader. */
 async function leaderView(
   ownMs: number,
   { client, ...context }: CommandContext,
@@ -189,7 +193,7 @@ async function leaderView(
     const hasLeader = responses.some(({ members }) =>
       members?.members.some((one) => one.is_leader),
     );
-    // If a leader does not respond, the error has the real reason.
+    // If there is a leader or no master responds, the original error explains the problem better.
     if (hasLeader || (responses.length === 0 && said === undefined)) throw failure;
     return undefined;
   }
@@ -211,7 +215,7 @@ function resultOf(facts: ClusterFacts, named: string | undefined): CheckResult {
   };
 }
 
-function nameIn(view: Members__Output, member: string): string {
+function nodeIdOf(view: Members__Output, member: string): string {
   const id = idOf(member, view);
   return view.members.find((one) => one.member_id === id)?.node_id ?? member;
 }
@@ -314,7 +318,9 @@ function uncheckedText(
   return `cannot check the ${parts}certificates of ${names}: ${why}`;
 }
 
-/** Returns an empty text if the cause could also be on the caller's side. */
+/**
+ * Explains why a master does not respond, or returns "" if missing credentials may be the cause.
+ */
 function silenceReason(error: ServiceError | undefined): string {
   if (error === undefined) return "";
   if (error.code === status.DEADLINE_EXCEEDED) return "its machine or the network does not respond";
