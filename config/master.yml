@@ -123,8 +123,8 @@
 # Time between two heartbeats of the leader.
 #raft.heartbeat_interval: 100ms
 
-# Time without a heartbeat after which a follower starts an election. A follower waits one to two
-# times as long. At least 3 heartbeat intervals.
+# Time without a heartbeat after which a follower starts an election. The wait is random, up to
+# twice this time. At least 3 heartbeat intervals.
 #raft.election_timeout: 1s
 
 # Maximum number of log entries in a message to a follower.
@@ -144,16 +144,16 @@
 # Address of the Kubernetes API, as in a kubeconfig. Default: the API server of the pod.
 #kubernetes_server: https://10.0.0.1:6443
 
-# CA certificates for the API server. Default: that of the pod; with kubernetes_server, those of
+# CA certificates for the API server. Default: the pod's CA; with kubernetes_server, the CAs of
 # Node.js.
 #kubernetes_ca_file: /etc/quidditch/kubernetes-ca.crt
 
-# File with a bearer token. It is read again every minute. Default: that of the pod; with
+# File with a bearer token. It is read again every minute. Default: the pod's token; with
 # kubernetes_server, none.
 #kubernetes_token_file: /etc/quidditch/kubernetes-token
 
-# Namespace of the objects of the cluster. Their names start with cluster_name. Default: that of the
-# pod, or default.
+# Namespace of the objects of the cluster. Their names start with cluster_name. Default: the pod's
+# namespace, or default.
 #kubernetes_namespace: search
 
 # Take over the cluster from masters in Kubernetes mode. For the first Raft master after a move,

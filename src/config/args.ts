@@ -52,7 +52,7 @@ const switches: ReadonlySet<string> = new Set(
   settingFlags.filter(({ value }) => value === "").map(({ name }) => name),
 );
 
-const alsoOfHealth: readonly string[] = ["config", "bind-addr", "grpc-port", "http-port"];
+const sharedHealthFlags: readonly string[] = ["config", "bind-addr", "grpc-port", "http-port"];
 const healthFlags: readonly FlagHelp[] = [
   {
     name: "http-addr",
@@ -105,7 +105,7 @@ variables, and variables override the file. Times and sizes have a unit, such as
 export function parseArgs(argv: readonly string[]): CommandLine {
   const { command, rest } = commandOf(argv);
   const allowed = [
-    ...(command === "health" ? alsoOfHealth : ["config"]),
+    ...(command === "health" ? sharedHealthFlags : ["config"]),
     ...(command === "health" ? healthFlags : settingFlags).map((flag) => flag.name),
   ];
   const flags = new Map<string, string>();

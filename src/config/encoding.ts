@@ -1,4 +1,4 @@
-/** Reads text files in any encoding that editors and shells use. */
+/** Decodes configuration and TLS files in UTF-8 or UTF-16, as editors and shells write them. */
 
 /** Without a byte order mark, the positions of zero bytes distinguish UTF-8 from UTF-16. */
 export function decoded(bytes: Uint8Array): string {

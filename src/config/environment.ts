@@ -1,6 +1,6 @@
 /**
- * Reads the program version, and environment variables that are not settings of a master. Short
- * commands use them without loading the configuration.
+ * Reads the program version, and environment variables that are not settings of a master. This file
+ * is separate from process.ts, so that short commands need not load the configuration code.
  */
 import { readFileSync } from "node:fs";
 
@@ -21,7 +21,7 @@ export function runtimeDirectory(): string | undefined {
   return first === "" ? undefined : first;
 }
 
-/** True in the service unit: a new master does not start without `peers`. */
+/** True if a new master must not start without `peers`, as the systemd unit requests. */
 export function arePeersRequired(): boolean {
   return (process.env["QUIDDITCH_PEERS_REQUIRED"] ?? "") !== "";
 }
@@ -47,7 +47,7 @@ export function adminVariables(): Readonly<
 }
 
 export function programVersion(): string {
-  // The same relative place from src/config and from dist/config.
+  // This relative path works from both src/config and dist/config.
   const text = readFileSync(new URL("../../package.json", import.meta.url), "utf8");
   const parsed: unknown = JSON.parse(text);
   const version =

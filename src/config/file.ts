@@ -17,7 +17,7 @@ import {
 
 export interface KeyTable {
   readonly known: ReadonlySet<string>;
-  /** Keys in files of other programs that have no effect here, with the reason. */
+  /** Keys that are accepted for compatibility but have no effect, with the reason. */
   readonly withoutEffect: ReadonlyMap<string, string>;
 }
 
@@ -36,7 +36,7 @@ export function parseFile(
   return new FileReader(fileName, text, keys, env).read();
 }
 
-interface KeyPlace {
+interface KeyLocation {
   readonly key: string;
   readonly offset: number;
 }
@@ -87,13 +87,13 @@ class FileReader {
   /** Suggests YAML syntax for a line such as `key=value` or `key:value`. */
   #hint(offset: number): string {
     const start = this.#text.lastIndexOf("\n", offset - 1) + 1;
-    const isMeant = /^\s*[\w.-]+\s*(=|:(?=\S))/.test(this.#text.slice(start));
-    return isMeant ? "; write `key: value`, with a colon and a space" : "";
+    const looksLikePair = /^\s*[\w.-]+\s*(=|:(?=\S))/.test(this.#text.slice(start));
+    return looksLikePair ? "; write `key: value`, with a colon and a space" : "";
   }
 
   /**
    * Returns the pairs of a map, including those that `<<` merges. As in yaml.v3 for Go, the map
-   * itself has priority, then the first merged map. A group is merged as a whole.
+   * itself has priority, then the first merged map. Nested maps are not merged key by key.
    */
   #pairsOf(map: YAMLMap, seen: Set<unknown>): Pair[] {
     seen.add(map);
@@ -137,12 +137,12 @@ class FileReader {
     } else if (this.#groups.has(key)) {
       this.#readMap(pair.value, `${key}.`);
     } else if (!hasAnchor(pair.value)) {
-      const text = `${written} is not a known key and is ignored${this.#meant(key)}`;
+      const text = `${written} is not a known key and is ignored${this.#suggestion(key)}`;
       this.#warn("config-key-unknown", offset, text);
     }
   }
 
-  #meant(key: string): string {
+  #suggestion(key: string): string {
     if (ownedNamespaces.some((namespace) => `${key}.`.startsWith(namespace))) {
       return "; this is a cluster setting: set it with `quidditch-admin`";
     }
@@ -155,16 +155,16 @@ class FileReader {
   }
 
   /** Undefined if the value is missing (`key:`) or unreadable. */
-  #raw(given: unknown, under: KeyPlace): RawValue | undefined {
+  #raw(given: unknown, parent: KeyLocation): RawValue | undefined {
     const node = this.#resolved(given);
-    const origin = this.#origin(offsetOf(node, under.offset));
+    const origin = this.#origin(offsetOf(node, parent.offset));
     if (isMap(node)) return { kind: "map", origin };
     if (isSeq(node)) {
       // Does not descend, because no setting has nested lists and a YAML list can contain itself.
       const items = node.items.map((item) =>
         isSeq(this.#resolved(item))
           ? ({ kind: "list", items: [], origin } as const)
-          : this.#raw(item, under),
+          : this.#raw(item, parent),
       );
       return { kind: "list", items: items.filter((item) => item !== undefined), origin };
     }
@@ -173,16 +173,16 @@ class FileReader {
     const text = typeof node.value === "string" ? node.value : (node.source ?? "");
     if (text.includes(replacementCharacter)) {
       const problem = "this value is not UTF-8 text: save the file as UTF-8";
-      this.#problems.push({ origin, text: problem, key: under.key });
+      this.#problems.push({ origin, text: problem, key: parent.key });
       return undefined;
     }
-    const wrong: string[] = [];
-    const value = this.#expand(node.type === "PLAIN" ? withoutOddQuotes(text) : text, wrong);
-    this.#problems.push(...wrong.map((problem) => ({ origin, text: problem, key: under.key })));
-    return wrong.length > 0 ? undefined : { kind: "scalar", value, origin };
+    const errors: string[] = [];
+    const value = this.#expand(node.type === "PLAIN" ? withoutOddQuotes(text) : text, errors);
+    this.#problems.push(...errors.map((problem) => ({ origin, text: problem, key: parent.key })));
+    return errors.length > 0 ? undefined : { kind: "scalar", value, origin };
   }
 
-  #expand(text: string, wrong: string[]): string {
+  #expand(text: string, errors: string[]): string {
     const expanded = text.replace(
       /\$\{([A-Za-z_]\w*)(:?-)?([^}]*)\}/g,
       (whole, variable: string, operator: string | undefined, fallback: string) => {
@@ -190,14 +190,14 @@ class FileReader {
         if (operator === undefined) {
           if (value !== undefined && fallback === "") return value;
           const missing = `${whole}: ${variable} is not set, and there is no default (\${${variable}:-default})`;
-          wrong.push(fallback === "" ? missing : badExpansion(whole));
+          errors.push(fallback === "" ? missing : badExpansion(whole));
           return "";
         }
         const useFallback = value === undefined || (operator === ":-" && value === "");
         return useFallback ? fallback : value;
       },
     );
-    if (/\$\{(?![A-Za-z_]\w*(:?-)?[^}]*\})/.test(text)) wrong.push(badExpansion(text));
+    if (/\$\{(?![A-Za-z_]\w*(:?-)?[^}]*\})/.test(text)) errors.push(badExpansion(text));
     return expanded;
   }
 

@@ -1,4 +1,4 @@
-/** Valid ranges of the settings. */
+/** Valid ranges of the settings in the configuration of a master. */
 import { assert } from "../base/assert.js";
 
 /** Node IDs and cluster names are part of file names and metric labels. */

@@ -1,6 +1,6 @@
 /**
- * Loads the configuration from the command line, environment variables and a file. All inputs are
- * parameters, so that tests need no disk.
+ * Loads the configuration of a master from the command line, environment variables and a file.
+ * process.ts passes in all inputs, so that tests need no disk.
  */
 import { exitCode, FatalError } from "../base/errors.js";
 import { hostPortText, isLoopback } from "../base/host-port.js";
@@ -49,8 +49,8 @@ const healthTimeoutMsDefault = 3000;
 const diskLowBytesDefault: number = 256 * 1024 ** 2;
 
 /**
- * @throws FatalError 64 if the command line is wrong, and 78 if values are wrong: one line for each
- * problem, with its place.
+ * @throws FatalError with exit status 64 for an invalid command line, or 78 for invalid values. The
+ * message has one line for each problem, with its origin.
  */
 export function loadConfig(sources: ConfigSources): Invocation {
   const commandLine = parseArgs(sources.argv);
@@ -64,10 +64,10 @@ export function loadConfig(sources: ConfigSources): Invocation {
   const warnings = [...content.warnings, ...picker.warnings, ...environmentWarnings(env)];
   if (commandLine.command === "health") {
     const target = pickHealth(commandLine, config, picker.problems);
-    refuse(picker.problems);
+    throwIfProblems(picker.problems);
     return deepFreeze({ kind: "health", target, warnings });
   }
-  checkTogether(config, picker, warnings);
+  checkCombinations(config, picker, warnings);
   const wrongPeers = apiPortsAmongPeers(config);
   const peersOrigin = picker.originOf(peersSetting(config.raftPort));
   if (commandLine.command === "check") {
@@ -78,8 +78,8 @@ export function loadConfig(sources: ConfigSources): Invocation {
     const read = { config, settings: picker.effective, warnings, configFile: file?.path };
     return deepFreeze({ kind: "check", ...read, mistakes });
   }
-  refuse(picker.problems);
-  // Members of a cluster do not need correct peers to start.
+  throwIfProblems(picker.problems);
+  // Only a warning at the start, because an existing member can run with wrong peers.
   if (wrongPeers !== undefined) {
     warnings.push({ event: "config-doubtful", origin: peersOrigin, text: wrongPeers });
   }
@@ -174,7 +174,7 @@ function checkJoin(config: MasterConfig, picker: Picker): void {
   }
 }
 
-function checkTogether(config: MasterConfig, picker: Picker, warnings: ConfigWarning[]): void {
+function checkCombinations(config: MasterConfig, picker: Picker, warnings: ConfigWarning[]): void {
   checkPorts(config, picker);
   if (picker.pick(settings.grpcServer) === "grpc-js") {
     const origin = picker.originOf(settings.grpcServer);
@@ -183,11 +183,11 @@ function checkTogether(config: MasterConfig, picker: Picker, warnings: ConfigWar
   }
   warnings.push(...openDoorWarnings(config, picker));
   const { electionTimeoutMs, heartbeatIntervalMs } = config.raft;
-  const isStandIn = [raftSettings.electionTimeoutMs, raftSettings.heartbeatIntervalMs].some(
+  const hasInvalidTiming = [raftSettings.electionTimeoutMs, raftSettings.heartbeatIntervalMs].some(
     (setting) => picker.isWrong(setting),
   );
   const tooShort = electionTimeoutMs < heartbeatIntervalMs * limits.electionHeartbeatsCountMin;
-  if (tooShort && !isStandIn) {
+  if (tooShort && !hasInvalidTiming) {
     picker.problems.push({
       key: "raft.election_timeout",
       origin: picker.originOf(raftSettings.electionTimeoutMs),
@@ -198,10 +198,10 @@ function checkTogether(config: MasterConfig, picker: Picker, warnings: ConfigWar
     });
   }
   const lowest = config.raft.walSegmentSizeBytes * limits.diskLowSegmentsCountMin;
-  const isOdd = [settings.diskLowBytes, raftSettings.walSegmentSizeBytes].some((one) =>
+  const hasInvalidSize = [settings.diskLowBytes, raftSettings.walSegmentSizeBytes].some((one) =>
     picker.isWrong(one),
   );
-  if (config.diskLowBytes < lowest && !isOdd) {
+  if (config.diskLowBytes < lowest && !hasInvalidSize) {
     picker.problems.push({
       key: "disk_low_bytes",
       origin: picker.originOf(settings.diskLowBytes),
@@ -211,13 +211,13 @@ function checkTogether(config: MasterConfig, picker: Picker, warnings: ConfigWar
         `(${picker.originOf(raftSettings.walSegmentSizeBytes)})`,
     });
   }
-  const elsewhere = config.peers.map(hostPortText).find((address) => !isLoopback(address));
+  const remotePeer = config.peers.map(hostPortText).find((address) => !isLoopback(address));
   const peersOrigin = picker.originOf(peersSetting(config.raftPort));
-  if (!config.bindAddrExplicit && elsewhere !== undefined) {
+  if (!config.bindAddrExplicit && remotePeer !== undefined) {
     warnings.push({
       event: "config-doubtful",
       origin: peersOrigin,
-      text: `peers: this member only listens on ${loopback}, so ${elsewhere} cannot reach it. Set bind_addr`,
+      text: `peers: this member only listens on ${loopback}, so ${remotePeer} cannot reach it. Set bind_addr`,
     });
   }
   checkJoin(config, picker);
@@ -253,20 +253,20 @@ function environmentWarnings(env: Environment): ConfigWarning[] {
       const text = `this variable is unknown and is ignored${hint}`;
       return { event: "config-key-unknown" as const, origin, text };
     });
-  const idle = variablesWithoutEffect
+  const ineffective = variablesWithoutEffect
     .filter(([variable]) => (env[variable] ?? "") !== "")
     .map(([origin, reason]) => {
       return { event: "config-key-without-effect" as const, origin, text: `no effect: ${reason}` };
     });
-  return [...unknown, ...idle];
+  return [...unknown, ...ineffective];
 }
 
 function pickHealth(line: CommandLine, config: MasterConfig, problems: Problem[]): HealthTarget {
-  const here = isWildcard(config.bindAddr) ? loopback : config.bindAddr;
+  const localHost = isWildcard(config.bindAddr) ? loopback : config.bindAddr;
   const { httpPort: port } = config;
   const timeout = durationMs(limits.healthTimeoutMsMin, limits.healthTimeoutMsMax);
   return {
-    http: flagValue(line.flags, "http-addr", hostPort(port), problems) ?? { host: here, port },
+    http: flagValue(line.flags, "http-addr", hostPort(port), problems) ?? { host: localHost, port },
     tls: config.tls.http.mode === "required" ? config.tls.http : undefined,
     timeoutMs: flagValue(line.flags, "timeout", timeout, problems) ?? healthTimeoutMsDefault,
   };
@@ -311,9 +311,9 @@ function findFile(sources: ConfigSources, explicit: string | undefined): FoundFi
       "access, or use --config";
     throw badFile(machineFolder, text);
   }
-  // These directories can belong to another user.
-  const own = [...(home ? [`${home}/.quidditch`] : []), "."].filter(sources.mayEnter);
-  for (const folder of [machineFolder, ...own]) {
+  // Skips these directories if they are inaccessible, because they can belong to another user.
+  const userFolders = [...(home ? [`${home}/.quidditch`] : []), "."].filter(sources.mayEnter);
+  for (const folder of [machineFolder, ...userFolders]) {
     for (const extension of ["yaml", "yml", "json"]) {
       const path = `${folder}/master.${extension}`;
       const text = readText(sources, path);
@@ -343,7 +343,7 @@ function badFile(path: string, text: string): FatalError {
   return new FatalError(exitCode.config, `${path}: ${text}`);
 }
 
-function refuse(problems: readonly Problem[]): void {
+function throwIfProblems(problems: readonly Problem[]): void {
   if (problems.length === 0) return;
   const text = problems.map(problemText).join("\n");
   throw new FatalError(exitCode.config, text, { problemsCount: problems.length });
@@ -361,7 +361,7 @@ function deepFreeze<T>(value: T): T {
   return value;
 }
 
-const form =
+const serviceLinkPattern =
   /^(.+?)_(?:SERVICE_HOST|SERVICE_PORT(?:_\w+)?|PORT(?:_\d+_(?:TCP|UDP|SCTP)(?:_(?:PROTO|PORT|ADDR))?)?)$/;
 
 /**
@@ -370,7 +370,7 @@ const form =
  */
 function withoutServiceLinks(env: Environment): Environment {
   const isLink = ([name, value = ""]: readonly [string, string | undefined]): boolean => {
-    const service = form.exec(name)?.[1];
+    const service = serviceLinkPattern.exec(name)?.[1];
     if (service === undefined || env[`${service}_SERVICE_HOST`] === undefined) return false;
     // If QUIDDITCH_GRPC_PORT or a similar variable holds a plain number, it is our setting.
     return name !== `${service}_PORT` || value.includes("://");
@@ -378,12 +378,12 @@ function withoutServiceLinks(env: Environment): Environment {
   return Object.fromEntries(Object.entries(env).filter((entry) => !isLink(entry)));
 }
 
-const formsByItself = "the members in peers form the cluster automatically";
+const formsAutomatically = "the members in peers form the cluster automatically";
 const notTunable = "the master chooses this value";
 
 export const keysWithoutEffect: readonly (readonly [string, string])[] = [
-  ["bootstrap", formsByItself],
-  ["cluster.initial_master_nodes", formsByItself],
+  ["bootstrap", formsAutomatically],
+  ["cluster.initial_master_nodes", formsAutomatically],
   ["raft.heartbeat_timeout", "use raft.election_timeout and raft.heartbeat_interval"],
   ["raft.commit_timeout", notTunable],
   ["raft.snapshot_interval", "snapshots follow raft.snapshot_threshold and raft.snapshot_size"],
@@ -394,8 +394,8 @@ export const keysWithoutEffect: readonly (readonly [string, string])[] = [
 ];
 
 const variablesWithoutEffect: readonly (readonly [string, string])[] = [
-  ["BOOTSTRAP", formsByItself],
-  ["BOOTSTRAP_CLUSTER", formsByItself],
+  ["BOOTSTRAP", formsAutomatically],
+  ["BOOTSTRAP_CLUSTER", formsAutomatically],
 ];
 
 const all = topics.flatMap((topic) => [...topic.settings, ...(topic.ofOnePort ?? [])]);

@@ -3,10 +3,10 @@ import type { AccessRole } from "../base/access-role.js";
 
 export type LogLevel = "debug" | "info" | "warn" | "error";
 
-/** With `auto`, the master chooses the mode by its environment. */
+/** With `auto`, the master chooses by its data directory, its settings and its environment. */
 export type ControlPlaneMode = "raft" | "kubernetes" | "auto";
 
-/** In a pod, the defaults come from its service account. */
+/** Access to the Kubernetes API. In a pod, the defaults come from its service account. */
 export interface KubernetesSettings {
   readonly server: string | undefined;
   readonly caFile: string | undefined;
@@ -22,7 +22,7 @@ export interface ListenerTls {
   readonly caFile: string | undefined;
   readonly certFile: string | undefined;
   readonly keyFile: string | undefined;
-  /** Serial numbers of revoked certificates. */
+  /** File with the serial numbers of revoked certificates. */
   readonly revokedFile: string | undefined;
   /** Keys of the settings that name the files, for messages. */
   readonly keys?: Readonly<Record<"ca" | "cert" | "key" | "revoked", string>>;
@@ -115,7 +115,7 @@ export interface ConfigWarning {
 
 export interface EffectiveSetting {
   readonly key: string;
-  /** As in the configuration file. Empty if it is determined at the start. */
+  /** Formatted as in the configuration file. Empty if the master determines it when it starts. */
   readonly value: string;
   /** `file:line`, a flag, the name of a variable, or `default`. */
   readonly origin: string;
@@ -143,12 +143,12 @@ export type Invocation =
     }
   | {
       readonly kind: "check";
-      /** With default values in place of wrong ones. */
+      /** Contains the default for each invalid value. */
       readonly config: MasterConfig;
       readonly settings: readonly EffectiveSetting[];
       readonly warnings: readonly ConfigWarning[];
       readonly configFile: string | undefined;
-      /** One line for each problem, with its place. */
+      /** One line for each problem, with its origin. */
       readonly mistakes: readonly string[];
     }
   | { readonly kind: "help"; readonly text: string }

@@ -1,6 +1,7 @@
 /**
- * Chooses the value of each setting. The priority is: flag, `QUIDDITCH_*` variable, variable
- * without this prefix (for existing compose files), configuration file, default.
+ * Chooses the value of each setting for load.ts, and collects problems and warnings. The priority
+ * is: flag, `QUIDDITCH_*` variable, variable without this prefix (for existing compose files),
+ * configuration file, default.
  */
 import { isDeepStrictEqual } from "node:util";
 
@@ -43,9 +44,10 @@ export class Picker {
   }
 
   /**
-   * Validates the value in the file even if it is overridden, so that an error does not appear
-   * later. Warns if a variable overrides a different value in the file, because service units and
-   * images set variables that the user does not see.
+   * Returns the value with the highest priority. Also validates an overridden value in the file, so
+   * that its error does not surface only when the override is removed. Warns if a variable
+   * overrides a different value in the file, because service units and images set variables that
+   * users do not see.
    */
   pick<T>(setting: DefaultedSetting<T>): T;
   pick<T, F>(setting: Setting<T>, fallback: F): T | F;
@@ -55,28 +57,28 @@ export class Picker {
     const variable = this.#fromEnv(setting);
     const raw = this.#fromFlag(setting) ?? variable ?? inFile;
     if (raw === undefined) {
-      this.#note(setting, textOf(setting, fallback as T | undefined), "default");
+      this.#recordEffective(setting, textOf(setting, fallback as T | undefined), "default");
       return fallback;
     }
-    const silenced = inFile === undefined || inFile === raw ? undefined : inFile;
-    const unused = silenced && this.#judge(setting, silenced);
-    const value = this.#judge(setting, raw);
-    if (silenced && raw === variable && !isDeepStrictEqual(unused, value)) {
+    const overridden = inFile === undefined || inFile === raw ? undefined : inFile;
+    const overriddenValue = overridden && this.#parse(setting, overridden);
+    const value = this.#parse(setting, raw);
+    if (overridden && raw === variable && !isDeepStrictEqual(overriddenValue, value)) {
       const text = `${labelOf(setting)} has no effect: ${raw.origin} wins`;
-      const { origin } = silenced;
+      const { origin } = overridden;
       this.warnings.push({ event: "config-key-without-effect", origin, text });
     }
     if (value === undefined) return fallback;
-    this.#note(setting, textOf(setting, value.value), raw.origin);
+    this.#recordEffective(setting, textOf(setting, value.value), raw.origin);
     return value.value;
   }
 
-  #note(setting: AnySetting, text: string, origin: string): void {
+  #recordEffective(setting: AnySetting, text: string, origin: string): void {
     if (this.isWrong(setting)) return;
     this.effective.push({ key: labelOf(setting), value: text, origin });
   }
 
-  /** True if the value may be wrong. The configuration then contains the default. */
+  /** True if a problem may affect this setting, so its value may be only the default. */
   isWrong(setting: AnySetting): boolean {
     return this.problems.some(({ key }) => key === undefined || setting.keys.includes(key));
   }
@@ -86,7 +88,7 @@ export class Picker {
     return raw?.origin ?? "default";
   }
 
-  #judge<T>(setting: Setting<T>, raw: RawValue): { readonly value: T } | undefined {
+  #parse<T>(setting: Setting<T>, raw: RawValue): { readonly value: T } | undefined {
     const parsed = setting.parse(raw, this.#env);
     if (parsed.ok) return { value: parsed.value };
     const key = labelOf(setting);
@@ -140,8 +142,8 @@ export function pickTls(picker: Picker): MasterConfig["tls"] {
     grpc: pickListener("grpc", all, picker),
     http: pickListener("http", all, picker),
   };
-  const isIdle = Object.values(picked).every((listener) => listener.mode === "off");
-  if (isIdle && all.certFile !== undefined) {
+  const isTlsOff = Object.values(picked).every((listener) => listener.mode === "off");
+  if (isTlsOff && all.certFile !== undefined) {
     const text = "the certificate is not used, because tls.mode is off. Use optional or required";
     const origin = picker.originOf(common.certFile);
     picker.warnings.push({ event: "config-key-without-effect", origin, text });
@@ -202,7 +204,10 @@ export function pickAudit(picker: Picker): AuditSettings {
   return picked;
 }
 
-/** By the TLS mode of the gRPC port. HTTP keeps the roles that it had in earlier releases. */
+/**
+ * Default roles of plain-text callers, by the TLS mode of the gRPC port. With `required`, they
+ * apply only to an HTTP port that still accepts plain text.
+ */
 const rolesDefault: Readonly<Record<TlsMode, readonly AccessRole[]>> = {
   off: ["admin"],
   optional: ["coordination", "node"],
@@ -216,7 +221,6 @@ export function pickPlainTextRoles(
 ): readonly AccessRole[] {
   const setting = settings.plainTextRoles;
   const origin = picker.originOf(setting);
-  // Without TLS, these roles have no effect.
   if (grpc.mode === "off" && origin === "default") return rolesDefault.off;
   const roles = picker.pick(setting, rolesDefault[grpc.mode]);
   if (grpc.mode !== "off" || picker.isWrong(setting)) return roles;

@@ -1,6 +1,6 @@
 /**
- * Loads the configuration of this process. Only this file and environment.ts read its arguments,
- * environment and files.
+ * Loads the configuration from the real arguments, environment and files of this process, and
+ * locates the local admin socket. Only this file and environment.ts read environment variables.
  */
 import { accessSync, constants, readFileSync, statSync } from "node:fs";
 import { hostname } from "node:os";
@@ -23,7 +23,7 @@ export function loadProcessConfig(argv: readonly string[] = process.argv.slice(2
   });
 }
 
-/** `dataDir` is empty if the configuration is unreadable. */
+/** Reads the configuration of the master on this machine. `dataDir` is empty if that fails. */
 export function daemonHere(): { readonly dataDir: string; readonly nodeId: string } {
   try {
     const read = loadProcessConfig(["config", "check"]);
@@ -37,8 +37,8 @@ export function daemonHere(): { readonly dataDir: string; readonly nodeId: strin
 
 /** Returns possible paths of the local socket of a master on this machine. */
 export function localSockets(): readonly string[] {
-  const places = localSocketPlaces(daemonHere().dataDir, runtimeDirectory());
-  return places.filter((place) => place.startsWith("/"));
+  const paths = localSocketPaths(daemonHere().dataDir, runtimeDirectory());
+  return paths.filter((candidate) => candidate.startsWith("/"));
 }
 
 function readFileIfPresent(path: string): string | undefined {
@@ -60,19 +60,19 @@ function mayEnter(folder: string): boolean {
   }
 }
 
-const name = "admin.sock";
+const socketName = "admin.sock";
 
 const serviceDirectory = "/run/quidditch";
 
 export function localSocketOf(dataDir: string, runtimeDirectory: string | undefined): string {
-  return join(runtimeDirectory ?? dataDir, name);
+  return join(runtimeDirectory ?? dataDir, socketName);
 }
 
 /** Returns the paths in the order in which clients try them. */
-function localSocketPlaces(
+function localSocketPaths(
   dataDir: string,
   runtimeDirectory: string | undefined,
 ): readonly string[] {
   const directories = [runtimeDirectory ?? serviceDirectory, serviceDirectory, dataDir];
-  return [...new Set(directories.map((directory) => join(directory, name)))];
+  return [...new Set(directories.map((directory) => join(directory, socketName)))];
 }

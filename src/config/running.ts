@@ -16,7 +16,7 @@ export interface Reloaded {
   readonly warnings: readonly ConfigWarning[];
 }
 
-/** `#take` must copy the values of these keys. */
+/** `#applyReloadable` must copy the values of these keys. */
 const reloadableKeys: ReadonlySet<string> = new Set(
   topics.flatMap(({ settings }) => settings.filter(({ isReloaded }) => isReloaded).map(labelOf)),
 );
@@ -49,7 +49,7 @@ export class RunningConfig {
     const known = new Set(this.#warnings.map(({ origin, text }) => `${origin} ${text}`));
     const warnings = next.warnings.filter(({ origin, text }) => !known.has(`${origin} ${text}`));
     for (const { key, value } of changed) this.#values.set(key, value);
-    this.#take(next.config);
+    this.#applyReloadable(next.config);
     this.#warnings = next.warnings;
     return {
       changed: changed.map(({ key, value }) => `${key}: ${value}`),
@@ -60,7 +60,7 @@ export class RunningConfig {
     };
   }
 
-  #take({ logLevel, diskLowBytes, raft }: MasterConfig): void {
+  #applyReloadable({ logLevel, diskLowBytes, raft }: MasterConfig): void {
     const { snapshotEntriesCount, snapshotSizeBytes } = raft;
     this.#config = {
       ...this.#config,

@@ -1,6 +1,6 @@
 /**
- * The description of a setting. The help, `config/master.yml` and docs/configuration.md are
- * generated from it.
+ * The type that describes one setting. The help, `config/master.yml` and docs/configuration.md are
+ * generated from these descriptions.
  */
 import type { Parser } from "./values.js";
 
@@ -9,7 +9,7 @@ export interface Setting<T> {
   readonly keys: readonly string[];
   readonly env: readonly string[];
   readonly flag?: string;
-  /** Name of the value in the help, except for a switch. */
+  /** Placeholder for the value in the help, such as `PORT`. Omitted for a switch. */
   readonly flagValue?: string;
   readonly parse: Parser<T>;
   /** Formats a value, if `String` is not enough. */
@@ -17,7 +17,7 @@ export interface Setting<T> {
   readonly help: string;
   /** More sentences for the documentation. */
   readonly more?: string;
-  /** Description of the default, if it depends on other settings. */
+  /** Description of the default, for a setting without a fixed `fallback`. */
   readonly without?: string;
   /** Value for `config/master.yml`, if there is no default. */
   readonly example?: string;
@@ -47,7 +47,7 @@ export function defaultText(setting: AnySetting): string | undefined {
   return textOf(setting, setting.fallback);
 }
 
-/** Returns an empty text for a value that is determined at the start. */
+/** Formats a value as in the configuration file, or returns "" for undefined. */
 export function textOf<T>(setting: Omit<Setting<T>, "show">, value: T | undefined): string {
   if (value === undefined) return "";
   const { show } = setting as Setting<T>;

@@ -1,4 +1,4 @@
-/** The table of settings, in the order of the documentation. */
+/** The settings of a master: their keys, variables, flags, defaults and help texts. */
 import type { AccessRole } from "../base/access-role.js";
 import { hostPortText } from "../base/host-port.js";
 import * as limits from "./limits.js";
@@ -313,7 +313,7 @@ export const kubernetesSettings: {
     keys: ["kubernetes_ca_file"],
     env: ["QUIDDITCH_KUBERNETES_CA_FILE"],
     parse: path,
-    without: "that of the pod; with `kubernetes_server`, those of Node.js",
+    without: "the pod's CA; with `kubernetes_server`, the CAs of Node.js",
     example: "/etc/quidditch/kubernetes-ca.crt",
     help: "CA certificates for the API server",
   },
@@ -321,7 +321,7 @@ export const kubernetesSettings: {
     keys: ["kubernetes_token_file"],
     env: ["QUIDDITCH_KUBERNETES_TOKEN_FILE"],
     parse: path,
-    without: "that of the pod; with `kubernetes_server`, none",
+    without: "the pod's token; with `kubernetes_server`, none",
     example: "/etc/quidditch/kubernetes-token",
     help: "file with a bearer token. It is read again every minute",
   },
@@ -329,7 +329,7 @@ export const kubernetesSettings: {
     keys: ["kubernetes_namespace"],
     env: ["QUIDDITCH_KUBERNETES_NAMESPACE"],
     parse: kubernetesNamespace,
-    without: "that of the pod, or `default`",
+    without: "the pod's namespace, or `default`",
     example: "search",
     help: "namespace of the objects of the cluster. Their names start with `cluster_name`",
   },
@@ -368,7 +368,7 @@ export const raftSettings: {
     fallback: 1000,
     help: "time without a heartbeat after which a follower starts an election",
     more:
-      "A follower waits one to two times as long. " +
+      "The wait is random, up to twice this time. " +
       `At least ${limits.electionHeartbeatsCountMin} heartbeat intervals.`,
   },
   appendEntriesCountMax: {
@@ -443,6 +443,7 @@ export const auditSettings: {
   },
 };
 
+/** All settings, in the order of the documentation. */
 export const topics: readonly Topic[] = [
   {
     title: "Member",

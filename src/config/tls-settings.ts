@@ -1,4 +1,4 @@
-/** The TLS settings, for all ports together and for each port. */
+/** The TLS settings: `common` applies to all ports, and `own` overrides it for a single port. */
 import type { MasterConfig, TlsMode } from "./model.js";
 import type { DefaultedSetting, Setting } from "./setting.js";
 import { path, scalar } from "./values.js";

@@ -1,4 +1,4 @@
-/** Parsers for the values of settings and flags. */
+/** Parsers for the values of settings and flags, which quidditch-admin also uses. */
 import { isIP } from "node:net";
 
 import { comparableAddress, hostPortText } from "../base/host-port.js";
@@ -7,7 +7,9 @@ import type { ControlPlaneMode, HostPort, LogLevel } from "./model.js";
 import { decoded } from "./encoding.js";
 import { type AccessRole, accessRoles } from "../base/access-role.js";
 
-/** `origin` is the place of the value, for messages. */
+/**
+ * A value before parsing. `origin` names its source for messages: `file:line`, flag or variable.
+ */
 export type RawValue =
   | { readonly kind: "scalar"; readonly value: string; readonly origin: string }
   | { readonly kind: "list"; readonly items: readonly RawValue[]; readonly origin: string }
@@ -33,7 +35,8 @@ export interface Parser<T> {
 }
 
 /**
- * Trims the value, because variables from files with Windows line ends contain a carriage return.
+ * Creates a parser for a single value. It trims the value, because variables from files with
+ * Windows line ends contain a carriage return.
  *
  * @param convert Returns undefined for an invalid value.
  * @param form Describes the syntax, for messages.
@@ -44,15 +47,15 @@ export function scalar<T>(
   form = "",
 ): Parser<T> {
   const parse = (raw: RawValue): Parsed<T> => {
-    if (raw.kind !== "scalar") return wrong(raw, `a ${raw.kind}`, allowed + form);
+    if (raw.kind !== "scalar") return invalid(raw, `a ${raw.kind}`, allowed + form);
     const value = convert(raw.value.trim());
-    if (value === undefined) return wrong(raw, shown(raw.value), allowed + form);
+    if (value === undefined) return invalid(raw, redacted(raw.value), allowed + form);
     return { ok: true, value };
   };
   return Object.assign(parse, { allowed });
 }
 
-function wrong(raw: RawValue, given: string, allowed: string): Parsed<never> {
+function invalid(raw: RawValue, given: string, allowed: string): Parsed<never> {
   return { ok: false, problems: [{ origin: raw.origin, text: `${given} is not ${allowed}` }] };
 }
 
@@ -143,7 +146,7 @@ export function sizeText(bytes: number): string {
 
 const logLevels: readonly LogLevel[] = ["debug", "info", "warn", "error"];
 
-/** Also accepts the words of YAML 1.1. */
+/** Parses a boolean, including `yes`, `no`, `on` and `off` as in YAML 1.1. */
 export const flag: Parser<boolean> = scalar("true or false", (text) =>
   booleanOf(text.toLowerCase()),
 );
@@ -211,8 +214,9 @@ const anyPath: Parser<string> = scalar("a path", (text) =>
 );
 
 /**
- * Rejects the content of a key in place of its file. No shell reads a path, so this parser replaces
- * `~` and `$HOME`, and rejects other variables: otherwise, there would be a directory named `~`.
+ * Parses a path, and rejects PEM text that was pasted in its place. No shell expands the value, so
+ * this parser replaces a leading `~` or `$HOME`, and rejects other leading variables. Otherwise,
+ * the master would create a directory named `~`.
  */
 export const path: Parser<string> = Object.assign(readPath, { allowed: anyPath.allowed });
 
@@ -223,12 +227,12 @@ function readPath(raw: RawValue, env: Environment = {}): Parsed<string> {
   if (home !== undefined) {
     const folder = env["HOME"];
     if (folder) return { ok: true, value: `${folder.replace(/\/$/, "")}${rest}` };
-    return wrong(raw, quoted(parsed.value), "a path here: HOME is not set; write it out");
+    return invalid(raw, quoted(parsed.value), "a path here: HOME is not set; write it out");
   }
   const start = /^(~|\$[A-Za-z_]\w*(?=\/|$))/.exec(parsed.value)?.[0];
   if (start === undefined) return parsed;
   const remedy = start === "~" ? "write the folder out" : `write \${${start.slice(1)}} in the file`;
-  return wrong(raw, quoted(parsed.value), `a full path: ${remedy}, or ./${start} for that name`);
+  return invalid(raw, quoted(parsed.value), `a full path: ${remedy}, or ./${start} for that name`);
 }
 
 /** Accepts IPv6 addresses with brackets, and removes them. */
@@ -304,7 +308,7 @@ export function hostPortList(portDefault: number): Parser<readonly HostPort[]> {
   const allowed = "a list of host:port";
   const parse = (raw: RawValue): Parsed<readonly HostPort[]> => {
     const items = listItems(raw);
-    if (items === undefined) return wrong(raw, "this", allowed);
+    if (items === undefined) return invalid(raw, "this", allowed);
     const values: HostPort[] = [];
     const seen = new Set<string>();
     const problems: Problem[] = [];
@@ -337,9 +341,9 @@ export function listOf<T>(
 ): Parser<readonly T[]> {
   const parse = (raw: RawValue): Parsed<readonly T[]> => {
     const items = listItems(raw);
-    if (items === undefined) return wrong(raw, "this", allowed);
+    if (items === undefined) return invalid(raw, "this", allowed);
     if (items.length > countMax) {
-      return wrong(raw, `a list of ${items.length}`, `${allowed} of at most ${countMax}`);
+      return invalid(raw, `a list of ${items.length}`, `${allowed} of at most ${countMax}`);
     }
     const parsed = items.map((item) => element(item));
     const problems = parsed.flatMap((one) => (one.ok ? [] : one.problems));
@@ -367,9 +371,8 @@ export function decodeText(bytes: Uint8Array): string {
   return plainText(decoded(bytes));
 }
 
-/** Spaces that look like a normal one, and invisible characters. */
 const oddSpaces = "\\u00a0\\u1680\\u2000-\\u200a\\u202f\\u205f\\u3000";
-const unseen = /[\u200b\u200e\u200f\u2060\ufeff]/g;
+const invisibleCharacters = /[\u200b\u200e\u200f\u2060\ufeff]/g;
 /** Matches only next to YAML syntax, so that spaces inside a value stay unchanged. */
 const structuralSpaces = new RegExp(
   `(?<=^|[\\s:,[{-])[${oddSpaces}]+|[${oddSpaces}]+(?=[\\s#:,\\]}]|$)`,
@@ -379,7 +382,7 @@ const structuralSpaces = new RegExp(
 function plainText(text: string): string {
   return text
     .replace(/\r\n?|[\u0085\u2028\u2029]/g, "\n")
-    .replace(unseen, "")
+    .replace(invisibleCharacters, "")
     .replace(structuralSpaces, (spaces) => " ".repeat(spaces.length));
 }
 
@@ -400,7 +403,7 @@ function quoted(text: string): string {
 }
 
 /** Quotes a wrong value for a message, without possible secrets. */
-function shown(text: string): string {
+function redacted(text: string): string {
   if (text.includes("-----BEGIN")) return "the content of a file";
   return quoted(text.replace(/:\/\/[^/@]*@/g, "://***@"));
 }
