@@ -1,7 +1,7 @@
 /**
- * The processes of the demo: masters, data nodes, the Kubernetes API server, and their
- * certificates. Each has a separate process group, so that Ctrl-C only reaches the demo. If the
- * demo is killed, a small shell ends the others.
+ * Starts and stops the child processes of the demo (masters, data nodes, Kubernetes API server),
+ * and creates their certificates. Each child has a separate process group, so that Ctrl-C only
+ * reaches the demo. If the demo is killed, a watchdog shell ends the children.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -21,7 +21,7 @@ export interface ChildPlan {
   readonly id: string;
   readonly program: string;
   readonly args: readonly string[];
-  /** File for both outputs. */
+  /** File for stdout and stderr. */
   readonly logFile: string;
 }
 
@@ -66,7 +66,7 @@ export class Children {
     process.once("exit", (code, signal) => {
       ended(signal === null ? `code ${code ?? "?"}` : signal);
     });
-    this.#watch();
+    this.#replaceWatchdog();
   }
 
   pidOf(id: string): number | undefined {
@@ -83,21 +83,24 @@ export class Children {
     return readFileSync(child.plan.logFile, "utf8").trimEnd().split("\n").slice(-logTailLines);
   }
 
-  /** Sends SIGTERM to each group, and SIGKILL after a while. */
+  /** Stops the groups of IDs one after the other, with SIGTERM and later SIGKILL. */
   async stop(groups: readonly (readonly string[])[]): Promise<void> {
     this.#stopping = true;
     for (const group of groups) {
       await stopAll(this.#running().filter((child) => group.includes(child.plan.id)));
     }
-    this.#unwatch();
+    this.#stopWatchdog();
   }
 
   #running(): Child[] {
     return [...this.#children.values()].filter((child) => child.running);
   }
 
-  /** Starts a new shell with the current process IDs, then ends the old one. */
-  #watch(): void {
+  /**
+   * Replaces the watchdog with one that knows the current process IDs. It waits until its stdin
+   * closes, which happens when the demo dies.
+   */
+  #replaceWatchdog(): void {
     const previous = this.#watchdog;
     const pids = this.#running().flatMap(({ process }) => process.pid ?? []);
     const script = 'cat >/dev/null; for pid in "$@"; do kill -TERM "$pid"; done';
@@ -105,21 +108,21 @@ export class Children {
       stdio: ["pipe", "ignore", "ignore"],
       detached: true,
     });
-    // Without this shell, the children only remain if the demo is killed.
+    // Errors are ignored: the watchdog only matters if the demo is killed.
     this.#watchdog.once("error", () => undefined);
     this.#watchdog.stdin?.once("error", () => undefined);
     this.#watchdog.unref();
-    end(previous);
+    killWatchdog(previous);
   }
 
-  #unwatch(): void {
-    end(this.#watchdog);
+  #stopWatchdog(): void {
+    killWatchdog(this.#watchdog);
     this.#watchdog = undefined;
   }
 }
 
-/** Ends a shell without ending the processes. */
-function end(watchdog: ChildProcess | undefined): void {
+/** Kills a watchdog, but not the processes that it watches. */
+function killWatchdog(watchdog: ChildProcess | undefined): void {
   const pid = watchdog?.pid;
   if (pid !== undefined) {
     try {
@@ -133,11 +136,11 @@ function end(watchdog: ChildProcess | undefined): void {
 async function stopAll(children: readonly Child[]): Promise<void> {
   const ends = children.map((child) => once(child.process, "exit"));
   for (const child of children) child.process.kill("SIGTERM");
-  const bound = setTimeout(() => {
+  const killTimer = setTimeout(() => {
     for (const child of children) child.process.kill("SIGKILL");
   }, childStopBudgetMs);
   await Promise.all(ends);
-  clearTimeout(bound);
+  clearTimeout(killTimer);
 }
 
 const script = fileURLToPath(
@@ -151,7 +154,6 @@ const script = fileURLToPath(
 export class ApiServer {
   readonly #directory: string;
 
-  /** @param directory Used only by this server. */
   constructor(directory: string) {
     this.#directory = directory;
   }
@@ -183,17 +185,17 @@ export class ApiServer {
     await this.#run("stop");
   }
 
-  /** Does not stop on signals, so that no server is left half started. */
+  /** Runs the script in a separate process group, so that Ctrl-C leaves no server half started. */
   async #run(verb: string): Promise<void> {
     // The servers end with this process.
     const args = [`OWNER=${String(process.pid)}`, script, verb, this.#directory];
     const child = spawn("env", args, { stdio: ["ignore", "ignore", "pipe"], detached: true });
-    const said: Buffer[] = [];
-    child.stderr.on("data", (part: Buffer) => said.push(part));
+    const stderrChunks: Buffer[] = [];
+    child.stderr.on("data", (part: Buffer) => stderrChunks.push(part));
     const [code] = (await once(child, "close")) as [number | null];
     if (code === 0) return;
     const text =
-      `there is no Kubernetes API server for this demo:\n${Buffer.concat(said).toString().trim()}\n` +
+      `there is no Kubernetes API server for this demo:\n${Buffer.concat(stderrChunks).toString().trim()}\n` +
       "without --mode kubernetes the demo needs none";
     throw new FatalError(exitCode.config, text, { directory: this.#directory });
   }

@@ -1,4 +1,4 @@
-/** Calls of the demo to the masters. */
+/** The gRPC client of the demo, which reads the cluster state and creates the demo index. */
 import { status, type ServiceError } from "@grpc/grpc-js";
 
 import type { ClusterStateResponse__Output } from "../../net/protocol/gen/quidditch/master/ClusterStateResponse.js";
@@ -49,7 +49,7 @@ export class ClusterClient {
     return undefined;
   }
 
-  /** An existing index is no error. */
+  /** Returns an error message, or undefined if the index was created or already exists. */
   async createIndex(replicas: number): Promise<string | undefined> {
     const client = this.#clients[0];
     if (client === undefined) return "there are no masters";

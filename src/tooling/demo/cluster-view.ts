@@ -1,7 +1,4 @@
-/**
- * The output of the demo: a screen for terminals, or lines with changes. Contains only pure
- * functions.
- */
+/** Renders the state of the demo cluster as text: a full screen, or one line for each change. */
 import { type DemoPlan, demoShards } from "./plan.js";
 import { flagsOf, type HolderFiles } from "./children.js";
 
@@ -60,13 +57,16 @@ export function isAllGreen(view: ClusterView, replicas: number): boolean {
 export function whatIsMissing(view: ClusterView, replicas: number): string {
   if (view.status === "") return "no master answers";
   if (view.leaderId === "") return "there is no leader";
-  const away = view.nodes.filter((node) => !view.registered.some((one) => one.id === node.id));
-  if (away.length > 0) return `not registered: ${away.map((node) => node.id).join(", ")}`;
+  const unregistered = view.nodes.filter(
+    (node) => !view.registered.some((one) => one.id === node.id),
+  );
+  if (unregistered.length > 0)
+    return `not registered: ${unregistered.map((node) => node.id).join(", ")}`;
   const started = view.shards
     .flatMap((shard) => shard.copies)
     .filter((copy) => copy.state === "STARTED").length;
-  const wanted = demoShards * (1 + replicas);
-  return `the cluster is ${view.status}; ${started} of ${wanted} shard copies are started`;
+  const expected = demoShards * (1 + replicas);
+  return `the cluster is ${view.status}; ${started} of ${expected} shard copies are started`;
 }
 
 export function renderScreen(view: ClusterView): string[] {
@@ -115,12 +115,12 @@ function shardTable(view: ClusterView): string[] {
 
 function cellOf(shard: ShardView, column: string): string {
   return shard.copies
-    .filter((copy) => placeOf(copy) === column)
+    .filter((copy) => columnOf(copy) === column)
     .map((copy) => `${copy.role === "primary" ? "P" : "r"} ${copy.state.toLowerCase()}`)
     .join(", ");
 }
 
-function placeOf(copy: CopyView): string {
+function columnOf(copy: CopyView): string {
   return copy.state === "UNASSIGNED" ? "unassigned" : copy.nodeId;
 }
 
@@ -155,7 +155,7 @@ function copyText(copy: CopyView): string {
 }
 
 /**
- * Commands for another terminal.
+ * Returns example commands that the user can try in another terminal.
  *
  * @param files Certificates, if TLS is used.
  */

@@ -46,25 +46,25 @@ const host = "127.0.0.1";
 const planFile = "demo.json";
 
 async function main(): Promise<number> {
-  const wanted = parseDemoArguments(process.argv.slice(2), process.cwd());
-  if (wanted === undefined) {
+  const options = parseDemoArguments(process.argv.slice(2), process.cwd());
+  if (options === undefined) {
     console.log(usage);
     return exitCode.clean;
   }
-  const placement = await placeDemo(wanted, createLoopbackPorts(), contentOf);
+  const placement = await placeDemo(options, createLoopbackPorts(), contentOf);
   if (placement === undefined) {
-    const text = `cannot use ${wanted.directory}, or this name with -2 to -100: choose another directory with --dir`;
+    const text = `cannot use ${options.directory}, or this name with -2 to -100: choose another directory with --dir`;
     throw new FatalError(exitCode.config, text);
   }
-  await keepPlan(placement);
+  await savePlan(placement);
   const { directory, plan } = placement;
-  const tls = wanted.tls
+  const tls = options.tls
     ? await openDemoTls(plan, directory, { host, clock: systemClock })
     : undefined;
-  return new Demo(wanted, placement, tls).run();
+  return new Demo(options, placement, tls).run();
 }
 
-async function keepPlan({ directory, plan }: Placement): Promise<void> {
+async function savePlan({ directory, plan }: Placement): Promise<void> {
   try {
     await mkdir(directory, { recursive: true });
     await writeFile(join(directory, planFile), JSON.stringify(plan, null, 2));
@@ -87,13 +87,12 @@ async function contentOf(directory: string): Promise<FolderContent> {
 }
 
 class Demo {
-  readonly #wanted: DemoArguments;
+  readonly #options: DemoArguments;
   readonly #placement: Placement;
   readonly #tls: DemoTls | undefined;
   readonly #children: Children;
   readonly #client: ClusterClient;
   readonly #terminal: Terminal = createTerminal(process.stdout);
-  /** Only in Kubernetes mode. */
   readonly #apiServer: ApiServer | undefined;
   readonly #replicas: number;
   readonly #stopping = new AbortController();
@@ -101,13 +100,13 @@ class Demo {
   #wasGreen = false;
   #view: ClusterView | undefined;
 
-  constructor(wanted: DemoArguments, placement: Placement, tls: DemoTls | undefined) {
-    this.#wanted = wanted;
+  constructor(options: DemoArguments, placement: Placement, tls: DemoTls | undefined) {
+    this.#options = options;
     this.#placement = placement;
     const isRaft = placement.plan.mode === "raft";
     this.#apiServer = isRaft ? undefined : new ApiServer(apiServerIn(placement));
     this.#tls = tls;
-    this.#replicas = Math.min(1, wanted.nodes - 1);
+    this.#replicas = Math.min(1, options.nodes - 1);
     this.#client = new ClusterClient(this.#masterAddresses(), tls?.security);
     this.#children = new Children((id, how) => {
       this.#childEnded(id, how);
@@ -133,13 +132,13 @@ class Demo {
       await this.#follow();
     } finally {
       this.#terminal.close();
-      if (!this.#wanted.once) console.log("stopping");
+      if (!this.#options.once) console.log("stopping");
       await this.#stop();
       await this.#apiServer?.stop();
       this.#client.close();
     }
     if (this.#failure === undefined) return exitCode.clean;
-    this.#explain(this.#failure);
+    this.#printFailure(this.#failure);
     return exitCode.bug;
   }
 
@@ -155,10 +154,10 @@ class Demo {
     const endMs = performance.now() + greenBudgetMs;
     let created = false;
     while (!this.#isOver()) {
-      const view = await this.#look();
+      const view = await this.#refreshView();
       if (!created && isReady(view)) created = await this.#create();
       const green = created && isAllGreen(view, this.#replicas);
-      if (green && this.#wanted.once) {
+      if (green && this.#options.once) {
         this.#terminal.say(`all ${view.shards.length} shards are started with all their copies`);
         return;
       }
@@ -168,14 +167,14 @@ class Demo {
         const kubeconfig = this.#apiServer?.kubeconfig;
         this.#terminal.footer(howToTalk(plan, host, kubeconfig, this.#tls?.guest));
       }
-      if (!green && this.#wanted.once && performance.now() > endMs) {
+      if (!green && this.#options.once && performance.now() > endMs) {
         this.#failure ??= `not green after ${greenBudgetMs / 1000} s: ${whatIsMissing(view, this.#replicas)}`;
       }
       await this.#pause(pollIntervalMs);
     }
   }
 
-  async #look(): Promise<ClusterView> {
+  async #refreshView(): Promise<ClusterView> {
     const facts = (await this.#client.read()) ?? unknownFacts;
     const { masters, nodes } = this.#placement.plan;
     const view = {
@@ -204,7 +203,8 @@ class Demo {
   }
 
   /**
-   * Until the cluster is green for the first time, an exit is an error. Later, users test failures.
+   * An exit is an error until the cluster is green for the first time. After that, the child is
+   * restarted, because users kill processes to try failures.
    */
   #childEnded(id: string, how: string): void {
     if (!this.#wasGreen) {
@@ -222,7 +222,7 @@ class Demo {
     return childrenOf(this.#placement, { configFile: this.#apiServer?.configFile, tls: this.#tls });
   }
 
-  #explain(failure: string): void {
+  #printFailure(failure: string): void {
     console.error(`the demo failed: ${failure}`);
     const { masters, nodes } = this.#placement.plan;
     for (const { id } of [...masters, ...nodes]) {

@@ -1,7 +1,7 @@
 /**
- * The processes of the demo, with their ports and directories. The first process of each kind has
- * its documented port, and each further one has a port that is higher by ten. If a port is in use,
- * a free one replaces it. The plan is stored with the data, because masters know each other by
+ * Parses the arguments of the demo, and chooses its directory and ports. The first process of each
+ * kind gets the default port, and each further one a port that is higher by ten. If a port is in
+ * use, a free one replaces it. The plan is stored with the data, because masters know each other by
  * address.
  */
 import { resolve } from "node:path";
@@ -29,7 +29,6 @@ export interface DemoPlan {
   readonly nodes: readonly NodePlan[];
 }
 
-/** Tests use another implementation. */
 export interface Ports {
   isFree(port: number): Promise<boolean>;
   /** Never returns the same port twice. */
@@ -39,7 +38,6 @@ export interface Ports {
 export type FolderContent =
   { readonly kind: "nothing" | "foreign" } | { readonly kind: "plan"; readonly plan: DemoPlan };
 
-/** Documented ports. */
 const firstPorts = { raft: 9300, master: 9301, node: 9303, http: 9400 } as const;
 const stride = 10;
 
@@ -48,8 +46,8 @@ export async function makePlan(
   ports: Ports,
 ): Promise<DemoPlan> {
   const pick = async (first: number, index: number): Promise<number> => {
-    const wanted = first + index * stride;
-    return (await ports.isFree(wanted)) ? wanted : ports.anyFree();
+    const preferred = first + index * stride;
+    return (await ports.isFree(preferred)) ? preferred : ports.anyFree();
   };
   const masters: MasterPlan[] = [];
   for (let index = 0; index < counts.masters; index++) {
@@ -86,26 +84,26 @@ export interface Placement {
  * Otherwise, adds a number to its name.
  */
 export async function placeDemo(
-  wanted: DemoArguments,
+  requested: DemoArguments,
   ports: Ports,
   contentOf: (directory: string) => Promise<FolderContent>,
 ): Promise<Placement | undefined> {
   for (let number = 1; number <= foldersMax; number++) {
-    const directory = number === 1 ? wanted.directory : `${wanted.directory}-${number}`;
+    const directory = number === 1 ? requested.directory : `${requested.directory}-${number}`;
     const content = await contentOf(directory);
     if (content.kind === "nothing") {
-      return { directory, plan: await makePlan(wanted, ports), reused: false };
+      return { directory, plan: await makePlan(requested, ports), reused: false };
     }
-    if (content.kind === "plan" && (await fits(content.plan, wanted, ports))) {
+    if (content.kind === "plan" && (await fits(content.plan, requested, ports))) {
       return { directory, plan: content.plan, reused: true };
     }
   }
   return undefined;
 }
 
-async function fits(plan: DemoPlan, wanted: DemoArguments, ports: Ports): Promise<boolean> {
-  if (plan.mode !== wanted.mode || plan.masters.length !== wanted.masters) return false;
-  if (plan.nodes.length !== wanted.nodes) return false;
+async function fits(plan: DemoPlan, requested: DemoArguments, ports: Ports): Promise<boolean> {
+  if (plan.mode !== requested.mode || plan.masters.length !== requested.masters) return false;
+  if (plan.nodes.length !== requested.nodes) return false;
   const free = await Promise.all(portsOf(plan).map((port) => ports.isFree(port)));
   return free.every((one) => one);
 }

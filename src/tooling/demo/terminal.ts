@@ -1,6 +1,4 @@
-/**
- * Output to a terminal, which redraws one screen, or to a file, which gets a line for each change.
- */
+/** Prints the output of the demo: redraws one screen on a terminal, and appends lines elsewhere. */
 import { renderChanges, renderScreen, type ClusterView } from "./cluster-view.js";
 
 export interface Output {
@@ -48,14 +46,14 @@ class Lines implements Terminal {
 }
 
 /** Number of permanent lines on the screen: at most, and at least. */
-const saidLinesMax = 8;
-const saidLinesMin = 2;
+const messageLinesMax = 8;
+const messageLinesMin = 2;
 
 class Screen implements Terminal {
   readonly #output: Output;
-  #drawn = 0;
+  #drawnLinesCount = 0;
   #view: readonly string[] = [];
-  #said: string[] = [];
+  #messages: string[] = [];
   #footer: readonly string[] = [];
 
   constructor(output: Output) {
@@ -68,7 +66,7 @@ class Screen implements Terminal {
   }
 
   say(line: string): void {
-    this.#said = [...this.#said, line].slice(-saidLinesMax);
+    this.#messages = [...this.#messages, line].slice(-messageLinesMax);
     this.#draw();
   }
 
@@ -78,17 +76,17 @@ class Screen implements Terminal {
   }
 
   close(): void {
-    this.#drawn = 0;
+    this.#drawnLinesCount = 0;
   }
 
   /** Moves the cursor to the start of the view, and draws it again. No line may wrap. */
   #draw(): void {
     const widthMax = this.#output.columns ?? Infinity;
     const lines = this.#linesThatFit().map((line) => line.slice(0, widthMax));
-    const up = this.#drawn === 0 ? "" : `\u001b[${this.#drawn}A`;
+    const up = this.#drawnLinesCount === 0 ? "" : `\u001b[${this.#drawnLinesCount}A`;
     // Clears line by line, because some terminals keep the content of a cleared screen.
     this.#output.write(`${up}${lines.map((line) => `${line}\u001b[K\n`).join("")}\u001b[J`);
-    this.#drawn = lines.length;
+    this.#drawnLinesCount = lines.length;
   }
 
   /**
@@ -98,8 +96,11 @@ class Screen implements Terminal {
   #linesThatFit(): string[] {
     // The cursor needs one line.
     const linesMax = (this.#output.rows ?? Infinity) - 1;
-    const room = linesMax - this.#view.length - 1 - this.#footer.length;
-    const saidMax = Math.min(saidLinesMax, Math.max(saidLinesMin, room));
-    return [...this.#view, "", ...this.#said.slice(-saidMax), ...this.#footer].slice(0, linesMax);
+    const freeLinesCount = linesMax - this.#view.length - 1 - this.#footer.length;
+    const messagesCount = Math.min(messageLinesMax, Math.max(messageLinesMin, freeLinesCount));
+    return [...this.#view, "", ...this.#messages.slice(-messagesCount), ...this.#footer].slice(
+      0,
+      linesMax,
+    );
   }
 }

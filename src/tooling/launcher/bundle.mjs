@@ -1,7 +1,8 @@
 /**
  * Builds the programs in dist/. Each one is a single file with all its modules and packages,
- * because loading hundreds of files takes a second at each start. Usage: node
- * src/tooling/launcher/bundle.mjs FOLDER
+ * because loading hundreds of files takes a second at each start.
+ *
+ * Usage: node src/tooling/launcher/bundle.mjs FOLDER
  */
 import { copyFileSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { SourceMap } from "node:module";
@@ -18,14 +19,14 @@ const root = join(dirname(fileURLToPath(import.meta.url)), "../../..");
 const [target] = process.argv.slice(2);
 if (target === undefined) throw new Error("usage: node src/tooling/launcher/bundle.mjs FOLDER");
 
-/** Programs that users start, and programs of threads. Paths below src/ and dist/. */
+/** Entry points of programs and worker threads, as paths below src/ and dist/. */
 const programs = [
   ...["main", "cli/main", "devnode/main", "tooling/demo/main", "tooling/packaging/main"],
   ...["host/log-worker", "storage/wal/worker", "cluster/raft/persistence/reading-worker"],
   ...["placement/threads/worker", "placement/threads/what-if-worker"],
 ];
 
-/** Parameters of the function in a bundle. run-bundle.cjs passes them. */
+/** Parameters of the function that wraps a bundle. run-bundle.cjs passes them. */
 const names = "exports, require, module, __filename, __dirname, __places";
 
 /** Lets modules find files in their original folder, although the bundle is in another one. */
@@ -87,7 +88,7 @@ for (const name of programs) {
   writeFileSync(join(target, `${name}.js`), `require("./${up}run-bundle.js").run(__filename);\n`);
 }
 
-/** The licences of the packages that files belong to. */
+/** Returns the licence texts of the packages that contain these files. */
 function licensesOf(files) {
   const folders = files.map((file) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(file)?.[0]);
   const found = [...new Set(folders.filter((folder) => folder !== undefined))].sort();

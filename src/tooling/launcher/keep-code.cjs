@@ -1,7 +1,7 @@
 /**
- * Stores the code that V8 has compiled when a program of dist/ ends. The build loads this file
- * before the program (rehearse.mjs). V8 compiles functions at their first call, so without the
- * stored code, each start would compile them again.
+ * Saves the V8 code cache of a program in dist/ when that program exits. rehearse.mjs preloads this
+ * file during the build. V8 compiles functions at their first call, so without the cache, each
+ * start would compile them again.
  */
 "use strict";
 const vm = require("node:vm");

@@ -1,7 +1,7 @@
 /**
- * The last step of the build: runs a master and quidditch-admin once, to fill the code cache of V8
- * for later starts (keep-code.cjs). Its argument is the directory. If no master can run, the build
- * is still valid, but starts are slower.
+ * The last step of the build: runs a master and quidditch-admin once, to fill the V8 code cache for
+ * later starts (keep-code.cjs). The argument is the directory with the built programs. If no master
+ * can run, the build is still valid, but starts are slower.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";

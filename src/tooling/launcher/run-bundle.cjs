@@ -1,7 +1,7 @@
 /**
- * Runs a program of dist/: one file with all modules, together with the code that V8 compiled
- * during the build. V8 rejects code from another version or for another processor, and compiles
- * again. Stack traces contain the lines of the sources.
+ * Runs a program of dist/: loads its bundle with the V8 code cache from the build. V8 rejects a
+ * cache from another version or processor, and then compiles the bundle again. Stack traces are
+ * mapped to the lines of the source files.
  */
 "use strict";
 const { readFileSync, renameSync, writeFileSync } = require("node:fs");
@@ -53,8 +53,9 @@ exports.keepCode = (path, script) => {
 };
 
 /**
- * Returns the stored code for a bundle, or undefined if it is damaged or belongs to another bundle.
- * V8 only compares the length of the bundle. It would run damaged code, or crash.
+ * Returns the code cache of a bundle, or undefined if it is damaged or belongs to another bundle.
+ * The checksum is necessary because V8 only compares the length of the bundle. It would run damaged
+ * code, or crash.
  */
 function keptCode(path, bundle) {
   const content = contentOf(`${path}.${process.arch}.cache`);
@@ -96,8 +97,9 @@ function nameSources(path) {
 }
 
 /**
- * The first line lists the sources. After it, there is a number for each line of the bundle: the
- * index of the source in the upper 16 bits, and the line in the lower 16 bits.
+ * Reads a `.lines` file, whose first line lists the sources. After it, there is a number for each
+ * line of the bundle: the index of the source in the upper 16 bits, and the line in the lower 16
+ * bits.
  */
 function readLines(path) {
   const content = contentOf(path) ?? Buffer.from("[]\n");

@@ -1,4 +1,4 @@
-/** Creates the Debian package. */
+/** Creates the Debian package for `npm run package`. */
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync, readdirSync, statSync } from "node:fs";
@@ -20,8 +20,8 @@ export interface DebianTarget {
 const architectures: Readonly<Record<string, string>> = { x64: "amd64", arm64: "arm64" };
 
 /**
- * Libraries of the Node.js program, with the versions of their symbols. systemd-sysusers creates
- * the user, and every machine with systemd has it.
+ * The libraries that the Node.js binary needs, with their minimum versions. systemd-sysusers
+ * creates the user of the service, and every machine with systemd has it.
  */
 const dependencies = [
   "libc6 (>= 2.28)",
@@ -34,7 +34,7 @@ export function hasDpkgDeb(): boolean {
   return spawnSync("dpkg-deb", ["--version"]).status === 0;
 }
 
-/** Converts a version for the order of Debian: 1.0.0~rc.1 is older than 1.0.0. */
+/** Converts a version so that Debian sorts it correctly: 1.0.0~rc.1 is older than 1.0.0. */
 function debianVersion(version: string): string {
   return version.replace("-", "~");
 }
@@ -43,7 +43,7 @@ export function debianFileName({ manifest, arch }: DebianTarget): string {
   return `quidditch-master_${debianVersion(manifest.version)}_${architectures[arch] ?? arch}.deb`;
 }
 
-/** Adds the control files to `folder`. */
+/** Adds the control files to `folder`, and builds the package `path` from it. */
 export function makeDebianPackage(path: string, folder: string, target: DebianTarget): void {
   const { root, manifest, seconds, isCompressed } = target;
   const units = readdirSync(join(folder, "usr/lib/systemd/system")).sort();
@@ -131,7 +131,7 @@ function md5Sums(folder: string): string {
   return lines.join("");
 }
 
-/** Without links. */
+/** Lists regular files, without symbolic links. */
 function filesBelow(folder: string, below = ""): readonly string[] {
   return readdirSync(join(folder, below), { withFileTypes: true })
     .sort((a, b) => (a.name < b.name ? -1 : 1))

@@ -1,12 +1,12 @@
 #!/bin/sh
-# Installs what is in this folder on a machine with systemd and without dpkg, also over an older
-# release. The configuration and the data stay as they are.
+# Installs or upgrades quidditch-master from the unpacked tarball, on a machine with systemd but
+# without dpkg. It does not change an existing configuration or data.
 set -eu
 
 here=$(dirname -- "$(readlink -f -- "$0")")
 unit=quidditch-master.service
 
-# Old modules among the new ones would be loaded instead of them.
+# Leftover modules of an older release could be loaded instead of the new ones.
 rm -rf /usr/lib/quidditch-master
 cp -R --no-dereference --preserve=mode,timestamps "$here/usr" /
 mkdir -p /etc/quidditch
@@ -14,7 +14,7 @@ mkdir -p /etc/quidditch
 
 systemd-sysusers quidditch.conf
 systemctl enable --quiet $unit
-# An image that is being built has no systemd that runs.
+# systemd is not running while an image is built.
 if [ -d /run/systemd/system ]; then
   systemctl daemon-reload
   systemctl try-restart $unit

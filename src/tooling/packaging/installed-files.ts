@@ -1,4 +1,4 @@
-/** The files of an installation, with their paths. */
+/** Lists the files that the tarball and the Debian package install, and generates manual pages. */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join, matchesGlob } from "node:path";
 import { gzipSync } from "node:zlib";
@@ -25,7 +25,7 @@ const documents = "usr/share/doc/quidditch-master";
 
 export const configurationPath = "etc/quidditch/master.yml";
 
-/** @param node Program of Node.js for the architecture. */
+/** @param node The Node.js package for the architecture. */
 export function installedFiles(
   root: string,
   manifest: Manifest,
@@ -35,6 +35,7 @@ export function installedFiles(
   const packages = productionPackages(root);
   const parts = [node, ...packages.map((part) => ({ part, folder: join(root, part.path) }))];
   const own = ["dist", "proto"].flatMap((folder) => filesBelow(root, folder));
+  // The bundles contain the code of all packages except this native one and its dependencies.
   const loaded = neededBy("node_modules/classic-level", packages);
   return [
     ...own
@@ -70,7 +71,7 @@ export function installedFiles(
 
 const launchers = ["quidditch-master", "quidditch-admin", "quidditch-devnode"];
 
-/** Returns the directories of the necessary packages. */
+/** Returns the directories of a package and of all its dependencies. */
 function neededBy(
   path: string,
   packages: readonly ProductionPackage[],
@@ -83,7 +84,7 @@ function neededBy(
   return found;
 }
 
-/** True if the `files` field in package.json includes a file. All packages use this list. */
+/** True if the `files` field in package.json includes a file. All package formats use this list. */
 function isListed(path: string, patterns: readonly string[]): boolean {
   const has = (pattern: string): boolean => matchesGlob(path, pattern.replace(/\/$/, "/**"));
   const [leftOut, listed] = [true, false].map((negated) =>

@@ -1,6 +1,6 @@
 /**
- * The dependencies of the program, according to the lock file: their files, licences and bill of
- * materials.
+ * Reads the production dependencies from the lock file, and lists their files, licences and bill of
+ * materials for the packages.
  */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, extname, join } from "node:path";
@@ -31,7 +31,7 @@ interface LockEntry {
 
 type LockEntries = Readonly<Record<string, LockEntry>>;
 
-/** Without Node.js, which has a package for each platform. */
+/** Omits Node.js, which has a separate npm package for each platform. */
 export function productionPackages(root: string): readonly ProductionPackage[] {
   const entries = lockEntries(root);
   return Object.entries(entries)
@@ -54,7 +54,7 @@ export function runtimeFiles(folder: string, arch: string, below = ""): readonly
       const path = join(below, entry.name);
       if (entry.isDirectory()) {
         const isOther = basename(below) === "prebuilds" && entry.name !== `linux-${arch}`;
-        return isOther || idleFolders.has(entry.name) ? [] : runtimeFiles(folder, arch, path);
+        return isOther || unneededFolders.has(entry.name) ? [] : runtimeFiles(folder, arch, path);
       }
       const isCode = codeSuffixes.has(extname(path)) && !/\.musl\.node$|eslint/.test(entry.name);
       return isCode ? [path] : [];
@@ -64,8 +64,8 @@ export function runtimeFiles(folder: string, arch: string, below = ""): readonly
 const codeSuffixes: ReadonlySet<string> = new Set([
   ...[".js", ".cjs", ".mjs", ".json", ".node", ".proto"],
 ]);
-/** Tools for building and testing packages. Their dependencies are listed separately. */
-const idleFolders: ReadonlySet<string> = new Set([
+/** Folders that are not needed at run time. Nested dependencies are listed as separate packages. */
+const unneededFolders: ReadonlySet<string> = new Set([
   ...["node_modules", "deps", "docs", ".github", ".husky"],
   ...["test", "tests", "bench", "benchmark", "benchmarks", "integration", "example", "examples"],
 ]);
@@ -122,7 +122,7 @@ export function billOfMaterials(
   const own = componentOf("application", { ...manifest, name: "quidditch-master" });
   const runtime: Component = {
     ...componentOf("platform", node),
-    // Vulnerabilities of Node.js use this name.
+    // Vulnerability databases list Node.js under this name.
     cpe: `cpe:2.3:a:nodejs:node.js:${node.version}:*:*:*:*:*:*:*`,
   };
   const refs = new Map(packages.map((one) => [one.path, purlOf(one)]));

@@ -1,6 +1,6 @@
 /**
- * Creates the files of a package in a directory. Times and permissions are fixed, so that equal
- * files result in equal packages.
+ * Writes the files of a package to a staging directory, and creates the tarball. Times and
+ * permissions are fixed, so that builds are reproducible.
  */
 import {
   chmodSync,
@@ -63,7 +63,7 @@ export function readManifest(root: string): Manifest {
   return JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as Manifest;
 }
 
-/** Creates the archive `path` with the directory and its name. */
+/** Creates the archive `path`, with `folder` as its top-level directory. */
 export async function makeTarball(
   path: string,
   folder: string,
