@@ -1,7 +1,7 @@
 /**
- * The state of one member, and the basic changes of it: queueing messages and events, appending to
- * the log, and changing the role. State that only a leader has is in a separate object, which is
- * removed when the leadership ends.
+ * The mutable Raft state of one member ({@link Core}), which the other files of this folder work
+ * on. It has the basic operations too: queueing messages and events, appending to the log, and
+ * changing the role.
  */
 import { assert, assertDefined } from "../base/assert.js";
 import { assertConfig, eventCountMax } from "./limits.js";
@@ -26,6 +26,7 @@ import {
   type VoteResponseMessage,
 } from "./types.js";
 
+/** State that only a leader has. It is discarded when the leader steps down. */
 export interface Leadership {
   readonly progress: Map<MemberId, Progress>;
   /** All other members, sorted, so that broadcasts need no sorting. */
@@ -76,13 +77,13 @@ export interface Core {
   /** The configuration at the applied position. */
   membership: Membership;
   /**
-   * Membership entries that were handed out but are not applied yet. They are separate from the
-   * log, because a snapshot can replace the log in the meantime.
+   * Membership entries that the driver has received in `Ready.committed` but not applied yet. They
+   * are separate from the log, because a snapshot can replace the log in the meantime.
    */
   handedOutChanges: Entry[];
   electionElapsedTicks: number;
   heartbeatElapsedTicks: number;
-  /** Random. It changes with each campaign, so that split votes do not repeat. */
+  /** A random timeout that changes with each campaign, so that split votes do not repeat. */
   electionTimeoutTicks: number;
   leadership: Leadership | undefined;
 }
@@ -113,17 +114,16 @@ export function createCore(config: RaftConfig, restored: RestoredState): Core {
     handedOutChanges: [],
     electionElapsedTicks: 0,
     heartbeatElapsedTicks: 0,
-    electionTimeoutTicks: drawElectionTimeout(config),
+    electionTimeoutTicks: randomElectionTimeout(config),
     leadership: undefined,
   };
 }
 
-/** In ticks, in [1x, 2x) of the configured timeout. */
-function drawElectionTimeout(config: RaftConfig): number {
+function randomElectionTimeout(config: RaftConfig): number {
   const { electionTimeoutTicks } = config;
-  const drawn = electionTimeoutTicks + config.random.below(electionTimeoutTicks);
-  assert(drawn >= electionTimeoutTicks, "a campaign starts after the lease of the leader");
-  return drawn;
+  const timeoutTicks = electionTimeoutTicks + config.random.below(electionTimeoutTicks);
+  assert(timeoutTicks >= electionTimeoutTicks, "a campaign starts after the lease of the leader");
+  return timeoutTicks;
 }
 
 export function leadershipOf(core: Core): Leadership {
@@ -155,7 +155,7 @@ export function sendAfterPersist(core: Core, message: Message): void {
   core.outbox.sendAfterPersist.push(message);
 }
 
-/** Events are only for the log, and are dropped if there are too many. */
+/** Queues a diagnostic event for the logger. */
 export function emit(core: Core, event: string, fields: RaftEvent["fields"]): void {
   assert(core.outbox.events.length <= eventCountMax, "events are bounded");
   if (core.outbox.events.length < eventCountMax) core.outbox.events.push({ event, fields });
@@ -190,12 +190,11 @@ export function resetForTerm(core: Core, term: number): void {
   core.leader = noMember;
   core.electionElapsedTicks = 0;
   core.heartbeatElapsedTicks = 0;
-  core.electionTimeoutTicks = drawElectionTimeout(core.config);
+  core.electionTimeoutTicks = randomElectionTimeout(core.config);
   core.votes.clear();
   core.leadership = undefined;
 }
 
-/** `leader` is `noMember` if the leader is unknown. */
 export function becomeFollower(core: Core, term: number, leader: MemberId): void {
   assert(leader !== core.memberId, "a member does not follow itself");
   const changed = core.role !== "follower" || core.term !== term;
@@ -206,8 +205,8 @@ export function becomeFollower(core: Core, term: number, leader: MemberId): void
 }
 
 /**
- * A pre-vote changes neither the term nor the vote, so it does not disturb a working leader
- * (section 9.6).
+ * A pre-vote changes neither the term nor the vote, so it does not disturb a working leader (Raft
+ * dissertation, 9.6).
  */
 export function becomePreCandidate(core: Core): void {
   assert(core.role !== "leader", "a leader does not campaign");

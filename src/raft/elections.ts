@@ -1,4 +1,4 @@
-/** Elections: this member's campaigns, and its votes in the campaigns of others. */
+/** Raft elections: this member's campaigns, and its votes in the campaigns of others. */
 import { assert } from "../base/assert.js";
 import {
   becomeCandidate,
@@ -15,7 +15,7 @@ import { votingMembers } from "./membership.js";
 import { voteResult } from "./quorum.js";
 import { noMember, type VoteMessage, type VoteResponseMessage } from "./types.js";
 
-/** A transfer is ordered by the leader, and needs no pre-vote. */
+/** A campaign for a transfer of leadership skips the pre-vote. */
 export type CampaignReason = "timeout" | "transfer";
 
 export function startCampaign(core: Core, reason: CampaignReason): void {
@@ -33,8 +33,8 @@ export function startCampaign(core: Core, reason: CampaignReason): void {
 }
 
 /**
- * A committed change may already be in effect on other members. Votes under the old configuration
- * could elect a second leader.
+ * True if a membership change is committed but not applied here. It may already be in effect on
+ * other members. Votes under the old configuration could elect a second leader.
  */
 function hasUnappliedChange(core: Core): boolean {
   const { log } = core;
@@ -77,9 +77,9 @@ function askForVotes(core: Core, kind: "vote" | "preVote", reason: CampaignReaso
  * Adopts the commit position from a rejection, if both logs have the same term there. A committed
  * entry is committed in every term.
  *
- * Example: a leader is removed by its last commit, and its log is longer than all others. The other
- * members need its vote, because they do not know that the change is committed. With this position,
- * they apply the change and no longer need the vote. A campaign under the old configuration ends.
+ * Example: a leader commits its own removal and steps down before the others learn of the commit.
+ * They still need its vote, but it rejects them because its log is longer. With its commit
+ * position, they end their campaigns, apply the removal, and no longer need that vote.
  */
 export function learnCommit(core: Core, message: VoteResponseMessage): void {
   const { commit = 0, commitTerm = 0 } = message;
@@ -109,7 +109,10 @@ export function onVoteResponse(core: Core, message: VoteResponseMessage): void {
   else becomeLeader(core);
 }
 
-/** True if the leader was active recently, so that an election is not needed (section 4.2.3). */
+/**
+ * True if the leader was active recently, so that an election is not needed (Raft dissertation,
+ * 4.2.3).
+ */
 export function isInLease(core: Core): boolean {
   const { checkQuorum, electionTimeoutTicks } = core.config;
   return (

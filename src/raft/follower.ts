@@ -1,4 +1,4 @@
-/** Handles messages on a member that is not the leader. */
+/** Handles Raft messages on a member that is not the leader. */
 import { assert, assertNever } from "../base/assert.js";
 import { onVoteResponse, startCampaign } from "./elections.js";
 import { acknowledgeTo } from "./replication.js";
@@ -92,8 +92,9 @@ function onAppend(core: Core, message: AppendMessage): void {
 }
 
 /**
- * Rejects an append with the highest position at which both logs can agree. A member without a
- * configuration rejects all entries: it needs a snapshot, which names the founders of the cluster.
+ * Rejects an append with the highest position at which both logs can agree. A new member without a
+ * configuration rejects even the first entry: the initial members are not in the log, so it needs a
+ * snapshot.
  */
 function rejectAppend(core: Core, message: AppendMessage): void {
   const { log } = core;
@@ -145,8 +146,9 @@ function onSnapshot(core: Core, message: SnapshotMessage): void {
 }
 
 /**
- * Replaces the log with a snapshot, unless the log already has, or can commit, this position. The
- * snapshot can be from before this member was added. The entry that adds it follows later.
+ * Replaces the log with a snapshot, unless the log already contains the snapshot's last entry. The
+ * snapshot can be from before this member was added. The entry that adds the member then follows
+ * later.
  */
 function maybeInstall(core: Core, snapshot: SnapshotMeta): boolean {
   assert(core.role === "follower", "only a follower installs a snapshot");

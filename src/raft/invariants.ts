@@ -1,6 +1,6 @@
 /**
- * Invariants of one member, after each step and between steps. Members check the steps in
- * production, too. Tests also check invariants across members.
+ * Assertions on the Raft state of one member. Tests use both checks. The driver also runs
+ * {@link checkStep} in production, once per tick.
  */
 import { assert } from "../base/assert.js";
 import { allMembers, assertMembership } from "./membership.js";

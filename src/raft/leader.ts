@@ -1,6 +1,6 @@
 /**
- * The work of a leader: starting its term, proposals, reads, the check for a quorum, and transfers
- * of leadership. replication.ts sends entries and counts acknowledgements.
+ * The Raft leader: starting its term, proposals, reads, the check for a quorum, and transfers of
+ * leadership. replication.ts sends entries and counts acknowledgements.
  */
 import { assert, assertNever } from "../base/assert.js";
 import {
@@ -111,7 +111,8 @@ function peersOf(progress: ReadonlyMap<MemberId, Progress>, self: MemberId): rea
 }
 
 /**
- * The commit position and the reads are recalculated, because the quorum has changed.
+ * Updates the leader after a membership change. The new quorum may commit entries and confirm
+ * reads.
  *
  * New members get a probe immediately. Otherwise the entry that leaves a joint configuration could
  * be sent to a log that ends before the change.
@@ -134,7 +135,7 @@ export function onMembershipSwitched(core: Core): void {
   if (!isVoter(core.membership, transferTarget)) abortTransfer(core);
 }
 
-/** A new member counts as active, so that its addition does not cost the quorum. */
+/** A new member counts as active, so that the next quorum check does not fail because of it. */
 function followMember(core: Core, leadership: Leadership, member: MemberId): void {
   const known = leadership.progress.get(member);
   const isLearner = core.membership.learners.includes(member);
@@ -167,7 +168,7 @@ export function tickLeader(core: Core): void {
   broadcastHeartbeat(core);
 }
 
-/** Steps down if no quorum was active during an election timeout (section 6.2). */
+/** Steps down if no quorum was active during an election timeout (Raft dissertation, 6.2). */
 function confirmQuorumActive(core: Core): boolean {
   const leadership = leadershipOf(core);
   const { voters, votersOutgoing } = core.membership;
@@ -300,7 +301,7 @@ function refuseProposal(core: Core): Refusal | undefined {
   return undefined;
 }
 
-/** Two concurrent changes could be decided by quorums that do not overlap. */
+/** Allows one membership change at a time: two could be decided by quorums that do not overlap. */
 function refuseChange(core: Core, change: MembershipChange): Refusal | undefined {
   const { pendingMembershipLogIndex, firstLogIndex } = leadershipOf(core);
   assert(
@@ -324,8 +325,8 @@ function onForwardedRead(core: Core, request: ReadRequest): void {
 }
 
 /**
- * Responds to a read immediately, or adds it to the next round. Before the first commit of this
- * term, reads wait.
+ * Responds to a read immediately, or queues it for the next round of heartbeats (read-index.ts).
+ * Before the first commit of this term, reads wait.
  */
 export function addRead(core: Core, request: ReadRequest): void {
   const { reads } = leadershipOf(core);
@@ -338,10 +339,10 @@ export function addRead(core: Core, request: ReadRequest): void {
 }
 
 /**
- * True if the request itself confirms this leader. The member that requests a read follows this
- * leader, so it had not voted in a later term when the read started. In a cluster of three, this
- * member and the leader are a quorum, so no later leader can have committed anything before that
- * time. This confirms only the member's own read.
+ * True if a read needs no round of heartbeats, because the requester and this leader are a quorum.
+ * The member that requests a read follows this leader, so it had not voted in a later term when the
+ * read started. So no later leader can have committed anything before that time. This holds only
+ * for the requester's own read.
  */
 function isConfirmedByAsking(core: Core, asker: MemberId): boolean {
   const { voters, votersOutgoing } = core.membership;
@@ -351,8 +352,8 @@ function isConfirmedByAsking(core: Core, asker: MemberId): boolean {
 }
 
 /**
- * Proposals are rejected until the transfer ends, so that the member can catch up. The transfer is
- * aborted after one election timeout.
+ * Starts to transfer leadership to `member`. Proposals are rejected meanwhile, so that the member
+ * can catch up. The transfer is aborted after one election timeout.
  */
 export function startTransfer(core: Core, member: MemberId): Refusal | undefined {
   const leadership = leadershipOf(core);

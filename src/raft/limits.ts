@@ -1,6 +1,6 @@
 /**
- * Limits and default options of the core. All times are in ticks. The driver decides how long a
- * tick is.
+ * Limits and default options of the Raft core. All times are in ticks. The driver decides how long
+ * a tick is.
  */
 import { assert } from "../base/assert.js";
 import type { Random } from "../base/random.js";
@@ -9,13 +9,13 @@ import type { MemberId, RaftConfig } from "./types.js";
 const kibibyteBytes = 1024;
 const mebibyteBytes = 1024 * kibibyteBytes;
 
-/** Further events of one Ready are dropped, because they are only for the log. */
+/** Maximum number of diagnostic events in one Ready. Further ones are dropped. */
 export const eventCountMax = 1024;
 
-/** Further reads on the leader are rejected. */
+/** The leader rejects new reads while this many are waiting. */
 export const readWaitingCountMax = 65_536;
 
-/** Limits batches that are not durable yet. The driver must stop long before. */
+/** Maximum number of batches that are not durable yet. Exceeding it fails an assertion. */
 export const batchOutstandingCountMax = 1_048_576;
 
 /** Payload bytes that stay in memory after a compaction, for followers that are slightly behind. */
@@ -23,7 +23,6 @@ export const compactedLogBytesMax: number = 16 * mebibyteBytes;
 
 export const membershipStepCountMax = 64;
 
-/** The context of a membership change is for the driver. */
 export const membershipContextBytesMax: number = 64 * kibibyteBytes;
 
 /**

@@ -1,6 +1,6 @@
 /**
- * The log of one member in memory, with its commit, applied and durable positions. Of the latest
- * snapshot, it has only the description.
+ * The Raft core's log in memory, with its commit, applied and durable (`stable`) positions. Entries
+ * are "handed out" when a Ready passes them to the driver, to be written or applied.
  */
 import { assert, assertDefined } from "../base/assert.js";
 import { batchOutstandingCountMax, compactedLogBytesMax } from "./limits.js";
@@ -35,7 +35,7 @@ export class RaftLog {
   #installingHandedOut = false;
   #commit: number;
   #applied: number;
-  /** Last position that was handed out for application. */
+  /** Last position that the driver has received in `Ready.committed`. */
   #handedOut: number;
   #bytes: number;
 
@@ -105,7 +105,7 @@ export class RaftLog {
     return assertDefined(entry, "the log has no gaps");
   }
 
-  /** True if the log of a candidate is at least as new as this one (section 5.4.1). */
+  /** True if the log of a candidate is at least as new as this one (Raft paper, 5.4.1). */
   isUpToDate(lastLogIndex: number, lastTerm: number): boolean {
     if (lastTerm !== this.lastTerm) return lastTerm > this.lastTerm;
     return lastLogIndex >= this.lastLogIndex;
@@ -124,8 +124,8 @@ export class RaftLog {
   }
 
   /**
-   * Returns the highest position up to `logIndex` whose term is at most `term`. A log with `term`
-   * at `logIndex` cannot agree at a higher position, because terms never decrease.
+   * Returns the highest position up to `logIndex` whose term is at most `term`. Another log with
+   * `term` at `logIndex` cannot match this one at a higher position, because terms never decrease.
    */
   findConflictByTerm(logIndex: number, term: number): LogHint {
     if (logIndex > this.lastLogIndex || logIndex < this.#baseLogIndex) {
@@ -145,8 +145,9 @@ export class RaftLog {
   }
 
   /**
-   * Returns the last position that is now equal in both logs, or undefined if the logs differ at
-   * `prevLogIndex`. Existing entries stay, so that a delayed message never shortens the log.
+   * Appends entries of the leader. Returns the last position that now matches, or undefined if the
+   * logs differ at `prevLogIndex`. Matching entries stay, so that a delayed message never shortens
+   * the log.
    */
   maybeAppend(
     prevLogIndex: number,
@@ -163,7 +164,7 @@ export class RaftLog {
     return lastNew;
   }
 
-  /** The first entry can replace existing ones. */
+  /** Existing entries from the first new position on are removed. */
   append(entries: readonly Entry[]): void {
     const first = entries[0];
     if (first === undefined) return;
@@ -240,7 +241,7 @@ export class RaftLog {
     this.#baseTerm = term;
   }
 
-  /** Returns the first position with at most `bytesMax` after it, or `endMax`. */
+  /** Returns the position to compact to so that `bytesMax` remain, but at most `endMax`. */
   #baseWithin(bytesMax: number, endMax: number): number {
     let excessBytes = this.#bytes - bytesMax;
     let base = this.#baseLogIndex;
@@ -313,7 +314,7 @@ export class RaftLog {
   }
 }
 
-/** Size of entries as all limits count it: without metadata. */
+/** Size of entries without their metadata. All byte limits use this size. */
 export function payloadBytes(entries: readonly { readonly data: Uint8Array }[]): number {
   let bytes = 0;
   for (const entry of entries) bytes += entry.data.length;
@@ -341,8 +342,8 @@ interface Batch {
 }
 
 /**
- * Tracks the durable part of the log. Several batches can be on their way to the disk while the log
- * is rewritten. They complete in order.
+ * Tracks the durable part of the log. Several batches can be on their way to the disk while a new
+ * leader overwrites entries. The batches complete in order.
  *
  * A rewrite lowers `validTo` of earlier batches, so that their completion never marks a rewritten
  * position as durable, even if a later rewrite restores the old term.

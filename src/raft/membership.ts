@@ -1,5 +1,5 @@
 /**
- * Membership changes: pure functions of a configuration, and the encoding of changes. An invalid
+ * Applies membership changes to a Raft configuration, and encodes them for log entries. An invalid
  * change is a result, not an exception, because it can come from an operator.
  */
 import { assert, assertDefined, assertNever } from "../base/assert.js";
@@ -112,7 +112,7 @@ export function isMember(membership: Membership, member: MemberId): boolean {
   return isVoter(membership, member) || membership.learners.includes(member);
 }
 
-/** Returns the voters of both halves, sorted. */
+/** Returns the incoming and the outgoing voters, sorted. */
 export function votingMembers(membership: Membership): readonly MemberId[] {
   if (!isJoint(membership)) return membership.voters;
   const union = new Set([...membership.voters, ...membership.votersOutgoing]);

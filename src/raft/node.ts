@@ -1,6 +1,6 @@
 /**
- * One member of the consensus core, without I/O and clock. This file implements its interface,
- * builds each Ready, and applies membership changes.
+ * The entry point of the Raft core, which has no I/O and no clock. The driver passes ticks,
+ * messages and proposals to {@link RaftNode}, and collects the effects with `ready()`.
  */
 import { assert } from "../base/assert.js";
 import { startCampaign } from "./elections.js";
@@ -216,7 +216,7 @@ function hasReady(core: Core): boolean {
   return hardStateChanged(core) || softStateChanged(core);
 }
 
-/** Each effect is in exactly one Ready. */
+/** Moves all queued effects into a new Ready, so that each is returned exactly once. */
 function takeReady(core: Core): Ready {
   const { outbox, reported, log } = core;
   flushLeader(core);
@@ -252,8 +252,8 @@ function takeReady(core: Core): Ready {
 }
 
 /**
- * Acknowledgements and votes of this member count from now on, and a snapshot in the batch counts
- * as applied.
+ * Once a batch is durable, this member's own vote and entries in it count towards the quorum. A
+ * snapshot in it counts as applied.
  */
 function onPersisted(core: Core, mark: number): void {
   const { log } = core;
@@ -314,7 +314,7 @@ function takeSoftState(core: Core): SoftState | undefined {
   return { role, leader, term };
 }
 
-/** The order for one receiver stays the same. */
+/** The sort is stable, so the messages for one receiver keep their order. */
 function sortedByReceiver(messages: Message[]): readonly Message[] {
   if (messages.length > 1) messages.sort((a, b) => a.to - b.to);
   assert((messages[0]?.to ?? 1) > 0, "a message has a receiver");

@@ -1,10 +1,10 @@
-/** The leader's knowledge of the log of one member, and the appends that are on their way to it. */
+/** The leader's replication state for each member: match index, next index and flow control. */
 import { assert, assertDefined } from "../base/assert.js";
 import type { MemberId, ProgressView } from "./types.js";
 
 /**
- * Appends without an acknowledgement: a ring of last positions and sizes, limited by number and
- * bytes.
+ * The window of unacknowledged appends, limited by number and bytes. A ring buffer holds the last
+ * position and the size of each.
  */
 export class Inflights {
   readonly #countMax: number;
@@ -80,7 +80,7 @@ export class Progress {
   isLearner: boolean;
   /** True if the member has responded since the last check for a quorum. */
   recentActive = false;
-  /** Leader ticks at the last offer of the pending snapshot. */
+  /** Value of `Leadership.ageTicks` at the last offer of the pending snapshot. */
   snapshotOfferedAtTicks = 0;
   #match: number;
   #next: number;
@@ -121,7 +121,9 @@ export class Progress {
     return this.#state === "snapshot" || this.#appendsPaused;
   }
 
-  /** After a snapshot, probing starts behind it, because the member may have installed it. */
+  /**
+   * If a snapshot is pending, probing starts after it, because the member may have installed it.
+   */
   becomeProbe(): void {
     const behind = Math.max(this.#match, this.#pendingSnapshotLogIndex);
     this.#reset("probe");
@@ -145,7 +147,7 @@ export class Progress {
     this.snapshotOfferedAtTicks = atTicks;
   }
 
-  /** Probing continues at the position before the snapshot. */
+  /** Probing continues after `match`, as if no snapshot had been offered. */
   snapshotFailed(): void {
     assert(this.#state === "snapshot", "only an offered snapshot can fail");
     this.#pendingSnapshotLogIndex = 0;

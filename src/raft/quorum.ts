@@ -1,8 +1,11 @@
-/** Quorum calculations for simple and joint configurations. */
+/**
+ * Counts votes and acknowledgements. A joint configuration needs a majority in each of its two
+ * halves, the incoming and the outgoing voters.
+ */
 import { assert, assertDefined } from "../base/assert.js";
 import type { MemberId } from "./types.js";
 
-/** Undefined counts as 0. */
+/** Returns the last position that a member has acknowledged. Undefined counts as 0. */
 export type AckedOf = (member: MemberId) => number | undefined;
 
 /** Returns the vote of a member, or undefined if it has not responded. */
@@ -31,7 +34,6 @@ export function committedIndex(
   return result;
 }
 
-/** Both halves must win. One lost half is enough to lose. */
 export function voteResult(
   voters: readonly MemberId[],
   votersOutgoing: readonly MemberId[],
@@ -44,7 +46,7 @@ export function voteResult(
   return "pending";
 }
 
-/** One and three members, the usual numbers, need no allocation. */
+/** Avoids allocating an array for the usual numbers of voters, one and three. */
 function majorityAcked(voters: readonly MemberId[], ackedOf: AckedOf): number {
   const count = voters.length;
   if (count === 0) return Number.POSITIVE_INFINITY;

@@ -1,7 +1,7 @@
 /**
- * Linearizable reads without log entries. A leader records its commit position, confirms its
- * leadership with a round of heartbeats, and then responds to all reads that were waiting before
- * that round.
+ * The leader's queue of linearizable reads (ReadIndex), which need no log entries. A leader records
+ * its commit position, confirms its leadership with a round of heartbeats, and then responds to all
+ * reads that were waiting before that round.
  *
  * Rounds have increasing numbers. A response to a round confirms all rounds up to it, so a delayed
  * or repeated response never confirms a later read.
@@ -51,7 +51,10 @@ export class ReadQueue {
     return last !== undefined && last.round > this.#round;
   }
 
-  /** Holds a read until the leader has committed an entry of its current term (section 6.4). */
+  /**
+   * Holds a read until the leader has committed an entry of its current term (Raft dissertation,
+   * 6.4).
+   */
   hold(request: ReadRequest): void {
     assert(!this.full, "a full queue refuses before");
     assert(this.#waiting.length === 0, "reads are held only before the first one is served");

@@ -1,6 +1,6 @@
 /**
- * Replication: the leader sends entries, heartbeats and snapshot offers, and calculates the commit
- * position from the acknowledgements.
+ * Raft log replication: the leader sends entries, heartbeats and snapshot offers, and calculates
+ * the commit position from the acknowledgements.
  */
 import { assert, assertDefined } from "../base/assert.js";
 import { emit, leadershipOf, send, sendAfterPersist } from "./core.js";
@@ -18,8 +18,8 @@ export type EmptyAppend = "send" | "skip";
 
 /**
  * Sends one append, or offers a snapshot if the entries were compacted. Returns false if nothing
- * was sent. If the window is full, it sends an append without entries: its rejection shows if
- * messages were lost.
+ * was sent. If too many appends are in flight, it sends one without entries: the follower rejects
+ * that if earlier ones were lost.
  */
 export function sendAppend(core: Core, progress: Progress, empty: EmptyAppend): boolean {
   assert(core.role === "leader", "only a leader replicates");
@@ -49,7 +49,7 @@ export function sendAppend(core: Core, progress: Progress, empty: EmptyAppend): 
   return true;
 }
 
-/** Sends appends until the window is full, and returns false if nothing was sent. */
+/** Sends appends up to the in-flight limit, and returns false if nothing was sent. */
 function sendAllAppends(core: Core, progress: Progress): boolean {
   let sent = false;
   while (sendAppend(core, progress, "skip")) sent = true;
@@ -80,7 +80,7 @@ function offerSnapshot(core: Core, progress: Progress): boolean {
   return true;
 }
 
-/** Sends new entries, or else a higher commit position. */
+/** Sends new entries to each peer, or else a higher commit position. */
 export function flushAppends(core: Core): void {
   const leadership = leadershipOf(core);
   assert(leadership.appendsWanted, "appends were requested");
@@ -92,9 +92,9 @@ export function flushAppends(core: Core): void {
 }
 
 /**
- * Its commit position is at most the position that the member has acknowledged, because a member
- * must not commit entries that may differ. In a cluster of one, waiting reads are confirmed
- * immediately.
+ * The commit position in a heartbeat is at most the position that the receiver has acknowledged,
+ * because its later entries may differ from the leader's. In a cluster of one, waiting reads are
+ * confirmed immediately.
  */
 export function broadcastHeartbeat(core: Core): void {
   sendHeartbeats(core, leadershipOf(core).peers);
@@ -121,8 +121,8 @@ function sendHeartbeats(core: Core, peers: readonly Progress[]): void {
 }
 
 /**
- * Starts the round that waiting reads need, with as few members as possible. If one of them does
- * not respond, the next heartbeat repeats the round with all members.
+ * Starts a round of heartbeats for the waiting reads, with as few members as possible. If one of
+ * them does not respond, the next heartbeat repeats the round with all members.
  */
 export function flushReads(core: Core): void {
   const { reads, peers } = leadershipOf(core);
@@ -131,7 +131,7 @@ export function flushReads(core: Core): void {
   assert(!reads.roundWanted, "the round covers every waiting read");
 }
 
-/** Returns just enough members for a quorum, or undefined if they may not respond. */
+/** Picks just enough responsive followers for a quorum. Undefined means that all are needed. */
 function quorumOfReads(core: Core): readonly Progress[] | undefined {
   const { voters, votersOutgoing } = core.membership;
   const { reads, peers } = leadershipOf(core);
@@ -168,8 +168,8 @@ export function answerRead(core: Core, { from, requestId, logIndex }: ReadAnswer
 
 /**
  * Commits entries that a quorum has, if the last one is of the current term. Older entries are
- * committed only together with one of this term (section 5.4.2, figure 8). Returns true if the
- * commit position has changed.
+ * committed only together with one of this term (Raft paper, 5.4.2 and figure 8). Returns true if
+ * the commit position has changed.
  */
 export function maybeCommit(core: Core): boolean {
   const leadership = leadershipOf(core);
@@ -254,7 +254,7 @@ function resumeAfterAcknowledgement(core: Core, progress: Progress): void {
 
 /**
  * Calculates the next position to probe from the terms in both logs, so that each term needs at
- * most one probe (end of section 5.3). A member that rejects the first position has no
+ * most one probe (Raft paper, end of 5.3). A member that rejects the first position has no
  * configuration, and needs a snapshot.
  */
 function onAppendRejected(core: Core, progress: Progress, message: AppendResponseMessage): void {
@@ -277,7 +277,7 @@ function onAppendRejected(core: Core, progress: Progress, message: AppendRespons
   sendAppend(core, progress, "send");
 }
 
-/** The member is active, so lost messages are sent again. */
+/** A response shows that the member is reachable, so the leader repeats what may have been lost. */
 export function onHeartbeatResponse(
   core: Core,
   progress: Progress,

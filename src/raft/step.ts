@@ -1,6 +1,6 @@
 /**
- * The entry point for messages: validation, changes of the term, and the choice of the handler.
- * Only this file changes the term because of a message.
+ * Validates each incoming Raft message, compares its term, and passes it to elections.ts, leader.ts
+ * or follower.ts. Only this file changes the term because of a message.
  */
 import { assert } from "../base/assert.js";
 import { answerVote, isInLease, learnCommit, onVoteRequest } from "./elections.js";
@@ -20,7 +20,7 @@ export function onMessage(core: Core, message: Message): void {
   stepInTerm(core, message);
 }
 
-/** Also handles this member's votes for itself. */
+/** Handles a valid message, or this member's vote for itself. */
 export function stepInTerm(core: Core, message: Message): void {
   assert(message.to === core.memberId, "the message is for this member");
   if (message.kind === "voteResponse" || message.kind === "preVoteResponse") {
@@ -38,8 +38,8 @@ export function stepInTerm(core: Core, message: Message): void {
 }
 
 /**
- * A higher term ends the current role, except for pre-votes. Returns false if the message must be
- * ignored: requests for votes while there is an active leader.
+ * A higher term ends the current role, except for pre-votes. Returns false for a vote request that
+ * must be ignored because the leader is active.
  */
 function onNewTerm(core: Core, message: Message): boolean {
   switch (message.kind) {
@@ -67,8 +67,8 @@ function leaderOf(message: Message): MemberId {
 }
 
 /**
- * A response can be the only way for an old leader or pre-candidate to get the current term,
- * because pre-votes and leases keep requests for votes from spreading it.
+ * Sends the current term to an outdated leader or pre-candidate. That member may not learn it
+ * otherwise: pre-votes do not change terms, and members with an active leader ignore vote requests.
  */
 function onOldTerm(core: Core, message: Message): void {
   const { kind, from } = message;
@@ -89,7 +89,6 @@ function onOldTerm(core: Core, message: Message): void {
   }
 }
 
-/** The network can cause invalid messages. */
 function ignoreReason(core: Core, message: Message): string | undefined {
   if (message.to !== core.memberId) return "not-for-this-member";
   if (message.from === core.memberId && message.kind !== "transferLeader") return "from-itself";
@@ -103,7 +102,7 @@ function ignoreReason(core: Core, message: Message): string | undefined {
   return undefined;
 }
 
-/** Positions and terms must be consecutive, and at most the term of the sender. */
+/** Positions must be consecutive. Terms must not decrease or exceed the term of the sender. */
 function isWellFormedAppend(message: AppendMessage): boolean {
   let logIndex = message.prevLogIndex;
   let term = message.entries.length > 0 ? message.prevLogTerm : 0;

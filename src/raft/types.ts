@@ -1,7 +1,7 @@
 /**
- * The types of the consensus core: messages, its outputs (one {@link Ready} at a time), options and
- * views. The kinds of messages match those of etcd/raft, so that its test suites can run on this
- * core.
+ * The interface between the Raft core (node.ts) and the driver that does its I/O
+ * (cluster/raft/replica/driver.ts): messages, outputs ({@link Ready}), options and views. The kinds
+ * of messages match those of etcd/raft, so that its test suites can run on this core.
  *
  * `logIndex` is a position in the log. The first entry has position 1, and 0 means before the first
  * entry.
@@ -59,7 +59,7 @@ export interface MembershipChange {
   readonly context: Uint8Array;
 }
 
-/** The core never has the data of a snapshot. */
+/** Describes a snapshot. Only the driver has its data. */
 export interface SnapshotMeta {
   readonly logIndex: number;
   readonly term: number;
@@ -84,10 +84,13 @@ export interface AppendMessage extends MessageBase {
 /** MsgAppResp. */
 export interface AppendResponseMessage extends MessageBase {
   readonly kind: "appendResponse";
-  /** If accepted, the last equal position. If rejected, `prevLogIndex` of the append. */
+  /**
+   * If accepted, the last position at which both logs match. If rejected, `prevLogIndex` of the
+   * append.
+   */
   readonly logIndex: number;
   readonly reject: boolean;
-  /** If rejected, the position that the leader should probe, and its term. */
+  /** If rejected, the position that the leader should probe, and the term of the entry there. */
   readonly hintLogIndex: number;
   readonly hintTerm: number;
 }
@@ -96,9 +99,7 @@ export interface VoteMessage extends MessageBase {
   readonly kind: "vote" | "preVote";
   readonly lastLogIndex: number;
   readonly lastLogTerm: number;
-  /**
-   * True for a campaign that the leader has ordered. Voters accept it although there is a leader.
-   */
+  /** True during a transfer of leadership. Voters then respond although they have a leader. */
   readonly transfer: boolean;
 }
 /** MsgVoteResp and MsgPreVoteResp. */
@@ -106,8 +107,9 @@ export interface VoteResponseMessage extends MessageBase {
   readonly kind: "voteResponse" | "preVoteResponse";
   readonly reject: boolean;
   /**
-   * If rejected, the commit position of the sender, and its term. The candidate may have the entry
-   * of a membership change without knowing that it is committed. Omitted or 0 = unknown.
+   * If rejected, the commit position of the sender, and the term of the entry there. The candidate
+   * may have the entry of a membership change without knowing that it is committed. Omitted or 0 =
+   * unknown.
    */
   readonly commit?: number;
   readonly commitTerm?: number;
@@ -166,7 +168,7 @@ export type LocalInput =
   | { readonly kind: "unreachable"; readonly member: MemberId }
   /** Result of the snapshot transfer to `member` (MsgSnapStatus). */
   | { readonly kind: "snapshotStatus"; readonly member: MemberId; readonly failed: boolean }
-  /** The connection to the leader is lost, so it no longer counts as active (MsgForgetLeader). */
+  /** The connection to the leader is lost, so this member may vote at once (MsgForgetLeader). */
   | { readonly kind: "forgetLeader" };
 
 /**
@@ -181,7 +183,7 @@ export interface ReadState {
 /** A learner is a follower that is not in `voters`. */
 export type Role = "follower" | "preCandidate" | "candidate" | "leader";
 
-/** A Ready contains this state only if it has changed. */
+/** A Ready contains it only if it has changed. */
 export interface SoftState {
   readonly role: Role;
   readonly leader: MemberId;
@@ -203,10 +205,10 @@ export interface RaftEvent {
  * - Apply `committed`, and then call `applied`.
  */
 export interface Ready {
-  /** Increases by one with each Ready. */
+  /** Sequence number of this Ready. It increases by one each time. */
   readonly mark: number;
   readonly hardState: HardState | undefined;
-  /** They replace existing entries from the first position on. */
+  /** Entries to write. They replace all stored entries from their first position on. */
   readonly entries: readonly Entry[];
   /**
    * A snapshot to install before `entries`. It replaces the whole log, including later entries,
@@ -214,11 +216,13 @@ export interface Ready {
    * applied and its membership is in effect.
    */
   readonly snapshot: SnapshotMeta | undefined;
-  /** False if the batch can be lost in a crash, because only `commit` has changed. */
+  /** False if the batch needs no fsync, because only `commit` has changed. */
   readonly mustSync: boolean;
   readonly sendNow: readonly Message[];
   readonly sendAfterPersist: readonly Message[];
-  /** Committed and durable on this member. Each entry is returned once. */
+  /**
+   * Entries to apply, which are committed and durable on this member. Each entry is returned once.
+   */
   readonly committed: readonly Entry[];
   readonly readStates: readonly ReadState[];
   readonly softState: SoftState | undefined;
@@ -239,9 +243,7 @@ export interface RestoredState {
 
 export interface RaftConfig {
   readonly memberId: MemberId;
-  /**
-   * A follower starts a campaign after a random time without a leader, in [1x, 2x) of this number.
-   */
+  /** A follower without a leader campaigns after a random time of one to two times this number. */
   readonly electionTimeoutTicks: number;
   readonly heartbeatTicks: number;
   readonly preVote: boolean;
@@ -286,7 +288,7 @@ export interface ProgressView {
   readonly isLearner: boolean;
 }
 
-/** The part of {@link RaftView} that needs no calculation. */
+/** The part of {@link RaftView} that is fast to read. */
 export interface RaftStanding {
   readonly memberId: MemberId;
   readonly role: Role;
@@ -310,7 +312,7 @@ export interface RaftView extends RaftStanding {
   readonly logBytes: number;
 }
 
-/** All methods are synchronous. */
+/** The Raft core as the driver uses it, like etcd's RawNode. All methods are synchronous. */
 export interface RaftNodeApi {
   tick(): void;
   /** Outdated and impossible messages are ignored. */
@@ -334,8 +336,8 @@ export interface RaftNodeApi {
   /** Reports that everything up to `logIndex` is applied. Membership changes take effect now. */
   applied(logIndex: number): void;
   /**
-   * Reports a durable snapshot. Entries up to `compactTo` can be removed. It must not exceed the
-   * snapshot.
+   * Reports a durable snapshot. The core removes the entries up to `compactTo`, which must not
+   * exceed the position of the snapshot.
    */
   compact(snapshot: SnapshotMeta, compactTo: number): void;
   inspect(): RaftView;
