@@ -1,6 +1,7 @@
 /**
- * The interface between the program and the store of the replicated state. It exposes only the
- * `version` of the state and the `epoch` of the leader: no terms, log positions, quorums or
+ * The interface through which the rest of the master reads, changes and watches the cluster state.
+ * One implementation uses Raft, the other the Kubernetes API. It exposes only the `version` of the
+ * state and the `epoch` (sequence number) of the leader: no terms, log positions, quorums or
  * members. Each implementation passes the contract tests in test/contract.
  */
 import { type CommandResult } from "../state/outcome.js";
@@ -37,9 +38,9 @@ export interface Proposed {
 }
 
 export interface LeaderView {
-  /** Increases with each new leader. 0 before the first. */
+  /** Increases with each new leader, like a Raft term. 0 before the first. */
   readonly epoch: number;
-  /** Empty if there is none. */
+  /** Empty if there is no leader. */
   readonly nodeId: string;
   /** host:port of the leader's gRPC API, or empty. */
   readonly grpcAddress: string;
@@ -48,8 +49,8 @@ export interface LeaderView {
   /** True if this member is the leader and has applied the first entry of its epoch. */
   readonly isSelf: boolean;
   /**
-   * New store of the cluster after it has moved. There is no leader here then, and `local` reads
-   * return the last applied state.
+   * Set after `cluster move` has moved the state to the other backend. This member then reports no
+   * leader, and `local` reads return the last applied state.
    */
   readonly movedTo?: Home;
 }
@@ -137,7 +138,7 @@ export interface ControlPlane {
    * or compared with it.
    */
   nowMs(): number;
-  /** Passes each command through `complete` before it enters the log, while this member leads. */
+  /** While this member leads, `complete` may add details to each command before it is logged. */
   completeCommands?(complete: (command: Command) => Command): Subscription;
   leader(): LeaderView;
   onLeaderChange(listener: (leader: LeaderView) => void): Subscription;

@@ -1,15 +1,15 @@
 /** Limits and intervals of the replicated state, the Raft members and backups. */
 import { assert } from "../base/assert.js";
 
-/** Further messages from peers are dropped and counted. */
+/** While this many messages from peers are queued, new ones are dropped and counted. */
 export const inboxMessagesMax = 16_384;
 /** Maximum delay of a message that only reports a new commit position. */
 export const commitNoticeDelayMs: number = 5;
-/** Further proposals on the same member are rejected. */
+/** A member rejects new proposals while this many are waiting. */
 export const waitingProposalsMax: number = 20_000;
-/** Further reads on the same member are rejected. */
+/** A member rejects new reads while this many are waiting. */
 export const waitingReadsMax = 50_000;
-/** Number of proposal tags that a leader remembers exactly; see {@link AppendedTags}. */
+/** Number of proposal IDs that a leader remembers to detect retries; see {@link AppendedTags}. */
 export const rememberedTagsMax: number = 100_000;
 /** Maximum size of an encoded command. */
 export const commandBytesMax: number = 1024 * 1024;
@@ -19,8 +19,8 @@ export const proposalRetryMs = 20;
 export const readRetryMs = 300;
 export const readRoundsMax = 8;
 /**
- * Minimum delay between the starts of two read rounds, unless the first one has finished. A busy
- * member combines its reads this way, and a slow network does not queue them.
+ * Minimum delay between two read index requests while the first has no response. A busy member
+ * batches its reads this way, but does not wait for a whole round trip on a slow network.
  */
 export const readRoundPauseMs = 5;
 export const storeFlushDelayMs = 50;
@@ -29,18 +29,18 @@ export const storeFlushDelayMs = 50;
  * need the snapshot.
  */
 export const compactionTrailingEntries = 2000;
-/** Maximum number of pages that the thread which reads a large store may be ahead. */
+/** Maximum number of pages that reading-worker.ts may send before the main thread handles them. */
 export const pagesAheadCountMax = 8;
 /**
- * Young generation size of that thread. Its strings live until the main thread has received their
- * page. With a smaller heap, each garbage collection would copy them again.
+ * Size of V8's young generation in that worker. Its strings live until the main thread has received
+ * their page. With a smaller heap, each garbage collection would copy them again.
  */
 export const readingYoungMegabytesMax = 32;
 /** Delay after a snapshot that did not fit on the disk. */
 export const snapshotRetryMs: number = 60_000;
 /** Delay between the candidacies of two members after the leader's connection was lost. */
 export const failoverTurnMs: number = 25;
-/** All members after this many others start their candidacy at the same time. */
+/** Maximum number of `failoverTurnMs` delays that a member waits before its candidacy. */
 export const failoverTurnsMax = 4;
 /** Maximum random time added to the delay of a candidacy. */
 export const failoverJitterMs: number = 10;
@@ -57,11 +57,11 @@ export const formationProbeIntervalMs = 250;
 export const formationReminderMs = 30_000;
 export const formationProbeTimeoutMs = 1000;
 /**
- * Time for which all founders must agree before they found a cluster. The members of an existing
- * one probe each of them at least twice in this time.
+ * Time that the founders (initial members) wait before they create a cluster. If one exists
+ * already, its members probe each founder at least twice in this time.
  */
 export const foundingPatienceMs: number = 1000;
-/** Time for which a probe shows that a cluster exists. */
+/** Time for which a member without a cluster remembers a probe from an existing cluster. */
 export const clusterProbeFreshMs = 5000;
 /** Maximum time that a stopping leader waits for its successor. */
 export const handOverWaitMs = 700;
@@ -76,18 +76,18 @@ export const syncWatchGapMs: number = 4 * syncWatchIntervalMs;
 /** Number of peers whose starts are remembered. Larger than any cluster. */
 export const bootPeersMax = 64;
 /**
- * Number of earlier starts that each start lists. A peer that missed up to this many can still
- * detect an older copy.
+ * Number of recent starts whose nonces a member sends to its peers (boot-ledger.ts). A peer that
+ * missed fewer starts can still detect an old copy of the disk.
  */
 export const bootNoncesMax = 64;
 export const selfCheckIntervalMs = 1000;
 /**
  * Number of self-checks after which the state hash of a position is dropped. The leader selects a
- * new position at each check, so only a slow member needs an older one. It is compared once it has
- * caught up.
+ * new position at each check, so only a slow member needs an older one. That member is compared
+ * once it has caught up.
  */
 export const comparedChecksCount = 20;
-/** Number of positions with a known state hash. More than the entries between two reports. */
+/** Number of positions with a known state hash. It must exceed the entries between two reports. */
 export const comparedPositionsCount: number = 16_384;
 /** Number of changed records that stay in memory for these hashes. The oldest are dropped first. */
 export const comparedChangesMax = 131_072;
@@ -99,9 +99,9 @@ export const rememberedReportsCount = 8;
 export const undecidedChecksCount = 3;
 /** Time for which the disk status in a peer's report is valid. */
 export const reportFreshMs: number = 5 * selfCheckIntervalMs;
-/** A disk has enough space again when its free space rises to this percentage of the low mark. */
+/** A disk has enough space again at this percentage of `disk_low_bytes`. */
 export const diskEnoughPercent: number = 150;
-/** Below this percentage of the low mark, a follower always rejects log entries. */
+/** Below this percentage of `disk_low_bytes`, a follower always rejects log entries. */
 export const diskCriticalPercent: number = 50;
 /** Maximum lag of a member that can become the leader immediately. */
 export const successorLagEntriesMax = 1000;
@@ -111,7 +111,7 @@ export const successorLagEntriesMax = 1000;
 export const lagSamplesCount = 600;
 export const healingProbeIntervalMs = 1000;
 export const healingReminderMs = 10_000;
-/** Time without a response of other members before one member restarts the cluster alone. */
+/** Time that `cluster revive` waits for other members before one member restarts the cluster. */
 export const revivalPatienceMs = 10_000;
 /**
  * A restarted cluster skips this many terms, log positions and versions after the highest known
@@ -125,7 +125,7 @@ export const clusterMembersMax = 9;
 export const promoteLagEntriesMax: number = 1000;
 /** Number of checks for which a learner must keep up before it becomes a voter. */
 export const steadyChecksMin: number = 5;
-/** Upper limit to which interruptions raise `steadyChecksMin`. */
+/** Limit for that number, which doubles each time the learner falls behind. */
 export const steadyChecksMax: number = 600;
 export const memberCheckIntervalMs: number = 1000;
 /** Automatic changes never leave fewer voters. */
@@ -149,15 +149,15 @@ export const successorWaitMs = 3000;
 export const historyVersionsMax = 20_000;
 /** Estimated size of the history kept for watchers that resume. */
 export const historyBytesMax: number = 64 * 1024 * 1024;
-/** Number of changed records that are hashed and stored together, in a few milliseconds. */
+/** Number of changed records that are hashed and stored as one batch. This takes a few ms. */
 export const unfoldedChangesMax = 500;
 /** Number of stored items that are decoded before other work continues. */
 export const collectedItemsPerIterationCount = 500;
 /** Target size of a snapshot chunk. Encoding one takes about 2 ms. */
 export const snapshotChunkBytes: number = 32 * 1024;
-/** Speed of cluster time while it is ahead of the clocks. It loses an hour in a day. */
+/** Speed of `ClusterTime` while it is ahead of the wall clock. It loses about an hour per day. */
 export const paceAheadPercent = 96;
-/** Maximum size of an entry whose result is computed before the commit. */
+/** Maximum size of an entry whose result `Machine.prepare` computes before the commit. */
 export const preparedBytesMax: number = 64 * 1024;
 
 /** A backup file is synced after this many bytes, so that the last sync is short. */

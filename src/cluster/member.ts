@@ -1,6 +1,8 @@
 /**
- * Operations for administrators: members, upgrades, moves, backups and repair of the log. Every
- * member accepts them and finds the leader itself.
+ * The interface {@link ClusterMember}, through which the daemon runs a master on Raft or on the
+ * Kubernetes API. It includes the operations for administrators: membership, upgrades, moves
+ * between the two backends, backups and repair of the log. Every member accepts them and finds the
+ * leader itself.
  */
 import type { Home } from "../state/model.js";
 import type { CallOptions, ControlPlane } from "./control-plane.js";
@@ -35,10 +37,10 @@ export interface MemberView {
   readonly isLeader: boolean;
   /** True for a learner that becomes a voter automatically once it has caught up. */
   readonly promotes: boolean;
-  /** Member that it replaces when it is promoted, or 0. */
+  /** Member that this learner replaces when it is promoted, or 0. */
   readonly replaces: number;
   /**
-   * True for a learner that takes the vote of a lost member. With `promotes`, it was a voter, and
+   * True for a standby learner that can replace a lost voter. With `promotes`, it was a voter, and
    * gets its vote back after it has caught up.
    */
   readonly spare?: boolean;
@@ -79,7 +81,7 @@ export interface MembersView {
   readonly waitsForUpgrade?: boolean;
   /** Node ID of the member whose view this is. Absent in the view of the leader. */
   readonly seenBy?: string;
-  /** Store of the cluster's state. Absent if that is the members' own Raft log. */
+  /** Backend that stores the cluster state. Absent for Raft. */
   readonly home?: Home;
 }
 
@@ -94,7 +96,7 @@ export type MemberOperation =
   | { readonly kind: "remove"; readonly memberId: number }
   | { readonly kind: "replace"; readonly memberId: number; readonly peerAddress: string }
   | { readonly kind: "update"; readonly memberId: number; readonly peerAddress: string }
-  /** Makes this member the leader. 0 selects the voter with the longest log. */
+  /** Makes `memberId` the leader. 0 selects the voter with the longest log. */
   | { readonly kind: "transfer"; readonly memberId: number };
 
 export interface AdministerOptions extends CallOptions {
@@ -175,7 +177,7 @@ export interface RewrittenLog {
   readonly version: number;
 }
 
-/** Repairs a log that is stored outside of the members, where users can delete it. */
+/** Repairs the log in the Kubernetes API, where users can delete its objects. */
 export interface LogAdmin {
   /**
    * Rewrites the log from the state that this member has applied. The other members follow
@@ -188,9 +190,9 @@ export interface LogAdmin {
 }
 
 export interface MoveView {
-  /** Store of the cluster's state, as far as this member knows. */
+  /** Backend that stores the cluster state, as far as this member knows. */
   readonly home: Home;
-  /** True once the cluster has a leader in its new store. */
+  /** True once the cluster has a leader on the new backend. */
   readonly isDone: boolean;
   readonly text: string;
 }
@@ -201,13 +203,13 @@ export interface MoveAdmin {
    * Starts a move, or returns its progress. Call it again until the move has finished.
    *
    * @throws MasterError `not_leader` if only another member can do it; `wrong_state` if the cluster
-   *   cannot move, or is there already and this member is not.
+   *   cannot move, or has already moved away from this member.
    */
   move(to: Home, options: AdministerOptions): Promise<MoveView>;
   /**
-   * Cancels a move: the cluster stays in the store of this member.
+   * Cancels a move: the cluster stays on the backend of this member.
    *
-   * @throws MasterError `wrong_state` if the cluster already has a leader in its new store.
+   * @throws MasterError `wrong_state` if the cluster already has a leader on the new backend.
    */
   cancel(options: AdministerOptions): Promise<MoveView>;
 }
@@ -250,8 +252,7 @@ export interface ClusterMember {
   readonly clusterUuid: string;
   readonly foundingFeatureVersion: number;
   /**
-   * Reason why this member cannot serve its cluster, for people, or undefined while it serves or
-   * starts.
+   * Message that says why this member cannot serve requests. Undefined while it serves or starts.
    */
   readonly waitsBecause: string | undefined;
   /** Opens the Raft port, if there is one. */

@@ -1,6 +1,6 @@
 /**
- * Names a new cluster with its first command. If the state has no cluster UUID, each leader
- * proposes one; only the first proposal has an effect.
+ * Proposes `cluster.init`, the first command of a new cluster, which sets its name and UUID. Each
+ * new leader proposes it while the state has no UUID; only the first proposal has an effect.
  */
 import type { Clock } from "../base/clock.js";
 import { MasterError } from "../base/errors.js";
@@ -8,7 +8,7 @@ import type { Logger } from "../base/log.js";
 import type { Command } from "../state/commands.js";
 import type { ControlPlane, LeaderView } from "./control-plane.js";
 
-const attemptMs = 5000;
+const proposalTimeoutMs = 5000;
 /** A failed attempt is repeated only while this member leads. */
 const retryMs = 1000;
 
@@ -17,14 +17,14 @@ export function nameCluster(
   options: {
     readonly clusterName: string;
     readonly clusterUuid: () => string;
-    /** Newest version that all founders support. Absent = 1. */
+    /** Newest version that all initial members support. Absent = 1. */
     readonly featureVersion?: () => number | undefined;
     readonly log: Logger;
     readonly clock: Clock;
   },
 ): void {
   const { clusterName, clusterUuid, log, clock } = options;
-  const lead = (leader: LeaderView): void => {
+  const initializeIfLeader = (leader: LeaderView): void => {
     const { state } = controlPlane.local();
     if (!leader.isSelf) return;
     if (state.clusterUuid !== "") {
@@ -43,7 +43,7 @@ export function nameCluster(
       // Founders with older releases do not know this field.
       ...(featureVersion === 1 ? {} : { featureVersion }),
     };
-    const deadlineMs = clock.monotonicMs() + attemptMs;
+    const deadlineMs = clock.monotonicMs() + proposalTimeoutMs;
     controlPlane
       .propose(command, { deadlineMs, origin: "founding", epoch: leader.epoch })
       .catch((thrown: unknown) => {
@@ -51,9 +51,9 @@ export function nameCluster(
         log.warn({ event: "naming-failed", code }, message);
         clock.after(retryMs, () => {
           const { epoch } = controlPlane.leader();
-          if (epoch === leader.epoch) lead(controlPlane.leader());
+          if (epoch === leader.epoch) initializeIfLeader(controlPlane.leader());
         });
       });
   };
-  controlPlane.onLeaderChange(lead);
+  controlPlane.onLeaderChange(initializeIfLeader);
 }

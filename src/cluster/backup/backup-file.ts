@@ -1,4 +1,4 @@
-/** Writes, names and prunes the backup files in a folder. */
+/** Writes, names and prunes the backup files in a folder, for `quidditch-admin backup`. */
 import { join } from "node:path";
 
 import { type Disk, type FileId, systemCode } from "../../storage/disk.js";
@@ -39,7 +39,8 @@ export class BackupFile {
   static begin(disk: Disk, folder: string, self: WritingProcess): BackupFile {
     const path = join(folder, `${prefix}${self.hostName}.${String(self.processId)}${suffix}`);
     try {
-      for (const name of leftovers(disk.list(folder), self)) disk.unlink(join(folder, name));
+      for (const name of staleTemporaryFiles(disk.list(folder), self))
+        disk.unlink(join(folder, name));
       return new BackupFile(disk, folder, path);
     } catch (thrown) {
       throw writeError(folder, thrown);
@@ -96,7 +97,7 @@ export class BackupFile {
 }
 
 /** Temporary files of ended processes on this machine. Other machines may use the same folder. */
-function leftovers(
+function staleTemporaryFiles(
   names: readonly string[],
   { hostName, processId, isRunning }: WritingProcess,
 ): string[] {
@@ -132,7 +133,7 @@ export function freePlace(disk: Disk, folder: string, name: string): string {
 interface Removals {
   /** Removed paths, newest first. */
   readonly removed: readonly string[];
-  /** Files with the name of a backup that were kept, with the reason. */
+  /** Files that are named like a backup but could not be read or removed, with the reason. */
   readonly left: readonly { readonly path: string; readonly why: string }[];
 }
 
@@ -157,7 +158,7 @@ export async function removeOldBackups(
     } catch (thrown) {
       const isDamaged = thrown instanceof MasterError && thrown.code === "corrupt";
       if (isDamaged) left.push({ path, why: "is damaged" });
-      else if (!isGone(thrown)) left.push({ path, why: `cannot be read (${codeOf(thrown)})` });
+      else if (!isNotFound(thrown)) left.push({ path, why: `cannot be read (${codeOf(thrown)})` });
     }
   }
   own.sort((a, b) => b.version - a.version || b.takenAtMs - a.takenAtMs);
@@ -167,14 +168,14 @@ export async function removeOldBackups(
       await disk.background.unlink(path);
       removed.push(path);
     } catch (thrown) {
-      if (!isGone(thrown)) left.push({ path, why: `cannot be removed (${codeOf(thrown)})` });
+      if (!isNotFound(thrown)) left.push({ path, why: `cannot be removed (${codeOf(thrown)})` });
     }
   }
   if (removed.length > 0) await disk.background.syncDirectory(folder);
   return { removed, left };
 }
 
-function isGone(thrown: unknown): boolean {
+function isNotFound(thrown: unknown): boolean {
   return systemCode(thrown) === "ENOENT";
 }
 

@@ -1,4 +1,7 @@
-/** Reads backup files. */
+/**
+ * Reads and verifies backup files for `quidditch-admin backup`. A backup is a snapshot file with
+ * additional metadata ({@link BackupFacts}).
+ */
 import { MasterError } from "../../base/errors.js";
 import { decodeMeta, hashText, itemPages, type MachineMeta } from "../machine/machine-codec.js";
 import { ItemSum } from "../../state/hash.js";
@@ -81,10 +84,7 @@ export interface BackupMaster {
   readonly grpcAddress: string;
 }
 
-/**
- * Details of a backup that other snapshots do not have. They are part of the metadata text, where
- * readers of snapshots ignore them.
- */
+/** Fields that a backup adds to the metadata text. Readers of snapshots ignore them. */
 interface BackupFacts {
   /** Milliseconds since the Unix epoch. */
   readonly takenAtMs: number;

@@ -1,9 +1,9 @@
 /**
- * Writes a verified backup into an empty data directory, as if it were the set-aside data of a
- * previous identity. The next start of the member restarts the cluster from it
- * (raft/recovery/revival.ts). The identity is written first, so that a start after an interruption
- * fails instead of treating the directory as empty. A test copy has another UUID, no other masters
- * and no data nodes.
+ * Implements `backup restore`: writes a verified backup into `set-aside/` of an empty data
+ * directory, as if a previous identity of the member had left it there. The next start of the
+ * member restarts the cluster from it (raft/recovery/revival.ts). The identity is written first, so
+ * that a start after an interruption fails instead of treating the directory as empty. A backup can
+ * also be restored as a test copy, which has another UUID, no other masters and no data nodes.
  */
 import { newShard } from "../../state/shard-copies.js";
 import { join } from "node:path";
@@ -27,7 +27,6 @@ import { openBackup, type BackupHead } from "./backup-reader.js";
 import { copiedBytesMax } from "../limits.js";
 
 export interface Restorer {
-  /** Random and unique. */
   readonly memberId: number;
   readonly nodeId: string;
   readonly nowMs: number;
@@ -51,17 +50,17 @@ export async function restoreInto(
   const former = members.find((one) => one.nodeId === nodeId) ?? self;
   const known = members.length === 0 ? [self] : members;
   const time = new Date(nowMs).toISOString().replace(/\..*$/, "Z").replaceAll(":", "-");
-  const place = `${time}-${restoreReason}`;
+  const folderName = `${time}-${restoreReason}`;
   const addresses = known.map((one) => one.address);
   disk.makeDirectory(directory);
   writeIdentity(disk, directory, {
     memberId,
     nodeId,
     createdMs: nowMs,
-    revives: place,
+    revives: folderName,
     replaces: { memberId: former.memberId, reason: restoreReason, clusterUuid, addresses },
   });
-  const source = dataPaths(join(dataPaths(directory).setAside, place));
+  const source = dataPaths(join(dataPaths(directory).setAside, folderName));
   disk.makeDirectory(source.directory);
   disk.syncDirectory(directory);
   const founders = known.map((one) => ({
@@ -72,7 +71,7 @@ export async function restoreInto(
   writeFormation(disk, source.directory, { clusterUuid, members: founders });
   const snapshots = new SnapshotStore({ disk, directory: source.snapshots, clusterUuid });
   if (copyUuid === undefined) await copyFile(disk, file, snapshots.receive(snapshotId(head)));
-  else await writeCopy(snapshots, head, await copyOf({ disk, file, nowMs }, copyUuid));
+  else await writeTestCopy(snapshots, head, await testCopyOf({ disk, file, nowMs }, copyUuid));
 }
 
 async function copyFile(disk: Disk, file: string, writer: SnapshotWriter): Promise<void> {
@@ -98,7 +97,7 @@ async function copyFile(disk: Disk, file: string, writer: SnapshotWriter): Promi
  * Returns the same indices and settings with another UUID and without data nodes, so that the copy
  * never contacts the real ones.
  */
-async function copyOf(
+async function testCopyOf(
   { disk, file, nowMs }: { disk: Disk; readonly file: string; readonly nowMs: number },
   clusterUuid: string,
 ): Promise<ClusterState> {
@@ -116,10 +115,13 @@ async function copyOf(
     }));
     return [name, { ...index, shards }] as const;
   });
-  const nothing = { nodes: PersistentMap.empty<never>(), intents: PersistentMap.empty<never>() };
+  const withoutNodes = {
+    nodes: PersistentMap.empty<never>(),
+    intents: PersistentMap.empty<never>(),
+  };
   return {
     ...state,
-    ...nothing,
+    ...withoutNodes,
     clusterUuid,
     ...housed("raft"),
     backups: [],
@@ -128,7 +130,7 @@ async function copyOf(
   };
 }
 
-async function writeCopy(
+async function writeTestCopy(
   snapshots: SnapshotStore,
   { term, logIndex, meta }: BackupHead,
   cluster: ClusterState,

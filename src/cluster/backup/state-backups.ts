@@ -87,7 +87,7 @@ function* piecesOf(state: MachineState, meta: string): Generator<BackupPiece, un
   return undefined;
 }
 
-/** Counts the records without a loop over all shards. */
+/** Estimates the number of records without a loop over all shards. */
 function countItems(cluster: ClusterState): number {
   const { nodes, indices, tombstones, intents, tokens, templates, moves, backups } = cluster;
   let count = 2 + Math.sign(backups.length) + Math.sign(cluster.settingsHistory.records.length);

@@ -1,6 +1,7 @@
 /**
- * The time limit of one call, and waits within it. It ends at the deadline, with the signal of the
- * caller, or with {@link expire}. Call {@link close} when the call has finished.
+ * A `Budget` limits all waits of one call, such as a proposal or a read. It expires at the
+ * deadline, when the caller aborts, or on {@link expire}. Call {@link close} when the call has
+ * finished.
  */
 import type { Clock, TimerHandle } from "../../base/clock.js";
 import type { CallOptions } from "../control-plane.js";
@@ -41,8 +42,8 @@ export class Budget {
   }
 
   /**
-   * Waits until `register` calls its argument, or until the time ends. `register` returns a
-   * function that cancels it, which is always called at the end.
+   * Waits until `register` calls its argument, or until the budget expires. `register` returns a
+   * cleanup function, which is called in both cases.
    */
   wait<T>(register: (resolve: (value: T) => void) => () => void): Promise<T | Expired> {
     if (this.#over) return Promise.resolve(expired);
@@ -86,7 +87,7 @@ export class Budget {
     this.#listeners.clear();
   }
 
-  /** Ends the time now, because the process stops. */
+  /** Ends all waits now, for example because the process stops. */
   expire(): void {
     this.#over = true;
     for (const listener of [...this.#listeners]) listener();

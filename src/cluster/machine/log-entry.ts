@@ -1,6 +1,6 @@
 /**
- * The data of log entries: a fixed header, then the payload. This layout has not changed since the
- * first release:
+ * Encodes the data of a log entry as an "envelope": a fixed header, then the payload. This layout
+ * has not changed since the first release:
  *
  *   u8 version, u8 kind, u16 length of origin, f64 epoch, f64 leader time in ms,
  *   f64 tag member, f64 tag boot, f64 tag sequence, 22 bytes uuid, origin (UTF-8), payload
@@ -104,35 +104,36 @@ export function decodeEnvelope(data: Uint8Array): Envelope | string {
 }
 
 /**
- * Encodes commands and remembers them, so that this member does not decode its own commands again
- * when it applies them. A command is forgotten when the array with its bytes is garbage-collected.
+ * Encodes commands and caches them by their bytes, so that this member does not decode its own
+ * commands again when it applies them. A command is forgotten when the array with its bytes is
+ * garbage-collected.
  */
 export class CommandBytes {
-  readonly #known = new WeakMap<Uint8Array, Command>();
+  readonly #cache = new WeakMap<Uint8Array, Command>();
 
   /** Encodes a command that `validateCommand` has accepted. */
   encode(command: Command): Uint8Array {
     const { text, canonical } = canonicalCommand(command);
     const bytes = Buffer.from(text, "utf8");
-    if (canonical !== undefined) this.#known.set(bytes, canonical);
+    if (canonical !== undefined) this.#cache.set(bytes, canonical);
     return bytes;
   }
 
   decode(bytes: Uint8Array): Command | undefined {
-    const command = this.#known.get(bytes) ?? decodeCommand(payloadText({ payload: bytes }));
-    if (command !== undefined) this.#known.set(bytes, command);
+    const command = this.#cache.get(bytes) ?? decodeCommand(payloadText({ payload: bytes }));
+    if (command !== undefined) this.#cache.set(bytes, command);
     return command;
   }
 
   encodeEntry(envelope: Envelope): Uint8Array {
     const data = encodeEnvelope(envelope);
-    const command = this.#known.get(envelope.payload);
-    if (command !== undefined) this.#known.set(data, command);
+    const command = this.#cache.get(envelope.payload);
+    if (command !== undefined) this.#cache.set(data, command);
     return data;
   }
 
   /** `envelope` is the decoded `data`. */
   ofEntry(data: Uint8Array, envelope: Envelope): Command | undefined {
-    return this.#known.get(data) ?? decodeCommand(payloadText(envelope));
+    return this.#cache.get(data) ?? decodeCommand(payloadText(envelope));
   }
 }

@@ -1,7 +1,7 @@
 /**
  * Encodes the state machine for the state store, snapshots and backups. {@link MachineMeta} is one
- * JSON text; the items of the state are lines of JSON. Everything read back is checked field by
- * field and against the hash of the state.
+ * JSON text; the items of the state (key-value pairs, see state/items.ts) are lines of JSON.
+ * Everything read back is checked field by field and against the hash of the state.
  */
 import { type ClusterState, initialState } from "../../state/model.js";
 import { hash as digest } from "node:crypto";
@@ -30,7 +30,7 @@ import { collectedItemsPerIterationCount, snapshotChunkBytes } from "../limits.j
 import { indexHealth } from "../../state/health.js";
 import { Holdings } from "../../state/holdings.js";
 
-/** Everything except the items. */
+/** The stored form of a machine state, without the items of the cluster state. */
 export interface MachineMeta {
   readonly clusterUuid: string;
   readonly directory: Directory;
@@ -53,7 +53,7 @@ export function hashText(text: string): bigint {
 
 const directoryHashes = new WeakMap<Directory, string>();
 
-/** Hash of everything that entries determine. Members compare it at equal log positions. */
+/** Hash of the cluster state and the list of members. Members compare it at equal log positions. */
 export function comparableHash({
   hash,
   directory,
@@ -82,7 +82,7 @@ export function comparablePosition(machine: Machine): ComparablePosition {
 /** Encoded directories. Members rarely change, and their names are the longest part of the text. */
 const directoryParts = new WeakMap<Directory, string>();
 
-/** The position of `membership` is the one that release 0.1.0 reads. */
+/** `membership` stays at the top level of the JSON, where release 0.1.0 reads it. */
 export function encodeMeta(meta: MachineMeta): string {
   const { directory, ...rest } = meta;
   let part = directoryParts.get(directory);
@@ -127,16 +127,16 @@ function readDirectory(
   membership: Membership,
   founders: readonly PeerAddress[],
 ): Directory | undefined {
-  if (value === undefined) return checked({ ...foundingDirectory(founders), membership });
+  if (value === undefined) return ifValid({ ...foundingDirectory(founders), membership });
   if (typeof value !== "object" || value === null) return undefined;
   const raw = value as Record<string, unknown>;
   const removed = readIds(raw["removed"]);
   const members = readRecords(raw["members"]);
   if (removed === undefined || members === undefined) return undefined;
-  return checked({ membership, members, removed });
+  return ifValid({ membership, members, removed });
 }
 
-function checked(directory: Directory): Directory | undefined {
+function ifValid(directory: Directory): Directory | undefined {
   return directoryProblem(directory) === undefined ? directory : undefined;
 }
 
@@ -293,7 +293,7 @@ export async function collectState(items: ItemSource, pause: Pause): Promise<Col
     }
   }
   const decoded = problem === undefined ? parts.state() : ({ ok: false, problem } as const);
-  if (decoded.ok) await derive(decoded.state, pause);
+  if (decoded.ok) await warmCaches(decoded.state, pause);
   return { hash: sum?.hash ?? items.hash ?? "", decoded };
 }
 
@@ -310,7 +310,7 @@ export async function hashGradually(state: ClusterState, pause: Pause): Promise<
   return sum.hash;
 }
 
-async function derive(state: ClusterState, pause: Pause): Promise<void> {
+async function warmCaches(state: ClusterState, pause: Pause): Promise<void> {
   const holdings = Holdings.prepareFor(state);
   let sincePause = 0;
   for (const index of state.indices.values()) {

@@ -47,7 +47,7 @@ export interface MachineState {
   readonly logIndex: number;
   readonly term: number;
   readonly cluster: ClusterState;
-  /** Hash over all items of the state. Reading it computes it. */
+  /** Hash over all items of the state. A getter computes it on demand. */
   readonly hash: string;
   readonly leader: EpochLeader;
   /** Time stamp of the last entry. It never decreases. */
@@ -79,7 +79,7 @@ interface Outcome {
   readonly tag: ProposalTag;
 }
 
-/** Result of `entry` if it is applied to `state`. */
+/** Precomputed result of applying `entry` to `state`. */
 interface Prepared extends Outcome {
   readonly entry: Entry;
   readonly state: MachineState;
@@ -390,12 +390,13 @@ export class ClusterTime {
 type Lived = Pick<MachineState, "cluster" | "leader">;
 
 /**
- * Returns true if members at `home` may append an entry of this kind to the log. A cluster lives
- * either in Raft members or on the Kubernetes API, and the log there may be a copy of a cluster
- * that lives in Raft. The state names the home (`cluster.move`), and the first entry of each leader
- * names the leader's home. A leader may start where the cluster lives now and where the last leader
- * was. Commands require a leader with the same home. After a move, the state machine ignores them,
- * except for the one that cancels the move.
+ * Returns true if masters on the backend `home` (Raft or Kubernetes) may append an entry of this
+ * kind. Both backends can hold the log during a move. The state records the backend of the cluster
+ * (`cluster.move`), and the first entry of each leader records the backend of that leader.
+ *
+ * A new leader may start on the backend of the cluster or on that of the last leader. Commands may
+ * be appended only on the backend of the last leader. After a move, the state machine ignores
+ * commands from the old backend, except for the one that cancels the move.
  */
 export function mayWrite({ cluster, leader }: Lived, home: Home, kind: EnvelopeKind): boolean {
   if (leader.epoch === 0) return kind === "epoch";
@@ -403,8 +404,8 @@ export function mayWrite({ cluster, leader }: Lived, home: Home, kind: EnvelopeK
 }
 
 /**
- * Home of the cluster if it is not `home`, or undefined if the cluster lives there or has no name
- * yet.
+ * Backend to which the cluster has moved from `home`. Undefined if it has not moved or is not
+ * initialized yet.
  */
 export function movedTo({ cluster }: Pick<Lived, "cluster">, home: Home): Home | undefined {
   const actual = homeOf(cluster);
@@ -412,7 +413,7 @@ export function movedTo({ cluster }: Pick<Lived, "cluster">, home: Home): Home |
 }
 
 /**
- * Home of the cluster if a leader there has taken it over from `home`, so that the move cannot be
+ * Like {@link movedTo}, but only once the new backend has a leader, so that the move cannot be
  * cancelled.
  */
 export function movedForGood({ cluster, leader }: Lived, home: Home): Home | undefined {
@@ -426,8 +427,8 @@ export function movedError(home: Home): MasterError {
 }
 
 /**
- * The Raft leader that took over the log on the Kubernetes API with this entry, or undefined for
- * any other entry. Later entries build on the snapshot at this position, not on earlier entries.
+ * If a Raft leader took over the Kubernetes log with this entry, returns that leader. Later entries
+ * build on the snapshot at this position, not on earlier entries.
  */
 export function takeoverLeader(entry: Uint8Array): EpochLeader | undefined {
   const envelope = decodeEnvelope(entry);

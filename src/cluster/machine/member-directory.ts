@@ -1,7 +1,7 @@
 /**
- * The members of a cluster: the Raft configuration, which has only IDs, with the name and address
- * of each member and the IDs of removed members. It starts with the founders and changes only when
- * a membership entry is applied.
+ * The replicated list of members, called the directory. It adds names, addresses and the IDs of
+ * removed members to the Raft configuration, which has only IDs. It starts with the initial members
+ * (founders) and changes only when a membership entry is applied.
  */
 import { assert, assertDefined } from "../../base/assert.js";
 import { compareNumbers, sortedNumbers } from "../../base/sorted.js";
@@ -23,7 +23,7 @@ import { keptPlaceIdMin } from "../member.js";
 export interface MemberRecord extends PeerAddress {
   /** True for a learner that becomes a voter automatically once it has caught up. */
   readonly promotes: boolean;
-  /** Member that it replaces at that time, or {@link noMember}. */
+  /** Member that this learner replaces when it is promoted, or {@link noMember}. */
   readonly replaces: MemberId;
   /**
    * True for a learner that can automatically take the vote of a lost member. A spare with
@@ -53,7 +53,7 @@ export interface RecordChange {
   readonly zone?: string;
 }
 
-/** Details of a membership entry, next to the Raft configuration change. */
+/** Changes of the member records, stored in the `context` of a Raft membership change. */
 export interface MembershipNote {
   readonly add?: MemberRecord;
   readonly set?: readonly RecordChange[];
@@ -143,7 +143,7 @@ export function restoredDirectory(former: Directory, self: PeerAddress): Directo
     names.add(nodeId);
     return true;
   });
-  const kept = others.map((one, at) => ({
+  const placeholders = others.map((one, at) => ({
     ...one,
     memberId: firstId + at,
     promotes: promotesLater(former, one),
@@ -151,8 +151,8 @@ export function restoredDirectory(former: Directory, self: PeerAddress): Directo
   }));
   const alone = foundingDirectory([self]);
   return {
-    membership: { ...alone.membership, learners: kept.map((one) => one.memberId) },
-    members: [...alone.members, ...kept],
+    membership: { ...alone.membership, learners: placeholders.map((one) => one.memberId) },
+    members: [...alone.members, ...placeholders],
     removed: sortedNumbers(new Set(gone)),
   };
 }
@@ -170,12 +170,12 @@ export function currentMembers({ members, membership }: Directory): CurrentMembe
 
 export function encodeNote({ set = [], ...note }: MembershipNote): Uint8Array {
   const records = [...set, ...(note.add === undefined ? [] : [note.add])];
-  const isNew =
+  const needsVersion2 =
     set.length > 1 ||
     records.some(({ spare, zone }) => spare !== undefined || zone !== undefined) ||
     set.some(({ replaces }) => replaces !== undefined);
-  const version = isNew ? noteVersions.spares : noteVersions.oneChange;
-  const changes = set.length === 0 ? {} : { set: isNew ? set : set[0] };
+  const version = needsVersion2 ? noteVersions.spares : noteVersions.oneChange;
+  const changes = set.length === 0 ? {} : { set: needsVersion2 ? set : set[0] };
   return new TextEncoder().encode(JSON.stringify({ version, ...changes, ...note }));
 }
 
@@ -208,7 +208,7 @@ export function applyMembershipEntry(directory: Directory, data: Uint8Array): Di
     const record = records.get(id);
     if (record === undefined) return `the membership change does not name member ${String(id)}`;
     if (directory.removed.includes(id)) return `member ${String(id)} was removed before`;
-    members.push(membership.voters.includes(id) ? settled(record) : record);
+    members.push(membership.voters.includes(id) ? asVoter(record) : record);
   }
   const gone = directory.members.filter((member) => !ids.includes(member.memberId));
   const removed = sortedNumbers([...directory.removed, ...gone.map((member) => member.memberId)]);
@@ -224,7 +224,7 @@ function changedRecord(
 }
 
 /** Clears `promotes`, `replaces` and `spare` of a learner that has become a voter. */
-function settled(record: MemberRecord): MemberRecord {
+function asVoter(record: MemberRecord): MemberRecord {
   const { memberId, promotes, replaces, spare = false } = record;
   if (!promotes && replaces === noMember && !spare) return record;
   return changedRecord(record, { memberId, promotes: false, replaces: noMember, spare: false });
@@ -233,7 +233,7 @@ function settled(record: MemberRecord): MemberRecord {
 /** Only entries that the Raft core appends to leave a joint configuration have no note. */
 function decodeNote(context: MembershipChange["context"]): MembershipNote | string {
   if (context.length === 0) return { origin: "" };
-  const value = parsed(context);
+  const value = parseContext(context);
   if (typeof value === "string") return value;
   const { version, add, set, what, origin } = value;
   if (version !== noteVersions.oneChange && version !== noteVersions.spares) {
@@ -255,7 +255,7 @@ function decodeNote(context: MembershipChange["context"]): MembershipNote | stri
   };
 }
 
-function parsed(context: Uint8Array): Readonly<Record<string, unknown>> | string {
+function parseContext(context: Uint8Array): Readonly<Record<string, unknown>> | string {
   let value: unknown;
   try {
     value = JSON.parse(new TextDecoder("utf-8", { fatal: true }).decode(context));
@@ -314,13 +314,15 @@ export function directoryProblem(directory: Directory): string | undefined {
   if (listed.length !== ids.length || !ids.every((id, at) => listed[at] === id)) {
     return `members ${listed.join(",")} are recorded, ${ids.join(",")} are configured`;
   }
-  const back = ids.find((id) => removed.includes(id));
-  return back === undefined ? undefined : `member ${String(back)} is also recorded as removed`;
+  const alsoRemoved = ids.find((id) => removed.includes(id));
+  return alsoRemoved === undefined
+    ? undefined
+    : `member ${String(alsoRemoved)} is also recorded as removed`;
 }
 
 /**
  * Canonical text of a directory. Members compare its hash, so the text of a record without `spare`
- * and `zone` never changes.
+ * and `zone` must stay as older releases write it.
  */
 export function directoryText(directory: Directory): string {
   assertMembership(directory.membership);
@@ -337,9 +339,7 @@ export function directoryText(directory: Directory): string {
   return text;
 }
 
-/**
- * Error message for a process at `address` whose data directory is a copy of the one of `original`.
- */
+/** Error message for a process at `address` whose data directory was copied from `original`. */
 export function copyText(original: Omit<PeerAddress, "memberId">, address: string): string {
   const { nodeId, address: runsAt } = original;
   return (

@@ -1,7 +1,7 @@
 /**
- * Delivers applied versions to the watchers of this member. A limited history lets them resume
- * after an interruption. Sinks are called synchronously and limit their own queues: the hub stores
- * only the version of each watcher.
+ * Implements `ControlPlane.watch`: delivers each new version of the state to the watchers of this
+ * member. A limited history lets them resume after an interruption. Sinks are called synchronously
+ * and limit their own queues: the hub stores only the version of each watcher.
  */
 import { assert } from "../../base/assert.js";
 import { pastOf, type PastDelta, type StateDelta } from "../../state/changes.js";
@@ -127,7 +127,10 @@ function weightOf(delta: PastDelta): number {
   return bytes;
 }
 
-/** Mappings are often the largest part. Versions of an index that share a mapping count it once. */
+/**
+ * Estimates the bytes of an index change, most of which are often mappings. Versions of an index
+ * that share a mapping count it once.
+ */
 function weightOfIndex(before: IndexRecord | undefined, after: IndexRecord | undefined): number {
   let bytes = (after?.shards.length ?? 0) * changeBytesEstimate;
   if (before?.mappings !== after?.mappings) {

@@ -1,4 +1,4 @@
-/** Options and dependencies of a Raft member, and the figures that it reports. */
+/** Options and dependencies of `RaftMember` (raft-member.ts), and the status that it reports. */
 import type { CareFigures } from "../member.js";
 import type { Clock } from "../../base/clock.js";
 import type { Logger } from "../../base/log.js";
@@ -36,7 +36,7 @@ export interface MemberOptions {
   readonly clusterUuid: string | undefined;
   /** With an empty data directory: waits until the cluster of `peers` adds this member. */
   readonly join: boolean;
-  /** With `join`: asks the leader to add this member as a spare. */
+  /** With `join`: requests to be added as a spare (a standby learner). */
   readonly joinsAsSpare?: boolean;
   readonly tickMs: number;
   readonly electionTimeoutTicks: number;
@@ -65,7 +65,10 @@ export interface OpenDeps {
   readonly newClusterUuid: () => string;
   /** Ends the process with the exit code of the error. */
   readonly onFatal: (error: unknown) => void;
-  /** Stops routing requests to this member; {@link onFatal} follows. */
+  /**
+   * Called if the data turns out to be damaged, to stop routing requests to this member;
+   * {@link onFatal} follows.
+   */
   readonly onQuarantine?: () => void;
   /**
    * Called if other masters invite this member to form a cluster. The callback must reopen the
@@ -82,7 +85,7 @@ export interface OpenDeps {
     waiting: Waiting & { readonly copy: FollowedCluster },
   ) => Promise<TakenOver>;
   /**
-   * Compares the state from which a cluster restarts with the copies on the data nodes. Returns the
+   * Compares a revived or restored state with the shard copies on the data nodes. Returns the
    * corrected state and the epoch, which is higher if the data nodes have followed a leader that
    * this state does not know. If absent, the state is used unchanged.
    */
@@ -105,6 +108,7 @@ export interface OpenDeps {
   readonly createTransport?: (options: GrpcTransportOptions, handlers: PeerHandlers) => Transport;
 }
 
+/** Lets a long wait report its reason for operators, and be cancelled. */
 export interface Waiting {
   readonly onWait: (why: string) => void;
   readonly signal: AbortSignal;
@@ -112,7 +116,7 @@ export interface Waiting {
 
 /** A copy of a cluster on the Kubernetes API, which this member is going to take over. */
 export interface FollowedCluster {
-  /** True if all received entries are applied. */
+  /** True if the copy is open and no received entry waits to be passed to it. */
   readonly isReady: boolean;
   /** Starts the copy from this state, and discards any earlier one. Resolves when it is written. */
   begin(state: MachineState): Promise<void>;

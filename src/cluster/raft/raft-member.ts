@@ -1,6 +1,7 @@
 /**
- * Manages the life cycle of a Raft member. It opens its parts in this order and closes them in
- * reverse: lock, identity, listener, cluster, log, snapshots, state store, Raft core, driver.
+ * Implements {@link ClusterMember} on Raft: the daemon starts and stops a master through this
+ * class. It opens its parts in this order and closes them in reverse: directory lock, identity,
+ * Raft port, cluster discovery, log, snapshots, state store, Raft core, driver.
  */
 import { StateBackups } from "../backup/state-backups.js";
 import { initialState } from "../../state/model.js";
@@ -84,11 +85,11 @@ export class RaftMember implements ClusterMember {
   readonly #nonce: number;
   readonly #quarantine: Quarantine;
   /** Replaced when a member with damaged data gets a new identity. */
-  #opened: OpenedDirectory;
+  #openedDir: OpenedDirectory;
   #transport: Transport;
   readonly #stopped = new AbortController();
   /** Members that have rejected this one because it was removed. */
-  readonly #refusers = new Set<MemberId>();
+  readonly #rejectingPeers = new Set<MemberId>();
   #formation: FormationRecord | undefined;
   #running: RunningMember | undefined;
   /** Set if this member has taken over a cluster from the Kubernetes API. */
@@ -97,7 +98,7 @@ export class RaftMember implements ClusterMember {
   readonly #onWait = (why: string): void => {
     this.#waitsBecause = `${noClusterYetPrefix}${why}`;
   };
-  /** True after it has found a cluster of one that can add it. */
+  /** True after this member has found a cluster of one that can add it. */
   #mayBeAdded = false;
   readonly #invitations: FounderInvitations;
   readonly #existing: ExistingCluster;
@@ -119,7 +120,7 @@ export class RaftMember implements ClusterMember {
     });
     this.#options = withFounders(options, held.opened.identity);
     this.#deps = deps;
-    this.#opened = held.opened;
+    this.#openedDir = held.opened;
     this.#lock = held.lock;
     this.#paths = dataPaths(options.dataDir);
     this.#nonce = held.nonce;
@@ -141,7 +142,7 @@ export class RaftMember implements ClusterMember {
     this.#invitations = new FounderInvitations({
       probe: (...args) => this.#transport.probe(...args),
       ...{ logger: deps.logger, onFatal: deps.onFatal },
-      givesWay: () => this.#givesWay && !this.#isStopped(),
+      givesWay: () => this.#canLeaveOwnCluster && !this.#isStopped(),
       follow: (founders) => deps.onCalled?.(founders),
     });
     this.#existing = new ExistingCluster(clock, options.clusterUuid);
@@ -172,7 +173,7 @@ export class RaftMember implements ClusterMember {
 
   /** Opens the Raft port. A member with damaged data must not communicate, so it opens none. */
   async listen(): Promise<void> {
-    if (this.#opened.suspicion !== undefined) return;
+    if (this.#openedDir.suspicion !== undefined) return;
     if (this.#identity.revives === undefined) {
       this.#formation = readOwnCluster(this.#identity, this.#options, this.#deps);
     }
@@ -188,23 +189,23 @@ export class RaftMember implements ClusterMember {
    */
   async join(listening?: Promise<unknown>): Promise<void> {
     this.#listening = listening;
-    if (this.#opened.suspicion !== undefined) await this.#heal(this.#opened.suspicion);
+    if (this.#openedDir.suspicion !== undefined) await this.#heal(this.#openedDir.suspicion);
     try {
-      await this.#takePart();
+      await this.#joinCluster();
     } catch (thrown) {
       const parts = { options: this.#options, disk: this.#deps.disk };
-      const suspicion = markSuspectTail(thrown, this.#opened, parts);
+      const suspicion = markSuspectTail(thrown, this.#openedDir, parts);
       if (suspicion === undefined) throw thrown;
       await this.#heal(suspicion);
-      await this.#takePart();
+      await this.#joinCluster();
     }
   }
 
   async #heal(suspicion: Suspicion): Promise<void> {
-    this.#opened = { ...this.#opened, suspicion };
+    this.#openedDir = { ...this.#openedDir, suspicion };
     await this.#transport.close();
     // A pending write would otherwise go to a file that was moved.
-    await this.#opened.ledger?.close();
+    await this.#openedDir.ledger?.close();
     this.#formation = undefined;
     this.#waitsBecause = distrustText(suspicion);
     const taken = { identity: this.#identity, suspicion, nonce: this.#nonce };
@@ -217,20 +218,20 @@ export class RaftMember implements ClusterMember {
     await this.#reopen();
   }
 
-  async #takePart(): Promise<void> {
-    const formation = this.#formation ?? (await this.#form());
+  async #joinCluster(): Promise<void> {
+    const formation = this.#formation ?? (await this.#findOrCreateCluster());
     this.#formation = formation;
     this.#waitsBecause = undefined;
     refuseOtherCluster(this.#options.clusterUuid, formation.clusterUuid);
     if (this.#isStopped()) return;
     const self = { identity: this.#identity, options: this.#options };
     const deps = { ...this.#deps, transport: this.#transport };
-    const hasLeft = await announceCluster(self, deps, () => this.#enter(formation));
-    if (hasLeft) await this.#takePart();
+    const hasLeft = await announceCluster(self, deps, () => this.#restoreAndStart(formation));
+    if (hasLeft) await this.#joinCluster();
   }
 
   /** Returns true if this member has left its cluster of one to join others. */
-  async #enter(formation: FormationRecord): Promise<boolean> {
+  async #restoreAndStart(formation: FormationRecord): Promise<boolean> {
     const restoring = this.#takenOver ?? this.#restore(formation);
     this.#restoring = restoring.catch(() => undefined);
     const running = await restoring;
@@ -253,7 +254,7 @@ export class RaftMember implements ClusterMember {
       ...{ identity: this.#identity, options: this.#options, deps: this.#deps },
       ...{ paths: this.#paths, transport: this.#transport, hub: this.#hub },
       controlPlane: this.controlPlane,
-      bootCount: this.#opened.boot.count,
+      bootCount: this.#openedDir.boot.count,
       onSuspicion: (suspicion) => {
         this.#onSuspicion(suspicion);
       },
@@ -272,7 +273,7 @@ export class RaftMember implements ClusterMember {
     if (!running.holdsNothing || !seeksOthers(this.#options)) return running;
     await closeFiles(running);
     await this.#transport.close();
-    await this.#opened.ledger?.close();
+    await this.#openedDir.ledger?.close();
     leaveOwnCluster(this.#options, this.#identity, this.#deps);
     this.#formation = undefined;
     await this.#reopen();
@@ -293,7 +294,7 @@ export class RaftMember implements ClusterMember {
   }
 
   async #reopen(): Promise<void> {
-    this.#opened = openDataDirectory(this.#options, this.#nonce, this.#deps);
+    this.#openedDir = openDataDirectory(this.#options, this.#nonce, this.#deps);
     this.#transport = this.#createTransport();
     await this.#transport.listen();
   }
@@ -307,7 +308,7 @@ export class RaftMember implements ClusterMember {
   }
 
   get isSuspect(): boolean {
-    return this.#opened.suspicion !== undefined || this.#quarantine.suspicion !== undefined;
+    return this.#openedDir.suspicion !== undefined || this.#quarantine.suspicion !== undefined;
   }
 
   get waitsBecause(): string | undefined {
@@ -316,17 +317,15 @@ export class RaftMember implements ClusterMember {
     return this.#isRemoved ? removedText : this.#waitsBecause;
   }
 
-  /** Undefined until the member takes part. */
+  /** Undefined until Raft runs, like {@link standing} and {@link status}. */
   get running(): Pick<RunningMember, "replica" | "machine"> | undefined {
     return this.#running;
   }
 
-  /** Undefined until the member takes part. */
   standing(): MemberStanding | undefined {
     return this.#running?.replica.standing();
   }
 
-  /** Undefined until the member takes part. */
   status(): MemberStatus | undefined {
     return this.#running && statusOf(this.#running, this.#transport);
   }
@@ -349,7 +348,7 @@ export class RaftMember implements ClusterMember {
     const running = this.#running;
     if (running !== undefined) for (const part of partsOf(running).reverse()) part.close();
     await this.#transport.close();
-    await this.#opened.ledger?.close();
+    await this.#openedDir.ledger?.close();
     await this.#savingAddresses;
     if (running !== undefined) await closeFiles(running);
     await this.#lock.release();
@@ -385,13 +384,13 @@ export class RaftMember implements ClusterMember {
   }
 
   get #identity(): Identity {
-    return this.#opened.identity;
+    return this.#openedDir.identity;
   }
 
   #createTransport(): Transport {
     const { clock, logger, security, createTransport } = this.#deps;
     const { nodeId, listenAddress, peerAddress, grpcAddress, release, zone } = this.#options;
-    const { boot, identity } = this.#opened;
+    const { boot, identity } = this.#openedDir;
     const self = { nodeId, listenAddress, peerAddress, grpcAddress, nonce: this.#nonce, boot };
     const featureVersion = this.#featureVersion;
     const options = { memberId: identity.memberId, featureVersion, release, zone, ...self };
@@ -424,7 +423,7 @@ export class RaftMember implements ClusterMember {
     if (code === "bootRegress") {
       const detail =
         `member ${String(from)} has seen later starts of this data directory than number ` +
-        `${String(this.#opened.boot.count)}: it is an old copy`;
+        `${String(this.#openedDir.boot.count)}: it is an old copy`;
       this.#onSuspicion({ reason: "boot-regress", detail });
       return;
     }
@@ -435,10 +434,10 @@ export class RaftMember implements ClusterMember {
       this.#deps.onFatal(outdatedError(this.#options.nodeId, this.#featureVersion));
     }
     if (code !== "removed") return;
-    this.#refusers.add(from);
+    this.#rejectingPeers.add(from);
     const directory = this.#running?.replica.directory;
     const view = { selfId: this.#identity.memberId };
-    if (directory !== undefined && !canStop({ ...view, directory }, this.#refusers)) return;
+    if (directory !== undefined && !canStop({ ...view, directory }, this.#rejectingPeers)) return;
     this.#isRejected = true;
     this.endCalls();
     this.#deps.onFatal(removedError(this.#identity.memberId, this.#options.nodeId));
@@ -456,7 +455,7 @@ export class RaftMember implements ClusterMember {
     return this.#stopped.signal.aborted;
   }
 
-  async #form(): Promise<FormationRecord> {
+  async #findOrCreateCluster(): Promise<FormationRecord> {
     const { revives } = this.#identity;
     if (revives !== undefined) {
       const revived = await reviveCluster({ ...this.#identity, revives }, this.#options, {
@@ -467,7 +466,7 @@ export class RaftMember implements ClusterMember {
     }
     const { takeOver } = this.#deps;
     if (takeOver !== undefined) {
-      const arriving = takeOverCluster(this.#identity, this.#options, {
+      const takingOver = takeOverCluster(this.#identity, this.#options, {
         ...{ ...this.#deps, takeOver, onWait: this.#onWait, signal: this.#stopped.signal },
         open: async (formation) => {
           const running = await this.#open(formation, true);
@@ -476,8 +475,8 @@ export class RaftMember implements ClusterMember {
           return running;
         },
       });
-      this.#restoring = arriving.catch(() => undefined);
-      const { formation, running } = await arriving;
+      this.#restoring = takingOver.catch(() => undefined);
+      const { formation, running } = await takingOver;
       this.#takenOver = Promise.resolve(running);
       return formation;
     }
@@ -493,8 +492,8 @@ export class RaftMember implements ClusterMember {
     });
   }
 
-  #describe(): ProbeAnswer {
-    // Other members must not rely on this one once its data is not trusted.
+  #answerProbe(): ProbeAnswer {
+    // Other members must not rely on this member once its data is not trusted.
     const isTrusted = this.#quarantine.suspicion === undefined;
     const replica = isTrusted ? this.#running?.replica : undefined;
     const joins = this.#mayBeAdded || waitsToBeAdded(this.#options, this.#identity);
@@ -514,13 +513,13 @@ export class RaftMember implements ClusterMember {
       featureVersion: this.#featureVersion,
       zone: this.#options.zone,
       takesEmptyDisks: replica !== undefined && takesEmptyDisks(replica.local(true).state),
-      givesWay: this.#givesWay,
+      givesWay: this.#canLeaveOwnCluster,
       probedBy: this.#formation === undefined ? this.#existing.known?.clusterUuid : undefined,
     };
   }
 
   /** True if this member would leave its empty cluster of one when invited. */
-  get #givesWay(): boolean {
+  get #canLeaveOwnCluster(): boolean {
     const state = this.#running?.machine.state;
     if (this.#options.peers.length > 0 || state === undefined) return false;
     return holdsNothing(state, this.#identity.memberId);
@@ -536,10 +535,10 @@ export class RaftMember implements ClusterMember {
         const replica = isTrusted ? this.#running?.replica : undefined;
         return Promise.resolve(replica?.route.appendForwarded(request) ?? notLeader);
       },
-      describe: () => this.#describe(),
+      describe: () => this.#answerProbe(),
       admit: (hello) => {
         const { memberId, boot } = hello;
-        if (this.#opened.ledger?.admits(memberId, boot) === false) return "bootRegress";
+        if (this.#openedDir.ledger?.admits(memberId, boot) === false) return "bootRegress";
         return this.#running?.upgrades.admits(hello) === false ? "outdated" : undefined;
       },
       onCalled: (founders) => {

@@ -1,6 +1,6 @@
 /**
- * Opens the files of a member whose cluster is known, restores its state, and connects the Raft
- * core and driver with the parts around them.
+ * Builds the parts of a member for raft-member.ts, once its cluster is known. It opens the files,
+ * restores the state, and connects the Raft core to storage, network and periodic checks.
  */
 import { defaultRaftConfig } from "../../raft/limits.js";
 import { RaftNode } from "../../raft/node.js";
@@ -55,7 +55,7 @@ export interface RunningMember {
   readonly upgrades: Upgrades;
   readonly memberFinder: MemberFinder;
   readonly addressUpdater: AddressUpdater;
-  /** True for a cluster of one that has never stored anything, including the unapplied log. */
+  /** True for a cluster of one that has never stored anything, not even in unapplied entries. */
   readonly holdsNothing: boolean;
   readonly diskWatch: DiskWatch;
   readonly selfCheck: SelfCheck;
@@ -71,8 +71,8 @@ export interface RunningParts {
   readonly controlPlane: RaftControlPlane;
   readonly bootCount: number;
   /**
-   * True while this member copies a cluster that it will take over. Its files do not count as a
-   * cluster yet.
+   * True while this member copies a cluster that it will take over (takeover.ts). Its files do not
+   * count as a cluster yet.
    */
   readonly isCopy: boolean;
   readonly onLeaderChange: () => void;
@@ -141,7 +141,7 @@ export async function closeFiles({ persistence, wal, stores }: RunningMember): P
   for (const one of [persistence, wal, stores]) await one.close();
 }
 
-/** Opens all files and creates the parts, but starts nothing. If one fails, closes the others. */
+/** Opens all files and creates the parts, but starts nothing. On failure, closes the open files. */
 export async function openMember(
   formation: FormationRecord,
   parts: RunningParts,
@@ -198,8 +198,8 @@ async function openInto(
   const { logIndex } = restored.machine;
   const applied = entries.filter((entry) => entry.logIndex <= logIndex);
   const running = wireUp(formation, { ...parts, stores, wal, machine, node, applied });
-  const search = searchMembers(formation, { ...parts, ...running });
-  return { ...running, ...search, holdsNothing };
+  const addressTracking = createAddressTracking(formation, { ...parts, ...running });
+  return { ...running, ...addressTracking, holdsNothing };
 }
 
 function wireUp(
@@ -296,7 +296,7 @@ function createPersistence(
   );
 }
 
-function searchMembers(
+function createAddressTracking(
   { clusterUuid }: FormationRecord,
   parts: RunningParts & { readonly replica: Replica; readonly leaderAdmin: LeaderAdmin },
 ): Pick<RunningMember, "memberFinder" | "addressUpdater"> {
@@ -348,14 +348,14 @@ function createSelfCheck(
 
 function memberEvents(
   { deps, onLeaderChange, onMembersChanged }: RunningParts,
-  around: {
+  receivers: {
     readonly persistence: Persistence;
     readonly receiver: SnapshotReceiver;
     readonly selfCheck: SelfCheck;
     readonly machine: Machine;
   },
 ): ReplicaEvents {
-  const { persistence, receiver, selfCheck, machine } = around;
+  const { persistence, receiver, selfCheck, machine } = receivers;
   return {
     onLeaderChange: () => {
       selfCheck.onLeaderChange();
@@ -391,7 +391,7 @@ export async function handOver(
   if (replica.view().role !== "leader") return;
   const target = leaderAdmin.successor();
   if (target === undefined) return;
-  const handed = new Promise<void>((resolve) => {
+  const transferred = new Promise<void>((resolve) => {
     const done = (): void => {
       timer.cancel();
       subscription.close();
@@ -403,5 +403,5 @@ export async function handOver(
     });
   });
   replica.driver.withNode((node) => node.transferLeadership(target));
-  await handed;
+  await transferred;
 }

@@ -1,9 +1,9 @@
 /**
  * Takes over a cluster that moves from the Kubernetes API to Raft. Before the move, this member
- * already has a log, a state store and a state machine, which follow the cluster like a Raft
- * follower. So only the last entries are missing when the cluster moves, and this member can lead
- * immediately. The cluster record is written last. Without it, the next start deletes the copy and
- * restarts it.
+ * builds a local copy (log, state store and state machine), which applies the entries of the
+ * Kubernetes log like a Raft follower. So only the last entries are missing when the cluster moves,
+ * and this member can lead immediately. The record of its cluster (recovery/cluster-record.ts) is
+ * written last. If that record is missing, the next start deletes the copy and builds a new one.
  */
 import { assert, assertDefined } from "../../base/assert.js";
 import { exitCode, FatalError, MasterError } from "../../base/errors.js";
@@ -24,8 +24,8 @@ import { recordCluster, recordedCluster } from "./recovery/cluster-record.js";
 import { writeInitialLog } from "./recovery/revival.js";
 import { closeFiles, type RunningMember } from "./running-member.js";
 
-/** ID of the Kubernetes log as the sender of messages. Members have lower IDs. */
-const elsewhere: MemberId = Number.MAX_SAFE_INTEGER;
+/** Sender ID of the appends that carry entries of the Kubernetes log. Members have lower IDs. */
+const kubernetesLogId: MemberId = Number.MAX_SAFE_INTEGER;
 
 export interface TakeoverDeps
   extends
@@ -59,17 +59,17 @@ export async function takeOverCluster(
   try {
     const { state, sinceMs } = await deps.takeOver(self, { onWait, signal, copy });
     const takenMs = clock.monotonicMs();
-    const arrived = await copy.finish(state);
+    const copied = await copy.finish(state);
     const copiedMs = clock.monotonicMs();
-    recordCluster(disk, dataDir, { ...arrived.formation, logCreated: true });
+    recordCluster(disk, dataDir, { ...copied.formation, logCreated: true });
     if (signal.aborted) throw new MasterError("stopping", "stopped when the cluster had moved");
-    const gap = {
+    const durations = {
       takeOverMs: Math.round(takenMs - sinceMs),
       lastEntriesMs: Math.round(copiedMs - takenMs),
       recordMs: Math.round(clock.monotonicMs() - copiedMs),
     };
-    logger.info({ event: "taken-over", ...gap }, "took over the cluster");
-    return arrived;
+    logger.info({ event: "taken-over", ...durations }, "took over the cluster");
+    return copied;
   } catch (thrown) {
     await copy.close();
     throw thrown;
@@ -113,13 +113,13 @@ class FollowingCopy implements FollowedCluster {
   readonly #deps: TakeoverDeps;
   /** State from which the copy starts. Replaced if entries were missed. */
   #base: MachineState | undefined;
-  #arrived: TakenCluster | undefined;
+  #openedCopy: TakenCluster | undefined;
   /** Entries that the copy has not received yet, and the epoch of the last one. */
   #entries: Uint8Array[] = [];
   #epoch = 0;
-  #work: Promise<void> = Promise.resolve();
-  #isFeeding = false;
-  #onFed: () => void = () => undefined;
+  #preparing: Promise<void> = Promise.resolve();
+  #isAppending = false;
+  #onAllApplied: () => void = () => undefined;
 
   constructor(self: PeerAddress, options: MemberOptions, deps: TakeoverDeps) {
     this.#self = self;
@@ -128,72 +128,69 @@ class FollowingCopy implements FollowedCluster {
   }
 
   get isReady(): boolean {
-    return this.#arrived !== undefined && this.#entries.length === 0;
+    return this.#openedCopy !== undefined && this.#entries.length === 0;
   }
 
   begin(state: MachineState): Promise<void> {
     this.#base = state;
     this.#entries = [];
     this.#epoch = state.leader.epoch;
-    this.#work = this.#work.then(() => this.#prepare(state));
-    return this.#work;
+    this.#preparing = this.#preparing.then(() => this.#prepare(state));
+    return this.#preparing;
   }
 
   follow(data: Uint8Array, epoch: number): void {
     this.#entries.push(data);
     this.#epoch = epoch;
-    this.#feed();
+    this.#appendWaiting();
   }
 
   /** Resolves when the copy has durably applied everything up to `state`. */
   async finish({ hash }: MachineState): Promise<TakenCluster> {
-    await this.#work;
+    await this.#preparing;
     await new Promise<void>((resolve) => {
-      this.#onFed = resolve;
-      this.#feed();
+      this.#onAllApplied = resolve;
+      this.#appendWaiting();
     });
-    const arrived = assertDefined(this.#arrived, "a cluster is followed before it is taken over");
-    assert(
-      arrived.running.machine.state.hash === hash,
-      "the copy is the state that was taken over",
-    );
-    return arrived;
+    const copied = assertDefined(this.#openedCopy, "a cluster is followed before it is taken over");
+    assert(copied.running.machine.state.hash === hash, "the copy is the state that was taken over");
+    return copied;
   }
 
   async close(): Promise<void> {
-    await this.#work.catch(() => undefined);
-    await this.#drop();
+    await this.#preparing.catch(() => undefined);
+    await this.#closeCopy();
   }
 
-  async #drop(): Promise<void> {
-    const arrived = this.#arrived;
-    this.#arrived = undefined;
-    if (arrived === undefined) return;
-    arrived.running.replica.stop();
-    await closeFiles(arrived.running);
+  async #closeCopy(): Promise<void> {
+    const copied = this.#openedCopy;
+    this.#openedCopy = undefined;
+    if (copied === undefined) return;
+    copied.running.replica.stop();
+    await closeFiles(copied.running);
   }
 
   async #prepare(state: MachineState): Promise<void> {
     if (this.#base !== state) return;
     const { disk, open } = this.#deps;
     const { dataDir } = this.#options;
-    await this.#drop();
+    await this.#closeCopy();
     await removeUnfinishedCopy(disk, dataDir);
     const { clusterUuid, featureVersion } = state.cluster;
     const { memberId } = this.#self;
     const paths = dataPaths(dataDir);
-    const beginning = { paths, state: this.#alone(state), memberId, clusterUuid };
-    await writeInitialLog(beginning, this.#options, disk);
+    const initialLog = { paths, state: this.#asOnlyVoter(state), memberId, clusterUuid };
+    await writeInitialLog(initialLog, this.#options, disk);
     const formation = { clusterUuid, members: [this.#self], featureVersion };
-    this.#arrived = { formation, running: await open(formation) };
-    this.#feed();
+    this.#openedCopy = { formation, running: await open(formation) };
+    this.#appendWaiting();
   }
 
   /**
-   * Masters of the Raft cluster from before it moved to Kubernetes may still run. Their IDs count
-   * as removed, so that no member communicates with them.
+   * Makes this member the only voter. Masters from before the move to Kubernetes may still run, so
+   * their IDs are marked as removed and no member communicates with them.
    */
-  #alone(state: MachineState): MachineState {
+  #asOnlyVoter(state: MachineState): MachineState {
     const { members, removed } = state.directory;
     const former = [...removed, ...members.map((one) => one.memberId)];
     const gone = sortedNumbers(new Set(former.filter((id) => id !== this.#self.memberId)));
@@ -204,15 +201,15 @@ class FollowingCopy implements FollowedCluster {
     };
   }
 
-  /** Sends all waiting entries as one message, after the copy has applied the previous one. */
-  #feed(): void {
-    const running = this.#arrived?.running;
-    if (running === undefined || this.#isFeeding) return;
+  /** Passes all waiting entries to the copy as one append, once it has applied the previous one. */
+  #appendWaiting(): void {
+    const running = this.#openedCopy?.running;
+    if (running === undefined || this.#isAppending) return;
     if (this.#entries.length === 0) {
-      this.#onFed();
+      this.#onAllApplied();
       return;
     }
-    this.#isFeeding = true;
+    this.#isAppending = true;
     const { logIndex: prevLogIndex, term: prevLogTerm } = running.machine.state;
     const term = Math.max(prevLogTerm, this.#epoch);
     const entries = this.#entries.map(
@@ -225,13 +222,13 @@ class FollowingCopy implements FollowedCluster {
       stop();
       // The driver reports an entry before it has finished the batch.
       this.#deps.soon(() => {
-        this.#isFeeding = false;
-        this.#feed();
+        this.#isAppending = false;
+        this.#appendWaiting();
       });
     });
-    const ends = { from: elsewhere, to: this.#self.memberId };
+    const route = { from: kubernetesLogId, to: this.#self.memberId };
     running.replica.driver.onMessages([
-      { kind: "append", ...ends, term, prevLogIndex, prevLogTerm, entries, commit },
+      { kind: "append", ...route, term, prevLogIndex, prevLogTerm, entries, commit },
     ]);
   }
 }

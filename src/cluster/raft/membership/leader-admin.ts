@@ -1,4 +1,7 @@
-/** The leader's side of membership changes, both requested and automatic. */
+/**
+ * Runs membership changes on the leader: requests that member-admin.ts forwards, and the automatic
+ * changes that replacement.ts selects.
+ */
 import type { Clock, TimerHandle } from "../../../base/clock.js";
 import { MasterError } from "../../../base/errors.js";
 import type { Logger } from "../../../base/log.js";
@@ -95,7 +98,6 @@ export class LeaderAdmin {
     return this.#isBusy;
   }
 
-  /** Fails with `not_leader` if this member is not the leader. */
   async execute(request: MemberRequest, deadlineMs: number): Promise<AdministerResult> {
     const budget = new Budget({ deadlineMs }, this.#deps.clock);
     try {
@@ -146,6 +148,7 @@ export class LeaderAdmin {
     };
   }
 
+  /** True if all voters are reachable. */
   get #isComplete(): boolean {
     const { voters } = this.#deps.replica.directory.membership;
     return voters.every((voter) => this.#isReachable(voter));
@@ -333,7 +336,7 @@ export class LeaderAdmin {
 
   /**
    * The reachable voter with the longest log. A member with a nearly full disk would transfer
-   * leadership again, so it is selected only if no other member is close behind.
+   * leadership again, so it is selected only if every member with enough space lags too far.
    */
   successor(): MemberId | undefined {
     const { replica, disks } = this.#deps;
@@ -427,6 +430,7 @@ export class LeaderAdmin {
     };
   }
 
+  /** Number of checks after which an absent member counts as lost. 0 turns replacement off. */
   #lostAfterChecks(): number {
     const { replica, electionTimeoutMs } = this.#deps;
     const lostAfterMs = replaceLostMastersAfterMs(replica.local(true).state.settings);
@@ -456,7 +460,7 @@ export class LeaderAdmin {
     }
   }
 
-  /** Returns false on timeout. */
+  /** Waits for `condition`, and returns false on timeout. */
   async #until(condition: () => boolean, budget: Budget): Promise<boolean> {
     const waited = await budget.wait<true>((resolve) => {
       const check = (): void => {

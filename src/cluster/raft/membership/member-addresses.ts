@@ -1,4 +1,7 @@
-/** Finds members that have moved, and keeps their addresses in the log up to date. */
+/**
+ * Handles members whose address has changed. Each member searches for its disconnected peers, and
+ * the leader records their new addresses in the log.
+ */
 import { isIP } from "node:net";
 
 import type { Clock, TimerHandle } from "../../../base/clock.js";
@@ -41,13 +44,13 @@ export interface MemberFinderDeps {
  * a member by its ID and the cluster UUID, because the member may have moved to the previous
  * address of another one.
  *
- * The probes also announce this cluster to members with an empty disk. So even while all members
- * are connected, it probes the addresses where none has responded.
+ * The probes also announce this cluster to members with an empty disk. So addresses where no member
+ * has responded are probed even while all members are connected.
  */
 export class MemberFinder {
   readonly #deps: MemberFinderDeps;
   /** IDs of the members that have responded at an address. */
-  readonly #found = new Map<string, readonly MemberId[]>();
+  readonly #memberIdsAt = new Map<string, readonly MemberId[]>();
   #timer: TimerHandle | undefined;
   #isClosed = false;
 
@@ -71,15 +74,15 @@ export class MemberFinder {
     const { known, peers, transport, selfId } = this.#deps;
     const { members } = known();
     const others = members.filter(({ memberId }) => memberId !== selfId);
-    const used = others.flatMap(({ memberId }) => transport.connectedAt(memberId) ?? []);
-    if (used.length < others.length) this.#found.clear();
-    const usedToo = new Set(used.map(comparableAddress));
+    const connected = others.flatMap(({ memberId }) => transport.connectedAt(memberId) ?? []);
+    if (connected.length < others.length) this.#memberIdsAt.clear();
+    const connectedAddresses = new Set(connected.map(comparableAddress));
     const memberIds = new Set([selfId, ...members.map(({ memberId }) => memberId)]);
     const addresses = members.map((one) => one.address);
     for (const address of new Set([...peers, ...others.map((one) => one.address)])) {
       // A removed member may return there with an empty disk.
-      const isFound = this.#found.get(address)?.every((id) => memberIds.has(id)) === true;
-      if (isFound || usedToo.has(comparableAddress(address))) continue;
+      const isFound = this.#memberIdsAt.get(address)?.every((id) => memberIds.has(id)) === true;
+      if (isFound || connectedAddresses.has(comparableAddress(address))) continue;
       this.#probe(address, addresses).catch(this.#deps.onFatal);
     }
   }
@@ -88,13 +91,15 @@ export class MemberFinder {
     const { clusterUuid, probe } = this.#deps;
     const found = (await probe.probe(searched, { cluster: { clusterUuid, addresses } })) ?? [];
     if (this.#isClosed) return;
-    const own = found.filter(({ answer }) => answer.formation?.clusterUuid === clusterUuid);
-    for (const one of own) this.#onMember(one);
+    const ofThisCluster = found.filter(
+      ({ answer }) => answer.formation?.clusterUuid === clusterUuid,
+    );
+    for (const one of ofThisCluster) this.#onMember(one);
     // A name can also resolve to a host that has no cluster.
-    if (own.length === 0 || own.length < found.length) return;
-    this.#found.set(
+    if (ofThisCluster.length === 0 || ofThisCluster.length < found.length) return;
+    this.#memberIdsAt.set(
       searched,
-      own.map(({ answer }) => answer.memberId),
+      ofThisCluster.map(({ answer }) => answer.memberId),
     );
   }
 
@@ -113,7 +118,7 @@ interface AddressUpdaterDeps {
   readonly transport: Pick<Transport, "connectedAt" | "factsOf">;
   readonly probe: Pick<AddressProbe, "probe">;
   readonly clock: Clock;
-  /** Undefined unless this member is the leader. */
+  /** Returns the members if this member is the leader, and undefined otherwise. */
   readonly led: () => Directory | undefined;
   readonly change: (request: MemberRequest) => Promise<AdministerResult>;
   readonly onFatal: (error: unknown) => void;
@@ -162,7 +167,7 @@ export class AddressUpdater {
       const peerAddress = await this.#newAddressOf(record);
       if (this.#isClosed) return;
       if (peerAddress === undefined) this.#confirmed.set(memberId, compared);
-      // Repeated later if it is rejected because of another change.
+      // If the leader rejects this update because another change runs, the next check repeats it.
       else await this.#deps.change({ kind: "update", memberId, peerAddress, origin: "leader" });
     }
   }
@@ -180,15 +185,15 @@ export class AddressUpdater {
   async #newAddressOf({ memberId, address }: MemberRecord): Promise<string | undefined> {
     const { peers, transport } = this.#deps;
     const reported = transport.factsOf(memberId)?.peerAddress ?? "";
-    const isLocal = isLoopback(address) && reported !== "" && !isLoopback(reported);
-    const isThere = await this.#isMemberAt(address, memberId);
-    if (isThere && !isLocal) return undefined;
+    const isRecordedAsLoopback = isLoopback(address) && reported !== "" && !isLoopback(reported);
+    const isAtRecordedAddress = await this.#isMemberAt(address, memberId);
+    if (isAtRecordedAddress && !isRecordedAsLoopback) return undefined;
     for (const peer of peers) {
-      if (isLocal && isLoopback(peer)) continue;
+      if (isRecordedAsLoopback && isLoopback(peer)) continue;
       if (await this.#isMemberAt(peer, memberId)) return peer;
     }
     // Keep an unresolved name instead of recording an IP address: DNS may be down only briefly.
-    if (isThere === undefined || reported === "") return undefined;
+    if (isAtRecordedAddress === undefined || reported === "") return undefined;
     return (await this.#isMemberAt(reported, memberId)) ? reported : undefined;
   }
 
@@ -205,7 +210,6 @@ export class AddressUpdater {
 interface AddressProbeDeps {
   readonly transport: Pick<Transport, "probe">;
   readonly clock: Clock;
-  /** If absent, the transport resolves names. */
   readonly resolveHost?: ((name: string) => Promise<readonly string[]>) | undefined;
 }
 
@@ -220,7 +224,7 @@ interface Found {
  */
 export class AddressProbe {
   readonly #deps: AddressProbeDeps;
-  readonly #known = new Map<string, readonly string[]>();
+  readonly #lastHosts = new Map<string, readonly string[]>();
   readonly #resolving = new Map<string, Promise<void>>();
 
   constructor(deps: AddressProbeDeps) {
@@ -257,14 +261,14 @@ export class AddressProbe {
       };
       resolving.then(end, end);
     });
-    return this.#known.get(name);
+    return this.#lastHosts.get(name);
   }
 
   #resolve(name: string, resolveHost: (name: string) => Promise<readonly string[]>): Promise<void> {
     const resolving = resolveHost(name)
       .then(
         (hosts) => {
-          if (hosts.length > 0) this.#known.set(name, hosts);
+          if (hosts.length > 0) this.#lastHosts.set(name, hosts);
         },
         () => undefined,
       )

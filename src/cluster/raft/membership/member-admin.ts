@@ -1,7 +1,7 @@
 /**
- * Forwards membership operations to the leader, and retries them if the leader changes. A request
- * describes the intended result, so after a lost response the list of members shows whether it was
- * executed.
+ * Implements {@link MemberAdmin} on every member: forwards operations to the leader
+ * (leader-admin.ts), and retries them if the leader changes. A request describes the intended
+ * result, so after a lost response the list of members shows whether it was executed.
  */
 import type { Clock } from "../../../base/clock.js";
 import { MasterError, type ErrorCode } from "../../../base/errors.js";
@@ -33,12 +33,11 @@ export interface AdminParts {
 type Refused = Extract<AdministerResult, { accepted: false }>;
 type Accepted = Extract<AdministerResult, { accepted: true }>;
 
-const transient: ReadonlySet<string> = new Set<ErrorCode>(["not_leader", "no_leader"]);
+const transientCodes: ReadonlySet<string> = new Set<ErrorCode>(["not_leader", "no_leader"]);
 
 export class RaftMemberAdmin implements MemberAdmin {
   readonly #clock: Clock;
   readonly #parts: () => AdminParts | undefined;
-  /** Reason why this member has no cluster, if known. */
   readonly #waitsBecause: () => string | undefined;
   readonly #budgets = new Set<Budget>();
   #stopped = false;
@@ -96,41 +95,41 @@ export class RaftMemberAdmin implements MemberAdmin {
     let firstLeader: MemberId = noMember;
     let lastError = "";
     const before = new Set(this.known()?.members.map(({ memberId }) => memberId));
-    const settle = async (): Promise<Accepted | undefined> =>
+    const findEarlierResult = async (): Promise<Accepted | undefined> =>
       firstLeader === noMember
         ? undefined
         : this.#findResult({ request, firstLeader, before }, budget, deadlineMs);
     while (!budget.isOver) {
-      const settled = await settle();
-      if (settled !== undefined) return settled;
-      if (firstLeader === noMember) this.#refuseIfWaiting();
+      const earlierResult = await findEarlierResult();
+      if (earlierResult !== undefined) return earlierResult;
+      if (firstLeader === noMember) this.#throwIfWithoutCluster();
       const leader = this.#parts()?.replica.driver.softState.leader ?? noMember;
       const answer = await this.#sendOnce(request, budget, deadlineMs);
       const isUnknown = isOutcomeUnknown(answer);
       if (isUnknown && firstLeader === noMember) firstLeader = leader;
       if (answer === "expired") break;
       if (answer.accepted) return answer;
-      if (!isUnknown && !transient.has(answer.code)) {
+      if (!isUnknown && !transientCodes.has(answer.code)) {
         // An earlier attempt may have succeeded after the last check, and may be the cause of this
         // error.
-        const done = await settle();
+        const done = await findEarlierResult();
         if (done !== undefined) return done;
         throw new MasterError(answer.code as ErrorCode, answer.message);
       }
       lastError = `: ${answer.message}`;
       await budget.pause(administerRetryMs);
     }
-    throw this.#outOfTime(request.kind === "list" ? noMember : firstLeader, lastError);
+    throw this.#timeoutError(request.kind === "list" ? noMember : firstLeader, lastError);
   }
 
   /** Fails early, because a member without a cluster has no leader until an administrator acts. */
-  #refuseIfWaiting(): void {
+  #throwIfWithoutCluster(): void {
     const why = this.#parts() === undefined ? this.#waitsBecause() : undefined;
     if (why !== undefined) throw new MasterError("no_leader", why);
   }
 
   /** The outcome is unknown if any leader may have received the operation. */
-  #outOfTime(firstLeader: MemberId, lastError: string): MasterError {
+  #timeoutError(firstLeader: MemberId, lastError: string): MasterError {
     if (firstLeader !== noMember) {
       return new MasterError("deadline", "the result is unknown: list the members");
     }

@@ -1,4 +1,7 @@
-/** Counts how long the members have been absent or have kept up, for automatic changes. */
+/**
+ * Counts for how many of the leader's periodic checks each member has been absent or has kept up.
+ * replacement.ts bases automatic membership changes on these counts.
+ */
 import type { MemberId } from "../../../raft/types.js";
 import { promoteLagEntriesMax } from "../../limits.js";
 import type { MemberSight } from "./replacement.js";
@@ -19,7 +22,7 @@ type Counts = Omit<MemberSight, "isDiskLow" | "release">;
  */
 export class MemberWatch {
   #members = new Map<MemberId, Counts>();
-  /** Position of the leader at the previous check, or undefined before the first. */
+  /** Last log position of the leader at the previous check, or undefined before the first. */
   #lastLogIndex: number | undefined;
   #voters: string | undefined;
   #checksSinceChange = 0;
@@ -87,7 +90,7 @@ function nextCounts(
 ): Counts {
   const { isAway, keepsUp, isJoining } = now;
   const { steadyChecks, interruptionsCount, joiningChecks } = before;
-  // Otherwise, a member would count as lost for as long after its return as it was absent.
+  // Without this cap, a member that has returned would need as long to recover as it was absent.
   const awayChecks = keepsUp ? Math.min(before.awayChecks, lostAfterChecks) : before.awayChecks;
   const change = isAway ? 1 : keepsUp ? -1 : 0;
   return {

@@ -1,6 +1,6 @@
 /**
  * Pure functions that validate a membership operation and turn it into a Raft configuration change.
- * Each rejection contains the numbers that it is based on.
+ * leader-admin.ts runs the resulting {@link Plan}.
  */
 import { counted } from "../../../base/counted.js";
 import type { ErrorCode } from "../../../base/errors.js";
@@ -88,7 +88,7 @@ export function planAdd(
   return addLearner(view, add, `adding ${newcomer.nodeId}${spare ? " as a spare" : ""}`);
 }
 
-/** Only members with the feature `spares` know zones. */
+/** Records the zone only if the feature `spares` is active, because older releases lack zones. */
 function recordFor(
   { featureVersion = 1 }: PlanView,
   { memberId, nodeId, zone }: ProbeAnswer,
@@ -229,7 +229,7 @@ export function planRemove(view: PlanView, memberId: MemberId): Plan {
 
 /**
  * Makes a learner a voter. If it replaces a member, removes that member in the same step. If that
- * member has lost its vote in the meantime, the learner takes its place without a vote.
+ * member has lost its vote in the meantime, the learner replaces it but stays a learner.
  */
 export function planPromotion(view: PlanView, record: MemberRecord): Plan {
   const { directory, selfId } = view;
@@ -387,7 +387,7 @@ export function subjectOf(
   }
 }
 
-/** A member that lacks the cluster's feature version would stop at the first new entry. */
+/** A member that lacks the cluster's feature version would exit at the first entry that uses it. */
 function refuseOutdated(
   { featureVersion = 1, requiredVersion = featureVersion }: PlanView,
   { nodeId, featureVersion: knows = 1 }: ProbeAnswer,
@@ -468,7 +468,10 @@ function isSame(address: string, other: string): boolean {
   return comparableAddress(address) === comparableAddress(other);
 }
 
-/** A voter stays until its replacement has caught up. A learner is replaced immediately. */
+/**
+ * Plans to replace `old`. A voter stays until its replacement has caught up. A learner is replaced
+ * immediately.
+ */
 function placeInStead(
   view: PlanView,
   old: MemberRecord,

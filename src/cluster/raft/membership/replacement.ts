@@ -10,11 +10,11 @@
  * 2. No change during a rolling upgrade, because the masters then stop one after the other.
  * 3. The members that keep up are a majority of the voters before and after the change.
  * 4. Swap: a steady spare (one that has kept up long enough) takes the vote of a lost member.
- * 5. Shrink: without a steady spare, lost members lose their votes if the others then survive one
- *    more loss.
- * 6. Pass on: a steady spare inherits the suspended vote or pending promotion of a lost member.
+ * 5. Shrink: without a steady spare, lost members lose their votes if the cluster then tolerates
+ *    one more failure.
+ * 6. Pass on: a steady spare inherits the right of a lost learner to become a voter.
  * 7. Grow: members that have lost their votes get them back once they are steady.
- * 8. Spread: a steady spare in a zone without a vote takes one from a zone with several.
+ * 8. Spread: a steady spare in a zone without voters takes a vote from a zone with several.
  *
  * All times are numbers of checks, not of seconds. Otherwise, a leader that was paused for minutes
  * would consider all other members lost.
@@ -56,6 +56,7 @@ export interface MemberSight {
   readonly release: string | undefined;
 }
 
+/** The input of {@link nextChange}. */
 export interface Sight {
   readonly view: PlanView;
   /** Number of checks after which an absent member is lost. With 0, only rule 7 makes changes. */
@@ -195,8 +196,8 @@ function shrink(sight: Sight, members: readonly Member[]): Found | undefined {
 }
 
 /**
- * Rule 6. The lost member may be a joining one: after a restart from one member's data or from a
- * backup, all former voters are joining.
+ * Rule 6. The lost member may be a joining one: after `cluster revive` or a restore from a backup,
+ * all former voters are joining.
  */
 function passOn(sight: Sight, members: readonly Member[]): Found | undefined {
   const lost = lostOf(sight, members).find(

@@ -1,4 +1,8 @@
-/** Membership changes that involve spares. replacement.ts decides when the leader proposes them. */
+/**
+ * Plans the membership changes that involve spares (standby learners). replacement.ts decides when
+ * the leader proposes them. A "suspended vote" belongs to a former voter that is now a spare with
+ * `promotes`: it becomes a voter again when it returns.
+ */
 import { assert } from "../../../base/assert.js";
 import { counted } from "../../../base/counted.js";
 import { type MemberId, type MembershipStep, noMember } from "../../../raft/types.js";
@@ -29,7 +33,7 @@ export function planSwap(view: PlanView, from: MemberRecord, to: MemberRecord): 
   return planOf(view, { what, steps, set, subject: to });
 }
 
-/** If the cluster is full, returns the spare that has been lost longest, to be replaced. */
+/** If the cluster has the maximum number of members, returns the spare that is lost the longest. */
 export function lostSpareToReplace(
   { members }: Directory,
   absences: ReadonlyMap<MemberId, { readonly isAway: boolean; readonly awayChecks: number }>,
@@ -54,7 +58,6 @@ export function planDemotion(view: PlanView, lost: readonly MemberRecord[]): Cha
   return planOf(view, { what, steps, set, subject: lost[0] });
 }
 
-/** Moves the suspended vote of a lost member to a spare. */
 export function planPassOn(view: PlanView, lost: MemberRecord, spare: MemberRecord): ChangePlan {
   const what = `moving the suspended vote of ${namesOf(view, [lost])} to ${namesOf(view, [spare])}`;
   const steps = [{ kind: "update", member: spare.memberId }] as const;
@@ -90,14 +93,14 @@ export function planZones(
   return planOf(view, { what, steps, set, subject });
 }
 
-/** True if a process with an empty disk can take the place of a lost member. */
+/** True if a process with an empty disk can replace a lost member automatically. */
 export function takesEmptyDisks(state: Pick<ClusterState, "featureVersion" | "settings">): boolean {
   return isEnabled(state, "spares") && replaceLostMastersAfterMs(state.settings) > 0;
 }
 
 /**
- * Returns the reason why a process with an empty disk cannot take the place of a member yet, or
- * undefined if it can. The disk may only be missing for a while, and the change is final.
+ * Returns the reason why a process with an empty disk cannot replace a member yet, or undefined if
+ * it can. The replacement waits because it is final, and the old disk may only be unmounted.
  */
 export function emptyDiskProblem(
   { directory }: PlanView,

@@ -29,7 +29,7 @@ export class Upgrades {
   /** Newest version that this member has appended as the leader, and the term. */
   #appended = { term: 0, featureVersion: 1 };
   /** Nonce of the last rejected process of each member, so that each is logged once. */
-  readonly #refused = new Map<MemberId, number | undefined>();
+  readonly #rejectedNonces = new Map<MemberId, number | undefined>();
 
   constructor(deps: UpgradesDeps) {
     this.#deps = deps;
@@ -39,16 +39,17 @@ export class Upgrades {
   get required(): number {
     const { term, featureVersion } = this.#appended;
     const isCurrent = this.#replica.driver.softState.term === term;
-    return Math.max(this.#applied, isCurrent ? featureVersion : 1);
+    return Math.max(this.#activeVersion, isCurrent ? featureVersion : 1);
   }
 
   /** Returns true if a connecting member supports the log entries of this cluster. */
   admits({ memberId, boot, featureVersion }: AdmittedHello): boolean {
-    const required = this.#applied;
+    const required = this.#activeVersion;
     if (featureVersion >= required) return true;
     const [nonce] = boot.nonces;
-    if (this.#refused.has(memberId) && this.#refused.get(memberId) === nonce) return false;
-    this.#refused.set(memberId, nonce);
+    if (this.#rejectedNonces.has(memberId) && this.#rejectedNonces.get(memberId) === nonce)
+      return false;
+    this.#rejectedNonces.set(memberId, nonce);
     const member = labelOf(this.#replica.directory, memberId);
     this.#deps.logger.error(
       { event: "member-outdated", member, knows: featureVersion, required },
@@ -61,26 +62,36 @@ export class Upgrades {
     const { clusterUuid, featureVersion } = this.#replica.local(true).state;
     // The first command of a new cluster sets its version.
     if (clusterUuid === "") return { featureVersion, newest: featureVersion, waitsFor: [] };
-    const known = this.#members().flatMap(({ knows }) => (knows === undefined ? [] : [knows]));
-    const newest = Math.max(this.#applied, ...known);
-    const waitsFor = newest === this.#applied ? [] : this.#lacking(newest);
-    return { featureVersion: this.#applied, newest, waitsFor };
+    const known = this.#memberVersions().flatMap(({ knows }) =>
+      knows === undefined ? [] : [knows],
+    );
+    const newest = Math.max(this.#activeVersion, ...known);
+    const waitsFor = newest === this.#activeVersion ? [] : this.#membersWithout(newest);
+    return { featureVersion: this.#activeVersion, newest, waitsFor };
   }
 
-  /** Reason why this leader rejects the upgrade, or undefined if it is allowed. */
+  /**
+   * Returns a rejection, or undefined if the upgrade is allowed. In that case, it raises
+   * {@link required}, because the caller appends the command next.
+   */
   refuse(featureVersion: number): Extract<ForwardResult, { accepted: false }> | undefined {
-    const no = (code: ErrorCode, message: string): Extract<ForwardResult, { accepted: false }> => ({
+    const rejection = (
+      code: ErrorCode,
+      message: string,
+    ): Extract<ForwardResult, { accepted: false }> => ({
       accepted: false,
       code,
       message,
     });
     // Until its first entry is applied, a leader may not know all members.
-    if (!this.#replica.leader().isSelf) return no("not_leader", "this member does not lead yet");
+    if (!this.#replica.leader().isSelf)
+      return rejection("not_leader", "this member does not lead yet");
     if (this.#deps.isChanging()) {
-      return no("wrong_state", "the members are changing: try again later");
+      return rejection("wrong_state", "the members are changing: try again later");
     }
-    const waitsFor = this.#lacking(featureVersion);
-    if (waitsFor.length > 0) return no("wrong_state", cannotActivate(featureVersion, waitsFor));
+    const waitsFor = this.#membersWithout(featureVersion);
+    if (waitsFor.length > 0)
+      return rejection("wrong_state", cannotActivate(featureVersion, waitsFor));
     const { term } = this.#replica.driver.softState;
     this.#appended = { term, featureVersion: Math.max(this.required, featureVersion) };
     return undefined;
@@ -90,11 +101,11 @@ export class Upgrades {
     return this.#deps.replica();
   }
 
-  get #applied(): number {
+  get #activeVersion(): number {
     return this.#replica.local(true).state.featureVersion;
   }
 
-  #members(): UpgradeView["waitsFor"] {
+  #memberVersions(): UpgradeView["waitsFor"] {
     const { directory } = this.#replica;
     return directory.members.map(({ memberId }) => ({
       nodeId: labelOf(directory, memberId),
@@ -102,8 +113,8 @@ export class Upgrades {
     }));
   }
 
-  #lacking(featureVersion: number): UpgradeView["waitsFor"] {
-    return this.#members().filter(({ knows = 0 }) => knows < featureVersion);
+  #membersWithout(featureVersion: number): UpgradeView["waitsFor"] {
+    return this.#memberVersions().filter(({ knows = 0 }) => knows < featureVersion);
   }
 }
 

@@ -1,6 +1,6 @@
 /**
- * Writes the applied state to the state store and to snapshots, which allow the log to be
- * shortened.
+ * Writes the applied state to disk in two forms. The state store (LevelDB) makes restarts fast, and
+ * snapshots allow the log to be compacted.
  */
 import { assert } from "../../../base/assert.js";
 import type { Clock, TimerHandle } from "../../../base/clock.js";
@@ -54,9 +54,7 @@ export class Persistence {
   #taking: Promise<void> | undefined;
   #installed: { readonly state: MachineState; readonly mark: AppliedMark } | undefined;
 
-  /**
-   * Entries that were `applied` between the last snapshot and this start count towards the next.
-   */
+  /** The entries in `applied` that follow `lastSnapshot` count towards the next snapshot. */
   constructor(deps: PersistenceDeps, lastSnapshot: SnapshotSize, applied: readonly Entry[]) {
     this.#deps = deps;
     this.#lastSnapshot = lastSnapshot;
@@ -171,7 +169,8 @@ export class Persistence {
     this.#lastSnapshot = { logIndex, bytes };
     const elapsedMs = Math.round(clock.monotonicMs() - started);
     log.info({ event: "snapshot-taken", logIndex, bytes, elapsedMs }, "took a snapshot");
-    // The log must start at the older one of the two snapshots that are kept, if both are valid.
+    // Two snapshots are kept. The log must reach back to the older one, in case the newer one gets
+    // damaged.
     if (previous.logIndex > 0 && !this.#isLastDamaged) wal.truncatePrefix(previous.logIndex);
     this.#isLastDamaged = false;
     const trailing = this.#deps.policy.trailingEntries ?? compactionTrailingEntries;

@@ -1,6 +1,6 @@
 /**
- * Thread that reads a large state store: verifies every value, hashes the items and sends them in
- * pages. It stays a limited number of pages ahead of the receiver.
+ * Worker thread that reads a large state store for restore.ts: verifies every value, hashes the
+ * items and sends them in pages. It pauses while the main thread has too many unhandled pages.
  */
 import { parentPort, workerData } from "node:worker_threads";
 import { assert } from "../../../base/assert.js";
@@ -13,15 +13,15 @@ import type { ReadingReply } from "./restore.js";
 
 assert(parentPort !== null, "this program runs in a worker thread");
 const port = parentPort;
-let aheadCount = 0;
-let onTaken = (): void => undefined;
+let unhandledPagesCount = 0;
+let onPageHandled = (): void => undefined;
 port.on("message", () => {
-  aheadCount -= 1;
-  onTaken();
+  unhandledPagesCount -= 1;
+  onPageHandled();
 });
 read(workerData as string).then(
   (reply) => {
-    tell(reply);
+    send(reply);
     port.close();
   },
   (thrown: unknown) => {
@@ -37,11 +37,11 @@ async function read(path: string): Promise<ReadingReply> {
       const sum = new ItemSum(hashText);
       for await (const page of reading.pages()) {
         for (const [key, value] of page) sum.add(key, value);
-        tell({ kind: "page", texts: page.flat() });
-        aheadCount += 1;
-        while (aheadCount >= pagesAheadCountMax) {
+        send({ kind: "page", texts: page.flat() });
+        unhandledPagesCount += 1;
+        while (unhandledPagesCount >= pagesAheadCountMax) {
           await new Promise<void>((resolve) => {
-            onTaken = resolve;
+            onPageHandled = resolve;
           });
         }
       }
@@ -54,6 +54,6 @@ async function read(path: string): Promise<ReadingReply> {
   }
 }
 
-function tell(reply: ReadingReply): void {
+function send(reply: ReadingReply): void {
   port.postMessage(reply);
 }

@@ -1,7 +1,7 @@
 /**
  * Restores the applied state when a member starts: from the state store if it is intact, else from
- * the newest valid snapshot, else from nothing. Later log entries are applied again once they are
- * committed.
+ * the newest valid snapshot, else from the empty state. Later log entries are applied again once
+ * they are committed.
  */
 import { on } from "node:events";
 import { Worker } from "node:worker_threads";
@@ -48,10 +48,11 @@ export interface SavedStates {
   readonly snapshot: (SavedSnapshot & Partial<RestoredSnapshot>) | undefined;
   /** Reason why nothing newer is usable, for the error message. */
   readonly lacking: string;
-  /** Positions that the log must reach. */
+  /** Positions that other files have recorded. A log that ends before one has lost entries. */
   readonly witnesses: readonly LogWitness[];
 }
 
+/** The state store and the snapshot files of a member. */
 export class Stores {
   readonly store: StateStore;
   readonly snapshots: SnapshotStore;

@@ -35,7 +35,7 @@ export interface RestoredSnapshot extends SavedSnapshot {
   readonly state: MachineState;
 }
 
-/** `founders` are needed for snapshots of release 0.1.0. */
+/** Snapshots of release 0.1.0 list no members, so `founders` (the initial members) are used. */
 export interface SnapshotReader {
   readonly founders: readonly PeerAddress[];
   readonly pause: Pause;
@@ -203,7 +203,6 @@ interface ReceiverDeps extends SnapshotReader {
 
 /**
  * Downloads the snapshots that a leader offers, one at a time, and passes them to the Raft core.
- * The leader repeats its offer after a failure.
  */
 export class SnapshotReceiver {
   readonly #deps: ReceiverDeps;
@@ -242,7 +241,7 @@ export class SnapshotReceiver {
     const { snapshot, from } = message;
     const pieces = transport.fetchSnapshot(from, snapshot);
     const state = await receiveSnapshot(snapshots, snapshot, { ...this.#deps, pieces });
-    // The core uses the membership of the offer, all other parts use the one of the snapshot.
+    // The core uses the membership of the offer, and all other parts use that of the snapshot.
     const offered = textOf(snapshot.membership);
     if (offered !== textOf(state.directory.membership)) {
       throw new MasterError(

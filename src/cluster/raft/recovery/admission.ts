@@ -1,4 +1,7 @@
-/** Lets a member without a cluster request admission from the leader of an existing one. */
+/**
+ * Lets a new member request to be added to an existing cluster, without an operator. Spares use
+ * this, and so do members that replace their previous identity (healing.ts).
+ */
 import { pause } from "../../../host/pause.js";
 import type { Clock } from "../../../base/clock.js";
 import { MasterError } from "../../../base/errors.js";
@@ -24,36 +27,36 @@ export interface AdmissionDeps {
 }
 
 /**
- * Sends a request to the current leader until the signal is aborted, unless this member is already
- * listed. A rejection is logged once and retried, because its cause may be temporary.
+ * Until the signal is aborted, finds the leader and sends it the request, unless it lists this
+ * member already. A rejection is logged once and retried, because its cause may be temporary.
  */
 export async function requestPlace(
   { memberId: selfId, clusterUuid, addresses }: Applicant,
   deps: AdmissionDeps,
-  requestTo: (leader: ProbeAnswer, probed: readonly ProbedAddress[]) => MemberRequest,
+  buildRequest: (leader: ProbeAnswer, probed: readonly ProbedAddress[]) => MemberRequest,
 ): Promise<void> {
-  const known = new Set(addresses);
-  let lastSaid = "";
+  const knownAddresses = new Set(addresses);
+  let lastRejection = "";
   while (!deps.signal.aborted) {
-    const probed = await probeAll(sortedStrings(known), deps);
-    const own = probed.filter(({ answer }) => answer?.formation?.clusterUuid === clusterUuid);
-    for (const { answer } of own) {
-      for (const { address } of answer?.members ?? []) known.add(address);
+    const probed = await probeAll(sortedStrings(knownAddresses), deps);
+    const ofCluster = probed.filter(({ answer }) => answer?.formation?.clusterUuid === clusterUuid);
+    for (const { answer } of ofCluster) {
+      for (const { address } of answer?.members ?? []) knownAddresses.add(address);
     }
-    const leader = own.find(({ answer }) => (answer?.leaderEpoch ?? 0) > 0);
+    const leader = ofCluster.find(({ answer }) => (answer?.leaderEpoch ?? 0) > 0);
     const isListed = leader?.answer?.members.some(({ memberId }) => memberId === selfId);
     if (leader?.answer !== undefined && isListed !== true) {
-      const request = requestTo(leader.answer, probed);
+      const request = buildRequest(leader.answer, probed);
       const call = { clusterUuid, request, budgetMs: rejoinBudgetMs };
-      const said = await deps.transport.administer(leader.address, call).then(
+      const rejection = await deps.transport.administer(leader.address, call).then(
         (result) => (result.accepted ? "" : result.message),
         (thrown: unknown) => MasterError.from(thrown).message,
       );
-      if (said !== "" && said !== lastSaid) {
-        const fields = { event: "rejoin-refused", leader: leader.address, reason: said };
+      if (rejection !== "" && rejection !== lastRejection) {
+        const fields = { event: "rejoin-refused", leader: leader.address, reason: rejection };
         deps.log.warn(fields, "the leader does not accept this member yet");
       }
-      lastSaid = said;
+      lastRejection = rejection;
     }
     await pause(deps.clock, healingProbeIntervalMs);
   }

@@ -6,8 +6,8 @@
  * count, or with another nonce for the remembered start, has lost votes and acknowledged entries.
  * It is always rejected, because it must not use its ID again.
  *
- * A late message of an ended process is rejected too, which does not affect the next process. Peers
- * that do not count their starts are accepted.
+ * A delayed connection from an earlier process of a peer is rejected too, which does not affect its
+ * current process. Peers that do not count their starts are accepted.
  */
 import { assert } from "../../../base/assert.js";
 import { exitCode, FatalError } from "../../../base/errors.js";
@@ -105,10 +105,10 @@ export class BootLedger {
   admits(memberId: MemberId, boot: PeerBoot): boolean {
     const known = this.#peers.get(memberId);
     if (boot.count === 0) return true;
-    if (known !== undefined && isRegress(boot, known)) return false;
+    if (known !== undefined && isOldCopy(boot, known)) return false;
     const [nonce] = boot.nonces;
     if (known?.count !== boot.count && nonce !== undefined) {
-      this.#note({ memberId, count: boot.count, nonce });
+      this.#remember({ memberId, count: boot.count, nonce });
     }
     return true;
   }
@@ -117,7 +117,7 @@ export class BootLedger {
     await this.#saving;
   }
 
-  #note(boot: KnownBoot): void {
+  #remember(boot: KnownBoot): void {
     this.#peers.delete(boot.memberId);
     this.#peers.set(boot.memberId, boot);
     for (const memberId of this.#peers.keys()) {
@@ -145,7 +145,7 @@ export class BootLedger {
 }
 
 /** True if `boot` belongs to an older copy of the directory than the start `known`. */
-function isRegress(boot: PeerBoot, known: KnownBoot): boolean {
+function isOldCopy(boot: PeerBoot, known: KnownBoot): boolean {
   if (boot.count < known.count) return true;
   const then = boot.nonces[boot.count - known.count];
   return then !== undefined && then !== known.nonce;

@@ -1,6 +1,7 @@
 /**
- * Reads and writes the record of which cluster a data directory belongs to. The record takes
- * precedence over the configuration.
+ * Reads and writes the cluster record (`FormationRecord`): the UUID and the initial members of the
+ * cluster that a data directory belongs to. A starting member checks its configuration against it,
+ * and the record takes precedence.
  */
 import { exitCode, FatalError } from "../../../base/errors.js";
 import { areSameAddresses } from "../../../base/host-port.js";
@@ -69,17 +70,17 @@ export function compareWithDirectory(
   const { voters, learners, learnersNext } = membership;
   // A member that is being replaced is listed until the joint configuration ends.
   const staying = [...voters, ...learners, ...learnersNext];
-  const twin = members.find(
+  const namesake = members.find(
     (other) =>
       other.nodeId === nodeId &&
       other.memberId !== memberId &&
       staying.includes(other.memberId) &&
       staying.includes(memberId),
   );
-  const mayShare = recordOf(directory, memberId)?.replaces === twin?.memberId;
-  if (twin !== undefined && !mayShare && twin.replaces !== memberId) {
+  const mayShare = recordOf(directory, memberId)?.replaces === namesake?.memberId;
+  if (namesake !== undefined && !mayShare && namesake.replaces !== memberId) {
     const text =
-      `the member at ${twin.address} already has node ID ${nodeId}, and the data directory ` +
+      `the member at ${namesake.address} already has node ID ${nodeId}, and the data directory ` +
       `${dataDir} belongs to ${recordedId}: set another data directory, or the node ID that ` +
       "belongs to this one";
     throw new FatalError(exitCode.config, text);

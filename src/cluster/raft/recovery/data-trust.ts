@@ -1,8 +1,8 @@
 /**
- * Decides if the data directory can be used when a member starts. Data is damaged if the log may
- * have lost acknowledged entries or votes, or if the directory is an old copy. A member with
- * damaged data must not communicate under its ID; healing.ts describes how it returns. Without
- * peers it cannot recover, so the start fails.
+ * Decides if a member may use its data directory, at the start and while it runs. Data is damaged
+ * if the log may have lost acknowledged entries or votes, or if the directory is an old copy. A
+ * member with damaged data must not communicate under its ID; healing.ts describes how it returns.
+ * Without peers it cannot recover, so the start fails.
  */
 import {
   finishRebirth,
@@ -48,7 +48,6 @@ export interface TakingDeps {
   readonly disk: Disk;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Returns a random positive safe integer. */
   readonly newId: () => number;
   readonly onFatal: (error: unknown) => void;
 }
@@ -168,7 +167,9 @@ function memberOf(identity: Identity, disk: Disk, dataDir: string): MemberId {
   return isIn ? identity.memberId : (identity.replaces?.memberId ?? identity.memberId);
 }
 
-/** Addresses where other members may be, without using the damaged log or state. */
+/**
+ * Possible addresses of the other members. The log and the state are not read: they may be damaged.
+ */
 function othersOf(options: MemberOptions, identity: Identity, disk: Disk): readonly string[] {
   const formation = readFormation(disk, options.dataDir);
   if (formation === undefined && identity.replaces === undefined) return [];
@@ -178,7 +179,8 @@ function othersOf(options: MemberOptions, identity: Identity, disk: Disk): reado
   const own = formation?.members.find(({ memberId }) => memberId === identity.memberId);
   const { peers, peerAddress } = options;
   all.delete(peerAddress);
-  // If the list has both addresses, another member uses the old one now.
+  // If `peers` lists this member's recorded and current address, another member uses the recorded
+  // one now.
   const isExchanged = peers.includes(own?.address ?? "") && peers.includes(peerAddress);
   if (own !== undefined && !isExchanged) all.delete(own.address);
   return sortedStrings(all);

@@ -2,8 +2,8 @@
  * Prevents a second cluster beside an existing one. Suppose that all founders (the initial members)
  * were replaced, and their machines restart with empty disks. They would agree on their peers and
  * found a new cluster. To prevent this, members regularly announce their cluster by probing all
- * unconnected addresses, even before they have restored their data. Founders wait for such a probe
- * first.
+ * unconnected addresses, even before they have restored their data. Founders wait long enough to
+ * receive such a probe before they create a cluster.
  */
 import type { Clock, TimerHandle } from "../../../base/clock.js";
 import type { KnownCluster, Transport } from "../../../net/peers/types.js";
@@ -40,7 +40,7 @@ export class ExistingCluster {
   }
 }
 
-/** Measures how long the same founders have agreed. */
+/** Delays the creation of a cluster until the founders have been the same for a while. */
 export class FoundingDelay {
   readonly #clock: Clock;
   #agreed: { readonly founders: string; readonly sinceMs: number } | undefined;

@@ -2,14 +2,14 @@
  * Finds the cluster of a member with an empty data directory. The member probes all configured
  * addresses until one of two conditions holds:
  *
- * - All respond, have the same list and configured UUID, and none belongs to a cluster. Then the
+ * - All respond, have the same `peers` and `cluster_uuid`, and none belongs to a cluster. Then the
  *   member with the lowest ID founds one.
  * - One belongs to a cluster that includes this member.
  *
- * If the cluster does not include this member, the start fails, because its disk may have been
- * replaced. It waits to be added instead if --join is set, or if that cluster never had a second
- * member. An empty cluster of one does not count; its member is invited to form a new cluster (see
- * {@link FounderInvitations}).
+ * If the cluster does not include this member, the start fails, because the member may have lost
+ * its disk. The member waits to be added instead if --join is set, or if that cluster never had a
+ * second member. An empty cluster of one does not count; its member is invited to form a new
+ * cluster (see {@link FounderInvitations}).
  */
 import { pause } from "../../../host/pause.js";
 import { assertDefined } from "../../../base/assert.js";
@@ -54,7 +54,6 @@ export type FormationStep =
       /** Existing cluster to which a spare must request admission. */
       readonly cluster?: KnownCluster;
     }
-  /** Record these members as founders of a new cluster. */
   | ({ readonly kind: "found" } & Founding)
   | { readonly kind: "adopt"; readonly formation: FormationRecord }
   | { readonly kind: "refuse"; readonly exit: ExitCode; readonly text: string };
@@ -74,15 +73,15 @@ export interface FormingMember {
 }
 
 /** Result for one probed member of a cluster. */
-interface Meeting {
+interface PeerVerdict {
   readonly address: string;
   readonly formation: FormationRecord;
   readonly step: FormationStep;
 }
 
 /**
- * Evaluates one round of probes. `existing` are the members of a cluster that has probed this
- * member. They count only if no configured peer has a cluster.
+ * Evaluates one round of probes. `existing` are the responses from the members of a cluster that
+ * has probed this member. They count only if no configured peer has a cluster.
  */
 export function decideFormation(
   probed: readonly ProbedAddress[],
@@ -93,31 +92,36 @@ export function decideFormation(
   const addresses = [self.address, ...own.map(({ address }) => address)].map(comparableAddress);
   const known = { ...self, addresses };
   const isProbed = existing.length > 0;
-  const met = isProbed && self.isAlone === true ? [] : meetingsOf(probed, known);
-  if (met.length > 0) return decideBetween(met, self);
-  return isProbed ? metByProbe(existing, known) : decideWithoutCluster(probed, self);
+  const verdicts = isProbed && self.isAlone === true ? [] : verdictsOf(probed, known);
+  if (verdicts.length > 0) return decideBetween(verdicts, self);
+  return isProbed ? decideForProbingCluster(existing, known) : decideWithoutCluster(probed, self);
 }
 
-interface KnownMember extends FormingMember {
+interface MemberWithAddresses extends FormingMember {
   readonly addresses: readonly string[];
 }
 
-function meetingsOf(probed: readonly ProbedAddress[], self: KnownMember): Meeting[] {
-  return probed.flatMap(({ address, answer }): Meeting[] => {
+function verdictsOf(probed: readonly ProbedAddress[], self: MemberWithAddresses): PeerVerdict[] {
+  return probed.flatMap(({ address, answer }): PeerVerdict[] => {
     if (answer?.formation === undefined || (answer.givesWay && !self.joining)) return [];
     const { formation } = answer;
-    return [{ address, formation, step: metCluster(address, { ...answer, formation }, self) }];
+    return [
+      { address, formation, step: decideForCluster(address, { ...answer, formation }, self) },
+    ];
   });
 }
 
-function metByProbe(existing: readonly ProbedAddress[], self: KnownMember): FormationStep {
-  const met = meetingsOf(existing, self);
-  if (met.length === 0) {
+function decideForProbingCluster(
+  existing: readonly ProbedAddress[],
+  self: MemberWithAddresses,
+): FormationStep {
+  const verdicts = verdictsOf(existing, self);
+  if (verdicts.length === 0) {
     const addresses = existing.map(({ address }) => address).join(", ");
     const why = `a member of an existing cluster has probed this one, but none is ready at ${addresses}`;
     return { kind: "wait", why };
   }
-  const step = decideBetween(met, self);
+  const step = decideBetween(verdicts, self);
   if (step.kind !== "refuse") return step;
   const text =
     `${step.text}. To found a new cluster here, remove this address from the members and ` +
@@ -126,21 +130,22 @@ function metByProbe(existing: readonly ProbedAddress[], self: KnownMember): Form
 }
 
 /**
- * One positive response is enough, because a slow member may not know this one yet. The start fails
- * only if all responding members reject it. All of them must belong to the same cluster.
+ * One response that lists this member is enough, because a slow member may not know this one yet.
+ * The start fails only if all responding members reject it. All of them must belong to the same
+ * cluster.
  */
-function decideBetween(met: readonly Meeting[], self: FormingMember): FormationStep {
-  const own = met.findLast(({ step }) => step.kind === "adopt");
-  const clusterUuid = (own ?? met[0])?.formation.clusterUuid ?? "";
-  const foreign = met.find(({ formation }) => formation.clusterUuid !== clusterUuid);
+function decideBetween(verdicts: readonly PeerVerdict[], self: FormingMember): FormationStep {
+  const own = verdicts.findLast(({ step }) => step.kind === "adopt");
+  const clusterUuid = (own ?? verdicts[0])?.formation.clusterUuid ?? "";
+  const foreign = verdicts.find(({ formation }) => formation.clusterUuid !== clusterUuid);
   if (foreign?.step.kind === "refuse") return foreign.step;
   if (foreign !== undefined && (self.joining || own !== undefined)) {
-    return severalClusters(met);
+    return severalClusters(verdicts);
   }
   if (own !== undefined) return own.step;
-  const offered = met.find(({ step }) => step.kind === "wait" && step.keptPlace !== undefined);
-  const waiting = met.find(({ step }) => step.kind === "wait");
-  return assertDefined(offered ?? waiting ?? met[0], "a member of a cluster answered").step;
+  const offered = verdicts.find(({ step }) => step.kind === "wait" && step.keptPlace !== undefined);
+  const waiting = verdicts.find(({ step }) => step.kind === "wait");
+  return assertDefined(offered ?? waiting ?? verdicts[0], "a member of a cluster answered").step;
 }
 
 function decideWithoutCluster(
@@ -157,8 +162,8 @@ function decideWithoutCluster(
   return silence === "" ? decideFounding(probed, self) : { kind: "wait", why: silence };
 }
 
-function severalClusters(met: readonly Meeting[]): FormationStep {
-  const places = met.map(({ address, formation }) => `${address} to ${formation.clusterUuid}`);
+function severalClusters(verdicts: readonly PeerVerdict[]): FormationStep {
+  const places = verdicts.map(({ address, formation }) => `${address} to ${formation.clusterUuid}`);
   const text = `the peers belong to different clusters (${places.join(", ")}): list the members of one`;
   return { kind: "refuse", exit: exitCode.config, text };
 }
@@ -167,10 +172,10 @@ function severalClusters(met: readonly Meeting[]): FormationStep {
  * If the cluster lists this member as a voter but not as a founder, this member has lost its
  * cluster record, and with it votes and acknowledged entries.
  */
-function metCluster(
+function decideForCluster(
   address: string,
   answer: ProbeAnswer & { readonly formation: FormationRecord },
-  self: KnownMember,
+  self: MemberWithAddresses,
 ): FormationStep {
   const { formation, members, removed } = answer;
   const { clusterUuid } = formation;
@@ -198,17 +203,17 @@ function metCluster(
   if (answer.replaces?.reason === restoreReason && members.length === 0) {
     return { kind: "wait", why: `${address} is restoring cluster ${clusterUuid}` };
   }
-  const place = restoredPlace(answer, self) ?? formerPlace(answer, self);
+  const place = findPlaceholder(answer, self) ?? findPreviousIdentity(answer, self);
   if (place !== undefined) return place;
   if (self.joining) {
     const cluster = { clusterUuid, addresses: members.map((member) => member.address) };
-    return { kind: "wait", why: notAdded(clusterUuid, members, self), cluster };
+    return { kind: "wait", why: notAddedText(clusterUuid, members, self), cluster };
   }
-  return metForeignCluster(address, answer, self);
+  return decideForForeignCluster(address, answer, self);
 }
 
 /** The cluster does not know this member, which was not started with --join. */
-function metForeignCluster(
+function decideForForeignCluster(
   address: string,
   answer: ProbeAnswer & { readonly formation: FormationRecord },
   self: FormingMember,
@@ -220,7 +225,7 @@ function metForeignCluster(
       why: `${address} does not know the members of cluster ${clusterUuid} yet`,
     };
   }
-  if (isOfOne(answer)) return metClusterOfOne(address, answer, self);
+  if (isClusterOfOne(answer)) return decideForClusterOfOne(address, answer, self);
   const text =
     `${address} belongs to cluster ${clusterUuid}, which does not include this member, and the` +
     " data directory is empty. If the member is new, start it with --join and add it" +
@@ -230,23 +235,28 @@ function metForeignCluster(
 }
 
 /** Finds the placeholder that a cluster restored from a backup keeps for this member. */
-function restoredPlace(
+function findPlaceholder(
   { formation, members }: ProbeAnswer & { readonly formation: FormationRecord },
-  { nodeId }: KnownMember,
+  { nodeId }: MemberWithAddresses,
 ): FormationStep | undefined {
-  const kept = members.find((one) => isKeptPlace(one.memberId) && one.nodeId === nodeId);
-  if (kept === undefined) return undefined;
+  const placeholder = members.find((one) => isKeptPlace(one.memberId) && one.nodeId === nodeId);
+  if (placeholder === undefined) return undefined;
   const { clusterUuid } = formation;
   const addresses = members.map((member) => member.address);
-  const keptPlace = { memberId: kept.memberId, reason: restoreReason, clusterUuid, addresses };
+  const keptPlace = {
+    memberId: placeholder.memberId,
+    reason: restoreReason,
+    clusterUuid,
+    addresses,
+  };
   const why = `cluster ${clusterUuid} was restored from a backup and is adding this member`;
   return { kind: "wait", why, keptPlace };
 }
 
 /** Finds a member with the same name and address, whose disk was probably erased. */
-function formerPlace(
+function findPreviousIdentity(
   answer: ProbeAnswer & { readonly formation: FormationRecord },
-  { nodeId, addresses: own }: KnownMember,
+  { nodeId, addresses: own }: MemberWithAddresses,
 ): FormationStep | undefined {
   const { formation, members, takesEmptyDisks } = answer;
   if (takesEmptyDisks !== true) return undefined;
@@ -264,14 +274,19 @@ function formerPlace(
 
 /**
  * False while a member is starting, and until it has applied the list of members after it joined.
- * Until then, it lists no members or only the founders, and may not know that a place is kept.
+ * Until then, it lists no members or only the founders, and may not know of a placeholder for this
+ * member.
  */
 function knowsMembers({ memberId, members }: ProbeAnswer): boolean {
   return members.some((one) => one.memberId === memberId);
 }
 
-/** A cluster of one cannot have lost this member, so it can be added. */
-function metClusterOfOne(address: string, answer: ProbeAnswer, self: FormingMember): FormationStep {
+/** This member cannot be a former member of a cluster of one, so it may safely wait to be added. */
+function decideForClusterOfOne(
+  address: string,
+  answer: ProbeAnswer,
+  self: FormingMember,
+): FormationStep {
   const why =
     `${answer.nodeId} at ${address} has its own cluster, which is not empty. ` +
     `On that host, add this member: \`quidditch-admin member add ${self.address}\``;
@@ -279,7 +294,7 @@ function metClusterOfOne(address: string, answer: ProbeAnswer, self: FormingMemb
 }
 
 /** True if a cluster never had a second member, as far as the responding member knows. */
-function isOfOne({ formation, members, removed }: ProbeAnswer): boolean {
+function isClusterOfOne({ formation, members, removed }: ProbeAnswer): boolean {
   return formation?.members.length === 1 && members.length <= 1 && removed.length === 0;
 }
 
@@ -287,7 +302,7 @@ function isOfOne({ formation, members, removed }: ProbeAnswer): boolean {
  * A member with the same name or address is probably the previous identity of this one, and must be
  * replaced.
  */
-function notAdded(
+function notAddedText(
   clusterUuid: string,
   members: readonly PeerAddress[],
   self: FormingMember,
@@ -331,14 +346,14 @@ function decideFounding(probed: readonly ProbedAddress[], self: FormingMember): 
   if (founder?.memberId !== self.memberId) {
     return { kind: "wait", why: `${founder?.nodeId ?? "no member"} founds the cluster` };
   }
-  return { kind: "found", members, featureVersion: knownToAll(probed) };
+  return { kind: "found", members, featureVersion: commonFeatureVersion(probed) };
 }
 
-function knownToAll(probed: readonly ProbedAddress[]): number {
+function commonFeatureVersion(probed: readonly ProbedAddress[]): number {
   return Math.min(...probed.map(({ answer }) => answer?.featureVersion ?? 1));
 }
 
-/** Reason why a member does not found a cluster with this one, or undefined if it does. */
+/** Reason why a peer cannot found a cluster with this member, or undefined if it can. */
 function disagreement(
   address: string,
   answer: ProbeAnswer,
@@ -416,12 +431,12 @@ export interface FormationDeps {
  * @throws MasterError `stopping` if the signal is aborted.
  */
 export async function awaitFormation(
-  seeker: FormingMember,
+  initialSelf: FormingMember,
   deps: FormationDeps,
 ): Promise<FormationRecord> {
-  let self = seeker;
+  let self = initialSelf;
   let lastWhy = "";
-  let saidAtMs = deps.clock.monotonicMs();
+  let loggedAtMs = deps.clock.monotonicMs();
   const delay = new FoundingDelay(deps.clock);
   for (;;) {
     if (deps.signal.aborted) throw new MasterError("stopping", "stopped while forming a cluster");
@@ -444,13 +459,13 @@ export async function awaitFormation(
             { event: "formation-waiting", why: step.why },
             "no cluster yet; other members may still be starting",
           );
-          saidAtMs = deps.clock.monotonicMs();
-        } else if (deps.clock.monotonicMs() - saidAtMs >= formationReminderMs) {
+          loggedAtMs = deps.clock.monotonicMs();
+        } else if (deps.clock.monotonicMs() - loggedAtMs >= formationReminderMs) {
           deps.log.warn(
             { event: "formation-waiting", why: step.why },
             "this member still has no cluster",
           );
-          saidAtMs = deps.clock.monotonicMs();
+          loggedAtMs = deps.clock.monotonicMs();
         }
         lastWhy = step.why;
         await pause(deps.clock, formationProbeIntervalMs);
@@ -483,7 +498,6 @@ interface FindingDeps {
   readonly featureVersion: number;
   readonly existing: FormationDeps["existing"];
   readonly onWait: FormationDeps["onWait"];
-  /** Aborted when the process stops. */
   readonly signal: AbortSignal;
 }
 
@@ -515,7 +529,10 @@ export async function findCluster(
   const found = new AbortController();
   const requests: Promise<void>[] = [];
   let last: { readonly place: string; readonly stop: AbortController } | undefined;
-  /** Requests this place instead of the last one, which may not exist any more. */
+  /**
+   * Starts a request for admission. It cancels an earlier one for another target, which may be
+   * gone.
+   */
   const request = (place: string, send: (deps: AdmissionDeps) => Promise<void>): void => {
     if (last?.place === place) return;
     last?.stop.abort();

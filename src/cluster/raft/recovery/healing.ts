@@ -1,8 +1,8 @@
 /**
- * Recovery of a member with damaged data. It waits for a leader with a majority, moves all data
- * aside, creates a new identity, and requests to replace the old one. It never communicates with
- * its old ID again, because it may have lost votes and acknowledged entries. Until there is such a
- * leader, it changes nothing.
+ * Recovers a member whose data is damaged (see data-trust.ts). The member waits for a leader with a
+ * majority, moves all data aside, creates a new identity, and requests to replace the old one. It
+ * never communicates with its old ID again, because it may have lost votes and acknowledged
+ * entries. Until there is such a leader, it changes nothing.
  */
 import { pause } from "../../../host/pause.js";
 import type { Clock } from "../../../base/clock.js";
@@ -75,8 +75,8 @@ export interface HealingDeps {
 
 /**
  * Returns the addresses of the members once the cluster has a leader with a majority. The same
- * processes must be the majority in two consecutive rounds, because a member that has just started
- * may not know yet that its own data is an old copy.
+ * processes must form the majority in two consecutive rounds, because a member that has just
+ * started may not know yet that its own data is an old copy.
  *
  * @throws FatalError 79 if the cluster has removed this member.
  * @throws MasterError `stopping` if the signal is aborted.
@@ -90,7 +90,7 @@ export async function awaitLeader(
     { event: "suspect", reason, detail, memberId: old.memberId },
     "this member's data is not trusted; waiting for a leader, to rejoin with a new identity",
   );
-  let saidAtMs = deps.clock.monotonicMs();
+  let loggedAtMs = deps.clock.monotonicMs();
   const addresses = new Set(old.addresses);
   let lastMajority = "";
   for (;;) {
@@ -104,8 +104,8 @@ export async function awaitLeader(
     lastMajority = majority;
     const why = step.kind === "wait" ? step.why : `checking the majority of ${step.leader} again`;
     deps.onWait?.(why);
-    if (deps.clock.monotonicMs() - saidAtMs >= healingReminderMs) {
-      saidAtMs = deps.clock.monotonicMs();
+    if (deps.clock.monotonicMs() - loggedAtMs >= healingReminderMs) {
+      loggedAtMs = deps.clock.monotonicMs();
       deps.log.error(
         { event: "healing-waiting", why, reason, detail },
         "still waiting for a leader. If most members are in this state, none can lead: restore " +
@@ -147,8 +147,8 @@ function ownAddress(
   former: string | undefined,
   probed: readonly ProbedAddress[],
 ): string {
-  const there = probed.find(({ address }) => address === former)?.answer?.memberId;
-  const isTaken = there !== undefined && there !== self.memberId;
+  const respondingId = probed.find(({ address }) => address === former)?.answer?.memberId;
+  const isTaken = respondingId !== undefined && respondingId !== self.memberId;
   return former === undefined || isTaken ? self.peerAddress : former;
 }
 

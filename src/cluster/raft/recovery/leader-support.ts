@@ -1,13 +1,14 @@
 /**
- * Checks that a leader still has a majority, for a member that is about to give up its data.
+ * Checks that a leader still has a majority, before a member gives up its data to rejoin
+ * (healing.ts, revival.ts).
  *
  * Invariant: a member sets its data aside only after other voters with intact data have responded
  * and form a majority. Otherwise, the cluster could lose its last quorum.
  *
  * The leader's response is not enough: after losing its followers, it still reports itself as the
  * leader for up to an election timeout. If two of three members with damaged data restart in that
- * time, both receive this response. So each voter must respond itself. That also works with members
- * of older releases. A member with damaged data does not respond, or it lists no members.
+ * time, both receive this response. So the member probes each voter directly, which also works with
+ * older releases. A member with damaged data does not respond, or it lists no members.
  */
 import { counted } from "../../../base/counted.js";
 import { compareNumbers } from "../../../base/sorted.js";
@@ -39,7 +40,7 @@ export function supportOf(
 ): LeaderSupport {
   const voters = leader.members.filter(({ suffrage }) => suffrage === "voter");
   const processes = new Map<MemberId, number>();
-  for (const { answer } of membersOf(probed, self)) {
+  for (const { answer } of otherMembersOf(probed, self)) {
     const { memberId, members, nonce } = answer;
     const isVoter = voters.some((voter) => voter.memberId === memberId);
     if (isVoter && members.length > 0) processes.set(memberId, nonce);
@@ -61,12 +62,12 @@ export function knownAddresses(
   probed: readonly ProbedAddress[],
   self: DependentMember,
 ): readonly string[] {
-  return membersOf(probed, self).flatMap(({ answer }) =>
+  return otherMembersOf(probed, self).flatMap(({ answer }) =>
     answer.members.flatMap((one) => (one.memberId === self.memberId ? [] : one.address)),
   );
 }
 
-function membersOf(
+function otherMembersOf(
   probed: readonly ProbedAddress[],
   { memberId, clusterUuid }: DependentMember,
 ): readonly { readonly answer: ProbeAnswer }[] {

@@ -1,4 +1,7 @@
-/** Probes addresses while this member has no cluster, and describes missing responses. */
+/**
+ * Probes the addresses of other masters during startup and recovery. A probe is a call to the Raft
+ * port that returns the identity and the cluster of the process there.
+ */
 import { MasterError } from "../../../base/errors.js";
 import type { ProbeAnswer, ProbeNotice, Transport } from "../../../net/peers/types.js";
 import { formationProbeTimeoutMs } from "../../limits.js";

@@ -4,9 +4,9 @@
  *
  * The member reads the state that its previous identity left and continues as the only voter, with
  * much higher terms, log positions and versions than any member can know. First it compares the
- * state with the copies on the data nodes, which may have accepted later primaries. The other
- * members receive the state as a snapshot and become voters again. If the cluster turns out to have
- * a leader, this member rejoins it instead.
+ * state with the shard copies on the data nodes, which may know newer primaries. The other members
+ * receive the state as a snapshot and become voters again. If the cluster turns out to have a
+ * leader, this member rejoins it instead.
  */
 import { join } from "node:path";
 
@@ -73,12 +73,11 @@ export interface RevivalDeps {
   readonly transport: Pick<Transport, "probe">;
   readonly compareWithDataNodes?: OpenDeps["compareWithDataNodes"];
   readonly onWait: (why: string) => void;
-  /** Aborted when the process stops. */
   readonly signal: AbortSignal;
 }
 
 /** The data from which a cluster restarts. */
-interface Former {
+interface RestartSource {
   readonly clusterUuid: string;
   readonly directory: Directory;
   /** True for a backup, which is older than the data of any member. */
@@ -96,21 +95,21 @@ export type RevivalStep =
 /** Evaluates one round of probes, ignoring this member's own response. */
 export function decideRevival(
   probed: readonly ProbedAddress[],
-  former: Former,
+  former: RestartSource,
   selfId: MemberId,
 ): RevivalStep {
   const present = new Map<MemberId, string>();
   for (const { address, answer } of probed) {
     if (answer === undefined || answer.memberId === selfId) continue;
     const { formation, replaces, leaderEpoch, memberId, nodeId } = answer;
-    const isSame = replaces?.reason === revivalReason || replaces?.reason === restoreReason;
-    if (formation === undefined && isSame) {
+    const isRestarting = replaces?.reason === revivalReason || replaces?.reason === restoreReason;
+    if (formation === undefined && isRestarting) {
       const why = `${nodeId} at ${address} is also restarting the cluster: stop one of the two`;
       return { kind: "wait", why };
     }
     if (formation?.clusterUuid !== former.clusterUuid) continue;
     if (leaderEpoch > 0) {
-      return besideLeader(address, supportOf(answer, probed, { ...former, memberId: selfId }));
+      return decideWithLeader(address, supportOf(answer, probed, { ...former, memberId: selfId }));
     }
     present.set(memberId, nodeId);
   }
@@ -128,7 +127,7 @@ export function decideRevival(
   return { kind: "wait", why: `${names} responded and can elect a leader without this member` };
 }
 
-function besideLeader(leader: string, support: LeaderSupport): RevivalStep {
+function decideWithLeader(leader: string, support: LeaderSupport): RevivalStep {
   if (support.missingCount === 0) return { kind: "rejoin", leader };
   return { kind: "wait", why: missingSupportText(leader, support) };
 }
@@ -173,16 +172,19 @@ async function restartCluster(
   const isBackup = self.replaces?.reason === restoreReason;
   const hasNodes = state.cluster.nodes.size > 0;
   const former = { clusterUuid, directory, isBackup, hasNodes };
-  const isRevived = await awaitSilence(former, { ...options, memberId }, deps);
-  if (!isRevived && recordedCluster(disk, dataDir) !== undefined) throw cutOff(dataDir);
+  const isRevived = await awaitRestartAllowed(former, { ...options, memberId }, deps);
+  if (!isRevived && recordedCluster(disk, dataDir) !== undefined) throw interruptedError(dataDir);
   if (isRevived) {
     const own = { memberId, nodeId, address: ownAddress(directory, formerId, options), formerId };
     const next = isBackup ? restoredDirectory(directory, own) : revivedDirectory(directory, own);
-    const begun = continued(state, termMax, next);
-    const revived = await compared(isBackup ? broughtHere(begun) : begun, deps);
+    const advanced = skipAhead(state, termMax, next);
+    const revived = await reconcileWithDataNodes(
+      isBackup ? storedInRaft(advanced) : advanced,
+      deps,
+    );
     const hash = await hashGradually(revived.cluster, pauseBy(deps.soon));
-    const beginning = { paths, state: { ...revived, hash }, memberId, clusterUuid };
-    await writeRevived({ ...beginning, formation }, options, disk);
+    const initialLog = { paths, state: { ...revived, hash }, memberId, clusterUuid };
+    await writeRevived({ ...initialLog, formation }, options, disk);
     logger.warn(
       { event: "revived", logIndex: state.logIndex, term: state.term, source: source.directory },
       "restarted the cluster from this member's data; data that only other members had is lost",
@@ -192,11 +194,11 @@ async function restartCluster(
   return isRevived ? formation : undefined;
 }
 
-/** The hash of a large state takes seconds, so it is computed once at the end. */
+/** Hashing a large state takes seconds, so it is computed once at the end. */
 type Unhashed = Omit<MachineState, "hash">;
 
-/** A backup may come from a cluster on the Kubernetes API. */
-function broughtHere(state: Unhashed): Unhashed {
+/** Marks the state as stored in Raft, because a backup may come from the Kubernetes API. */
+function storedInRaft(state: Unhashed): Unhashed {
   return {
     ...state,
     cluster: { ...state.cluster, ...housed("raft") },
@@ -204,8 +206,8 @@ function broughtHere(state: Unhashed): Unhashed {
   };
 }
 
-/** Data nodes may know newer primaries, which hold documents that no other copy has. */
-async function compared(
+/** Adopts newer primaries from the data nodes: they hold documents that no other copy has. */
+async function reconcileWithDataNodes(
   state: Unhashed,
   { compareWithDataNodes, onWait, signal }: RevivalDeps,
 ): Promise<Unhashed> {
@@ -216,10 +218,7 @@ async function compared(
   return { ...state, cluster, term: epoch, logIndex: state.logIndex + epoch - state.term };
 }
 
-/**
- * Address at which the other members know this one, often a name, unless the configuration has
- * another one.
- */
+/** Keeps the recorded address of this member, often a host name, if `peers` still lists it. */
 function ownAddress(former: Directory, formerId: MemberId, options: MemberOptions): string {
   const { peers, peerAddress } = options;
   const known = recordOf(former, formerId)?.address;
@@ -240,7 +239,7 @@ export function reportOverwritten(own: MachineState, next: MachineState, logger:
 }
 
 /** The partial state that an interrupted start wrote must never become the cluster's state. */
-function cutOff(dataDir: string): FatalError {
+function interruptedError(dataDir: string): FatalError {
   const text =
     `restarting the cluster from ${dataDir} was interrupted, and another member is its leader now: ` +
     "start this member with an empty data directory and --join, and replace the old one " +
@@ -249,22 +248,22 @@ function cutOff(dataDir: string): FatalError {
 }
 
 const patienceText = `${String(revivalPatienceMs / 1000)} s`;
-const whileSilent = `waiting ${patienceText} for other masters, then restarting the cluster alone`;
+const waitingText = `waiting ${patienceText} for other masters, then restarting the cluster alone`;
 
 /**
- * Waits until the other members have not responded for 10 s. Returns false if the cluster has a
- * leader.
+ * Waits until nothing has prevented the restart for 10 s (see {@link decideRevival}). Returns false
+ * if the cluster has a leader.
  */
-async function awaitSilence(
-  former: Former,
+async function awaitRestartAllowed(
+  former: RestartSource,
   { memberId, peerAddress, peers }: MemberOptions & { readonly memberId: MemberId },
   { transport, clock, logger, onWait, signal }: RevivalDeps,
 ): Promise<boolean> {
   const addresses = new Set([...former.directory.members.map((one) => one.address), ...peers]);
   addresses.delete(peerAddress);
   let silentSinceMs = clock.monotonicMs();
-  let saidAtMs = -healingReminderMs;
-  logger.info({ event: "revival-planned", why: whileSilent }, "looking for the other members");
+  let loggedAtMs = -healingReminderMs;
+  logger.info({ event: "revival-planned", why: waitingText }, "looking for the other members");
   for (;;) {
     if (signal.aborted)
       throw new MasterError("stopping", "stopped before the cluster was restarted");
@@ -279,16 +278,16 @@ async function awaitSilence(
     const isSilent = !hasOthers || nowMs - silentSinceMs >= revivalPatienceMs;
     if (step.kind === "begin" && isSilent) return true;
     if (step.kind === "wait") silentSinceMs = nowMs;
-    onWait(step.kind === "wait" ? step.why : whileSilent);
-    if (step.kind === "wait" && nowMs - saidAtMs >= healingReminderMs) {
-      saidAtMs = nowMs;
+    onWait(step.kind === "wait" ? step.why : waitingText);
+    if (step.kind === "wait" && nowMs - loggedAtMs >= healingReminderMs) {
+      loggedAtMs = nowMs;
       logger.error({ event: "revival-waiting", why: step.why }, "cannot restart the cluster yet");
     }
     await pause(clock, healingProbeIntervalMs);
   }
 }
 
-function continued(state: Unhashed, term: number, directory: Directory): Unhashed {
+function skipAhead(state: Unhashed, term: number, directory: Directory): Unhashed {
   const { leader, timeMs } = state;
   return {
     leader,
@@ -317,7 +316,9 @@ async function writeRevived(
 export interface RestartState {
   readonly state: MachineState;
   readonly termMax: number;
-  /** First of the valid entries that are excluded; see storage/wal/salvage.ts. */
+  /**
+   * First of the intact log entries that the state does not include; see storage/wal/salvage.ts.
+   */
   readonly leftOut: LogMarker | undefined;
 }
 

@@ -1,5 +1,6 @@
 /**
- * Monitors a running member: its disk, its lag, and whether its state matches that of its peers.
+ * Periodic checks of a running member: free disk space, the lag of followers, and whether its state
+ * hash matches those of its peers.
  */
 import { type Suspicion } from "../../../storage/set-aside.js";
 import type { Clock, TimerHandle } from "../../../base/clock.js";
@@ -30,7 +31,9 @@ export interface SelfCheckDeps {
   readonly transport: Pick<Transport, "sendReport">;
   readonly bootCount: number;
   readonly view: () => RaftView;
-  /** Called once if the state of this member differs from that of most voters. */
+  /**
+   * Called once if the state of this member differs from that of most voters, to stop the member.
+   */
   readonly onSuspicion: (suspicion: Suspicion) => void;
 }
 
@@ -38,15 +41,14 @@ type MemberDisk = Pick<StateReport, "diskLow" | "diskCritical">;
 
 /**
  * Checks this member once per second: updates the disk status, reports log positions and the state
- * hash to the peers, and compares their hashes. It only detects problems;
- * {@link SelfCheckDeps.onSuspicion} stops the member.
+ * hash to the peers, and compares their hashes.
  */
 export class SelfCheck {
   readonly #deps: SelfCheckDeps;
   readonly #hashes: StateHashes;
-  readonly #samples: { readonly atMs: number; readonly lastLogIndex: number }[] = [];
+  readonly #lagSamples: { readonly atMs: number; readonly lastLogIndex: number }[] = [];
   /** Applied positions at the last checks, oldest first. */
-  readonly #applied: number[] = [];
+  readonly #appliedPositions: number[] = [];
   #timer: TimerHandle | undefined;
   /** Log position, selected by the leader, at which all members report their hash. */
   #reportedPosition = 0;
@@ -58,7 +60,7 @@ export class SelfCheck {
     members: "",
     checksCount: 0,
   };
-  #suspected = false;
+  #hasDiverged = false;
   readonly #disks = new Map<MemberId, MemberDisk>();
 
   constructor(position: ComparablePosition, deps: SelfCheckDeps) {
@@ -69,7 +71,7 @@ export class SelfCheck {
 
   start(): void {
     this.#check();
-    this.#arm();
+    this.#scheduleCheck();
   }
 
   close(): void {
@@ -126,17 +128,17 @@ export class SelfCheck {
       .filter(({ member }) => member !== memberId)
       .map(({ member, match }) => {
         const entriesCount = Math.max(0, lastLogIndex - match);
-        const had = this.#samples.findLast((sample) => sample.lastLogIndex <= match);
-        const sinceMs = had?.atMs ?? this.#samples[0]?.atMs ?? nowMs;
+        const caughtUp = this.#lagSamples.findLast((sample) => sample.lastLogIndex <= match);
+        const sinceMs = caughtUp?.atMs ?? this.#lagSamples[0]?.atMs ?? nowMs;
         const seconds = entriesCount === 0 ? 0 : (nowMs - sinceMs) / 1000;
         return { memberId: member, entriesCount, seconds };
       });
   }
 
-  #arm(): void {
+  #scheduleCheck(): void {
     this.#timer = this.#deps.clock.after(selfCheckIntervalMs, () => {
       this.#check();
-      this.#arm();
+      this.#scheduleCheck();
     });
   }
 
@@ -145,12 +147,12 @@ export class SelfCheck {
     disk.check();
     const view = this.#deps.view();
     const { term, lastLogIndex, commit, applied, membership } = view;
-    this.#retain(allMembers(membership));
-    this.#samples.push({ atMs: clock.monotonicMs(), lastLogIndex });
-    if (this.#samples.length > lagSamplesCount) this.#samples.shift();
-    this.#applied.push(applied);
-    if (this.#applied.length > comparedChecksCount) {
-      this.#hashes.forgetBefore(this.#applied.shift() ?? 0);
+    this.#forgetRemoved(allMembers(membership));
+    this.#lagSamples.push({ atMs: clock.monotonicMs(), lastLogIndex });
+    if (this.#lagSamples.length > lagSamplesCount) this.#lagSamples.shift();
+    this.#appliedPositions.push(applied);
+    if (this.#appliedPositions.length > comparedChecksCount) {
+      this.#hashes.forgetBefore(this.#appliedPositions.shift() ?? 0);
     }
     const leads = view.role === "leader";
     const { logIndex, hash } = this.#hashes.toReport(leads ? applied : this.#reportedPosition);
@@ -165,10 +167,10 @@ export class SelfCheck {
       diskLow: disk.isLow,
       diskCritical: disk.isCritical,
     });
-    this.#sayUndecided();
+    this.#logUndecided();
   }
 
-  #retain(members: readonly MemberId[]): void {
+  #forgetRemoved(members: readonly MemberId[]): void {
     this.#hashes.retain(members);
     for (const known of [...this.#disks.keys()]) {
       if (!members.includes(known)) this.#disks.delete(known);
@@ -180,7 +182,7 @@ export class SelfCheck {
 
   #compareAt(logIndex: number): void {
     const comparison = this.#hashes.compare(logIndex, this.#deps.view().membership);
-    if (comparison === undefined || this.#suspected) return;
+    if (comparison === undefined || this.#hasDiverged) return;
     const { self, hashes } = comparison;
     for (const [member, hash] of hashes) {
       if (hash !== hashes.get(self)) this.#differing.add(member);
@@ -195,7 +197,7 @@ export class SelfCheck {
   }
 
   #onSelfDiffers(majority: readonly MemberId[], { self, hashes }: Comparison, at: number): void {
-    this.#suspected = true;
+    this.#hasDiverged = true;
     const theirs = hashes.get(majority[0] ?? self) ?? "";
     const detail =
       `at log position ${String(at)} this member's state hashes to ${hashes.get(self) ?? ""}, ` +
@@ -214,11 +216,12 @@ export class SelfCheck {
   }
 
   /**
-   * Logs diverged states without a majority only if they persist: the next report often decides.
+   * Logs states that differ without a majority, but only after several checks: the next report
+   * often completes a majority.
    */
-  #sayUndecided(): void {
-    const open = [...this.#differing].filter((member) => !this.#outvoted.has(member));
-    const members = open.sort(compareNumbers).join(",");
+  #logUndecided(): void {
+    const unexplained = [...this.#differing].filter((member) => !this.#outvoted.has(member));
+    const members = unexplained.sort(compareNumbers).join(",");
     const checksCount = members === this.#undecided.members ? this.#undecided.checksCount + 1 : 1;
     this.#undecided = { members, checksCount };
     if (members === "" || checksCount !== undecidedChecksCount) return;

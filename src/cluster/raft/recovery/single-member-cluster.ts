@@ -5,9 +5,9 @@
  * all data aside, takes a new ID and continues like a member with an empty directory.
  *
  * The member checks its whole log at startup, before it serves requests. An invitation only
- * triggers a restart, so the cluster stays if it has acknowledged a write in the meantime. The new
- * identity stores the addresses of the other founders, so that the member does not found a cluster
- * alone again.
+ * triggers a restart, so the member keeps its cluster if it has acknowledged a write in the
+ * meantime. The new identity stores the addresses of the other founders, so that the member does
+ * not found a cluster alone again.
  */
 import type { Clock } from "../../../base/clock.js";
 import type { Logger } from "../../../base/log.js";
@@ -24,7 +24,7 @@ import { probeAll } from "./probe-peers.js";
 
 /**
  * True if this member is alone in its cluster, and nothing was stored except the cluster's name.
- * Each change of the state is a new version, and removed members are recorded.
+ * The version shows this, because each change of the state increases it.
  */
 export function holdsNothing({ cluster, directory }: MachineState, selfId: MemberId): boolean {
   const { version, clusterUuid } = cluster;

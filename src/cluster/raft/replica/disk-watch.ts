@@ -1,4 +1,4 @@
-/** Watches the disk of this member: its free space and the latency of the log. */
+/** Reacts to a full disk ({@link DiskWatch}) and to a slow one ({@link WalWatchdog}). */
 import type { Clock, TimerHandle } from "../../../base/clock.js";
 import type { Logger } from "../../../base/log.js";
 import type { MemberId, Membership, Message, ProgressView, RaftView } from "../../../raft/types.js";
@@ -28,7 +28,10 @@ export interface DiskWatchDeps {
   readonly logger: Logger;
   readonly view: () => RaftView;
   readonly handOver: (to: MemberId) => void;
-  /** Called when this member starts to reject log entries, so that its watchers can move. */
+  /**
+   * Called when this member starts to reject log entries, so that its watchers reconnect to another
+   * member.
+   */
   readonly onFallingBehind: () => void;
 }
 
@@ -40,9 +43,9 @@ const advice = "'quidditch-admin status' shows where to free disk space";
 /**
  * Protects the cluster from full disks. A leader with a nearly full disk transfers its leadership
  * to a member with enough space. If there is none, or if the members with enough space are not a
- * quorum, it rejects writes. A follower rejects log entries while the others have a quorum without
- * it. Votes, heartbeats and reads continue. Nothing is deleted: space becomes free when a snapshot
- * allows the log to be shortened, or when an administrator frees it.
+ * quorum, it rejects writes. A follower with a nearly full disk drops log entries while the others
+ * have a quorum without it. Votes, heartbeats and reads continue. Nothing is deleted: space becomes
+ * free when a snapshot allows the log to be shortened, or when an administrator frees it.
  */
 export class DiskWatch {
   readonly #deps: DiskWatchDeps;
@@ -128,6 +131,7 @@ export class DiskWatch {
     this.#reports.set(member, { diskLow, diskCritical, atMs: this.#deps.clock.monotonicMs() });
   }
 
+  /** True if the message must be dropped because it would fill the disk. */
   drops(message: Message): boolean {
     if (!this.#drops) return false;
     const fills = message.kind === "append" && message.entries.length > 0;
@@ -297,7 +301,7 @@ export function selectLeaderAction(
     : { kind: "handOver", to: successor.member };
 }
 
-/** True if the reachable voters have a quorum only with members that accept no log entries. */
+/** True if the reachable voters are a quorum, but not without those that accept no log entries. */
 function needsFullDisks(
   { self, membership, criticalPeers }: DisksView,
   progress: readonly ProgressView[],

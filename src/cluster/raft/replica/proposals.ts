@@ -1,8 +1,8 @@
 /**
- * The path of a write, from the caller to its result:
+ * Sends the writes of this member to the leader, and returns their results. The path of a write:
  *
  * 1. `RaftControlPlane.propose` checks the limits of this member and encodes the command.
- * 2. {@link Proposals.propose} gives it a tag, sends it to the leader and waits.
+ * 2. {@link Proposals.propose} gives it a tag (a unique ID), sends it to the leader and waits.
  * 3. {@link LeaderRoute.append} runs on the leader. It checks the command, adds time and UUID, and
  *    appends an entry to the log through the driver.
  * 4. The driver (driver.ts) writes and replicates the entry. Once it is committed, each member

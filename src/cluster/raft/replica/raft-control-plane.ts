@@ -57,7 +57,6 @@ export class RaftControlPlane implements ControlPlane {
   #lastLeader: LeaderView = unknownLeader;
   #stopping = false;
   #stoppingReason = stoppingText;
-  /** Set once this member's data is no longer trusted. */
   #distrustReason: string | undefined;
 
   constructor(initial: ClusterState, deps: ControlPlaneDeps) {
@@ -129,15 +128,15 @@ export class RaftControlPlane implements ControlPlane {
       const text = `the encoded command has ${String(bytes.length)} bytes; the maximum is ${String(commandBytesMax)}`;
       throw new MasterError("limit_exceeded", text);
     }
-    this.#refuseIfBehind();
+    this.#throwIfBehind();
     const refusal = this.#joined?.disk.refusal;
     if (refusal !== undefined) throw new MasterError("overloaded", refusal);
     try {
       return await this.proposals.propose(bytes, options);
     } catch (thrown) {
-      // The call has ended because this member started to reject log entries.
+      // The call may have ended because this member started to reject log entries.
       if (thrown instanceof MasterError && thrown.code === "no_leader") {
-        this.#refuseIfBehind();
+        this.#throwIfBehind();
         const text = `${this.#noClusterReason()}; nothing was proposed`;
         if (this.#joined === undefined) throw new MasterError("no_leader", text);
       }
@@ -149,7 +148,7 @@ export class RaftControlPlane implements ControlPlane {
     if (this.#distrustReason !== undefined) throw this.#stoppingError();
     if (consistency === "local") return this.local();
     if (this.#stopping) throw this.#stoppingError();
-    this.#refuseIfBehind();
+    this.#throwIfBehind();
     const confirmed = await this.reads.confirm(options);
     const joined = this.#joined;
     if (confirmed && joined !== undefined) {
@@ -158,7 +157,7 @@ export class RaftControlPlane implements ControlPlane {
       return view;
     }
     if (this.#isStopping()) throw this.#stoppingError();
-    this.#refuseIfBehind();
+    this.#throwIfBehind();
     const unconfirmed = "no leader responded in time";
     throw new MasterError(
       "no_leader",
@@ -182,7 +181,7 @@ export class RaftControlPlane implements ControlPlane {
 
   watch(fromVersion: number | undefined, sink: ResumingSink): Subscription {
     if (this.#stopping) throw this.#stoppingError();
-    this.#refuseIfBehind();
+    this.#throwIfBehind();
     return this.#hub.subscribe(fromVersion, sink);
   }
 
@@ -214,7 +213,7 @@ export class RaftControlPlane implements ControlPlane {
       return leader.isSelf && leader.epoch === epoch;
     };
     if (!leads()) return false;
-    this.#refuseIfBehind();
+    this.#throwIfBehind();
     return (await this.reads.confirm(options)) && leads();
   }
 
@@ -222,13 +221,13 @@ export class RaftControlPlane implements ControlPlane {
    * @throws MasterError `falling_behind` if this member rejects log entries because its disk is
    *   nearly full. Its state is too old then.
    */
-  #refuseIfBehind(): void {
+  #throwIfBehind(): void {
     const disk = this.#joined?.disk;
     if (disk?.fallsBehind !== true) return;
     throw new MasterError("falling_behind", `use another master: ${disk.refusal ?? ""}`);
   }
 
-  /** TypeScript would assume that the flag cannot change while a call waits. */
+  /** A method, because TypeScript would assume that the field cannot change across an `await`. */
   #isStopping(): boolean {
     return this.#stopping;
   }

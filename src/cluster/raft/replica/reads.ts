@@ -1,8 +1,8 @@
 /**
  * Implements linearizable reads with Raft's read index. Waiting reads share one request to the
- * leader, called a round. They continue once this member has applied the log up to the returned
- * index. If there is no response, the request is repeated with the same ID. The first response
- * counts, because every request was sent after the reads had arrived.
+ * leader, called a round. The reads continue once this member has applied the log up to the
+ * returned index. If there is no response, the request is repeated with the same ID. The first
+ * response counts, because every request was sent after the reads had arrived.
  */
 import type { Clock, TimerHandle } from "../../../base/clock.js";
 import { MasterError } from "../../../base/errors.js";
@@ -55,8 +55,8 @@ export class Reads {
   }
 
   /**
-   * `firstId` must differ between processes, so that a late response for an earlier process is not
-   * used.
+   * `firstId` is the first request ID. It must differ between processes, so that a late response
+   * for an earlier process is not used.
    */
   open(driver: ReadDriver, firstId: number): void {
     this.#driver = driver;

@@ -1,6 +1,6 @@
 /**
- * Connects the driver to the rest of this member, tracks the peers, and starts elections when the
- * leader is lost.
+ * Connects the Raft driver (driver.ts) to the proposals, reads and watchers of this member. It also
+ * tracks the peers ({@link Roster}) and starts fast elections ({@link Failover}).
  */
 import type { Clock, TimerHandle } from "../../../base/clock.js";
 import type { Logger } from "../../../base/log.js";
@@ -63,7 +63,7 @@ export interface ReplicaEvents {
   onFatal(error: unknown): void;
 }
 
-/** The members as of a log position. */
+/** The members as of a log position. They are "settled" once the log has durably recorded them. */
 export interface SettledDirectory {
   readonly logIndex: number;
   readonly directory: Directory;
@@ -115,7 +115,7 @@ export class Replica implements DriverEvents {
    * Highest epoch that this member has reported, so that the epoch never decreases when the leader
    * is lost.
    */
-  #epochSeen = 0;
+  #highestEpoch = 0;
   #stopped = false;
 
   constructor(identity: MemberIdentity, deps: ReplicaDeps) {
@@ -193,9 +193,9 @@ export class Replica implements DriverEvents {
     const { leader: memberId, term } = this.driver.softState;
     const known = this.#deps.machine.state.leader;
     const newest = memberId === noMember ? known.epoch : term;
-    this.#epochSeen = Math.max(this.#epochSeen, newest);
+    this.#highestEpoch = Math.max(this.#highestEpoch, newest);
     if (memberId === noMember) {
-      return { ...unknownLeader, epoch: this.#epochSeen };
+      return { ...unknownLeader, epoch: this.#highestEpoch };
     }
     if (known.epoch === term) {
       const { nodeId, grpcAddress, electedAtMs } = known;
@@ -218,7 +218,8 @@ export class Replica implements DriverEvents {
       last.view.stale === stale &&
       last.softState === softState &&
       last.named === named;
-    // Before the first entry of a leader is applied, its name may still become known.
+    // Until the first entry of a leader is applied, its name comes from the transport and can
+    // change.
     if (isSame && named.epoch === softState.term) return last.view;
     const view = { state: cluster, leader: this.leaderOfCluster(), stale };
     this.#lastView = { view, softState, named };
@@ -290,11 +291,11 @@ export class Replica implements DriverEvents {
   onInstallDurable(): void {
     this.#deps.events.onInstallDurable();
     const { logIndex, directory } = this.#deps.machine.state;
-    this.#followDirectories([{ logIndex, directory }], logIndex);
+    this.#settleMembers([{ logIndex, directory }], logIndex);
   }
 
   onMembershipDurable(logIndex: number): void {
-    this.#followDirectories(this.#unsettled, logIndex);
+    this.#settleMembers(this.#unsettled, logIndex);
   }
 
   onReadState(answer: ReadState): void {
@@ -348,7 +349,7 @@ export class Replica implements DriverEvents {
   }
 
   /** Reports the newest members that are applied and durably recorded up to `logIndex`. */
-  #followDirectories(applied: readonly SettledDirectory[], logIndex: number): void {
+  #settleMembers(applied: readonly SettledDirectory[], logIndex: number): void {
     const settled = applied.findLast((one) => one.logIndex <= logIndex);
     this.#unsettled = this.#unsettled.filter((one) => one.logIndex > logIndex);
     if (settled === undefined || settled.logIndex <= this.#settled.logIndex) return;
@@ -422,8 +423,8 @@ interface FailoverHost {
 /**
  * Starts an election soon after the connection to the leader was lost, instead of after a whole
  * election timeout. The delay differs between members. If the leader is still alive, the other
- * members reject the pre-vote, and its next heartbeat ends the attempt. After a split vote, it
- * retries a few times.
+ * members reject the pre-vote, and its next heartbeat ends the attempt. After a split vote, this
+ * member retries a few times.
  */
 export class Failover {
   readonly #host: FailoverHost;
@@ -445,22 +446,22 @@ export class Failover {
   onLeaderLost(rank: number): void {
     this.#host.forgetLeader();
     const turnMs = Math.min(rank, failoverTurnsMax) * failoverTurnMs;
-    this.#arm(turnMs + this.#random.below(failoverJitterMs + 1), 1);
+    this.#scheduleCampaign(turnMs + this.#random.below(failoverJitterMs + 1), 1);
   }
 
   close(): void {
     this.#timer?.cancel();
   }
 
-  #arm(delayMs: number, attempt: number): void {
+  #scheduleCampaign(delayMs: number, attempt: number): void {
     this.#timer?.cancel();
     this.#timer = this.#clock.after(delayMs, () => {
       if (!this.#host.isLeaderless()) return;
       const sinceGrantMs = this.#clock.monotonicMs() - this.#host.lastGrantMs();
       if (sinceGrantMs >= failoverRetryMs) this.#host.campaign();
       if (attempt >= failoverAttemptsMax) return;
-      const again = failoverRetryMs + this.#random.below(failoverSpreadMs + 1);
-      this.#arm(again, attempt + 1);
+      const retryMs = failoverRetryMs + this.#random.below(failoverSpreadMs + 1);
+      this.#scheduleCampaign(retryMs, attempt + 1);
     });
   }
 }
@@ -477,7 +478,7 @@ interface RosterDeps {
  */
 class Roster {
   readonly #deps: RosterDeps;
-  readonly #heardMs = new Map<MemberId, number>();
+  readonly #lastMessageMs = new Map<MemberId, number>();
   readonly #reports = new Map<MemberId, StateReport>();
   /** Members whose connection was lost, and that have sent no message since. */
   readonly #lost = new Set<MemberId>();
@@ -504,13 +505,13 @@ class Roster {
     this.#deps.transport.setPeers(this.peers());
     const { members } = this.#directory;
     const known = new Set(members.map((member) => member.memberId));
-    for (const kept of [this.#heardMs, this.#reports, this.#lost]) {
-      for (const member of [...kept.keys()]) if (!known.has(member)) kept.delete(member);
+    for (const perMember of [this.#lastMessageMs, this.#reports, this.#lost]) {
+      for (const member of [...perMember.keys()]) if (!known.has(member)) perMember.delete(member);
     }
   }
 
   onMessage(member: MemberId): void {
-    this.#heardMs.set(member, this.#deps.clock.monotonicMs());
+    this.#lastMessageMs.set(member, this.#deps.clock.monotonicMs());
     this.#lost.delete(member);
   }
 
@@ -519,14 +520,14 @@ class Roster {
   }
 
   isReachable(member: MemberId, withinMs: number): boolean {
-    const lastMessageMs = this.#heardMs.get(member);
+    const lastMessageMs = this.#lastMessageMs.get(member);
     if (lastMessageMs === undefined || this.#lost.has(member)) return false;
     return this.#deps.clock.monotonicMs() - lastMessageMs <= withinMs;
   }
 
   /** Monotonic time of the last message of a member. */
   heardMs(member: MemberId): number | undefined {
-    return this.#heardMs.get(member);
+    return this.#lastMessageMs.get(member);
   }
 
   onReport(member: MemberId, report: StateReport): void {
@@ -546,6 +547,7 @@ class Roster {
     return recordOf(this.#directory, member)?.address;
   }
 
+  /** Number of voters that campaign before this one: those with a lower ID, except `lost`. */
   candidacyRank(lost: MemberId): number {
     const { voters, votersOutgoing } = this.#directory.membership;
     const others = new Set([...voters, ...votersOutgoing]);
