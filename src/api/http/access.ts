@@ -1,7 +1,8 @@
 /**
- * Checks who may send a request, and records changes in the audit log. Without TLS and tokens, the
- * port accepts changes only from its own host, unless the operator enables `http_writes`: the port
- * was read-only in earlier releases, and operators have opened it to their monitoring.
+ * Access control of the HTTP port: checks the origin and the permission of each request, and
+ * records changes in the audit log. Without TLS and tokens, the port accepts changes only from its
+ * own host, unless the operator enables `http_writes`. The reason is that the port was read-only in
+ * earlier releases, so operators have opened it to their monitoring.
  */
 import { isIP } from "node:net";
 import type { FastifyInstance, FastifyRequest } from "fastify";
@@ -24,23 +25,23 @@ declare module "fastify" {
 }
 
 export interface HttpOpenness {
-  /** `http_writes` */
+  /** The setting `http_writes`. */
   readonly takesWrites: boolean;
-  /** `http_cors_origins` */
+  /** The setting `http_cors_origins`. */
   readonly corsOrigins: readonly string[];
   readonly advertiseHost: string;
 }
 
 export const closedPort: HttpOpenness = { takesWrites: false, corsOrigins: [], advertiseHost: "" };
 
-/** Response to the preflight request of a browser. It is valid for 600 s. */
-const preflight = {
+/** Response headers for a CORS preflight request. Browsers cache them for 600 s. */
+const preflightHeaders = {
   "access-control-allow-methods": "GET, HEAD, POST, PUT, DELETE, OPTIONS",
   "access-control-allow-headers": "Authorization, Content-Type",
   "access-control-max-age": "600",
 };
 
-/** Must be called before all other hooks are added. */
+/** Rejects requests from web pages of other origins (CORS). Call it before adding other checks. */
 export function checkOrigins(app: FastifyInstance, openness: HttpOpenness): void {
   app.addHook("onRequest", (request, reply, done) => {
     const { origin } = request.headers;
@@ -51,13 +52,13 @@ export function checkOrigins(app: FastifyInstance, openness: HttpOpenness): void
     reply.header("vary", "Origin");
     const isListed = openness.corsOrigins.includes(origin.toLowerCase());
     if (!isListed && !isOwnPage(origin, request.headers.host, openness)) {
-      done(foreignPage(origin));
+      done(originRejected(origin));
       return;
     }
     if (isListed) reply.header("access-control-allow-origin", origin);
     const isPreflight = request.headers["access-control-request-method"] !== undefined;
     if (isListed && request.method === "OPTIONS" && isPreflight) {
-      reply.headers(preflight).code(204).send();
+      reply.headers(preflightHeaders).code(204).send();
     } else {
       done();
     }
@@ -92,9 +93,10 @@ export function checkPermissions(
       done(error);
       return;
     }
-    const isGuarded = !openness.takesWrites && isChange(request) && request.caller.via === "plain";
+    const mustBeLocal =
+      !openness.takesWrites && isChange(request) && request.caller.via === "plain";
     const sender = { peer: request.socket.remoteAddress ?? "", headers: request.headers };
-    done(isGuarded && !isFromThisHost(sender) ? changeRejected(request) : undefined);
+    done(mustBeLocal && !isFromThisHost(sender) ? changeRejected(request) : undefined);
   });
 }
 
@@ -134,7 +136,8 @@ export function auditChanges(app: FastifyInstance, audit: Audit | undefined): vo
     const isDenied = statusCode === 401 || statusCode === 403;
     const facts = recorded.get(request) ?? {};
     const isRecorded = isDenied || isChange(request);
-    // The caller is undefined if `Admission` rejected the request, despite its type.
+    // Despite its type, `caller` is undefined if `Admission` rejected the request. A forwarded
+    // change (`isElsewhere`) is recorded by the leader.
     if (!isRecorded || facts.isElsewhere === true || (caller as unknown) === undefined) return;
     audit.write({
       caller,
@@ -184,11 +187,12 @@ export function isOwnPage(
   { advertiseHost }: Pick<HttpOpenness, "advertiseHost">,
 ): boolean {
   if (hostHeader === undefined) return false;
-  const [, place] = /^https?:\/\/([^/]+)$/.exec(origin.toLowerCase()) ?? [];
-  if (place !== hostHeader.toLowerCase()) return false;
-  const { host } = splitAddress(withPort(place));
-  const isFixed = isIP(host) !== 0 || !host.includes(".") || isLoopback(withPort(place));
-  return isFixed || host === advertiseHost.toLowerCase();
+  const [, originHost] = /^https?:\/\/([^/]+)$/.exec(origin.toLowerCase()) ?? [];
+  if (originHost !== hostHeader.toLowerCase()) return false;
+  const { host } = splitAddress(withPort(originHost));
+  const cannotBeRebound =
+    isIP(host) !== 0 || !host.includes(".") || isLoopback(withPort(originHost));
+  return cannotBeRebound || host === advertiseHost.toLowerCase();
 }
 
 /** Adds port 0 if the header `Host` has none. The colons of an IPv6 address are not a port. */
@@ -205,7 +209,7 @@ function changeRejected({ method, url }: FastifyRequest): RestError {
   return new RestError(403, "security_exception", text, { setting: "http_writes" });
 }
 
-function foreignPage(origin: string): RestError {
+function originRejected(origin: string): RestError {
   const text =
     `requests from web pages of [${origin.slice(0, 200)}] are not allowed; to allow them, add the ` +
     "origin to http_cors_origins (QUIDDITCH_HTTP_CORS_ORIGINS, --http-cors-origins)";

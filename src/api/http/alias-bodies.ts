@@ -1,4 +1,4 @@
-/** Converts aliases between OpenSearch's format and that of the state. */
+/** Parses the bodies of alias requests, and formats aliases for responses as OpenSearch does. */
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import { parseJson } from "../../base/exact-number.js";
 import type { GivenAlias } from "../../state/requested-aliases.js";
@@ -16,7 +16,7 @@ import {
   wordField,
 } from "./object-parser.js";
 
-/** Indices and aliases can be patterns. */
+/** One action of a request. The names of indices and aliases can be patterns. */
 export type RequestedAction =
   | {
       readonly kind: "add";
@@ -29,7 +29,7 @@ export type RequestedAction =
       readonly kind: "remove";
       readonly indices: readonly string[];
       readonly aliases: readonly string[];
-      /** Undefined: at least one of all the aliases to remove must exist. */
+      /** If undefined, the request fails only if none of the aliases to remove exists. */
       readonly mustExist: boolean | undefined;
     }
   | { readonly kind: "removeIndex"; readonly indices: readonly string[] };
@@ -117,14 +117,14 @@ function unsupportedField(name: string): Field {
 }
 
 function nameFields(one: string, many: string): Fields {
-  const requireText = (name: string): void => {
+  const requireNotEmpty = (name: string): void => {
     if (name === "") throw illegalArgument(`[${one}] can't be empty string`);
   };
   return {
     [one]: {
       kinds: ["text"],
       parse: (given) => {
-        requireText(String(given));
+        requireNotEmpty(String(given));
         return [given];
       },
     },
@@ -133,7 +133,7 @@ function nameFields(one: string, many: string): Fields {
       parse: (given) => {
         const names = textsField.parse(given) as readonly string[];
         if (names.length === 0) throw illegalArgument(`[${many}] can't be empty`);
-        names.forEach(requireText);
+        names.forEach(requireNotEmpty);
         return names;
       },
     },
@@ -156,8 +156,8 @@ function namesIn(
   throw illegalArgument(`One of [${one}] or [${many}] is required in [${action}]`);
 }
 
-/** Names of each field in a body for a single alias. */
-const optionNames: Readonly<Record<string, string>> = {
+/** Alternative spellings of fields in the body for a single alias. */
+const alternativeSpellings: Readonly<Record<string, string>> = {
   indexRouting: "index_routing",
   "index-routing": "index_routing",
   searchRouting: "search_routing",
@@ -188,7 +188,7 @@ export function addActionOf(
 function singleAliasOf(body: unknown): JsonObject {
   const entries = Object.entries(isJsonObject(body) ? body : {}).flatMap(([key, value]) => {
     if (value === null) return [];
-    const name = optionNames[key] ?? key;
+    const name = alternativeSpellings[key] ?? key;
     const isFilter = name === "filter";
     if (!singleAliasFields.includes(name) || isFilter !== isJsonObject(value)) {
       const known = singleAliasFields.join(", ");
@@ -225,7 +225,7 @@ export function shownAlias({ filter, options }: GivenAlias): object {
   };
 }
 
-/** gRPC clients can store any text as a filter. */
+/** Returns the text itself if it is not JSON: gRPC clients can store any text as a filter. */
 function filterOf(text: string): unknown {
   try {
     return parseJson(text);

@@ -1,4 +1,4 @@
-/** Checks names and filters of aliases before a change, with OpenSearch's errors. */
+/** Checks new aliases with OpenSearch's errors, and selects aliases by name or pattern. */
 import { MasterError } from "../../base/errors.js";
 import { globOf } from "../../base/glob.js";
 import { aliasNameProblem } from "../../state/commands/aliases.js";
@@ -33,7 +33,7 @@ function invalidName(text: string, details = {}): RestError {
 interface NewAliases {
   /** Name of the new index. Undefined for a template. */
   readonly index?: string;
-  /** Filters as JSON, by name. An empty text means no filter. */
+  /** Filters as JSON, by alias name. An empty string means no filter. */
   readonly aliases: Readonly<Record<string, string>>;
   readonly mapping: () => MappingTree;
 }
@@ -55,8 +55,9 @@ export function requireNewAliases(
 }
 
 /**
- * Converts the error for an alias with several write indices, or one that is hidden on some of its
- * indices only. Everything else about a single alias was checked before.
+ * Returns OpenSearch's error if the state machine has rejected a conflict between indices: an alias
+ * has several write indices, or is hidden on only some of its indices. Callers have already checked
+ * for all other alias errors.
  */
 export function aliasConflictOf(thrown: unknown): RestError | undefined {
   if (!(thrown instanceof MasterError) || thrown.details["alias"] === undefined) return undefined;
@@ -83,12 +84,12 @@ export function aliasMatcher(names: readonly string[]): (alias: string) => boole
     );
 }
 
-/** Returns the names in a path or parameter. Empty for all. */
+/** Splits a list of alias names. An empty result selects all aliases. */
 export function aliasNamesIn(expression: string): readonly string[] {
   return expression === "_all" ? [] : expression.split(",").filter((name) => name !== "");
 }
 
-/** Returns the requested names, without patterns and exclusions, that no found alias has. */
+/** Returns the requested names that are not in `found`. Ignores patterns and exclusions. */
 export function missingAliasNames(
   names: readonly string[],
   found: ReadonlySet<string>,

@@ -14,7 +14,7 @@ export interface BinaryEncoding {
   readonly double: (value: number) => Uint8Array;
 }
 
-/** Generates a document. Empty pieces let other work run. */
+/** Encodes a value in pieces. An empty piece is a point at which other work can run. */
 export function* binaryPieces(
   value: unknown,
   encoding: BinaryEncoding,
@@ -55,6 +55,7 @@ function scalarBytes(value: unknown, encoding: BinaryEncoding): Uint8Array {
 
 const endsEarly = "it ends too early; send the whole body";
 
+/** Reads a binary request body. Its methods throw a RestError if the body is invalid. */
 export class ByteReader {
   readonly #bytes: Buffer;
   readonly #formatName: string;

@@ -1,7 +1,7 @@
 /**
- * Parses request bodies in JSON, YAML, CBOR or Smile. They can be compressed, and text can begin
- * with a byte order mark. Web pages can only send the accepted media types after a preflight
- * request.
+ * Parses request bodies in JSON, YAML, CBOR or Smile, which can be compressed. All other media
+ * types are rejected. This also stops cross-site requests, because a browser sends the accepted
+ * types only after a CORS preflight request.
  */
 import { promisify } from "node:util";
 import { gunzip, inflate, inflateRaw } from "node:zlib";
@@ -20,8 +20,8 @@ import { formatOfMediaType, type DataFormat } from "./response-format.js";
 import { smileToJson } from "./smile.js";
 
 /**
- * The body is undefined if a request has none. Until all masters keep the digits of numbers,
- * 1.0 is read as 1, as in older releases.
+ * Registers the body parser for all routes. Until all masters support the feature `exactNumbers`,
+ * the parser converts numbers as older releases do, so 1.0 becomes 1.
  */
 export function acceptBodies(
   app: FastifyInstance,
@@ -41,8 +41,8 @@ export function acceptBodies(
 }
 
 /**
- * Parses the body of a GET request, which fastify ignores. Clients that cannot send one use the
- * parameter `source`. Returns the other parameters.
+ * Parses the body of a GET request, which fastify ignores. Clients that cannot send a body put it
+ * into the parameter `source`, which is then removed from the returned query.
  *
  * @throws RestError
  */
@@ -64,8 +64,8 @@ export async function bodyOfGet(
     const text = "source and source_content_type parameters are required; use [application/json]";
     throw new RestError(500, "illegal_state_exception", text);
   }
-  const reader = bodyReaderOf(request.routeOptions.url);
-  return { body: parsedBody(Buffer.from(source), contentType, reader), query };
+  const parserKind = parserKindOf(request.routeOptions.url);
+  return { body: parsedBody(Buffer.from(source), contentType, parserKind), query };
 }
 
 interface SourceQuery {
@@ -80,7 +80,7 @@ async function bodyOf({ headers, routeOptions }: FastifyRequest, body: Buffer): 
     return undefined;
   }
   const bytes = await uncompressed(body, headers["content-encoding"]);
-  return parsedBody(bytes, contentType, bodyReaderOf(routeOptions.url));
+  return parsedBody(bytes, contentType, parserKindOf(routeOptions.url));
 }
 
 /**
@@ -91,9 +91,9 @@ async function bodyOf({ headers, routeOptions }: FastifyRequest, body: Buffer): 
  * - `object` gives each error a cause.
  * - `fields` gives a cause only to errors in parts of the body.
  */
-type BodyReader = "fields" | "map" | "settings" | "object";
+type ParserKind = "fields" | "map" | "settings" | "object";
 
-function bodyReaderOf(url = ""): BodyReader {
+function parserKindOf(url = ""): ParserKind {
   if (/^\/(?::index(?:\/_mappings?)?|_template\/:name)$/.test(url)) return "map";
   if (url === "/_component_template/:name") return "object";
   return /_settings$|^\/_cluster\/settings$|_alias(?:es)?\/:name$/.test(url)
@@ -107,33 +107,33 @@ function bodyReaderOf(url = ""): BodyReader {
 export function parsedBody(
   bytes: Uint8Array,
   contentType: string | undefined,
-  reader: BodyReader = "fields",
+  parserKind: ParserKind = "fields",
 ): unknown {
-  // Some clients send the type without a body.
+  // Some clients send `Content-Type` without a body.
   if (bytes.length === 0) return undefined;
-  const value = valueOf(bytes, formatOf(contentType), reader);
+  const value = valueOf(bytes, formatOf(contentType), parserKind);
   if (value === undefined || isJsonObject(value)) return value;
-  if (reader === "settings") return {};
-  throw notAnObject(shown(value), reader);
+  if (parserKind === "settings") return {};
+  throw notAnObject(shown(value), parserKind);
 }
 
-/** OpenSearch returns 500 for some of these requests, although the client is wrong. */
-function notAnObject(found: string, reader: BodyReader): RestError {
+/** The status is 500 where OpenSearch returns 500, although the client made the mistake. */
+function notAnObject(found: string, parserKind: ParserKind): RestError {
   const text = `[request body] must be an object, not ${found}`;
-  return reader === "map"
+  return parserKind === "map"
     ? new RestError(500, "not_x_content_exception", text)
     : new RestError(400, "x_content_parse_exception", text);
 }
 
-function valueOf(bytes: Uint8Array, format: DataFormat, reader: BodyReader): unknown {
-  if (format === "cbor") return jsonBody(cborToJson(bytes), reader);
-  if (format === "smile") return jsonBody(smileToJson(bytes), reader);
+function valueOf(bytes: Uint8Array, format: DataFormat, parserKind: ParserKind): unknown {
+  if (format === "cbor") return jsonBody(cborToJson(bytes), parserKind);
+  if (format === "smile") return jsonBody(smileToJson(bytes), parserKind);
   const text = decoded(bytes);
   if (text.trim() === "") return undefined;
-  return format === "json" ? jsonBody(text, reader) : yamlBody(text, bytes.length);
+  return format === "json" ? jsonBody(text, parserKind) : yamlBody(text, bytes.length);
 }
 
-/** `where` is its place in the body. @throws RestError `parse_exception` */
+/** Requires an object. `where` is its path in the body. @throws RestError `parse_exception` */
 export function objectAt(value: unknown, where: string): JsonObject {
   if (isJsonObject(value)) return value;
   throw parseError(`[${where}] must be an object, not ${shown(value)}`);
@@ -143,8 +143,8 @@ export function objectAt(value: unknown, where: string): JsonObject {
 export function requireKnown(fields: JsonObject, known: readonly string[], where: string): void {
   const unknown = Object.keys(fields).find((name) => !known.includes(name));
   if (unknown === undefined) return;
-  const place = where === "" ? "the request body" : `[${where}]`;
-  throw parseError(`unknown key [${unknown}] in ${place}; use [${known.join(", ")}]`);
+  const location = where === "" ? "the request body" : `[${where}]`;
+  throw parseError(`unknown key [${unknown}] in ${location}; use [${known.join(", ")}]`);
 }
 
 export function shown(value: unknown): string {
@@ -170,7 +170,6 @@ function formatOf(contentType = ""): DataFormat {
   throw new RestError(400, "content_type_header_exception", text, { caused_by: cause });
 }
 
-/** Decodes UTF-8 and removes the byte order mark. */
 function decoded(bytes: Uint8Array): string {
   try {
     return new TextDecoder("utf-8", { fatal: true }).decode(bytes);
@@ -179,15 +178,15 @@ function decoded(bytes: Uint8Array): string {
   }
 }
 
-function jsonBody(text: string, reader: BodyReader): unknown {
+function jsonBody(text: string, parserKind: ParserKind): unknown {
   const fault = findJsonFault(text, bodyLevelsCountMax);
   if (fault === undefined) return parseJson(text);
-  if (reader === "map" && !/^\s*\{/.test(text)) throw notAnObject(shown(text), reader);
+  if (parserKind === "map" && !/^\s*\{/.test(text)) throw notAnObject(shown(text), parserKind);
   const reason = `the request body is not JSON: ${faultText(fault)}`;
   const type = isEarlyEnd(fault) ? "json_e_o_f_exception" : "json_parse_exception";
-  const hasCause = reader === "fields" ? fault.isNested : reader !== "settings";
+  const hasCause = parserKind === "fields" ? fault.isNested : parserKind !== "settings";
   if (!hasCause) throw new RestError(400, type, reason);
-  const outerType = reader === "map" ? "parse_exception" : "x_content_parse_exception";
+  const outerType = parserKind === "map" ? "parse_exception" : "x_content_parse_exception";
   throw new RestError(400, outerType, reason, { caused_by: { type, reason } });
 }
 
@@ -198,7 +197,7 @@ function yamlBody(text: string, bytesCount: number): unknown {
   }
   try {
     const value = parseYaml(text);
-    requireFlat(value);
+    requireDepthLimit(value);
     return value;
   } catch (thrown) {
     if (thrown instanceof RestError) throw thrown;
@@ -207,8 +206,8 @@ function yamlBody(text: string, bytesCount: number): unknown {
   }
 }
 
-/** Checks one level after the other, because recursion would fail for deep bodies. */
-function requireFlat(body: unknown): void {
+/** Checks the depth without recursion, which could overflow the stack. */
+function requireDepthLimit(body: unknown): void {
   let level: unknown[] = [body];
   for (let depth = 0; level.length > 0; depth += 1) {
     if (depth > bodyLevelsCountMax) {
@@ -242,14 +241,14 @@ async function uncompressed(body: Buffer, header: string | undefined): Promise<B
   }
   const decoder = decoders[name as keyof typeof decoders];
   if (decoder === undefined || body.length === 0) return body;
-  // Some clients send deflate without the zlib header. The lower half of its first byte is 8.
+  // Some clients omit the zlib header, whose first byte has 8 in its low four bits.
   const isRaw = name === "deflate" && ((body[0] ?? 0) & 0x0f) !== 8;
   try {
     return await (isRaw ? promisify(inflateRaw) : decoder)(body, {
       maxOutputLength: httpBodyBytesMax,
     });
   } catch (thrown) {
-    throw refusalOf(thrown as NodeJS.ErrnoException, name);
+    throw decompressionError(thrown as NodeJS.ErrnoException, name);
   }
 }
 
@@ -259,7 +258,7 @@ function tooLarge(when: string): RestError {
   return new RestError(413, "parse_exception", text);
 }
 
-function refusalOf({ code, message }: NodeJS.ErrnoException, encoding: string): RestError {
+function decompressionError({ code, message }: NodeJS.ErrnoException, encoding: string): RestError {
   if (code === "ERR_BUFFER_TOO_LARGE") return tooLarge(" when uncompressed");
   const text =
     `the request body is not valid ${encoding}: ${message}; send the whole compressed body, or ` +
@@ -277,7 +276,7 @@ function parseYaml(text: string): unknown {
   };
   const [error] = document.errors;
   if (error !== undefined) throw faultAt(error.pos[0], descriptionOf(error, text));
-  keepContent(document, faultAt);
+  restrictToJson(document, faultAt);
   return document.toJS() as unknown;
 }
 
@@ -288,7 +287,10 @@ function descriptionOf({ code, message, pos }: YAMLError, text: string): string 
 }
 
 /** Replaces numbers that would lose digits, and rejects values that JSON cannot express. */
-function keepContent(document: Document, faultAt: (offset: number, text: string) => Error): void {
+function restrictToJson(
+  document: Document,
+  faultAt: (offset: number, text: string) => Error,
+): void {
   visit(document, {
     Alias(_key, node) {
       throw faultAt(node.range?.[0] ?? 0, "aliases are not supported; repeat the value instead");

@@ -1,10 +1,11 @@
 /**
- * Columns of `_cat` tables for statistics that data nodes do not report to masters. Clients request
- * them by name, so they exist, and have the value that OpenSearch shows if there was no activity.
+ * Columns of `_cat` tables for statistics that data nodes do not report to masters. The columns
+ * exist because clients request them by name. Each shows the value that OpenSearch has if there was
+ * no activity.
  */
 import { Quantity, right, type Cell, type Column } from "./cat-table.js";
 
-const texts = {
+const columnsByTopic = {
   completion: ["completion.size cs completionSize: memory for completions"],
   fielddata: [
     "fielddata.memory_size fm fielddataMemory: memory for field data",
@@ -88,7 +89,7 @@ const texts = {
     "search.point_in_time_time scti searchPointInTimeTime: total time of points in time",
     "search.point_in_time_total scto searchPointInTimeTotal: completed points in time",
   ],
-  // OpenSearch has other aliases in the table of shards.
+  // In `_cat/shards`, OpenSearch uses different aliases for these columns.
   point_in_time_of_shard: [
     "search.point_in_time_current spc searchPointInTimeCurrent: open points in time",
     "search.point_in_time_time spti searchPointInTimeTime: total time of points in time",
@@ -117,18 +118,18 @@ const texts = {
 
 /** The cells of rows for which `isActive` returns false are empty. */
 export function statisticColumns<T>(
-  topics: readonly (keyof typeof texts)[],
+  topics: readonly (keyof typeof columnsByTopic)[],
   isActive: (row: T) => boolean,
 ): readonly Column<T>[] {
   return topics.flatMap((topic) =>
-    texts[topic].map((text) => {
-      const nothing = nothingOf(text.slice(0, text.indexOf(" ")));
-      return right<T>(text, (row) => (isActive(row) ? nothing : null));
+    columnsByTopic[topic].map((text) => {
+      const zero = zeroCellOf(text.slice(0, text.indexOf(" ")));
+      return right<T>(text, (row) => (isActive(row) ? zero : null));
     }),
   );
 }
 
-function nothingOf(name: string): Cell {
+function zeroCellOf(name: string): Cell {
   if (name.endsWith("time")) return new Quantity("ms", 0);
   if (/(size|memory)$|^memory/.test(name)) return new Quantity("bytes", 0);
   return name.endsWith("slice_count") ? "0.0" : 0;

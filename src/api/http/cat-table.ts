@@ -1,6 +1,6 @@
 /**
- * `/_cat` tables: plain text for people, JSON or YAML for programs. They have OpenSearch's columns.
- * A table can be long, so its rows are created while it is sent.
+ * Builds the routes of `/_cat` tables from column definitions. A table is plain text for people, or
+ * a format such as JSON for programs. It can be long, so its rows are created while it is sent.
  */
 import type { Clock } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
@@ -13,7 +13,7 @@ import { flagOf, type Query } from "./parameters.js";
 import { PlainText, readRoute, type ApiRoute, type HttpDeps, type ReadRequest } from "./route.js";
 import { described, listOf, mapOf, orNull, text, type ResponseBody } from "./schema.js";
 
-/** A number with its own text, such as a percentage with two decimals. */
+/** A cell that sorts by `value` and shows `text`, such as a percentage with two decimals. */
 export class Figure {
   readonly value: number;
   readonly text: string;
@@ -24,14 +24,14 @@ export class Figure {
   }
 }
 
-/** Null or undefined if it is unknown. */
+/** Null if the value is unknown. */
 export type Cell = string | number | Quantity | Figure | null;
 
 export type Row = Readonly<Record<string, Cell>>;
 
 /**
- * Can be called more than once for one response. Undefined if there is no row yet, so that other
- * work can run.
+ * Generates the rows, possibly more than once for one response. An undefined item is not a row, but
+ * a point at which other work can run.
  */
 export type Rows<T = Row> = () => Iterable<T | undefined>;
 
@@ -47,8 +47,8 @@ export interface Column<T> {
 }
 
 /**
- * Defines a column. `text` is its name, followed by its aliases in OpenSearch, a colon and a
- * description. Default cell: the member of the row with the name of the column.
+ * Defines a left-aligned column. `text` has the form `name alias alias: description`. Without
+ * `cellOf`, the cell is the property of the row that has the name of the column.
  */
 export function left<T>(text: string, cellOf?: Column<T>["cellOf"]): Column<T> {
   const end = text.includes(": ") ? text.indexOf(": ") : text.length;
@@ -112,13 +112,15 @@ export async function tableBody<T>(
   const known = table.columns.map((one) => (typeof one === "string" ? left<T>(one) : one));
   if (flagOf(query, "help")) return new PlainText(helpPieces(known));
   const columns = shownColumns(known, table.defaultColumns, query);
-  const amounts = quantityText(query);
+  const formatQuantity = quantityText(query);
   const { s: order = "" } = query;
   const keys = sortKeys(known, order);
   const found = await table.find(request, deps);
   const rows = keys.length === 0 ? found : await slicer.runAll(sortedRows(found(), keys));
-  if (format !== undefined) return new LazyJson("[]", rowRuns(rows(), columns, amounts));
-  return new PlainText(textPieces(rows, { columns, amounts, withHeader: flagOf(query, "v") }));
+  if (format !== undefined) return new LazyJson("[]", rowRuns(rows(), columns, formatQuantity));
+  return new PlainText(
+    textPieces(rows, { columns, amounts: formatQuantity, withHeader: flagOf(query, "v") }),
+  );
 }
 
 function* helpPieces<T>(columns: readonly Column<T>[]): Generator<string, undefined> {
@@ -258,32 +260,33 @@ function sortValueOf(cell: Cell | undefined): number | string | undefined {
   return typeof cell === "object" ? cell.value : cell;
 }
 
-function textOf(cell: Cell | undefined, amounts: QuantityText): string | null {
+function textOf(cell: Cell | undefined, formatQuantity: QuantityText): string | null {
   if (cell === undefined || cell === null) return null;
   if (cell instanceof Figure) return cell.text;
-  return cell instanceof Quantity ? amounts(cell) : String(cell);
+  return cell instanceof Quantity ? formatQuantity(cell) : String(cell);
 }
 
-/** Combines several rows, because single rows produce much more garbage. */
+/** Encodes rows in batches, because encoding them one by one allocates much more memory. */
 function* rowRuns<T>(
   rows: Iterable<T | undefined>,
   columns: readonly ShownColumn<T>[],
-  amounts: QuantityText,
+  formatQuantity: QuantityText,
 ): Generator<TextRun | undefined, undefined> {
-  let some: object[] = [];
+  let batch: object[] = [];
   for (const row of rows) {
     if (row === undefined) {
       yield undefined;
       continue;
     }
     const cells: Record<string, string | null> = {};
-    for (const { column, title } of columns) cells[title] = textOf(column.cellOf(row), amounts);
-    some.push(cells);
-    if (some.length < rowsPerRunCount) continue;
-    yield runOf(some);
-    some = [];
+    for (const { column, title } of columns)
+      cells[title] = textOf(column.cellOf(row), formatQuantity);
+    batch.push(cells);
+    if (batch.length < rowsPerRunCount) continue;
+    yield runOf(batch);
+    batch = [];
   }
-  if (some.length > 0) yield runOf(some);
+  if (batch.length > 0) yield runOf(batch);
   return undefined;
 }
 
@@ -297,7 +300,8 @@ function* membersOf(rows: readonly object[]): Generator<Member, undefined> {
 }
 
 /**
- * Iterates twice instead of storing the rows, because the width of a column depends on all of them.
+ * Yields the table as plain text. It iterates twice instead of storing the rows: the first pass
+ * finds the width of each column.
  */
 function* textPieces<T>(
   rows: Rows<T>,
@@ -307,14 +311,14 @@ function* textPieces<T>(
     readonly withHeader: boolean;
   },
 ): Generator<string, undefined> {
-  const { amounts, withHeader } = table;
+  const { amounts: formatQuantity, withHeader } = table;
   const columns = table.columns.map(({ column, title }) => {
     return { ...column, title, width: withHeader ? title.length : 0 };
   });
   for (const row of rows()) {
     if (row !== undefined) {
       for (const column of columns) {
-        const { length } = textOf(column.cellOf(row), amounts) ?? "";
+        const { length } = textOf(column.cellOf(row), formatQuantity) ?? "";
         if (length > column.width) column.width = length;
       }
     }
@@ -322,7 +326,9 @@ function* textPieces<T>(
   }
   if (withHeader) yield lineOf(columns, ({ title }) => title);
   for (const row of rows()) {
-    yield row === undefined ? "" : lineOf(columns, ({ cellOf }) => textOf(cellOf(row), amounts));
+    yield row === undefined
+      ? ""
+      : lineOf(columns, ({ cellOf }) => textOf(cellOf(row), formatQuantity));
   }
   return undefined;
 }
@@ -352,7 +358,6 @@ export class Quantity {
 
 type QuantityText = (quantity: Quantity) => string;
 
-/** Largest first. */
 const byteUnits: readonly (readonly [string, number])[] = [
   ["pb", 2 ** 50],
   ["tb", 2 ** 40],
@@ -363,7 +368,7 @@ const byteUnits: readonly (readonly [string, number])[] = [
 ];
 
 /** In milliseconds, largest first. */
-const spanUnits: readonly (readonly [string, number])[] = [
+const durationUnits: readonly (readonly [string, number])[] = [
   ["d", 86_400_000],
   ["h", 3_600_000],
   ["m", 60_000],
@@ -373,21 +378,21 @@ const spanUnits: readonly (readonly [string, number])[] = [
   ["nanos", 1e-6],
 ];
 
-/** Without a requested unit, or with an unknown one, the largest suitable one is used. */
-function quantityText({ bytes: byteUnit, time: spanUnit }: Query): QuantityText {
+/** If the query names no valid unit, each value uses the largest unit that does not exceed it. */
+function quantityText({ bytes: byteUnit, time: durationUnit }: Query): QuantityText {
   // For sizes, the first letter is enough.
   const bytes = byteUnits.find(([unit]) => unit === byteUnit || unit[0] === byteUnit)?.[1];
-  const span = spanUnits.find(([unit]) => unit === spanUnit)?.[1];
+  const durationSize = durationUnits.find(([unit]) => unit === durationUnit)?.[1];
   return ({ kind, value }) => {
-    const unit = kind === "bytes" ? bytes : span;
+    const unit = kind === "bytes" ? bytes : durationSize;
     if (unit !== undefined) return String(Math.floor(value / unit));
-    return kind === "bytes" ? inUnits(value, byteUnits, "b") : inUnits(value, spanUnits, "s");
+    return kind === "bytes" ? inUnits(value, byteUnits, "b") : inUnits(value, durationUnits, "s");
   };
 }
 
-/** Returns a text such as `1.2kb` or `1.5m`. `smallest` is the unit of 0. */
-function inUnits(value: number, units: typeof byteUnits, smallest: string): string {
-  const [name, size] = units.find(([, size]) => value >= size) ?? [smallest, 1];
+/** Returns a text such as `1.2kb` or `1.5m`. `fallbackUnit` is the unit for 0. */
+function inUnits(value: number, units: typeof byteUnits, fallbackUnit: string): string {
+  const [name, size] = units.find(([, size]) => value >= size) ?? [fallbackUnit, 1];
   return `${String(Math.floor((value / size) * 10) / 10)}${name}`;
 }
 

@@ -1,13 +1,13 @@
-/** Converts JSON to CBOR (RFC 8949), and CBOR to JSON. */
+/** Encodes responses as CBOR (RFC 8949), and converts CBOR request bodies to JSON text. */
 import { ByteReader, type BinaryEncoding } from "./binary-json.js";
 
-/** First three bits of a value. */
+/** Major types: the first three bits of a value. */
 const major = { positive: 0, negative: 1, bytes: 2, text: 3, list: 4, map: 5, tag: 6 } as const;
 /** Tags of integers with more than 64 bits. */
 const bigTags = { positive: 2, negative: 3 } as const;
-/** Length of a text, list or map that ends with the byte `end`. */
+/** Length code of a string, list or map that continues until the byte `breakByte`. */
 const indefinite = 31;
-const end = 0xff;
+const breakByte = 0xff;
 
 function headOf(kind: number, count: bigint): Buffer {
   const first = kind << 5;
@@ -39,7 +39,10 @@ function integerBytes(value: bigint): Buffer {
 
 export const cborEncoding: BinaryEncoding = {
   header: Buffer.alloc(0),
-  brackets: { "{}": [Buffer.of(0xbf), Buffer.of(end)], "[]": [Buffer.of(0x9f), Buffer.of(end)] },
+  brackets: {
+    "{}": [Buffer.of(0xbf), Buffer.of(breakByte)],
+    "[]": [Buffer.of(0x9f), Buffer.of(breakByte)],
+  },
   literals: { false: Buffer.of(0xf4), true: Buffer.of(0xf5), null: Buffer.of(0xf6) },
   name: textBytes,
   text: textBytes,
@@ -89,7 +92,7 @@ function memberText(reader: ByteReader, level: number): string {
   return `${valueText(reader, level)}:${valueText(reader, level)}`;
 }
 
-/** Tags such as the one for CBOR itself do not change the value. */
+/** Decodes big integers. Ignores all other tags. */
 function taggedText(reader: ByteReader, tag: bigint, level: number): string {
   const isBig = tag === BigInt(bigTags.positive) || tag === BigInt(bigTags.negative);
   if (!isBig) return valueText(reader, level + 1);
@@ -104,13 +107,13 @@ function simpleText(reader: ByteReader, info: number): string {
   if (info === 20) return "false";
   if (info === 21) return "true";
   if (info === 22 || info === 23) return "null";
-  if (info === 25) return reader.doubleText(halfOf(reader.take(2).readUInt16BE()));
+  if (info === 25) return reader.doubleText(halfFloatOf(reader.take(2).readUInt16BE()));
   if (info === 26) return reader.doubleText(reader.take(4).readFloatBE());
   if (info === 27) return reader.doubleText(reader.take(8).readDoubleBE());
   throw reader.fault("unknown kind of value");
 }
 
-function halfOf(bits: number): number {
+function halfFloatOf(bits: number): number {
   const sign = bits >> 15 === 1 ? -1 : 1;
   const exponent = (bits >> 10) & 31;
   const fraction = bits & 1023;
@@ -130,7 +133,7 @@ function countOf(reader: ByteReader, info: number): bigint {
 function stringOf(reader: ByteReader, kind: number, info: number): Buffer {
   if (info !== indefinite) return reader.take(Number(countOf(reader, info)));
   const parts: Buffer[] = [];
-  for (let first = reader.byte(); first !== end; first = reader.byte()) {
+  for (let first = reader.byte(); first !== breakByte; first = reader.byte()) {
     if (first >> 5 !== kind) throw reader.fault("unexpected part of a text");
     parts.push(reader.take(Number(countOf(reader, first & 31))));
   }
@@ -143,7 +146,7 @@ function membersOf(reader: ByteReader, info: number, next: () => string): readon
     for (let left = countOf(reader, info); left > 0n; left -= 1n) members.push(next());
     return members;
   }
-  while (reader.peek() !== end) members.push(next());
+  while (reader.peek() !== breakByte) members.push(next());
   reader.byte();
   return members;
 }

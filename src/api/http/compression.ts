@@ -7,7 +7,7 @@ import type { Piece } from "./lazy-json.js";
 
 type Coding = "gzip" | "deflate";
 
-/** As in OpenSearch: little processor time, and most of the effect. */
+/** OpenSearch's level. It needs little CPU time, and saves almost as much as higher levels. */
 const options = { level: 3 } as const;
 
 export function acceptedCoding(header: string | undefined): Coding | undefined {

@@ -1,6 +1,6 @@
 /**
- * Fields of small request bodies, and the errors with which OpenSearch's parser rejects them. The
- * type of the cause tells clients what is wrong.
+ * Checks the types of single fields, for `/_cluster/reroute` and `/_cluster/allocation/explain`.
+ * The errors are those of OpenSearch's parser, because clients read the type of the cause.
  */
 import { ExactNumber } from "../../base/exact-number.js";
 import { shown } from "./body.js";
@@ -8,7 +8,7 @@ import { RestError, type ErrorCause } from "./errors.js";
 
 const parserError = "x_content_parse_exception";
 
-/** OpenSearch reports these causes as the root cause, and others only below the error. */
+/** OpenSearch reports a cause of these types as `root_cause`, and others only in `caused_by`. */
 const rootTypes: readonly string[] = [
   parserError,
   "parse_exception",
@@ -26,15 +26,15 @@ export function contentError(reason: string, cause?: ErrorCause): RestError {
 }
 
 /** @throws RestError unless the value is a text or absent */
-export function textField(value: unknown, place: string): string | undefined {
+export function textField(value: unknown, path: string): string | undefined {
   if (value === undefined || typeof value === "string") return value;
-  throw contentError(`[${place}] must be a text, not ${shown(value)}`);
+  throw contentError(`[${path}] must be a text, not ${shown(value)}`);
 }
 
 /** Fractions are cut off, as in OpenSearch. @throws RestError unless it is a number or absent */
-export function integerField(value: unknown, place: string): number | undefined {
+export function integerField(value: unknown, path: string): number | undefined {
   if (value === undefined) return undefined;
-  const reason = `[${place}] must be a number, not ${shown(value)}`;
+  const reason = `[${path}] must be a number, not ${shown(value)}`;
   const isText = typeof value === "string";
   if (!isText && typeof value !== "number" && !(value instanceof ExactNumber)) {
     throw contentError(reason);
@@ -45,10 +45,10 @@ export function integerField(value: unknown, place: string): number | undefined 
 }
 
 /** @throws RestError unless the value is true, false, one of these as a text, or absent */
-export function flagField(value: unknown, place: string): boolean | undefined {
+export function flagField(value: unknown, path: string): boolean | undefined {
   if (value === undefined || typeof value === "boolean") return value;
   if (value === "true" || value === "false") return value === "true";
-  const reason = `[${place}] must be true or false, not ${shown(value)}`;
+  const reason = `[${path}] must be true or false, not ${shown(value)}`;
   if (typeof value !== "string") throw contentError(reason);
   throw contentError(reason, { type: "illegal_argument_exception", reason });
 }

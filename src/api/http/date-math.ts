@@ -1,4 +1,4 @@
-/** Date math in index names: `<logs-{now/d-1d}>` is yesterday's index. */
+/** Resolves date math in index names. For example, `<logs-{now/d-1d}>` is yesterday's index. */
 import { RestError } from "./errors.js";
 import { MasterError } from "../../base/errors.js";
 
@@ -17,7 +17,7 @@ export function resolveNames(expression: string, nowMs: number): string {
     if (template === "") {
       throw new RestError(400, "parse_exception", "[<>] contains no name; write <logs-{now/d}>");
     }
-    return template === undefined ? name : resolved(template, nowMs);
+    return template === undefined ? name : resolveTemplate(template, nowMs);
   });
   return names.join(",");
 }
@@ -25,7 +25,7 @@ export function resolveNames(expression: string, nowMs: number): string {
 /**
  * Replaces each `{date math{format|time zone}}`. Braces in the name are written as `\{` and `\}`.
  */
-function resolved(template: string, nowMs: number): string {
+function resolveTemplate(template: string, nowMs: number): string {
   return template.replace(
     /\\([{}])|\{([^{}]*)(\{([^{}]*)\})?\}|[{}]/g,
     (part: string, ...groups: (string | undefined)[]) => {
@@ -38,17 +38,17 @@ function resolved(template: string, nowMs: number): string {
         throw new RestError(400, "parse_exception", text);
       }
       const [pattern = "", ...zone] = format.split("|");
-      return formatDate(calculated(math, WallTime.at(nowMs, zone.join("|") || "UTC")), pattern);
+      return formatDate(applyDateMath(math, ZonedTime.at(nowMs, zone.join("|") || "UTC")), pattern);
     },
   );
 }
 
 /** Applies steps such as `-1d` and `/M` to the current time, from left to right. */
-function calculated(math: string, now: WallTime): WallTime {
+function applyDateMath(math: string, now: ZonedTime): ZonedTime {
   const [, steps] = /^now((?:[+-]\d{0,6}[yMwdhHms]|\/[yMwdhHms])*)$/.exec(math) ?? [];
   if (steps === undefined) {
     const text = `invalid date math [${math}]; use [now], and steps such as [-1d] and [/M]`;
-    throw new RestError(400, "parse_exception", text, notDateMath(math));
+    throw new RestError(400, "parse_exception", text, dateParseCause(math));
   }
   let time = now;
   for (const [, sign, count, letter] of steps.matchAll(/([+\-/])(\d*)(\w)/g)) {
@@ -59,15 +59,15 @@ function calculated(math: string, now: WallTime): WallTime {
   return time;
 }
 
-/** OpenSearch reads a text that does not begin with `now` as a date, and reports why it is none. */
-function notDateMath(math: string): RestError["details"] {
+/** OpenSearch parses a text without `now` as a date, and reports that failure as the cause. */
+function dateParseCause(math: string): RestError["details"] {
   if (math === "" || math.startsWith("now")) return {};
   const reason = `failed to parse date field [${math}]`;
   const cause = { type: "date_time_parse_exception", reason };
   return { caused_by: { type: "illegal_argument_exception", reason, caused_by: cause } };
 }
 
-const named: ReadonlyMap<string, string> = new Map([
+const namedFormats: ReadonlyMap<string, string> = new Map([
   ["basic_date", "yyyyMMdd"],
   ["basic_ordinal_date", "yyyyDDD"],
   ["date", "yyyy-MM-dd"],
@@ -78,8 +78,8 @@ const named: ReadonlyMap<string, string> = new Map([
   ["weekyear", "YYYY"],
 ]);
 
-/** Values by the letters of a format. Weeks follow ISO 8601. */
-const fields: Readonly<Record<string, (time: WallTime) => number>> = {
+/** Date fields by their letter in a format pattern. Weeks follow ISO 8601. */
+const fields: Readonly<Record<string, (time: ZonedTime) => number>> = {
   y: ({ local }) => local.getUTCFullYear(),
   u: ({ local }) => local.getUTCFullYear(),
   Y: (time) => isoWeekOf(time).year,
@@ -96,7 +96,7 @@ const fields: Readonly<Record<string, (time: WallTime) => number>> = {
   m: ({ local }) => local.getUTCMinutes(),
   s: ({ local }) => local.getUTCSeconds(),
 };
-const sameFields: Readonly<Record<string, string>> = { L: "M", Q: "q", c: "e" };
+const letterSynonyms: Readonly<Record<string, string>> = { L: "M", Q: "q", c: "e" };
 
 /**
  * Formats a date with a pattern such as `yyyy.MM.dd`, or with a named format of OpenSearch.
@@ -104,31 +104,31 @@ const sameFields: Readonly<Record<string, string>> = { L: "M", Q: "q", c: "e" };
  * @throws RestError `parse_exception` for words such as month names. They contain capital letters,
  * which are not allowed in index names.
  */
-function formatDate(time: WallTime, format: string): string {
+function formatDate(time: ZonedTime, format: string): string {
   const name = format.replace(/^strict_/, "");
   if (name === "epoch_millis") return String(time.epochMs);
   if (name === "epoch_second") return String(Math.floor(time.epochMs / 1_000));
-  const pattern = named.get(name) ?? format;
+  const pattern = namedFormats.get(name) ?? format;
   return pattern.replace(
     /'((?:[^']|'')*)'|([A-Za-z])\2*/g,
-    (run: string, quoted: string | undefined, letter: string) => {
+    (letters: string, quoted: string | undefined, letter: string) => {
       if (quoted !== undefined) return quoted === "" ? "'" : quoted.replaceAll("''", "'");
-      return numberText(time, run, letter);
+      return numberText(time, letters, letter);
     },
   );
 }
 
-function numberText(time: WallTime, run: string, letter: string): string {
-  const { length } = run;
+function numberText(time: ZonedTime, letters: string, letter: string): string {
+  const { length } = letters;
   if (letter === "S") {
     const digits = String(time.local.getUTCMilliseconds()).padStart(3, "0");
     return digits.padEnd(length, "0").slice(0, length);
   }
-  const field = sameFields[letter] ?? letter;
+  const field = letterSynonyms[letter] ?? letter;
   const value = Object.hasOwn(fields, field) ? fields[field]?.(time) : undefined;
   const isWord = length > 2 && ["M", "q", "e"].includes(field);
   if (value === undefined || isWord) {
-    const text = `date format [${run}] does not give a number; use one such as [yyyy.MM.dd]`;
+    const text = `date format [${letters}] does not give a number; use one such as [yyyy.MM.dd]`;
     throw new RestError(400, "parse_exception", text);
   }
   const isShortYear = length === 2 && ["y", "u", "Y"].includes(field);
@@ -136,7 +136,7 @@ function numberText(time: WallTime, run: string, letter: string): string {
 }
 
 /** A week belongs to the year of its Thursday. */
-function isoWeekOf({ local }: WallTime): { readonly year: number; readonly week: number } {
+function isoWeekOf({ local }: ZonedTime): { readonly year: number; readonly week: number } {
   const thursday = new Date(startOfDayMs(local) + (4 - (local.getUTCDay() || 7)) * dayMs);
   const year = thursday.getUTCFullYear();
   return { year, week: Math.floor((thursday.getTime() - Date.UTC(year, 0)) / dayMs / 7) + 1 };
@@ -152,8 +152,8 @@ type DateUnit = "y" | "M" | "w" | "d" | "h" | "m" | "s";
 const unitMs: Readonly<Partial<Record<DateUnit, number>>> = { h: 3_600_000, m: 60_000, s: 1_000 };
 const dayMs = 86_400_000;
 
-/** Read {@link local} with the methods that begin with `getUTC`. */
-class WallTime {
+/** A date and time in a time zone. Read {@link local} with the `getUTC` methods of `Date`. */
+class ZonedTime {
   readonly #zone: string;
   /** Local date and time, stored as if the time zone were UTC. */
   readonly local: Date;
@@ -164,13 +164,13 @@ class WallTime {
   }
 
   /** `zone` is an offset such as `+02:00` or a name such as `Europe/Berlin`. @throws MasterError */
-  static at(instantMs: number, zone: string): WallTime {
-    return new WallTime(zone, instantMs + offsetMs(instantMs, zone));
+  static at(instantMs: number, zone: string): ZonedTime {
+    return new ZonedTime(zone, instantMs + offsetMs(instantMs, zone));
   }
 
-  plus(count: number, unit: DateUnit): WallTime {
+  plus(count: number, unit: DateUnit): ZonedTime {
     const fixedMs = unitMs[unit];
-    if (fixedMs !== undefined) return WallTime.at(this.epochMs + count * fixedMs, this.#zone);
+    if (fixedMs !== undefined) return ZonedTime.at(this.epochMs + count * fixedMs, this.#zone);
     const { local } = this;
     if (unit === "d" || unit === "w") {
       return this.#withLocal(local.getTime() + count * dayMs * (unit === "w" ? 7 : 1));
@@ -184,7 +184,7 @@ class WallTime {
   }
 
   /** Weeks start on Monday. */
-  roundedDown(unit: DateUnit): WallTime {
+  roundedDown(unit: DateUnit): ZonedTime {
     const { local } = this;
     const [year, month] = [local.getUTCFullYear(), local.getUTCMonth()];
     if (unit === "y") return this.#withLocal(Date.UTC(year, 0));
@@ -203,11 +203,11 @@ class WallTime {
     return localMs - offsetMs(estimateMs, this.#zone);
   }
 
-  #withLocal(localMs: number): WallTime {
+  #withLocal(localMs: number): ZonedTime {
     if (Number.isNaN(new Date(localMs).getTime())) {
       throw new MasterError("invalid_argument", "the date is out of range");
     }
-    return new WallTime(this.#zone, localMs);
+    return new ZonedTime(this.#zone, localMs);
   }
 }
 

@@ -1,12 +1,16 @@
 /**
- * Shows the decisions of the placement rules under the names of OpenSearch's deciders. Rules without
- * a counterpart keep their names, and appear only if they object.
+ * Shows the decisions of this project's placement rules under the names of OpenSearch's allocation
+ * deciders, for the explain and reroute APIs. A rule without such a decider keeps its name, and
+ * appears only if its decision is NO or THROTTLE.
  */
 import type { AllocationDecision__Output } from "../../net/protocol/gen/quidditch/master/AllocationDecision.js";
 
 type Decision = AllocationDecision__Output;
 
-/** In OpenSearch's order. Decisions without a rule are identified by their code. */
+/**
+ * OpenSearch's deciders in its order, each with the rules that correspond to it. A decision that
+ * names no rule is identified by its code.
+ */
 const deciders: readonly (readonly [name: string, rulesAndCodes: readonly string[]])[] = [
   ["max_retry", ["retry", "retry_limit", "retry_backoff", "refused"]],
   ["replica_after_primary_active", ["primary_inactive"]],
@@ -34,11 +38,11 @@ interface ShownDecision {
   readonly explanation: string;
 }
 
-/** With `withYes`, the result also contains all deciders of OpenSearch that agree. */
+/** With `withYes`, the result also lists the deciders of OpenSearch whose decision is YES. */
 export function shownDeciders(decisions: readonly Decision[], withYes: boolean): ShownDecision[] {
   const found = deciders.map(([name, names]) => {
-    const own = decisions.filter((one) => names.includes(nameOf(one)));
-    return shownAs(name, own.find(isObjection) ?? own[0]);
+    const matching = decisions.filter((one) => names.includes(nameOf(one)));
+    return shownAs(name, matching.find(isObjection) ?? matching[0]);
   });
   const others = decisions.filter((one) => isObjection(one) && !knownNames.has(nameOf(one)));
   return [

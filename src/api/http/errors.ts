@@ -7,8 +7,8 @@ import type { Logger } from "../../base/log.js";
 import { hiddenText } from "../request-origin.js";
 
 /**
- * An error with a status and type that only OpenSearch clients know. Errors that the gRPC API also
- * returns are `MasterError`s, and `errorTable` defines their status and type.
+ * An error that only the REST API returns. Errors that the gRPC API also returns are
+ * `MasterError`s, and `errorTable` defines their status and type.
  */
 export class RestError extends Error {
   override readonly name = "RestError";
@@ -38,7 +38,7 @@ export interface ErrorCause extends ErrorText {
 interface Details {
   readonly [name: string]: unknown;
   readonly caused_by?: ErrorCause;
-  /** The first error, if it is not the error itself. */
+  /** The innermost cause. Default: the error itself. */
   readonly root_cause?: readonly ErrorText[];
 }
 
@@ -47,7 +47,7 @@ interface ErrorBody {
   readonly status: number;
 }
 
-/** For requests that need the documents. `url` is the address of the nodes that have them. */
+/** Rejects a request that needs documents. `url` is the address of the coordination nodes. */
 export function coordinationError(what: string, url: string | undefined): RestError {
   const address = url === undefined ? "" : `; send this request to ${url}`;
   const text = `${what}: coordination nodes serve documents and searches${address}; ${listOfPaths}`;
@@ -58,12 +58,15 @@ export function coordinationError(what: string, url: string | undefined): RestEr
 export const listOfPaths = "GET /_openapi.json lists what masters serve";
 
 function errorBody(status: number, error: ErrorText, details: Details = {}): ErrorBody {
-  const { caused_by: causedBy, ...own } = details;
+  const { caused_by: causedBy, ...otherDetails } = details;
   const cause = causedBy && { caused_by: causedBy };
-  return { error: { root_cause: [{ ...error, ...own }], ...error, ...own, ...cause }, status };
+  return {
+    error: { root_cause: [{ ...error, ...otherDetails }], ...error, ...otherDetails, ...cause },
+    status,
+  };
 }
 
-/** The reason of an internal error is only in the log. */
+/** Hides the reason of an internal error from the client. The log contains it. */
 function masterErrorBody(error: MasterError, requestId: string): ErrorBody {
   const { http, type } = errorTable[error.code];
   if (error.code === "internal") {
@@ -105,7 +108,7 @@ function bodyOf(
     return errorBody(status, { type: "parse_exception", reason });
   }
   if (thrown instanceof AssertionError) {
-    // A bug ends the process. Only the crash handler catches what is thrown here.
+    // A failed assertion must end the process, so it is thrown again outside fastify's handlers.
     setImmediate(() => {
       throw thrown;
     });
@@ -119,8 +122,8 @@ function bodyOf(
 }
 
 /**
- * Adds `stack_trace` to an error and its causes, for clients that set `error_trace`. It has no names
- * of functions, because they change with each release.
+ * Adds `stack_trace` to an error and its causes, for clients that set `error_trace`. The trace
+ * omits function names, because they change with each release.
  */
 function withTrace(error: ErrorText & Pick<Details, "root_cause" | "caused_by">): object {
   const { root_cause: roots, caused_by: cause, type, reason } = error;

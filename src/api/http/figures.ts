@@ -1,7 +1,7 @@
 /**
- * Disk usage of data nodes and sizes of shards, which data nodes report to the leader only.
- * Every member reads them with the same API calls and keeps them for a few seconds. Without a
- * leader, the last values stay in use.
+ * Statistics ("figures") for the HTTP routes: disk usage of data nodes, sizes of shards and
+ * progress of recoveries. Data nodes report them only to the leader, so every member requests them
+ * from the leader and caches them for a few seconds. Without a leader, the last values stay in use.
  */
 import { Cache } from "../../base/cache.js";
 import type { Clock } from "../../base/clock.js";
@@ -39,30 +39,32 @@ export class ClusterFigures {
   }
 
   /** Omits shards that no data node has reported. */
-  shards(asker: CallContext): Promise<ShardFiguresByIndex> {
+  shards(callerContext: CallContext): Promise<ShardFiguresByIndex> {
     return this.#shards.get("", (last = new Map()) =>
-      unlessUnavailable(listShards(this.#deps, this.#contextOf(asker)), last),
+      unlessUnavailable(listShards(this.#deps, this.#contextOf(callerContext)), last),
     );
   }
 
-  nodes(asker: CallContext): Promise<NodeFiguresById> {
+  nodes(callerContext: CallContext): Promise<NodeFiguresById> {
     return this.#nodes.get("", (last = new Map()) =>
-      unlessUnavailable(listNodes(this.#deps, this.#contextOf(asker)), last),
+      unlessUnavailable(listNodes(this.#deps, this.#contextOf(callerContext)), last),
     );
   }
 
   /** Omits recoveries that no data node has reported. */
-  async recoveries(state: ClusterState, asker: CallContext): Promise<RecoveredBytes> {
+  async recoveries(state: ClusterState, callerContext: CallContext): Promise<RecoveredBytes> {
     if (clusterHealth(state).initializingShards === 0) return new Map();
     return this.#recoveries.get("", (last = new Map()) =>
-      unlessUnavailable(listRecoveries(this.#deps, this.#contextOf(asker)), last),
+      unlessUnavailable(listRecoveries(this.#deps, this.#contextOf(callerContext)), last),
     );
   }
 
-  /** Without the abort signal of the caller, because other requests use the same result. */
-  #contextOf(asker: CallContext): CallContext {
+  /**
+   * Replaces the deadline and abort signal of the caller, because other requests share the result.
+   */
+  #contextOf(callerContext: CallContext): CallContext {
     const deadlineMs = this.#deps.clock.monotonicMs() + figuresWaitMs;
-    return withLimits(asker, { deadlineMs, signal: new AbortController().signal });
+    return withLimits(callerContext, { deadlineMs, signal: new AbortController().signal });
   }
 }
 
@@ -75,17 +77,16 @@ export function indexTotals(
 }
 
 /** Errors when there is no leader, or when the leader runs an older release. */
-const unavailable: readonly ErrorCode[] = [
+const unavailableCodes: readonly ErrorCode[] = [
   ...(["no_leader", "not_leader", "leader_lost", "deadline", "stopping"] as const),
   ...(["overloaded", "unimplemented", "wrong_state", "falling_behind"] as const),
 ];
 
-/** Returns `last` if the leader cannot answer now. */
 async function unlessUnavailable<T>(listing: Promise<T>, last: T): Promise<T> {
   try {
     return await listing;
   } catch (thrown) {
-    if (thrown instanceof MasterError && unavailable.includes(thrown.code)) return last;
+    if (thrown instanceof MasterError && unavailableCodes.includes(thrown.code)) return last;
     throw thrown;
   }
 }
@@ -94,7 +95,7 @@ export type ShardFiguresByIndex = ReadonlyMap<string, ShardFigures>;
 
 export type NodeFiguresById = ReadonlyMap<string, DataNode__Output>;
 
-/** Omits shards that no data node has reported. @throws MasterError */
+/** @throws MasterError */
 async function listShards(
   { api, clock }: FiguresDeps,
   context: CallContext,
@@ -153,7 +154,7 @@ export interface CopyFigures {
   readonly bytes: number;
 }
 
-/** Sums of the usable copies on each node. */
+/** Sums the documents and bytes of the active copies on each node. */
 export function* sumsByNode(
   indices: Iterable<IndexRecord>,
   figures: ShardFiguresByIndex,
@@ -184,7 +185,7 @@ export interface IndexTotals {
 
 /** Document counts and sizes of the shards of one index, in a typed array to save memory. */
 class ShardFigures {
-  /** Document count and size in bytes of each shard, in turn. NaN = not reported. */
+  /** Two numbers for each shard: its document count and its bytes. NaN if not reported. */
   readonly #pairs: Float64Array;
   /** The last totals, and the index record from which they were calculated. */
   #totals: { readonly index: IndexRecord; readonly totals: IndexTotals } | undefined;
@@ -210,11 +211,11 @@ class ShardFigures {
 
   /** Cached until the index record changes. */
   totalsOf(index: IndexRecord): IndexTotals {
-    if (this.#totals?.index !== index) this.#totals = { index, totals: this.#add(index) };
+    if (this.#totals?.index !== index) this.#totals = { index, totals: this.#sum(index) };
     return this.#totals.totals;
   }
 
-  #add({ shards }: IndexRecord): IndexTotals {
+  #sum({ shards }: IndexRecord): IndexTotals {
     let [primaryDocsCount, primaryBytes, docsCount, bytes] = [0, 0, 0, 0];
     for (const { number, copies } of shards) {
       const { [2 * number]: docs = NaN, [2 * number + 1]: size = 0 } = this.#pairs;
@@ -239,18 +240,20 @@ export interface KnownFigures {
   readonly nowMs: number;
 }
 
-/** Time in which the first reports about a new index arrive. Until then, it counts as empty. */
+/** Time after its creation during which an index without a report is shown as empty. */
 const firstReportMs: number = 2 * figuresKeptMs;
-const nothing: CopyFigures = { docsCount: 0, bytes: 0 };
+const emptyFigures: CopyFigures = { docsCount: 0, bytes: 0 };
 
 /**
- * Returns undefined if the index is closed, has no active copy, or has not been reported.
- * OpenSearch shows no statistics for the first two, either.
+ * Returns undefined if the index is closed or has no active copy, as OpenSearch shows no statistics
+ * then. Also returns undefined if an index that is not new has no report.
  */
 export function shownTotals(index: IndexRecord, known: KnownFigures): IndexTotals | undefined {
   if (index.state === "closed" || indexHealth(index).activeShards === 0) return undefined;
   const totals = indexTotals(index, known.figures);
-  return totals ?? (isNew(index, known) ? { primaries: nothing, total: nothing } : undefined);
+  return (
+    totals ?? (isNew(index, known) ? { primaries: emptyFigures, total: emptyFigures } : undefined)
+  );
 }
 
 /** Returns a function of the shard number. Its result is undefined for shards without a report. */
@@ -259,7 +262,7 @@ export function shownFigures(
   known: KnownFigures,
 ): (shard: number) => CopyFigures | undefined {
   const figures = known.figures.get(index.name);
-  const fallback = isNew(index, known) ? nothing : undefined;
+  const fallback = isNew(index, known) ? emptyFigures : undefined;
   return (shard) => figures?.get(shard) ?? fallback;
 }
 

@@ -59,7 +59,9 @@ function toPath(text: string): Path {
   }, "end");
 }
 
-/** Returns the filter for the members of a value, or whether all or none are selected. */
+/**
+ * Returns "all" or "none" if that holds for the whole value, or else the filter for its members.
+ */
 function scopeOf({ included, excluded }: Filter): Filter | "all" | "none" {
   const isIncluded = included === undefined || included.has("end");
   if (excluded.has("end") || (!isIncluded && included.size === 0)) return "none";
@@ -77,14 +79,14 @@ function selectedValue(value: unknown, filter: Filter): unknown {
   const isList = Array.isArray(value);
   const all: readonly Member[] = Object.entries(value);
   const members = all.flatMap(([name, member]) => {
-    const selected = selectedValue(member, isList ? scope : below(scope, name));
+    const selected = selectedValue(member, isList ? scope : filterBelow(scope, name));
     return selected === undefined ? [] : [[name, selected] as const];
   });
   if (members.length === 0) return undefined;
   return isList ? members.map(([, member]) => member) : Object.fromEntries(members);
 }
 
-/** Yields undefined for members that are not selected, because there can be very many. */
+/** Yields undefined for each skipped member, so that other work can run while many are skipped. */
 function* selectedMembers(
   { brackets, members }: LazyJson,
   scope: Filter,
@@ -96,10 +98,10 @@ function* selectedMembers(
     }
     const [name, value] = member;
     // List items have no names, so paths ignore the list level.
-    const filter = brackets === "[]" ? scope : below(scope, name);
+    const filter = brackets === "[]" ? scope : filterBelow(scope, name);
     const selected =
       value instanceof LazyJson
-        ? yield* selectedUnfolding(value, filter)
+        ? yield* selectedLazyJson(value, filter)
         : selectedValue(value, filter);
     yield selected === undefined ? undefined : [name, selected];
   }
@@ -107,9 +109,10 @@ function* selectedMembers(
 }
 
 /**
- * Searches for the first selected member first. Without one, the value is omitted with its name.
+ * Reads ahead to the first selected member. Returns undefined if there is none, so that the caller
+ * omits the value together with its name.
  */
-function* selectedUnfolding(
+function* selectedLazyJson(
   value: LazyJson,
   filter: Filter,
 ): Generator<undefined, LazyJson | undefined> {
@@ -120,14 +123,14 @@ function* selectedUnfolding(
   // A loop with "for of" would end the generator at the first member.
   for (let next = members.next(); next.done !== true; next = members.next()) {
     if (next.value !== undefined) {
-      return new LazyJson(value.brackets, joined(next.value, members));
+      return new LazyJson(value.brackets, prepended(next.value, members));
     }
     yield undefined;
   }
   return undefined;
 }
 
-function* joined(
+function* prepended(
   first: Member,
   others: Iterable<Member | undefined>,
 ): Generator<Member | undefined, undefined> {
@@ -136,11 +139,11 @@ function* joined(
   return undefined;
 }
 
-function below({ included, excluded }: Filter, name: string): Filter {
-  return { included: included && stepsInto(included, name), excluded: stepsInto(excluded, name) };
+function filterBelow({ included, excluded }: Filter, name: string): Filter {
+  return { included: included && pathsBelow(included, name), excluded: pathsBelow(excluded, name) };
 }
 
-function stepsInto(paths: Iterable<Path>, name: string): Set<Path> {
+function pathsBelow(paths: Iterable<Path>, name: string): Set<Path> {
   const next = new Set<Path>();
   for (const path of paths) {
     if (path === "end") continue;

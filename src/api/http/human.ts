@@ -1,6 +1,6 @@
 /**
- * Adds readable sizes and durations to a response, as the parameter `human` requests: `size` before
- * `size_in_bytes`, for example.
+ * Implements the query parameter `human`, which adds readable sizes and durations to a response.
+ * For example, it inserts `size` before `size_in_bytes`.
  */
 import { isJsonObject } from "../../base/canonical-json.js";
 import { LazyJson, withoutRuns, type Member, type Step } from "./lazy-json.js";
@@ -22,8 +22,8 @@ function* readableSteps({ brackets, members }: LazyJson): Generator<Step, undefi
 }
 
 /**
- * Returns the member, after its readable form if it has one. OpenSearch has none for updates of the
- * cluster state.
+ * Returns the readable form of a member, if it has one, and then the member. OpenSearch adds no
+ * readable forms below `cluster_state_stats`.
  */
 function readableMembers([name, value]: Member): readonly Member[] {
   if (name === "cluster_state_stats") return [[name, value]];
@@ -32,7 +32,7 @@ function readableMembers([name, value]: Member): readonly Member[] {
   return readable === undefined ? [member] : [readable, member];
 }
 
-/** Names that do not follow the rule. Undefined: no readable form. */
+/** Irregular names of readable forms. Undefined means that the member has none. */
 const exceptions: ReadonlyMap<string, string | undefined> = new Map([
   ["fixed_bit_set_memory_in_bytes", "fixed_bit_set"],
   ["io_time_in_millis", undefined],
@@ -40,19 +40,18 @@ const exceptions: ReadonlyMap<string, string | undefined> = new Map([
 
 function readableMember(name: string, value: number): Member | undefined {
   if (name === "total_indexing_buffer") return [`${name}_in_bytes`, sizeText(value)];
-  const [, start, unit] = /^(.+?)(?:_in)?_(bytes|millis|nanos)$/.exec(name) ?? [];
-  if (start === undefined || (unit === "nanos" && !name.endsWith("_in_nanos"))) return undefined;
-  const readableName = exceptions.has(name) ? exceptions.get(name) : start;
+  const [, baseName, unit] = /^(.+?)(?:_in)?_(bytes|millis|nanos)$/.exec(name) ?? [];
+  if (baseName === undefined || (unit === "nanos" && !name.endsWith("_in_nanos"))) return undefined;
+  const readableName = exceptions.has(name) ? exceptions.get(name) : baseName;
   if (readableName === undefined) return undefined;
   if (unit === "bytes") return [readableName, sizeText(value)];
-  const isTime = start === "start_time" || start === "stop_time";
+  const isTime = baseName === "start_time" || baseName === "stop_time";
   if (isTime) return [readableName, new Date(value).toISOString()];
   return [readableName, durationText(unit === "nanos" ? value / 1e6 : value)];
 }
 
 type Units = readonly (readonly [name: string, size: number])[];
 
-/** Largest first. */
 const sizeUnits: Units = [
   ["pb", 2 ** 50],
   ["tb", 2 ** 40],
@@ -79,7 +78,7 @@ export function durationText(ms: number): string {
   return inUnits(ms, durationUnits) ?? "0s";
 }
 
-/** Returns undefined if the value is less than one of the smallest unit. */
+/** Returns undefined if the value is below the smallest unit. */
 function inUnits(value: number, units: Units): string | undefined {
   const [name, size] = units.find((unit) => value >= unit[1]) ?? [];
   if (name === undefined || size === undefined) return undefined;

@@ -1,6 +1,7 @@
 /**
- * Selects the indices that an expression names: a list of names, aliases, patterns with `*`, `_all`,
- * and exclusions that begin with `-`. Rejects indices with a block, as OpenSearch does.
+ * Selects the indices that a request names. An index expression is a list of names, aliases,
+ * patterns with `*`, `_all`, and exclusions that begin with `-`. The file also checks index blocks,
+ * such as `read_only`, as OpenSearch does.
  */
 import { MasterError } from "../../base/errors.js";
 import { globOf } from "../../base/glob.js";
@@ -59,7 +60,7 @@ export async function selectedOpenIndices(
   throw new RestError(400, "index_closed_exception", "closed", details);
 }
 
-/** Sets which indices patterns match, unless the client does. `kinds` is an `expand_wildcards`. */
+/** Uses `kinds` as the default of the parameter `expand_wildcards`. */
 export function withKinds<R extends Pick<ReadRequest, "query">>(request: R, kinds: string): R {
   return { ...request, query: { expand_wildcards: kinds, ...request.query } };
 }
@@ -78,7 +79,7 @@ export function eachIndex(
   return { body: new LazyJson("{}", members()) };
 }
 
-/** Runs one change for each item, up to `indexChangesCountMax` at the same time. */
+/** Calls `change` for each item, in concurrent batches of `indexChangesCountMax`. */
 export async function changeEach<T>(
   items: readonly T[],
   change: (item: T) => Promise<unknown>,
@@ -88,7 +89,11 @@ export async function changeEach<T>(
   }
 }
 
-/** Selects indices by their names or aliases, in steps. @throws MasterError or RestError */
+/**
+ * Selects indices by name or alias. Yields so that other work can run.
+ *
+ * @throws MasterError or RestError
+ */
 export function* selectIndices(
   expression: string,
   query: Query,
@@ -111,9 +116,9 @@ export function* selectNamedIndices(
   return yield* select(expression, { ...rulesOf(query), state, hasAliases: false });
 }
 
-interface Rules {
+interface SelectionRules {
   readonly state: ClusterState;
-  /** Indices that patterns match. */
+  /** Kinds of indices that patterns match, from `expand_wildcards`. */
   readonly kinds: Kinds;
   readonly skipsMissing: boolean;
   readonly allowsNone: boolean;
@@ -121,7 +126,7 @@ interface Rules {
   readonly hasAliases: boolean;
 }
 
-function rulesOf(query: Query): Pick<Rules, "kinds" | "skipsMissing" | "allowsNone"> {
+function rulesOf(query: Query): Pick<SelectionRules, "kinds" | "skipsMissing" | "allowsNone"> {
   return {
     kinds: kindsOf(query),
     skipsMissing: flagOf(query, "ignore_unavailable"),
@@ -130,11 +135,14 @@ function rulesOf(query: Query): Pick<Rules, "kinds" | "skipsMissing" | "allowsNo
 }
 
 /** Follows OpenSearch, which first replaces patterns by names, and then aliases by their indices. */
-function* select(expression: string, rules: Rules): Generator<undefined, readonly IndexRecord[]> {
+function* select(
+  expression: string,
+  rules: SelectionRules,
+): Generator<undefined, readonly IndexRecord[]> {
   const { state, kinds, allowsNone, skipsMissing } = rules;
   const parts = partsOf(expression);
   const hasPatterns = kinds.has("open") || kinds.has("closed");
-  const names = hasPatterns ? yield* withoutPatterns(parts, rules) : parts;
+  const names = hasPatterns ? yield* expandPatterns(parts, rules) : parts;
   const isMissingAllowed = parts.length === 1 ? allowsNone : skipsMissing;
   const selected = new Set<string>();
   for (const name of names) {
@@ -142,7 +150,7 @@ function* select(expression: string, rules: Rules): Generator<undefined, readonl
     else if (exists(name, rules)) {
       for (const member of indexNamesOfAlias(state, name)) selected.add(member);
     } else if (!isMissingAllowed) {
-      throw missing(name, state, "index_expression");
+      throw missingIndexError(name, state, "index_expression");
     }
     yield;
   }
@@ -167,9 +175,9 @@ function partsOf(expression: string): readonly string[] {
  * Replaces patterns by the names of indices. After a pattern, a name that begins with `-` is
  * excluded.
  */
-function* withoutPatterns(
+function* expandPatterns(
   parts: readonly string[],
-  rules: Rules,
+  rules: SelectionRules,
 ): Generator<undefined, Iterable<string>> {
   if (["_all", "*"].includes(parts.join())) {
     return (yield* matchesOf("*", { ...rules, hasAliases: false })) ?? [];
@@ -193,40 +201,41 @@ function* withoutPatterns(
 }
 
 /** @throws MasterError or RestError for a name that does not exist, if the rules require it. */
-function* namesOf(name: string, rules: Rules): Generator<undefined, readonly string[]> {
+function* namesOf(name: string, rules: SelectionRules): Generator<undefined, readonly string[]> {
   if (name.includes("*")) {
     const matches = yield* matchesOf(name, rules);
     if (matches === undefined && !rules.allowsNone) throw noSuchIndex(name);
     return matches ?? [];
   }
   if (!rules.skipsMissing && !exists(name, rules)) {
-    throw missing(name, rules.state, "index_or_alias");
+    throw missingIndexError(name, rules.state, "index_or_alias");
   }
   return [name];
 }
 
-function exists(name: string, { state, hasAliases }: Rules): boolean {
+function exists(name: string, { state, hasAliases }: SelectionRules): boolean {
   return state.indices.has(name) || (hasAliases && indexNamesOfAlias(state, name).length > 0);
 }
 
+/** Returns undefined if no name matches, and an empty list if `kinds` excludes all matches. */
 function* matchesOf(
   pattern: string,
-  { state, kinds, hasAliases }: Rules,
+  { state, kinds, hasAliases }: SelectionRules,
 ): Generator<undefined, readonly string[] | undefined> {
   const matches = globOf(pattern);
   const isVisible = isVisibleTo(pattern, kinds);
   const selected: string[] = [];
-  let isAny = false;
+  let hasMatch = false;
   for (const [name, index] of state.indices.entries()) {
     if (matches(name)) {
-      isAny = true;
+      hasMatch = true;
       if (kinds.has(index.state) && isVisible(name, isHidden(index))) selected.push(name);
     }
     yield;
   }
   for (const alias of hasAliases ? aliasNames(state) : []) {
     if (matches(alias)) {
-      isAny = true;
+      hasMatch = true;
       const names = isVisible(alias, isHiddenAlias(alias, state))
         ? indexNamesOfAlias(state, alias)
         : [];
@@ -234,7 +243,7 @@ function* matchesOf(
     }
     yield;
   }
-  return isAny ? selected : undefined;
+  return hasMatch ? selected : undefined;
 }
 
 /**
@@ -250,7 +259,7 @@ export function writeIndexNameOf(name: string, state: ClusterState): string {
   throw new MasterError("invalid_argument", text, { alias: name });
 }
 
-/** Rejects `*` and `_all` if a setting of the cluster requires names. @throws MasterError */
+/** Rejects patterns and `_all` if `action.destructive_requires_name` is set. @throws MasterError */
 export function requireNamed(expression: string, { settings }: ClusterState): void {
   if (settings["action.destructive_requires_name"] !== "true") return;
   if (!expression.split(",").includes("_all") && !expression.includes("*")) return;
@@ -285,7 +294,7 @@ function startsWithUnderscore(name: string): RestError {
 }
 
 /** Returns the error for a name that is not an index, but possibly an alias. */
-function missing(
+function missingIndexError(
   name: string,
   state: ClusterState,
   resourceType: "index_or_alias" | "index_expression",
@@ -346,8 +355,8 @@ export function plainNames(expression: string): readonly string[] {
 }
 
 /**
- * Use of the settings, mappings and aliases of an index. `none` is for requests that no block
- * rejects.
+ * The access that a request needs to the metadata of an index: its settings, mappings and aliases.
+ * No block rejects `none`.
  */
 export type Access = "none" | "read" | "write" | "delete";
 

@@ -27,7 +27,7 @@ const uploadOfTranslog = {
   total_upload_size: zeros("started_bytes failed_bytes succeeded_bytes"),
 };
 
-const unused: Readonly<Record<string, object>> = {
+const idleStatistics: Readonly<Record<string, object>> = {
   indexing: {
     ...zeros(`index_total index_time_in_millis index_current index_failed delete_total
       delete_time_in_millis delete_current noop_update_total`),
@@ -78,7 +78,7 @@ const unused: Readonly<Record<string, object>> = {
   recovery: zeros("current_as_source current_as_target throttle_time_in_millis"),
 };
 
-export const indexMetrics: readonly string[] = ["docs", "store", ...Object.keys(unused)];
+export const indexMetrics: readonly string[] = ["docs", "store", ...Object.keys(idleStatistics)];
 
 const searchPhases = Object.fromEntries(
   ["took", "dfs_pre_query", "query", "fetch", "dfs_query", "expand", "can_match"].map((name) => [
@@ -87,7 +87,7 @@ const searchPhases = Object.fromEntries(
   ]),
 );
 
-/** True if the request selects fields. Only then are the sizes of caches listed by field. */
+/** True if the request selects fields. Only then do `fielddata` and `completion` list fields. */
 export function hasFields(query: Query): boolean {
   return ["fields", "fielddata_fields", "completion_fields"].some((name) => name in query);
 }
@@ -98,20 +98,20 @@ interface IndexStatisticsOptions {
   readonly hasFields: boolean;
 }
 
-/** OpenSearch's value for nodes without copies. */
+/** OpenSearch's `max_unsafe_auto_id_timestamp` if there are no copies. */
 const noTimestamp = new ExactNumber("-9223372036854775808");
 
 export class IndexStatistics {
   readonly #hasDocs: boolean;
   readonly #hasStore: boolean;
-  readonly #unusedIndex: readonly TextRun[];
-  readonly #unusedNode: readonly TextRun[];
-  readonly #unusedCopy: readonly TextRun[];
+  readonly #idleIndex: readonly TextRun[];
+  readonly #idleNode: readonly TextRun[];
+  readonly #idleCopy: readonly TextRun[];
 
   constructor(metrics: readonly string[], options: IndexStatisticsOptions) {
     this.#hasDocs = metrics.includes("docs");
     this.#hasStore = metrics.includes("store");
-    const selected = Object.entries(unused).filter(([metric]) => metrics.includes(metric));
+    const selected = Object.entries(idleStatistics).filter(([metric]) => metrics.includes(metric));
     const members = selected.map(([metric, values]): Member => {
       const isByField = options.hasFields && ["fielddata", "completion"].includes(metric);
       const isWithoutCopies = !options.hasCopies && metric === "segments";
@@ -122,33 +122,33 @@ export class IndexStatistics {
       };
       return [metric === "merge" ? "merges" : metric, body];
     });
-    this.#unusedIndex = constantMembers(members);
+    this.#idleIndex = constantMembers(members);
     const withPhases = members.map(([name, values]): Member => {
       const isSearch = name === "search";
       return [name, isSearch ? { ...(values as object), request: searchPhases } : values];
     });
-    this.#unusedNode = constantMembers(withPhases);
-    this.#unusedCopy = constantMembers(withPhases, "text");
+    this.#idleNode = constantMembers(withPhases);
+    this.#idleCopy = constantMembers(withPhases, "text");
   }
 
   ofIndex(figures: CopyFigures): readonly Step[] {
-    return [...this.#reported(figures), ...this.#unusedIndex];
+    return [...this.#reported(figures), ...this.#idleIndex];
   }
 
   /** Statistics of a node. Like those of a copy, they also contain the phases of searches. */
   ofNode(figures: CopyFigures): readonly Step[] {
-    return [...this.#reported(figures), ...this.#unusedNode];
+    return [...this.#reported(figures), ...this.#idleNode];
   }
 
-  /** Statistics of the usable copies of a shard, with the state of each. */
+  /** Returns the node ID and the statistics of each active copy of a shard. */
   ofShard(shard: ShardRecord, figures: CopyFigures): readonly (readonly [string, LazyJson])[] {
     return usableCopies(shard).map((copy) => [
       copy.nodeId,
       new LazyJson("{}", [
         ["routing", { ...routingOf(copy), relocating_node: targetOf(copy, shard) }],
         ...this.#reported(figures),
-        ...this.#unusedCopy,
-        ...positionOf(shard, figures),
+        ...this.#idleCopy,
+        ...commitMembers(shard, figures),
       ]),
     ]);
   }
@@ -163,7 +163,7 @@ export class IndexStatistics {
   }
 }
 
-/** OpenSearch lists the copies of a shard by node. */
+/** Returns the active copies, sorted by node as in OpenSearch. */
 export function usableCopies({ copies }: ShardRecord): readonly ShardCopy[] {
   return sortedBy(copies.filter(isActive), ({ nodeId }) => nodeId);
 }
@@ -177,14 +177,14 @@ function targetOf(copy: ShardCopy, { copies }: ShardRecord): string | null {
   return copies.find(({ slot }) => slot === copy.targetSlot)?.nodeId ?? null;
 }
 
-const unknownPositions = { local_checkpoint: "-1", max_seq_no: "-1" };
+const unknownCheckpoints = { local_checkpoint: "-1", max_seq_no: "-1" };
 
 /** Masters do not know the sequence numbers and checkpoints of a copy, so they report -1. */
-function positionOf(
+function commitMembers(
   { copies, primaryTerm, version }: ShardRecord,
   { docsCount }: CopyFigures,
 ): readonly Member[] {
-  const userData = { translog_uuid: "", history_uuid: "", ...unknownPositions };
+  const userData = { translog_uuid: "", history_uuid: "", ...unknownCheckpoints };
   const leases = copies.filter(isActive).map(({ nodeId }) => ({
     id: `peer_recovery/${nodeId}`,
     retaining_seq_no: 0,

@@ -1,8 +1,8 @@
-/** Responds on connections whose data is not HTTP, before there is a request. */
+/** Handles fastify's client errors: data that is not valid HTTP, too large headers and timeouts. */
 import { type ServerResponse, STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
 
-/** The response in progress, which Node.js does not declare. */
+/** A socket with its response in progress. The types of Node.js do not declare this property. */
 interface WithResponse {
   readonly _httpMessage?: ServerResponse | null;
 }

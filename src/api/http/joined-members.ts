@@ -1,4 +1,4 @@
-/** Parts of responses that are encoded together, so that large responses are fast. */
+/** Helpers for large statistics responses, which encode several JSON members at once for speed. */
 import { compactText, TextRun, type Member, type Piece } from "./lazy-json.js";
 
 export function zeros(names: string): Readonly<Record<string, number>> {
@@ -6,23 +6,23 @@ export function zeros(names: string): Readonly<Record<string, number>> {
 }
 
 /**
- * Encodes the members only once, even if many objects of a response contain them. For objects that
- * {@link joinedMembers} encodes, the result is `text`.
+ * Encodes the members only once, even if many objects of a response contain them. `as` must be
+ * "text" if the result becomes part of the input of {@link joinedMembers}.
  */
 export function constantMembers(
   members: readonly Member[],
   as: "bytes" | "text" = "bytes",
 ): readonly TextRun[] {
   if (members.length === 0) return [];
-  let line: Piece | undefined;
+  let encoded: Piece | undefined;
   const encode = (): Piece => {
     const text = compactText("{}", members);
     return as === "text" ? text : Buffer.from(text);
   };
-  return [new TextRun(members, () => (line ??= encode()))];
+  return [new TextRun(members, () => (encoded ??= encode()))];
 }
 
-/** Encodes small members together. A response with many separate members takes longer. */
+/** Encodes small members in one step, which is faster than one step for each. */
 export function joinedMembers(members: readonly Member[]): readonly TextRun[] {
   return members.length === 0 ? [] : [new TextRun(members, () => compactText("{}", members))];
 }

@@ -5,10 +5,10 @@
  */
 import { isJsonObject } from "../../base/canonical-json.js";
 
-/** The name of an array item is ignored. */
+/** A property of an object, or an item of an array, whose name is then ignored. */
 export type Member = readonly [name: string, value: unknown];
 
-/** Large cached parts are already encoded. */
+/** A part of a response body. Cached parts are already encoded as bytes. */
 export type Piece = string | Uint8Array;
 
 /** Consecutive members whose compact JSON text may be cached. */
@@ -27,7 +27,7 @@ export class TextRun {
   }
 }
 
-/** Undefined if there is no member yet, so that other work can run. */
+/** Undefined is not a member, but a point at which other work can run. */
 export type Step = Member | TextRun | undefined;
 
 /** An object or array whose members are generated while it is written. */
@@ -53,14 +53,14 @@ interface Level {
 /** With `pretty`, the text has line breaks, also at the end. */
 export function* jsonPieces(value: unknown, pretty: boolean): Generator<Piece, undefined> {
   const lineStart = pretty ? "\n" : "";
-  if (value instanceof LazyJson) yield* unfoldingPieces(value, lineStart);
+  if (value instanceof LazyJson) yield* lazyJsonPieces(value, lineStart);
   else yield textOf(value, lineStart);
   if (pretty) yield "\n";
   return undefined;
 }
 
-/** Uses one loop for all levels, because nested generators would pass on every piece. */
-function* unfoldingPieces(whole: LazyJson, lineStart: string): Generator<Piece, undefined> {
+/** Uses an explicit stack, because with recursion every piece would pass through each level. */
+function* lazyJsonPieces(whole: LazyJson, lineStart: string): Generator<Piece, undefined> {
   const levels = [levelOf(whole, lineStart)];
   /** Punctuation before the next value. */
   let text = whole.brackets.charAt(0);
@@ -120,7 +120,7 @@ export function* withoutRuns(steps: Iterable<Step>): Generator<Member | undefine
 }
 
 export function compactText(brackets: "{}" | "[]", members: Iterable<Member>): string {
-  return [...unfoldingPieces(new LazyJson(brackets, members), "")].join("").slice(1, -1);
+  return [...lazyJsonPieces(new LazyJson(brackets, members), "")].join("").slice(1, -1);
 }
 
 function textOf(value: unknown, lineStart: string): string {
@@ -131,27 +131,27 @@ function textOf(value: unknown, lineStart: string): string {
 /** Strings are written as in JSON, which is valid YAML. */
 export function* yamlPieces(value: unknown): Generator<string, undefined> {
   yield "---";
-  yield* after(value, { lineStart: "\n", isInList: false });
+  yield* yamlValuePieces(value, { lineStart: "\n", isInList: false });
   yield "\n";
   return undefined;
 }
 
-interface Place {
+interface YamlPosition {
   /** Line break and indentation of the lines below the value. */
   readonly lineStart: string;
   /** True if the first member is on the line of the dash. */
   readonly isInList: boolean;
 }
 
-function* after(value: unknown, place: Place): Generator<string, undefined> {
+function* yamlValuePieces(value: unknown, position: YamlPosition): Generator<string, undefined> {
   const collection = collectionOf(value);
   if (collection === undefined) {
     yield ` ${scalar(value)}`;
     return undefined;
   }
   const isList = collection.brackets === "[]";
-  const below: Place = { lineStart: `${place.lineStart}  `, isInList: isList };
-  let before = place.isInList ? " " : place.lineStart;
+  const below: YamlPosition = { lineStart: `${position.lineStart}  `, isInList: isList };
+  let prefix = position.isInList ? " " : position.lineStart;
   let isEmpty = true;
   for (const step of withoutRuns(collection.members)) {
     if (step === undefined) {
@@ -159,9 +159,9 @@ function* after(value: unknown, place: Place): Generator<string, undefined> {
       continue;
     }
     const [name, member] = step;
-    yield `${before}${isList ? "-" : `${nameText(name)}:`}`;
-    yield* after(member, below);
-    before = place.lineStart;
+    yield `${prefix}${isList ? "-" : `${nameText(name)}:`}`;
+    yield* yamlValuePieces(member, below);
+    prefix = position.lineStart;
     isEmpty = false;
   }
   if (isEmpty) yield ` ${collection.brackets}`;

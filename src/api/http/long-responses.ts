@@ -1,7 +1,7 @@
 /**
- * Sends response bodies, and generates them between other work. A small body is sent as a whole. A
- * large one is streamed while it is generated, so it does not have to fit into memory. The number
- * and the duration of streams are limited.
+ * Sends response bodies, and pauses for other work while it generates them. A small body is sent as
+ * a whole. A large one is streamed while it is generated, so it does not have to fit into memory.
+ * The number and the duration of streams are limited.
  */
 import { pipeline, Readable } from "node:stream";
 import type { FastifyReply } from "fastify";
@@ -28,8 +28,8 @@ export interface ResponseText {
 
 export class LongResponses {
   readonly #clock: Clock;
-  #underWayCount = 0;
-  /** Starts a response that waits for another one to end. */
+  #streamsCount = 0;
+  /** One callback for each response that waits for a free stream slot. */
   readonly #waiting = new Set<() => void>();
 
   constructor(clock: Clock) {
@@ -38,9 +38,9 @@ export class LongResponses {
 
   /** @throws MasterError `overloaded` */
   async send(reply: FastifyReply, { type, pieces }: ResponseText): Promise<FastifyReply> {
-    const portions = portionsOf(pieces, this.#clock);
-    const { value: first = "" } = await portions.next();
-    const second = await portions.next();
+    const chunks = chunksOf(pieces, this.#clock);
+    const { value: first = "" } = await chunks.next();
+    const second = await chunks.next();
     reply.type(type);
     if (second.done === true && first.length < compressedLengthMin) return reply.send(first);
     const { method, headers } = reply.request;
@@ -49,8 +49,8 @@ export class LongResponses {
     if (second.done === true) {
       return reply.send(coding === undefined ? first : await compressed(first, coding));
     }
-    await this.#turn(reply);
-    const stream = Readable.from(joined([first, second.value], portions), { objectMode: false });
+    await this.#acquireSlot(reply);
+    const stream = Readable.from(joined([first, second.value], chunks), { objectMode: false });
     const timer = this.#clock.after(longAnswerMs, () => {
       stream.destroy(
         new MasterError("deadline", "the client did not receive the response in time"),
@@ -58,7 +58,7 @@ export class LongResponses {
     });
     stream.once("close", () => {
       timer.cancel();
-      this.#underWayCount -= 1;
+      this.#streamsCount -= 1;
       const [next] = this.#waiting;
       next?.();
     });
@@ -68,55 +68,52 @@ export class LongResponses {
   }
 
   /** Resolves when a stream may start, or when the client has disconnected. */
-  #turn({ raw }: FastifyReply): Promise<void> {
-    if (this.#underWayCount < longAnswersMax) {
-      this.#underWayCount += 1;
+  #acquireSlot({ raw }: FastifyReply): Promise<void> {
+    if (this.#streamsCount < longAnswersMax) {
+      this.#streamsCount += 1;
       return Promise.resolve();
     }
     if (this.#waiting.size >= longAnswersWaitingCountMax) {
-      const most = String(longAnswersMax);
-      const text = `too many large responses at the same time (${most}); try again, or use another master`;
+      const max = String(longAnswersMax);
+      const text = `too many large responses at the same time (${max}); try again, or use another master`;
       throw new MasterError("overloaded", text);
     }
     return new Promise((resolve) => {
-      const go = (): void => {
-        if (!this.#waiting.delete(go)) return;
-        this.#underWayCount += 1;
+      const start = (): void => {
+        if (!this.#waiting.delete(start)) return;
+        this.#streamsCount += 1;
         resolve();
       };
-      this.#waiting.add(go);
-      raw.once("close", go);
+      this.#waiting.add(start);
+      raw.once("close", start);
     });
   }
 }
 
 async function* joined(
-  begun: readonly Piece[],
+  firstChunks: readonly Piece[],
   rest: AsyncIterable<Piece>,
 ): AsyncGenerator<Piece, undefined> {
-  yield* begun;
+  yield* firstChunks;
   yield* rest;
   return undefined;
 }
 
-async function* portionsOf(
-  pieces: Iterable<Piece>,
-  clock: Clock,
-): AsyncGenerator<Piece, undefined> {
+async function* chunksOf(pieces: Iterable<Piece>, clock: Clock): AsyncGenerator<Piece, undefined> {
   const slicer = new Slicer(clock);
-  const portion = new ChunkBuffer();
+  const chunk = new ChunkBuffer();
   for (const piece of pieces) {
-    portion.add(piece);
-    if (portion.isFull) yield portion.take();
+    chunk.add(piece);
+    if (chunk.isFull) yield chunk.take();
     if (slicer.due()) await slicer.pause();
   }
-  if (!portion.isEmpty) yield portion.take();
+  if (!chunk.isEmpty) yield chunk.take();
   return undefined;
 }
 
 /**
- * Collects the bytes that are sent together. V8 would move strings that wait for a long time to the
- * old generation, because many responses are generated concurrently.
+ * Collects the pieces of one chunk of a response, and encodes text early. With many concurrent
+ * responses, strings would live so long that V8 moves them to the old generation.
  */
 export class ChunkBuffer {
   /** First part of the chunk. Undefined while all of it is text. */
@@ -140,7 +137,7 @@ export class ChunkBuffer {
       return;
     }
     this.#writeText();
-    this.#room(piece.length).set(piece, this.#bytesLength);
+    this.#reserve(piece.length).set(piece, this.#bytesLength);
     this.#bytesLength += piece.length;
   }
 
@@ -152,20 +149,20 @@ export class ChunkBuffer {
       return text;
     }
     this.#writeText();
-    const portion = this.#bytes.subarray(0, this.#bytesLength);
+    const chunk = this.#bytes.subarray(0, this.#bytesLength);
     this.#bytes = undefined;
     this.#bytesLength = 0;
-    return portion;
+    return chunk;
   }
 
   #writeText(): void {
     if (this.#text === "") return;
-    const bytes = this.#room(Buffer.byteLength(this.#text));
+    const bytes = this.#reserve(Buffer.byteLength(this.#text));
     this.#bytesLength += bytes.write(this.#text, this.#bytesLength);
     this.#text = "";
   }
 
-  #room(count: number): Buffer {
+  #reserve(count: number): Buffer {
     const needed = this.#bytesLength + count;
     if (this.#bytes !== undefined && needed <= this.#bytes.length) return this.#bytes;
     const larger = Buffer.allocUnsafeSlow(

@@ -1,4 +1,7 @@
-/** Statistics of this machine, from the files of Linux. Values of other systems are 0. */
+/**
+ * Reads statistics of this machine from `/proc` and `/sys`, for `/_nodes`. Without Linux, they are
+ * 0.
+ */
 import { readFile, readdir, stat } from "node:fs/promises";
 
 export interface MachineStats {
@@ -18,7 +21,7 @@ export interface Volume {
   readonly device: DeviceStats | undefined;
 }
 
-/** Since the start of the machine. */
+/** Counters of a block device since the machine started. */
 export interface DeviceStats {
   readonly name: string;
   readonly readsCount: number;
@@ -63,7 +66,7 @@ export const unknownMachine: MachineStats = {
   },
 };
 
-/** `directory` is on the disk whose statistics are read. */
+/** Reads the disk statistics from the volume that contains `directory`. */
 export async function measureMachine(directory: string | undefined): Promise<MachineStats> {
   const [memory, status, volume, group] = await Promise.all([
     textOf("/proc/meminfo"),
@@ -148,7 +151,6 @@ function deviceOf([, , name = "", ...fields]: readonly string[]): DeviceStats {
 
 const groupsDirectory = "/sys/fs/cgroup";
 
-/** Supports both versions of control groups. */
 async function controlGroup(): Promise<ControlGroup> {
   const lines = (await textOf("/proc/self/cgroup")).split("\n").map((line) => line.split(":"));
   const pathOf = (controller: string): string | undefined =>
@@ -159,15 +161,15 @@ async function controlGroup(): Promise<ControlGroup> {
     const text = await textOf(`${start}${pathOf(controller) ?? ""}/${file}`);
     return (text === "" ? await textOf(`${start}/${file}`) : text).trim();
   };
-  const first = pathOf("cpu");
-  return first === undefined
-    ? unifiedGroup(read, pathOf("") ?? "/")
-    : firstGroup(read, first, pathOf("memory") ?? "/");
+  const v1CpuPath = pathOf("cpu");
+  return v1CpuPath === undefined
+    ? cgroupV2(read, pathOf("") ?? "/")
+    : cgroupV1(read, v1CpuPath, pathOf("memory") ?? "/");
 }
 
 type ReadGroup = (controller: string, file: string) => Promise<string>;
 
-async function firstGroup(
+async function cgroupV1(
   read: ReadGroup,
   cpuPath: string,
   memoryPath: string,
@@ -187,7 +189,7 @@ async function firstGroup(
   };
 }
 
-async function unifiedGroup(read: ReadGroup, path: string): Promise<ControlGroup> {
+async function cgroupV2(read: ReadGroup, path: string): Promise<ControlGroup> {
   const times = await read("", "cpu.stat");
   const [quota = "max", period = "0"] = (await read("", "cpu.max")).split(" ");
   return {

@@ -14,15 +14,15 @@ const analysisLists = [
 type ListName = "field_types" | (typeof analysisLists)[number];
 type CountsByList = ReadonlyMap<ListName, Counts>;
 
-/** Records are immutable, so each is evaluated once. */
-const known = new WeakMap<IndexRecord, CountsByList>();
+/** Index records are immutable, so each is counted only once. */
+const countsCache = new WeakMap<IndexRecord, CountsByList>();
 
 export class MappingStats {
   readonly #totals = new Map<ListName, Map<string, { count: number; indices: number }>>();
 
   add(index: IndexRecord): void {
-    const lists = known.get(index) ?? countsOf(index);
-    known.set(index, lists);
+    const lists = countsCache.get(index) ?? countsOf(index);
+    countsCache.set(index, lists);
     for (const [list, counts] of lists) {
       const totals =
         this.#totals.get(list) ?? new Map<string, { count: number; indices: number }>();
@@ -56,7 +56,7 @@ function countsOf(index: IndexRecord): CountsByList {
     counts.set(name, (counts.get(name) ?? 0) + 1);
   };
   const components = componentsOf(index.settings.custom);
-  const addUnlessOwn = (group: string, list: ListName, names: string): void => {
+  const addIfBuiltIn = (group: string, list: ListName, names: string): void => {
     for (const name of names.split(",")) {
       if (name !== "" && !components.has(`${group}.${name}`)) add(list, name);
     }
@@ -66,7 +66,7 @@ function countsOf(index: IndexRecord): CountsByList {
     const names = ["analyzer", "search_analyzer", "search_quote_analyzer"];
     const analyzers = new Set(names.map((name) => field[name]));
     for (const name of analyzers) {
-      if (typeof name === "string") addUnlessOwn("analyzer", "built_in_analyzers", name);
+      if (typeof name === "string") addIfBuiltIn("analyzer", "built_in_analyzers", name);
     }
   }
   for (const [key, settings] of components) {
@@ -74,9 +74,9 @@ function countsOf(index: IndexRecord): CountsByList {
     const list = analysisLists.find((name) => name === `${group}_types`);
     if (list !== undefined) add(list, settings.get("type") ?? "custom");
     if (group !== "analyzer") continue;
-    addUnlessOwn("char_filter", "built_in_char_filters", settings.get("char_filter") ?? "");
-    addUnlessOwn("tokenizer", "built_in_tokenizers", settings.get("tokenizer") ?? "");
-    addUnlessOwn("filter", "built_in_filters", settings.get("filter") ?? "");
+    addIfBuiltIn("char_filter", "built_in_char_filters", settings.get("char_filter") ?? "");
+    addIfBuiltIn("tokenizer", "built_in_tokenizers", settings.get("tokenizer") ?? "");
+    addIfBuiltIn("filter", "built_in_filters", settings.get("filter") ?? "");
   }
   return lists;
 }
@@ -95,11 +95,11 @@ function componentsOf(
   return components;
 }
 
-/** Yields all fields, also those that index the same value in another way. */
-function* fieldsOf(holder: JsonObject): Generator<JsonObject, undefined> {
-  const { fields } = holder as { readonly fields?: unknown };
-  const others = isJsonObject(fields) ? Object.values(fields).filter(isJsonObject) : [];
-  for (const field of [...Object.values(propertiesOf(holder)), ...others]) {
+/** Yields all fields, including multi-fields. */
+function* fieldsOf(parent: JsonObject): Generator<JsonObject, undefined> {
+  const { fields } = parent as { readonly fields?: unknown };
+  const multiFields = isJsonObject(fields) ? Object.values(fields).filter(isJsonObject) : [];
+  for (const field of [...Object.values(propertiesOf(parent)), ...multiFields]) {
     yield field;
     yield* fieldsOf(field);
   }

@@ -1,4 +1,6 @@
-/** Reads the metrics in the path of a request for statistics. */
+/**
+ * Parses lists of metrics in paths such as `/_stats/docs,store`. A metric is a response section.
+ */
 import { MasterError } from "../../base/errors.js";
 
 export function namesIn(list: string): readonly string[] {

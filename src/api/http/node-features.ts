@@ -1,6 +1,6 @@
 /**
- * Members of `/_nodes` that describe the features of OpenSearch nodes. Tools compare them between
- * nodes, so they are the same for all.
+ * The constant sections of `/_nodes`: thread pools, plugins, aggregations and pipelines. Tools
+ * compare them between nodes, so they are the same for all nodes.
  */
 import { constantMembers } from "./joined-members.js";
 import type { TextRun } from "./lazy-json.js";

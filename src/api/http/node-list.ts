@@ -1,4 +1,4 @@
-/** Masters and registered nodes, as OpenSearch clients see nodes. */
+/** Lists masters and registered nodes as OpenSearch nodes, and selects them by node filters. */
 import type { ReadView } from "../../cluster/control-plane.js";
 import { counted } from "../../base/counted.js";
 import { MasterError } from "../../base/errors.js";
@@ -45,18 +45,21 @@ const rolesOf: Readonly<Record<NodeType, readonly string[]>> = {
   unknown: [],
 };
 
-/** Cached by the registered nodes, which rarely change. `of` describes the masters. */
-const lists = new WeakMap<ClusterState["nodes"], { readonly of: string; nodes: ListedNodes }>();
+/**
+ * Cached lists by the map of registered nodes, which rarely changes. `of` identifies the masters
+ * and the leader for which a list was built.
+ */
+const listCache = new WeakMap<ClusterState["nodes"], { readonly of: string; nodes: ListedNodes }>();
 type ListedNodes = readonly ListedNode[];
 
-/** Returns all nodes, sorted by ID. */
+/** Returns the masters and the registered nodes, sorted by ID. */
 export function listedNodes(view: ReadView, deps: Deps): ListedNodes {
   const masters = masterAddresses(deps);
-  const of = JSON.stringify([view.leader.nodeId, deps.self.nodeId, ...masters]);
-  const known = lists.get(view.state.nodes);
-  if (known?.of === of) return known.nodes;
+  const mastersKey = JSON.stringify([view.leader.nodeId, deps.self.nodeId, ...masters]);
+  const known = listCache.get(view.state.nodes);
+  if (known?.of === mastersKey) return known.nodes;
   const nodes = listNodes(view, masters, deps.self.nodeId);
-  lists.set(view.state.nodes, { of, nodes });
+  listCache.set(view.state.nodes, { of: mastersKey, nodes });
   return nodes;
 }
 

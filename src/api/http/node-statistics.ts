@@ -1,6 +1,6 @@
 /**
- * Statistics of nodes, as in `/_nodes/stats`. A master measures itself. Data nodes report their CPU
- * and disk. Everything else is 0 or empty, as in an OpenSearch node that was never used.
+ * Builds the sections of `/_nodes/stats`. A master measures itself. Data nodes report their CPU and
+ * disk. Everything else is 0 or empty, as in an OpenSearch node that was never used.
  */
 import { constantMembers, joinedMembers, zeros } from "./joined-members.js";
 import { sizeText } from "./human.js";
@@ -17,7 +17,7 @@ export interface NodeMeasures {
 
 export interface ConnectionCounts {
   readonly openCount: number;
-  /** Since the start. */
+  /** Connections that were opened since the process started. */
   readonly openedCount: number;
 }
 
@@ -29,7 +29,7 @@ export const unknownNode: NodeMeasures = {
 
 type Section = (measures: NodeMeasures, timestamp: number) => object;
 
-const measured: Readonly<Record<string, Section>> = {
+const measuredSections: Readonly<Record<string, Section>> = {
   os: ({ process, machine }, timestamp) => {
     const [load1, load5, load15] = process.loads;
     const { totalBytes, freeBytes, usedPercent } = process.memory;
@@ -200,10 +200,10 @@ const scriptContexts = `aggregation_selector aggs aggs_combine aggs_init aggs_ma
   template terms_set update`;
 
 const compilations = zeros("compilations cache_evictions compilation_limit_triggered");
-const handled = zeros("count time_in_millis current failed");
+const idlePipeline = zeros("count time_in_millis current failed");
 const pressure = `combined_coordinating_and_primary_in_bytes coordinating_in_bytes primary_in_bytes
   replica_in_bytes all_in_bytes`;
-const cancellable = {
+const idleBackpressure = {
   resource_tracker_stats: {
     heap_usage_tracker: zeros(
       "cancellation_count current_max_bytes current_avg_bytes rolling_avg_bytes",
@@ -215,7 +215,7 @@ const cancellable = {
 };
 const admission = { transport: { rejection_count: {} } };
 
-const unused: Readonly<Record<string, object>> = {
+const idleSections: Readonly<Record<string, object>> = {
   thread_pool: Object.fromEntries(
     Object.entries(threadPools).map(([name, pool]) => [
       name,
@@ -234,7 +234,7 @@ const unused: Readonly<Record<string, object>> = {
     published_cluster_states: zeros("full_states incompatible_diffs compatible_diffs"),
     cluster_state_stats: { overall: zeros("update_count total_time_in_millis failed_count") },
   },
-  ingest: { total: handled, pipelines: {} },
+  ingest: { total: idlePipeline, pipelines: {} },
   adaptive_selection: {},
   script_cache: {
     sum: compilations,
@@ -256,8 +256,8 @@ const unused: Readonly<Record<string, object>> = {
     enforced: false,
   },
   search_backpressure: {
-    search_task: cancellable,
-    search_shard_task: cancellable,
+    search_task: idleBackpressure,
+    search_shard_task: idleBackpressure,
     mode: "monitor_only",
   },
   cluster_manager_throttling: {
@@ -267,7 +267,7 @@ const unused: Readonly<Record<string, object>> = {
   task_cancellation: {
     search_shard_task: zeros("current_count_post_cancel total_count_post_cancel"),
   },
-  search_pipeline: { total_request: handled, total_response: handled, pipelines: {} },
+  search_pipeline: { total_request: idlePipeline, total_response: idlePipeline, pipelines: {} },
   resource_usage_stats: {},
   segment_replication_backpressure: { total_rejected_requests: 0 },
   repositories: [],
@@ -281,9 +281,9 @@ const unused: Readonly<Record<string, object>> = {
   remote_store: { last_successful_fetch_of_pinned_timestamps: -1 },
 };
 
-/** `file_cache` has no statistics on nodes without such a cache. */
+/** Clients can request `file_cache`, but it has no section, because no node has such a cache. */
 export const nodeMetrics: readonly string[] = [
-  ...["indices", ...Object.keys(measured), ...Object.keys(unused), "file_cache"],
+  ...["indices", ...Object.keys(measuredSections), ...Object.keys(idleSections), "file_cache"],
 ];
 
 /** Metrics that data nodes report. */
@@ -293,12 +293,14 @@ export class NodeStatistics {
   readonly #timestamp: number;
   readonly #measured: readonly (readonly [name: string, section: Section])[];
   readonly #reported: readonly (readonly [name: string, section: Section])[];
-  readonly #unused: readonly TextRun[];
+  readonly #idle: readonly TextRun[];
   readonly #unreported: readonly TextRun[];
 
   constructor(metrics: readonly string[], timestamp: number) {
     this.#timestamp = timestamp;
-    const selected = Object.entries(measured).filter(([metric]) => metrics.includes(metric));
+    const selected = Object.entries(measuredSections).filter(([metric]) =>
+      metrics.includes(metric),
+    );
     const isReported = ([metric]: readonly [string, Section]): boolean =>
       reportedMetrics.includes(metric);
     this.#measured = selected.map(([metric, section]) => [
@@ -306,14 +308,14 @@ export class NodeStatistics {
       section,
     ]);
     this.#reported = selected.filter(isReported);
-    const members = Object.entries(unused).filter(([metric]) => metrics.includes(metric));
+    const members = Object.entries(idleSections).filter(([metric]) => metrics.includes(metric));
     const unreported = this.#measured.filter((section) => !isReported(section));
-    this.#unused = constantMembers(members);
+    this.#idle = constantMembers(members);
     this.#unreported = constantMembers([...this.#bodies(unreported, unknownNode), ...members]);
   }
 
   ofSelf(measures: NodeMeasures): readonly TextRun[] {
-    return [...joinedMembers(this.#bodies(this.#measured, measures)), ...this.#unused];
+    return [...joinedMembers(this.#bodies(this.#measured, measures)), ...this.#idle];
   }
 
   ofOther(measures: NodeMeasures): readonly TextRun[] {

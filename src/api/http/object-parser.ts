@@ -32,13 +32,16 @@ export function parseObject(name: string, given: unknown, fields: Fields): JsonO
       const allowed = kinds.join(" or ");
       throw parseFailure(`[${name}] [${key}] must be of type ${allowed}, not ${shown(value)}`);
     }
-    return [key, within(`[${name}] failed to parse field [${key}]`, () => parse(value))] as const;
+    return [
+      key,
+      withErrorContext(`[${name}] failed to parse field [${key}]`, () => parse(value)),
+    ] as const;
   });
   return Object.fromEntries(entries);
 }
 
-/** Adds `what` to an error of `parse`. @throws RestError */
-function within<T>(what: string, parse: () => T): T {
+/** Runs `parse`, and wraps its error in one that begins with `what`. @throws RestError */
+function withErrorContext<T>(what: string, parse: () => T): T {
   try {
     return parse();
   } catch (thrown) {
@@ -46,7 +49,7 @@ function within<T>(what: string, parse: () => T): T {
   }
 }
 
-/** Returns an error whose reason contains the reason of its first cause. */
+/** Returns a parse error whose reason is `what`, followed by the reason of the root cause. */
 export function parseFailure(what: string, thrown?: unknown): RestError {
   return failureBecauseOf("x_content_parse_exception", what, thrown);
 }
@@ -54,10 +57,10 @@ export function parseFailure(what: string, thrown?: unknown): RestError {
 export function failureBecauseOf(type: string, what: string, thrown: unknown): RestError {
   if (thrown === undefined) return new RestError(400, type, what);
   const cause = causeOf(thrown);
-  return new RestError(400, type, `${what}: ${firstReason(cause)}`, { caused_by: cause });
+  return new RestError(400, type, `${what}: ${rootReason(cause)}`, { caused_by: cause });
 }
 
-/** Converts an error of a request. Throws any other error again. */
+/** Converts an error that the client caused. Rethrows any other error. */
 function causeOf(thrown: unknown): ErrorCause {
   if (thrown instanceof RestError) {
     return { type: thrown.type, reason: thrown.message, ...thrown.details };
@@ -68,13 +71,13 @@ function causeOf(thrown: unknown): ErrorCause {
   throw thrown;
 }
 
-/** Returns the reason of the first cause. Throws any error again that is not one of a request. */
+/** Returns the reason of the root cause. Rethrows errors that the client did not cause. */
 export function firstReasonOf(thrown: unknown): string {
-  return firstReason(causeOf(thrown));
+  return rootReason(causeOf(thrown));
 }
 
-function firstReason({ reason, caused_by: cause }: ErrorCause): string {
-  return cause === undefined ? reason : firstReason(cause);
+function rootReason({ reason, caused_by: cause }: ErrorCause): string {
+  return cause === undefined ? reason : rootReason(cause);
 }
 
 export function illegalArgument(reason: string): RestError {

@@ -1,4 +1,4 @@
-/** The OpenAPI document, generated from the routes. All errors have the same form. */
+/** Generates the document for `/_openapi.json` from the route definitions. */
 import { commonParameters, describedParameter } from "./parameters.js";
 import type { ApiRoute } from "./route.js";
 import { count, listOf, object, open, text, type Schema } from "./schema.js";

@@ -1,4 +1,7 @@
-/** All paths of OpenSearch 2.19, and the methods of each. Masters serve only some of them. */
+/**
+ * All paths of OpenSearch 2.19 with their methods. Masters serve only some of them, and use this
+ * list to reject the others with a suitable error.
+ */
 
 /** `:` stands for any name. */
 const pathsByMethods: readonly (readonly [methods: string, paths: string])[] = [
@@ -88,7 +91,7 @@ export const openSearchPaths: ReadonlyMap<string, ReadonlySet<string>> = new Map
   }),
 );
 
-/** Returns the form of a path in {@link openSearchPaths}, for a path such as `/:index/_settings`. */
+/** Converts a route such as `/:index/_settings` to its key in {@link openSearchPaths}. */
 export function pathPattern(url: string): string {
   return url.replace(/:\w+/g, ":");
 }

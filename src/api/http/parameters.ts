@@ -1,4 +1,4 @@
-/** Query parameters in the syntax of OpenSearch. Unknown parameters are rejected by name. */
+/** Describes and parses query parameters in the syntax of OpenSearch. Unknown ones are rejected. */
 import { editDistance } from "../../base/edit-distance.js";
 import { MasterError } from "../../base/errors.js";
 import { RestError } from "./errors.js";
@@ -31,8 +31,8 @@ export const commonParameters: Readonly<Record<string, Parameter>> = {
   cluster_manager_timeout: text("Maximum time to wait for a leader, such as `30s`"),
 };
 
-/** Each name has one meaning on all routes. */
-const ownParameters: Readonly<Record<string, Parameter>> = {
+/** Parameters that only some routes accept. Each name has one description for all routes. */
+const routeParameters: Readonly<Record<string, Parameter>> = {
   timeout: text("Maximum time to wait, such as `30s`. -1: no limit, or no wait for health"),
   level: text("Level of detail: cluster, indices, shards, awareness_attributes"),
   wait_for_status: word("Wait for this status or a better one", "green", "yellow", "red"),
@@ -105,19 +105,20 @@ const ownParameters: Readonly<Record<string, Parameter>> = {
 
 /** Parameters without a description are accepted for compatibility only. */
 export function describedParameter(name: string): Parameter {
-  return commonParameters[name] ?? ownParameters[name] ?? text(ignored);
+  return commonParameters[name] ?? routeParameters[name] ?? text(ignored);
 }
 
 /**
- * `url` is only for the error message.
+ * Validates the parameters that fastify has parsed from `url`.
  *
  * @throws MasterError `invalid_argument` for a parameter that is not in `known`.
- * @throws RestError for a flag that is neither true nor false
+ *
+ * @throws RestError for an invalid escape sequence, or a flag that is neither true nor false
  */
 export function queryOf(raw: unknown, known: readonly string[], url = ""): Query {
   const query: Record<string, string> = {};
   if (typeof raw !== "object" || raw === null) return query;
-  if (url.includes("%")) requireEscapes(url);
+  if (url.includes("%")) requireValidEscapes(url);
   const unknown: string[] = [];
   for (const [name, value] of Object.entries(raw) as [string, unknown][]) {
     const isKnown = Object.hasOwn(commonParameters, name) || known.includes(name);
@@ -131,8 +132,8 @@ export function queryOf(raw: unknown, known: readonly string[], url = ""): Query
   return query;
 }
 
-/** The parser of the query keeps invalid escape sequences as they are. */
-function requireEscapes(url: string): void {
+/** Rejects invalid escape sequences, which the query parser of fastify leaves unchanged. */
+function requireValidEscapes(url: string): void {
   const [, found] = /\?.*?(%(?![\da-f]{2}).{0,2})/i.exec(url) ?? [];
   if (found === undefined) return;
   const reason = `invalid escape sequence [${found}] in the parameters; write [%] as [%25]`;
@@ -144,7 +145,7 @@ const selectionFlags: readonly string[] = [
   ...["ignore_unavailable", "allow_no_indices", "ignore_throttled"],
 ];
 
-/** Checked before the request changes anything. A flag without a value is true. */
+/** Runs before the handler, so an invalid flag changes nothing. A flag without a value is true. */
 function requireFlag(name: string, value: string): void {
   if (["", "true", "false"].includes(value)) return;
   const type = "illegal_argument_exception";
@@ -172,7 +173,7 @@ function unrecognized(
   return new MasterError("invalid_argument", `${text}: ${found.join(", ")}`);
 }
 
-/** True if more than half of the letters are the same. */
+/** True if the edit distance is less than half the length of the longer name. */
 function isSimilar(known: string, given: string): boolean {
   const { length } = known.length > given.length ? known : given;
   // A very long name cannot be similar, and comparing it would take long.

@@ -1,24 +1,29 @@
-/** Finds out if two patterns of index names can match the same name. */
+/** Tests if two index patterns can match the same name, to find templates that overlap. */
 
 export function doOverlap(one: string, other: string): boolean {
   if (!havePossiblePrefixes(one, other) || !havePossibleSuffixes(one, other)) return false;
   // For each character of `one`, tracks the positions in `other` that it can match.
-  let reached = closed(new Set([0]), other);
+  let reached = skipStars(new Set([0]), other);
   for (const character of one) {
-    const next = character === "*" ? allFrom(reached, other) : after(character, reached, other);
-    reached = closed(next, other);
+    const next =
+      character === "*" ? afterStar(reached, other) : afterCharacter(character, reached, other);
+    reached = skipStars(next, other);
   }
   return reached.has(other.length);
 }
 
-function allFrom(places: ReadonlySet<number>, pattern: string): Set<number> {
-  const first = Math.min(...places, pattern.length + 1);
+function afterStar(positions: ReadonlySet<number>, pattern: string): Set<number> {
+  const first = Math.min(...positions, pattern.length + 1);
   return new Set(Array.from({ length: pattern.length + 1 - first }, (_, more) => first + more));
 }
 
-function after(character: string, places: ReadonlySet<number>, pattern: string): Set<number> {
+function afterCharacter(
+  character: string,
+  positions: ReadonlySet<number>,
+  pattern: string,
+): Set<number> {
   const next = new Set<number>();
-  for (const at of places) {
+  for (const at of positions) {
     if (pattern[at] === "*") next.add(at);
     else if (pattern[at] === character) next.add(at + 1);
   }
@@ -26,9 +31,9 @@ function after(character: string, places: ReadonlySet<number>, pattern: string):
 }
 
 /** `*` matches an empty text, so the position after it is also reached. */
-function closed(places: Set<number>, pattern: string): Set<number> {
-  for (const at of places) if (pattern[at] === "*") places.add(at + 1);
-  return places;
+function skipStars(positions: Set<number>, pattern: string): Set<number> {
+  for (const at of positions) if (pattern[at] === "*") positions.add(at + 1);
+  return positions;
 }
 
 /** Fast check that decides most cases: compares the text before the first `*` of both patterns. */

@@ -1,4 +1,6 @@
-/** Resource usage of this process and its host. */
+/**
+ * Measures the resource usage of this process and its host, for the node and cluster statistics.
+ */
 import { statfs } from "node:fs/promises";
 import { availableParallelism, freemem, loadavg, totalmem } from "node:os";
 import { getHeapStatistics } from "node:v8";
@@ -12,7 +14,7 @@ export interface ProcessStats {
   readonly uptimeMs: number;
   /** CPU time since the start. */
   readonly cpuMs: number;
-  /** Average share of all processors since the start. */
+  /** Average CPU usage since the start, where 100 means all processors. */
   readonly cpuPercent: number;
   readonly processorsCount: number;
   /** Load averages of 1, 5 and 15 minutes. */

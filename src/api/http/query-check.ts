@@ -122,19 +122,19 @@ class QueryCheck {
     }
     const [name, body] = first;
     if (!isJsonObject(body)) {
-      throw this.#fault(
+      throw this.#parsingError(
         name,
         `[${name}] query malformed: it must be an object, not ${shown(body)}`,
       );
     }
     if (!queryNames.has(name)) {
       const cause = { type: "named_object_not_found_exception", reason: `unknown field [${name}]` };
-      throw this.#fault(name, `unknown query [${name}]`, cause);
+      throw this.#parsingError(name, `unknown query [${name}]`, cause);
     }
     this.#checkBody(name, body);
     if (second === undefined) return;
     const text = `[${name}] malformed query: [${second[0]}] must be a separate query; combine both in [bool]`;
-    throw this.#fault(second[0], text);
+    throw this.#parsingError(second[0], text);
   }
 
   #checkBody(name: string, body: JsonObject): void {
@@ -165,26 +165,32 @@ class QueryCheck {
     }
     const key = requiredKeys[name];
     if (key === undefined || body[key] !== undefined) return;
-    throw this.#fault(name, `[${name}] must be provided with [${key}]`);
+    throw this.#parsingError(name, `[${name}] must be provided with [${key}]`);
   }
 
   #checkField(name: string, body: JsonObject, parameters: readonly string[]): void {
     const [first, second] = Object.entries(body);
     if (first === undefined) {
       const text = `[${name}] must be provided with a field`;
-      throw name === "match" ? this.#fault(name, text) : illegalArgument(text);
+      throw name === "match" ? this.#parsingError(name, text) : illegalArgument(text);
     }
     const [field, value] = first;
     if (second !== undefined) {
       const text = `[${name}] query doesn't support multiple fields, found [${field}] and [${second[0]}]`;
-      throw this.#fault(second[0], text);
+      throw this.#parsingError(second[0], text);
     }
     if (isJsonObject(value)) this.#requireKnown(name, value, [...parameters, "boost", "_name"]);
     else if (value === null) throw illegalArgument(`[${name}] has no value for field [${field}]`);
     else if (Array.isArray(value)) {
-      throw this.#fault(field, `[${name}] query does not support array of values; use [terms]`);
+      throw this.#parsingError(
+        field,
+        `[${name}] query does not support array of values; use [terms]`,
+      );
     } else if (name === "range") {
-      throw this.#fault(field, `[range] query does not support [${field}]; use [gte] or [lt]`);
+      throw this.#parsingError(
+        field,
+        `[range] query does not support [${field}]; use [gte] or [lt]`,
+      );
     }
   }
 
@@ -192,20 +198,20 @@ class QueryCheck {
     const options = ["boost", "_name", "value_type"];
     const [first, second] = Object.entries(body).filter(([key]) => !options.includes(key));
     if (first === undefined) {
-      throw this.#fault(
+      throw this.#parsingError(
         "terms",
         "[terms] query requires a field name, followed by a list of terms",
       );
     }
     const [field, value] = first;
     if (!Array.isArray(value) && !isJsonObject(value)) {
-      throw this.#fault(
+      throw this.#parsingError(
         field,
         `[terms] query does not support [${field}]: its terms must be a list`,
       );
     }
     if (second === undefined) return;
-    throw this.#fault(second[0], "[terms] query does not support multiple fields");
+    throw this.#parsingError(second[0], "[terms] query does not support multiple fields");
   }
 
   #checkNested(body: JsonObject): void {
@@ -217,31 +223,31 @@ class QueryCheck {
     const unknown = Object.keys(fields).find((key) => !known.includes(key));
     if (unknown === undefined) return;
     const text = `[${name}] query does not support [${unknown}]; use [${known.join(", ")}]`;
-    if (!name.startsWith("match_")) throw this.#fault(unknown, text);
+    if (!name.startsWith("match_")) throw this.#parsingError(unknown, text);
     const { type, message: reason } = parseFailure(text);
-    throw this.#fault(unknown, text, { type, reason });
+    throw this.#parsingError(unknown, text, { type, reason });
   }
 
-  /** The column is that of the key in the filter without spaces, as in OpenSearch. */
-  #fault(key: string, reason: string, cause?: ErrorCause): RestError {
+  /** The error has the position of `key` in the compact JSON of the filter, as in OpenSearch. */
+  #parsingError(key: string, reason: string, cause?: ErrorCause): RestError {
     const column = this.#text.indexOf(`${JSON.stringify(key)}:`) + 1;
-    const place = { line: 1, col: column };
-    const details = cause === undefined ? place : { ...place, caused_by: cause };
+    const position = { line: 1, col: column };
+    const details = cause === undefined ? position : { ...position, caused_by: cause };
     return new RestError(400, "parsing_exception", reason, details);
   }
 }
 
-function partsOf(name: string, body: JsonObject): readonly JsonObject[] {
+function subqueriesOf(name: string, body: JsonObject): readonly JsonObject[] {
   const keys = name === "bool" ? ["must", "filter", "should", "must_not"] : innerQueries[name];
   return (keys ?? []).flatMap((key) => [body[key] ?? []].flat() as JsonObject[]);
 }
 
 function requireNestedFields(query: JsonObject, mapping: MappingTree): void {
-  // OpenSearch ignores the other parts of a query that cannot match.
-  if (isEmptyFor(query, mapping)) return;
+  // If a query cannot match, OpenSearch does not check its nested paths.
+  if (cannotMatch(query, mapping)) return;
   for (const [name, body] of Object.entries(query) as [string, JsonObject][]) {
     if (name === "nested") requireNested(body, mapping);
-    for (const part of partsOf(name, body)) requireNestedFields(part, mapping);
+    for (const part of subqueriesOf(name, body)) requireNestedFields(part, mapping);
   }
 }
 
@@ -257,16 +263,17 @@ function requireNested(query: JsonObject, mapping: MappingTree): void {
 }
 
 /** True if the query cannot match a document, because it requires a field that does not exist. */
-function isEmptyFor(query: JsonObject, mapping: MappingTree): boolean {
+function cannotMatch(query: JsonObject, mapping: MappingTree): boolean {
   const [name = "", body] = (Object.entries(query) as [string, JsonObject][])[0] ?? [];
   if (name === "bool") {
     const required = [body?.["must"] ?? [], body?.["filter"] ?? []].flat() as JsonObject[];
-    return required.some((one) => isEmptyFor(one, mapping));
+    return required.some((one) => cannotMatch(one, mapping));
   }
   if (name === "exists") return fieldAt(String(body?.["field"]), mapping) === undefined;
   const [field = ""] = Object.keys(body ?? {});
-  const isOfField = name === "terms" || (name !== "match" && parametersOfField[name] !== undefined);
-  return isOfField && fieldAt(field, mapping) === undefined;
+  const isFieldQuery =
+    name === "terms" || (name !== "match" && parametersOfField[name] !== undefined);
+  return isFieldQuery && fieldAt(field, mapping) === undefined;
 }
 
 function fieldAt(path: string, mapping: MappingTree): JsonObject | undefined {

@@ -1,7 +1,7 @@
 /**
- * Recoveries of the copies that exist now. The state only contains the running ones. Completed ones
- * are read from the history of the shards, so they are missing after newer events have overwritten
- * it.
+ * Lists the recovery of each assigned copy, for `/_recovery` and `/_cat/recovery`. A running
+ * recovery is read from the copy itself. A completed one is reconstructed from the shard history,
+ * which has a limited size, so it disappears when newer events overwrite its records.
  */
 import { sortedBy } from "../../base/sorted.js";
 import {
@@ -21,6 +21,7 @@ import { addressOf } from "../../state/node-attributes.js";
 import type { ShardFiguresByIndex } from "./figures.js";
 import { recoverySources } from "./shard-routing.js";
 
+/** The source node or the target node of a recovery. */
 export interface RecoveryEnd {
   readonly id: string;
   readonly host: string;
@@ -37,8 +38,8 @@ export interface Recovery {
   readonly isDone: boolean;
   readonly startMs: number;
   /**
-   * 0 while the recovery is running. The history only contains the end of moves, so others end at
-   * their start.
+   * 0 while the recovery is running. The history records only the end of a move, so for other
+   * completed recoveries this equals `startMs`.
    */
   readonly stopMs: number;
   /** Undefined if no data is copied. */
@@ -53,7 +54,7 @@ export interface KnownCopies {
   readonly figures: ShardFiguresByIndex;
 }
 
-type Course = Pick<Recovery, "type" | "isPrimary" | "startMs" | "stopMs"> & {
+type RecoveryDetails = Pick<Recovery, "type" | "isPrimary" | "startMs" | "stopMs"> & {
   /** Empty if no data is copied. */
   readonly fromNode: string;
 };
@@ -63,7 +64,7 @@ export function* recoveriesOf(
   { name, shards }: IndexRecord,
   { state, figures }: KnownCopies,
 ): Generator<Recovery, undefined> {
-  const endOf = (id: string): RecoveryEnd => {
+  const nodeOf = (id: string): RecoveryEnd => {
     const node = state.nodes.get(id);
     return { id, host: node?.bindAddr ?? "", address: node === undefined ? "" : addressOf(node) };
   };
@@ -71,34 +72,36 @@ export function* recoveriesOf(
     for (const copy of sortedBy(shard.copies, ({ nodeId }) => nodeId)) {
       if (copy.state === "UNASSIGNED") continue;
       const isDone = isActive(copy);
-      const course = isDone ? pastCourse(shard, copy, state) : currentCourse(shard, copy);
-      if (course === undefined) continue;
-      const { fromNode, ...times } = course;
+      const details = isDone ? completedRecovery(shard, copy, state) : runningRecovery(shard, copy);
+      if (details === undefined) continue;
+      const { fromNode, ...common } = details;
       yield {
         index: name,
         shard: shard.number,
         isDone,
-        source: fromNode === "" ? undefined : endOf(fromNode),
-        target: endOf(copy.nodeId),
+        source: fromNode === "" ? undefined : nodeOf(fromNode),
+        target: nodeOf(copy.nodeId),
         bytes: figures.get(name)?.get(shard.number)?.bytes,
-        ...times,
+        ...common,
       };
     }
   }
   return undefined;
 }
 
-function currentCourse(shard: ShardRecord, copy: InitializingCopy): Course {
+function runningRecovery(shard: ShardRecord, copy: InitializingCopy): RecoveryDetails {
   const moved = shard.copies.find(({ slot }) => slot === copy.relocatesSlot);
   const isPrimary = (moved ?? copy).role === "primary";
-  const times = { isPrimary, startMs: copy.sinceMs, stopMs: 0 };
-  // OpenSearch has no replicas that are created without their primary.
+  const common = { isPrimary, startMs: copy.sinceMs, stopMs: 0 };
+  // In OpenSearch, a replica always recovers from its primary.
   const isFromPeer = copy.role === "replica" || copy.source === "peer";
   const type = isFromPeer ? recoverySources.peer : recoverySources[copy.source];
-  return { ...times, type, fromNode: isFromPeer ? (primaryOf(shard)?.nodeId ?? "") : "" };
+  return { ...common, type, fromNode: isFromPeer ? (primaryOf(shard)?.nodeId ?? "") : "" };
 }
 
-/** Sources of copies by the event that put them on their nodes. A replica comes from its primary. */
+/**
+ * Recovery source by the event that assigned a copy. `completedRecovery` corrects it for replicas.
+ */
 const sourcesOfEvents: Partial<Readonly<Record<MoveEvent, RecoverySource>>> = {
   assigned: "empty",
   relocating: "peer",
@@ -107,7 +110,11 @@ const sourcesOfEvents: Partial<Readonly<Record<MoveEvent, RecoverySource>>> = {
   resumed: "stale",
 };
 
-function pastCourse(shard: ShardRecord, copy: ShardCopy, state: ClusterState): Course | undefined {
+function completedRecovery(
+  shard: ShardRecord,
+  copy: ShardCopy,
+  state: ClusterState,
+): RecoveryDetails | undefined {
   const moves = movesOf(shard, copy, state);
   const start = moves.at(-1);
   const source = start && sourcesOfEvents[start.event];
@@ -118,11 +125,11 @@ function pastCourse(shard: ShardRecord, copy: ShardCopy, state: ClusterState): C
   const primaryId = isPrimary ? promotion?.fromNode : primaryOf(shard)?.nodeId;
   const { event, fromNode, atMs: startMs } = start;
   const end = moves.find((move) => move.event === "moved");
-  const times = { isPrimary, startMs, stopMs: end?.atMs ?? startMs };
+  const common = { isPrimary, startMs, stopMs: end?.atMs ?? startMs };
   if (event === "relocating" || (event === "assigned" && primaryId !== undefined)) {
-    return { ...times, type: recoverySources.peer, fromNode: primaryId ?? fromNode };
+    return { ...common, type: recoverySources.peer, fromNode: primaryId ?? fromNode };
   }
-  return { ...times, type: recoverySources[source], fromNode: "" };
+  return { ...common, type: recoverySources[source], fromNode: "" };
 }
 
 /** Returns the history of a copy, newest first, to the event that put it on its node. */

@@ -1,4 +1,4 @@
-/** Mappings in requests. Errors have the types and messages of OpenSearch. */
+/** Parses and checks the mappings in requests, with the error types and messages of OpenSearch. */
 import { isJsonObject } from "../../base/canonical-json.js";
 import { MasterError } from "../../base/errors.js";
 import { aliasProblem, fieldAt, parseMapping } from "../../state/requested-mapping.js";
@@ -18,30 +18,33 @@ export function mappingOf(given: unknown): string {
 }
 
 /**
- * Like {@link mappingOf}, for a new index. OpenSearch reports its errors as the cause of another.
- * Templates can add settings and fields, so names are only checked if there are none.
+ * Like {@link mappingOf}, for a new index. References to analyzers and fields are checked only if
+ * the cluster has no templates, because a template can define them.
  */
 export function newMappingOf(
   given: unknown,
   settings: Readonly<Record<string, string>>,
   { templates }: Pick<ClusterState, "templates">,
 ): string {
-  const text = wrapped(() => {
+  const text = withMappingErrorAsCause(() => {
     const mapping = mappingOf(given);
-    if (templates.size === 0) requireUsable(toMappingTree(mapping), settings);
+    if (templates.size === 0) requireValidReferences(toMappingTree(mapping), settings);
     return mapping;
   });
   const mapping = toMappingTree(text);
   withRestErrors(() => {
     requireWithinLimits(mapping, settings);
   });
-  const sorted = templates.size === 0 ? listOf(settings["index.sort.field"] ?? "") : [];
-  const missing = sorted.find((name) => fieldAt(mapping, name.split(".")) === undefined);
+  const sortFields = templates.size === 0 ? listOf(settings["index.sort.field"] ?? "") : [];
+  const missing = sortFields.find((name) => fieldAt(mapping, name.split(".")) === undefined);
   if (missing === undefined) return text;
   throw new MasterError("invalid_argument", `unknown index sort field:[${missing}]`);
 }
 
-function requireUsable(mapping: MappingTree, settings: Readonly<Record<string, string>>): void {
+function requireValidReferences(
+  mapping: MappingTree,
+  settings: Readonly<Record<string, string>>,
+): void {
   withRestErrors(() => {
     requireDefined(mapping, settings);
   });
@@ -57,7 +60,7 @@ export function withRestErrors<T>(check: () => T): T {
   }
 }
 
-function wrapped(parse: () => string): string {
+function withMappingErrorAsCause(parse: () => string): string {
   try {
     return parse();
   } catch (thrown) {

@@ -1,4 +1,4 @@
-/** Formats of response bodies. Tables can also be plain text. */
+/** Selects the format of a response from the query and the headers, and encodes the body in it. */
 import type { IncomingHttpHeaders } from "node:http";
 
 import { binaryPieces } from "./binary-json.js";
@@ -29,7 +29,10 @@ export function requestedFormat(
   return formatNames.find((one) => one === parameter.toLowerCase());
 }
 
-/** Returns the format of all other responses. Unknown formats are ignored, as in OpenSearch. */
+/**
+ * Returns the format of a response that is not plain text. Ignores unknown formats, like
+ * OpenSearch.
+ */
 export function responseFormat(
   parameter: string | undefined,
   { accept = "", "content-type": contentType = "" }: IncomingHttpHeaders,
@@ -53,7 +56,7 @@ export function encoded(value: unknown, format: DataFormat, isPretty: boolean): 
   return { type: mediaTypes[format], pieces: piecesOf(value, format, isPretty) };
 }
 
-/** For small responses. */
+/** Encodes without pauses, so it is only for small responses. */
 export function encodedWhole(value: unknown, format: DataFormat, isPretty: boolean): Buffer {
   const pieces = [...piecesOf(value, format, isPretty)];
   return Buffer.concat(pieces.map((piece) => Buffer.from(piece)));

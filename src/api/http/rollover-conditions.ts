@@ -1,11 +1,11 @@
-/** Conditions of a rollover: the age, number of documents and size of an index. */
+/** Parses the body of a rollover request, with its conditions on age, documents and size. */
 import type { JsonObject } from "../../base/canonical-json.js";
 import { RestError } from "./errors.js";
 import { durationText, sizeText } from "./human.js";
 import { anyObject, integerField, parseObject, type Field } from "./object-parser.js";
 import { durationMsOf } from "./parameters.js";
 
-/** Amounts of an index. Only its primaries count. */
+/** The values that conditions test. Documents and bytes are those of the primaries. */
 export interface IndexAmounts {
   readonly ageMs: number;
   readonly docsCount: number;

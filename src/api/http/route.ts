@@ -1,6 +1,7 @@
 /**
- * Definition of a route. Each file in `routes/` defines the routes of one topic: paths, permission,
- * parameters, bodies and handler. `/_openapi.json` and the permission checks use the same entries.
+ * Types and builders for routes. Each file in `routes/` defines the routes of one topic: paths,
+ * permission, parameters, bodies and handler. `/_openapi.json` and the permission checks use the
+ * same definitions.
  */
 import { Metadata } from "@grpc/grpc-js";
 import type { FastifyInstance, FastifyReply, FastifyRequest, HTTPMethods } from "fastify";
@@ -97,7 +98,7 @@ export interface RouteRequest {
   /** Undefined if the client requests no data format. Tables are then plain text, the rest JSON. */
   readonly format: DataFormat | undefined;
   readonly body: unknown;
-  /** Returns a part of the path or a query parameter. Empty if the request has neither. */
+  /** Returns the path or query parameter with this name. Empty if the request has neither. */
   readonly part: (name: string) => string;
   readonly context: CallContext;
   readonly slicer: Slicer;
@@ -192,7 +193,7 @@ export function readRoute({
   });
 }
 
-/** After a cluster has moved, its former masters only have its last state. */
+/** Reads locally after a move to or from Kubernetes, because the former masters have no leader. */
 export function readModeOf(
   query: Query,
   { controlPlane }: Pick<HttpDeps, "controlPlane">,
@@ -207,7 +208,7 @@ export interface ChangeRequest extends RouteRequest {
   readonly read: () => Promise<ReadView>;
 }
 
-/** `respond` returns the body of the response. */
+/** A route that changes the cluster. `respond` returns the body of the response. */
 export function changeRoute({
   respond,
   parameters = [],
@@ -221,7 +222,7 @@ export function changeRoute({
     ...route,
     parameters: [...parameters, "timeout"],
     respond: (deps) => async (request) => {
-      // Only validated: the change is committed before the response, so there is nothing to wait for.
+      // Only validated: the change is committed before the response, so no wait is needed.
       durationMsOf(request.query, "timeout");
       const warnings: string[] = [];
       const warn = (texts: readonly string[]): void => {

@@ -1,4 +1,7 @@
-/** JSON schemas of request and response bodies, for `/_openapi.json`. */
+/**
+ * Builders for the JSON schemas of request and response bodies. The schemas only describe routes in
+ * `/_openapi.json`, and do not validate requests.
+ */
 
 export type Schema = Readonly<Record<string, unknown>>;
 
@@ -6,6 +9,7 @@ export const text: Schema = { type: "string" };
 export const count: Schema = { type: "integer" };
 export const figure: Schema = { type: "number" };
 export const flag: Schema = { type: "boolean" };
+/** An object with any members. */
 export const open: Schema = { type: "object" };
 
 /** An object with these members. Names that end with `?` are optional. Other members are allowed. */
@@ -20,6 +24,7 @@ export function object(members: Readonly<Record<string, Schema>>): Schema {
   };
 }
 
+/** Gives the same schema to each name in a list that is separated by spaces. */
 export function all(schema: Schema, names: string): Readonly<Record<string, Schema>> {
   return Object.fromEntries(names.split(/\s+/).map((name) => [name, schema]));
 }
@@ -74,6 +79,7 @@ export const acknowledged: ResponseBody = responseBody(
   object({ acknowledged: flag }),
 );
 
+/** The `_nodes` or `_shards` summary of a response. */
 export const participants: Schema = object(all(count, "total successful failed"));
 
 export const healthStatus: Schema = { type: "string", enum: ["green", "yellow", "red"] };

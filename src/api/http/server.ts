@@ -50,9 +50,9 @@ export interface HttpServerOptions {
   readonly port: number;
   /** Undefined: plain text. */
   readonly security?: IncomingSecurity | undefined;
-  /** Default: changes and web pages only from this host. */
+  /** Default: accepts changes only from this host, and no web pages of other origins. */
   readonly openness?: HttpOpenness;
-  /** `http.coordination_url` */
+  /** The setting `http.coordination_url`. */
   readonly coordinationUrl?: string | undefined;
 }
 
@@ -85,7 +85,7 @@ export function createHttpServer(options: HttpServerOptions, deps: Deps): HttpSe
     },
   });
   app.server.maxConnections = httpConnectionsMax;
-  const gate = options.security && addGate(app.server, options.security);
+  const gate = options.security && addTlsGate(app.server, options.security);
   limitConnectionsPerHost(app.server, deps);
   const connections = countConnections(app.server);
   const phase = { stopping: false };
@@ -125,15 +125,15 @@ export function createHttpServer(options: HttpServerOptions, deps: Deps): HttpSe
     stop: async (graceMs) => {
       phase.stopping = true;
       gate?.close();
-      const leftMs = await awaitIdleClients(app.server, graceMs);
-      await close(app, leftMs, deps);
+      const remainingMs = await awaitIdleClients(app.server, graceMs);
+      await close(app, remainingMs, deps);
     },
   };
 }
 
 /**
- * Returns the path of a request. `/` is the dashboard for browsers, which accept HTML, and
- * OpenSearch's greeting for other clients. Separate paths allow separate permissions.
+ * Rewrites `/` to `/_dashboard` for browsers, which accept HTML. Other clients get OpenSearch's
+ * response to `GET /`. The two need separate routes, because their permissions differ.
  */
 function requestedPath({ url = "/", headers }: IncomingMessage): string {
   const isRoot = url === "/" || url.startsWith("/?");
@@ -150,13 +150,16 @@ function addResponseHeaders(app: FastifyInstance, phase: { readonly stopping: bo
   });
   app.addHook("onSend", (request, reply, _payload, done) => {
     if (request.routeOptions.url === "/") reply.header("vary", "Accept");
-    // HTTP/1.1 cannot announce the end of an idle connection, as HTTP/2 can: only a response can.
+    // HTTP/1.1 has no GOAWAY frame, so only a response can announce that a connection will close.
     if (phase.stopping) reply.header("connection", "close");
     done();
   });
 }
 
-/** Resolves date math in the path. Request bodies with index names call {@link resolveNames}. */
+/**
+ * Resolves date math in the path, and saves the original name in the parameter `givenName`.
+ * Handlers call {@link resolveNames} for the names in a body.
+ */
 function resolveDateMath(app: FastifyInstance, { clock }: Pick<ServerDeps, "clock">): void {
   app.addHook("preValidation", (request, _reply, done) => {
     const parts = request.params as Record<string, string>;
@@ -199,7 +202,7 @@ function countConnections(server: Server): HttpDeps["connections"] {
 }
 
 /** Adds the TLS handshake before the server reads a connection. */
-function addGate(server: Server, security: IncomingSecurity): Gate {
+function addTlsGate(server: Server, security: IncomingSecurity): Gate {
   const listeners = server.listeners("connection");
   server.removeAllListeners("connection");
   const gate = security.gate((connection) => {
@@ -222,7 +225,7 @@ function formatObjects(app: FastifyInstance): void {
     const isPretty = flagOf(query, "pretty");
     if (format !== "json" || isPretty) {
       reply.type(mediaTypes[format]);
-      // The type of fastify does not allow bytes, but its code does.
+      // Fastify accepts bytes here, although its types do not.
       reply.serializer(
         (value: unknown) => encodedWhole(value, format, isPretty) as unknown as string,
       );
@@ -275,7 +278,7 @@ function close(
   graceMs: number,
   deps: Pick<ServerDeps, "clock" | "log">,
 ): Promise<void> {
-  const cutter = setTimeout(() => {
+  const forceCloseTimer = setTimeout(() => {
     app.server.closeAllConnections();
   }, graceMs);
   return new Promise<void>((resolve) => {
@@ -292,7 +295,7 @@ function close(
       },
     );
   }).finally(() => {
-    clearTimeout(cutter);
+    clearTimeout(forceCloseTimer);
   });
 }
 

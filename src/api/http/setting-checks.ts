@@ -1,6 +1,6 @@
 /**
- * Checks settings in requests by the rules of OpenSearch. Settings that only the masters know, and
- * those of plugins, are accepted here. state/requested-settings.ts checks their values.
+ * Checks settings in requests by the rules of OpenSearch. Settings that OpenSearch does not have,
+ * but masters or plugins do, pass these checks. state/requested-settings.ts checks their values.
  */
 import { nearestWord } from "../../base/edit-distance.js";
 import { globOf } from "../../base/glob.js";
@@ -15,7 +15,7 @@ type Scope = "cluster" | "index";
 /** Returns the settings of a new index or a template. @throws RestError for an invalid one. */
 export function newSettings(given: FlatSettings): FlatSettings {
   requireValidSettings(given, () => undefined);
-  requireWholeShards(given);
+  requireRoutingShardsMultiple(given);
   const key = [...given.keys()].find((name) => knownSetting("index", name)?.changes === "private");
   if (key === undefined) return withEmptyTexts(given);
   const text = `Validation Failed: 1: private index setting [${key}] can not be set explicitly;`;
@@ -23,7 +23,7 @@ export function newSettings(given: FlatSettings): FlatSettings {
 }
 
 /** An index can only be split if its number of shards is a factor of the number of routing shards. */
-function requireWholeShards(given: FlatSettings): void {
+function requireRoutingShardsMultiple(given: FlatSettings): void {
   const [shards, routing] = ["index.number_of_shards", "index.number_of_routing_shards"].map(
     (name) => Number(given.get(name) ?? 1),
   ) as [number, number];
@@ -35,8 +35,8 @@ function requireWholeShards(given: FlatSettings): void {
 }
 
 /**
- * Checks settings for existing indices, except those with `*`. An unknown setting can change if an
- * index has it, because gRPC clients and earlier releases store such settings.
+ * Checks changes to the settings of existing indices, except names with `*`. It accepts an unknown
+ * setting that an index already has, because gRPC clients and earlier releases store such settings.
  *
  * @throws RestError
  */
@@ -80,12 +80,12 @@ function indexSettingProblem(name: string, value: string | null): ValueProblem |
   return { reason: `unknown setting [${name}] ${adviceFor(name)}` };
 }
 
-/** Number of different letters up to which a known name is suggested. */
-const suggestionLettersMax = 3;
+/** Maximum edit distance at which a known name is suggested. */
+const suggestionDistanceMax = 3;
 
 function adviceFor(name: string): string {
   const nearest = nearestWord(name, knownSettingsOf("index").byKey.keys());
-  return nearest.distance <= suggestionLettersMax
+  return nearest.distance <= suggestionDistanceMax
     ? `did you mean [${nearest.word}]?`
     : "please check that any required plugins are installed, " +
         "or check the breaking changes documentation for removed settings";
@@ -100,7 +100,7 @@ function invalid({ reason, cause }: ValueProblem, others: readonly ValueProblem[
   });
 }
 
-interface Place {
+interface SettingsTarget {
   readonly scope: Scope;
   /** `persistent`, `transient` or the name of the index, for error messages. */
   readonly kind: string;
@@ -111,20 +111,20 @@ interface Place {
 }
 
 /**
- * Selects the settings that a request can change. In a name with null, `*` matches the names that
- * are set.
+ * Checks the requested changes and returns them. A null for a name that ends with `*` resets all
+ * stored settings that match.
  *
  * @throws RestError for the first setting that cannot change
  */
-export function changeableSettings(given: FlatSettings, place: Place): FlatSettings {
+export function changeableSettings(given: FlatSettings, destination: SettingsTarget): FlatSettings {
   const changes = new Map<string, string | null>();
   for (const [name, value] of given) {
     if (value === null && name.endsWith("*")) {
-      for (const one of place.stored.filter(globOf(name))) changes.set(one, null);
+      for (const one of destination.stored.filter(globOf(name))) changes.set(one, null);
     } else if (value === null && isArchived(name)) {
-      if (place.stored.includes(name)) changes.set(name, null);
+      if (destination.stored.includes(name)) changes.set(name, null);
     } else {
-      requireChangeable(name, value, place);
+      requireChangeable(name, value, destination);
       changes.set(name, value);
     }
   }
@@ -135,10 +135,11 @@ function isArchived(name: string): boolean {
   return name.startsWith("archived.");
 }
 
-function requireChangeable(name: string, value: string | null, place: Place): void {
-  const { scope, kind, stored, acceptsStatic = false } = place;
+function requireChangeable(name: string, value: string | null, destination: SettingsTarget): void {
+  const { scope, kind, stored, acceptsStatic = false } = destination;
   const known = knownSetting(scope, name);
-  // Earlier releases stored unknown settings, and those of nodes.
+  // Earlier releases stored unknown settings and node settings, which clients must be able to
+  // reset.
   const canChange = known === undefined || (scope === "cluster" && value === null);
   if (canChange && stored.includes(name)) return;
   if (known === undefined) {
@@ -159,13 +160,13 @@ function requireChangeable(name: string, value: string | null, place: Place): vo
 
 /** @throws RestError if only some watermarks are free space, and the others used space. */
 export function requireOneKindOfWatermark(settings: Readonly<Record<string, string>>): void {
-  const marks = ["low", "high", "flood_stage"].map((name) => {
+  const watermarks = ["low", "high", "flood_stage"].map((name) => {
     const key = `cluster.routing.allocation.disk.watermark.${name}`;
     return { key, value: settings[key] ?? knownSetting("cluster", key)?.fallback ?? "" };
   });
-  const isUsedSpace = marks.map(({ value }) => /^[\d.]+%?$/.test(value));
+  const isUsedSpace = watermarks.map(({ value }) => /^[\d.]+%?$/.test(value));
   if (new Set(isUsedSpace).size === 1) return;
-  const all = marks.map(({ key, value }) => `[${key}=${value}]`).join(", ");
+  const all = watermarks.map(({ key, value }) => `[${key}=${value}]`).join(", ");
   const reason = `unable to consistently parse ${all} as percentage or bytes; set all three in one kind`;
   throw invalid({ reason, cause: { type: "parse_exception", reason } });
 }
@@ -183,10 +184,10 @@ export function requireEnoughCopies(
   settings: Readonly<Record<string, string>>,
   replicasCount: number,
 ): void {
-  const wanted = settings["index.write.wait_for_active_shards"] ?? "";
-  if (!(Number(wanted) > replicasCount + 1)) return;
+  const required = settings["index.write.wait_for_active_shards"] ?? "";
+  if (!(Number(required) > replicasCount + 1)) return;
   const reason =
-    `invalid index.write.wait_for_active_shards[${wanted}]: cannot be greater than number of ` +
+    `invalid index.write.wait_for_active_shards[${required}]: cannot be greater than number of ` +
     `shard copies [${String(replicasCount + 1)}]`;
   throw invalid({ reason });
 }
@@ -200,8 +201,8 @@ export function isChangeOfBlock(given: FlatSettings): boolean {
 }
 
 /**
- * Replaces empty texts, which mean a reset in commands, by a space. All releases read both as
- * nothing, and responses show an empty text.
+ * Replaces an empty value of a text setting by a space, because an empty value in a command resets
+ * the setting. All releases treat a space as an empty value, and responses show it as one.
  */
 export function withEmptyTexts(settings: FlatSettings): FlatSettings {
   return new Map(

@@ -1,4 +1,6 @@
-/** Settings of indices and the cluster in requests and responses. */
+/**
+ * Formats the settings of indices and of the cluster for responses: flat, nested or with defaults.
+ */
 import { delayedTimeoutDefaultMs, delayedTimeoutKey } from "../../state/allocation-settings.js";
 import type { IndexRecord } from "../../state/model.js";
 import { knownSettingsOf } from "../../state/opensearch/known-settings.js";
@@ -87,8 +89,8 @@ function allDefaults(scope: SettingScope): Texts {
 type Nested = Map<string, unknown>;
 
 /**
- * Nests names at their dots. If a name has a value and other names are below it, they keep the dot
- * after it, as in OpenSearch.
+ * Nests names at their dots. If both `a` and `a.b` have a value, the result has the keys `a` and
+ * `a.b`, as in OpenSearch.
  */
 export function nestedSettings(
   flat: Readonly<Record<string, unknown>>,
@@ -96,28 +98,28 @@ export function nestedSettings(
   const root: Nested = new Map();
   for (const name of Object.keys(flat).sort()) {
     const value = flat[name];
-    place(root, name, typeof value === "string" ? listOrText(value) : value);
+    insertNested(root, name, typeof value === "string" ? listOrText(value) : value);
   }
   return toObject(root);
 }
 
-function place(root: Nested, name: string, value: unknown): void {
+function insertNested(root: Nested, name: string, value: unknown): void {
   let at = root;
-  let start = "";
+  let keyPrefix = "";
   let rest = name;
   for (let dot = rest.indexOf("."); dot >= 0; dot = rest.indexOf(".")) {
-    const key = start + rest.slice(0, dot);
+    const key = keyPrefix + rest.slice(0, dot);
     rest = rest.slice(dot + 1);
     const below = at.get(key) ?? new Map();
     if (below instanceof Map) {
       at.set(key, below);
       at = below as Nested;
-      start = "";
+      keyPrefix = "";
     } else {
-      start = `${key}.`;
+      keyPrefix = `${key}.`;
     }
   }
-  at.set(start + rest, value);
+  at.set(keyPrefix + rest, value);
 }
 
 function toObject(nested: Nested): Readonly<Record<string, unknown>> {
@@ -142,8 +144,8 @@ export function nothingToUpdate(): RestError {
   return new RestError(400, "action_request_validation_exception", text);
 }
 /**
- * The release of OpenSearch whose REST API this is. Clients select their requests by it. Each
- * version has three parts, because Prometheus' exporter requires them.
+ * The OpenSearch version that masters report. Clients choose their requests by it. Each version has
+ * three parts, because the Prometheus exporter requires them.
  */
 export const openSearchVersion = {
   number: "3.1.0",

@@ -1,4 +1,4 @@
-/** Errors of requests that name a single shard. They do not accept aliases and patterns. */
+/** Errors for requests that name one shard of one index: reroute and allocation explain. */
 import type { IndexRecord } from "../../state/model.js";
 import { RestError } from "./errors.js";
 

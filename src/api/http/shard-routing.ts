@@ -17,7 +17,7 @@ import { compactText, type Member, TextRun, type Step, LazyJson } from "./lazy-j
 import type { TextCache } from "./text-cache.js";
 import type { ListedNode } from "./node-list.js";
 
-/** OpenSearch's reasons. It has fewer than this cluster. */
+/** OpenSearch's name for each reason why a copy is unassigned. Some reasons share a name. */
 export const reasonNames: Readonly<Record<UnassignedReason, string>> = {
   index_created: "INDEX_CREATED",
   index_adopted: "DANGLING_INDEX_IMPORTED",
@@ -37,7 +37,7 @@ export const recoverySources: Readonly<Record<RecoverySource, string>> = {
 };
 
 function shardRouting(index: string, shard: ShardRecord, copy: ShardCopy): object {
-  const partner = partnerOf(shard, copy);
+  const partner = relocationPartnerOf(shard, copy);
   return {
     state: copy.state,
     primary: copy.role === "primary",
@@ -72,7 +72,7 @@ function sourceOf({ everStarted }: ShardRecord, copy: UnassignedCopy): object {
   return { type: recoverySources[everStarted ? "stale" : "empty"] };
 }
 
-function partnerOf({ copies }: ShardRecord, copy: ShardCopy): ShardCopy | undefined {
+function relocationPartnerOf({ copies }: ShardRecord, copy: ShardCopy): ShardCopy | undefined {
   if (copy.state === "RELOCATING") return copies.find(({ slot }) => slot === copy.targetSlot);
   if (copy.state !== "INITIALIZING" || !isRelocationTarget(copy)) return undefined;
   return copies.find(({ slot }) => slot === copy.relocatesSlot);
@@ -99,10 +99,10 @@ function* shardsOf(
 ): Generator<TextRun, undefined> {
   const count = Math.max(1, Math.floor(keptTextCopiesMax / (settings.numberOfReplicas + 1)));
   for (let from = 0; from < shards.length; from += count) {
-    const some = shards.slice(from, from + count);
-    const members = copiesByShard(name, some);
-    const part = `routing_table/${name}/${String(from)}`;
-    yield new TextRun(members, () => texts.get(part, some, () => compactText("{}", members)));
+    const batch = shards.slice(from, from + count);
+    const members = copiesByShard(name, batch);
+    const cacheKey = `routing_table/${name}/${String(from)}`;
+    yield new TextRun(members, () => texts.get(cacheKey, batch, () => compactText("{}", members)));
   }
   return undefined;
 }
@@ -126,12 +126,12 @@ export function routingNodes(
   function* members(): Generator<Step, undefined> {
     // Runs only when this part of the response is generated.
     const dataNodes = nodes.filter(({ roles }) => roles.includes("data"));
-    const held = yield* CopiesByNode.of(
+    const copiesByNode = yield* CopiesByNode.of(
       indices,
       dataNodes.map(({ id }) => id),
     );
-    for (const [at, id] of held.nodeIds.entries()) {
-      yield [id, new LazyJson("[]", copiesOn(id, held.shardsOf(at), texts))];
+    for (const [at, id] of copiesByNode.nodeIds.entries()) {
+      yield [id, new LazyJson("[]", copiesOn(id, copiesByNode.shardsOf(at), texts))];
     }
     return undefined;
   }
@@ -150,10 +150,10 @@ function* copiesOn(
   const isHere = (copy: ShardCopy): boolean =>
     copy.state !== "UNASSIGNED" && copy.nodeId === nodeId;
   for (let from = 0; from < shards.length; from += keptTextCopiesMax) {
-    const some = shards.slice(from, from + keptTextCopiesMax);
-    const members = copiesOf(some, isHere, (at) => names[from + at] ?? "");
-    const part = `routing_nodes/${nodeId}/${String(from)}`;
-    yield new TextRun(members, () => texts.get(part, some, () => compactText("[]", members)));
+    const batch = shards.slice(from, from + keptTextCopiesMax);
+    const members = copiesOf(batch, isHere, (at) => names[from + at] ?? "");
+    const cacheKey = `routing_nodes/${nodeId}/${String(from)}`;
+    yield new TextRun(members, () => texts.get(cacheKey, batch, () => compactText("[]", members)));
   }
   return undefined;
 }
@@ -170,12 +170,12 @@ function* unassignedOf(indices: readonly IndexRecord[]): Generator<Step, undefin
 
 function* copiesOf(
   shards: readonly ShardRecord[],
-  isWanted: (copy: ShardCopy) => boolean,
+  isSelected: (copy: ShardCopy) => boolean,
   indexOf: (at: number) => string,
 ): Generator<Member, undefined> {
   for (const [at, shard] of shards.entries()) {
     for (const copy of shard.copies) {
-      if (isWanted(copy)) yield ["", shardRouting(indexOf(at), shard, copy)];
+      if (isSelected(copy)) yield ["", shardRouting(indexOf(at), shard, copy)];
     }
   }
   return undefined;
@@ -188,17 +188,19 @@ interface NamedShards {
 }
 
 /**
- * Shards by data node. The state stores copies by index, and there can be a million of them.
- * Therefore the result is stored as numbers in three arrays.
+ * Groups shards by data node, whereas the state stores them by index. There can be a million
+ * copies, so the result uses three typed arrays instead of objects.
  */
 export class CopiesByNode {
   readonly #indices: readonly IndexRecord[];
   readonly nodeIds: readonly string[];
-  /** Number of the first shard of each index, counted over all indices. */
+  /**
+   * Global number of the first shard of each index. Global numbers count the shards of all indices.
+   */
   readonly #firstShards: Uint32Array;
   /** Position in `#shards` where each node begins, and the end of the last node. */
   readonly #starts: Uint32Array;
-  /** Shard numbers, grouped by node. */
+  /** Global shard numbers, grouped by node. */
   readonly #shards: Uint32Array;
 
   private constructor(
@@ -265,7 +267,7 @@ export class CopiesByNode {
   }
 }
 
-/** Groups the shards by node, and keeps their order within a node. */
+/** A counting sort by node, which keeps the order of the shards within a node. */
 function sortedByNode(
   shardOf: Uint32Array,
   nodeOf: Uint32Array,
@@ -280,12 +282,12 @@ function sortedByNode(
     starts[node + 1] = (starts[node + 1] ?? 0) + (starts[node] ?? 0);
   }
   const shards = new Uint32Array(shardOf.length);
-  const free = starts.slice();
+  const nextOffsets = starts.slice();
   for (let at = 0; at < shardOf.length; at += 1) {
     const node = nodeOf[at] ?? 0;
-    const place = free[node] ?? 0;
-    shards[place] = shardOf[at] ?? 0;
-    free[node] = place + 1;
+    const offset = nextOffsets[node] ?? 0;
+    shards[offset] = shardOf[at] ?? 0;
+    nextOffsets[node] = offset + 1;
   }
   return { starts, shards };
 }

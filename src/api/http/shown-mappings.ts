@@ -1,15 +1,15 @@
-/** Mappings in responses, as OpenSearch writes them. */
+/** Formats mappings for responses. Like OpenSearch, it omits empty parts and redundant types. */
 import type { JsonObject } from "../../base/canonical-json.js";
 import { withDefaults } from "../../state/field-types.js";
 import { isGroup, type MappingTree, propertiesOf, toMappingTree } from "../../state/mapping.js";
 import type { Mappings } from "../../state/model.js";
 
-/** Mappings with one of these can contain an object with a superfluous part. */
-const untidy = /"type":"object"|"(?:_source|_routing|properties)":\{\}/;
+/** Matches the text of a mapping from which `tidyMapping` may have to remove something. */
+const mayNeedTidying = /"type":"object"|"(?:_source|_routing|properties)":\{\}/;
 
 export function shownMapping(mappings: Mappings): JsonObject {
   const tree = toMappingTree(mappings);
-  return typeof mappings === "string" && !untidy.test(mappings) ? tree : tidyMapping(tree);
+  return typeof mappings === "string" && !mayNeedTidying.test(mappings) ? tree : tidyMapping(tree);
 }
 
 export function tidyMapping(tree: MappingTree): JsonObject {
@@ -33,9 +33,9 @@ function isEmpty(value: object | undefined): boolean {
 }
 
 /** Omits `"type": "object"` from objects that have fields. */
-function tidyGroup(holder: JsonObject): JsonObject {
-  const others = Object.fromEntries(Object.entries(holder).filter(([key]) => key !== "properties"));
-  const fields = Object.entries(propertiesOf(holder)).map(([name, field]) => {
+function tidyGroup(parent: JsonObject): JsonObject {
+  const others = Object.fromEntries(Object.entries(parent).filter(([key]) => key !== "properties"));
+  const fields = Object.entries(propertiesOf(parent)).map(([name, field]) => {
     if (!isGroup(field)) return [name, field] as const;
     const { type = "object", ...rest } = tidyGroup(field);
     const isPlain = type === "object" && rest["properties"] !== undefined;
@@ -46,7 +46,7 @@ function tidyGroup(holder: JsonObject): JsonObject {
 
 export interface FieldView {
   readonly full_name: string;
-  /** By the last part of the name. */
+  /** Has one key: the last part of the field name. */
   readonly mapping: JsonObject;
 }
 
@@ -63,7 +63,7 @@ export function selectedFields(
   hasDefaults: boolean,
 ): Readonly<Record<string, FieldView>> {
   const tree = shownMapping(mappings);
-  const own = metadataFields.map((name) => {
+  const metadata = metadataFields.map((name) => {
     const parameters = tree[name];
     return [name, parameters === undefined ? {} : { [name]: parameters }] as const;
   });
@@ -71,7 +71,7 @@ export function selectedFields(
     const last = name.slice(name.lastIndexOf(".") + 1);
     return [name, { [last]: hasDefaults ? withDefaults(field) : field }] as const;
   });
-  const selected = [...own, ...fields].filter(([name]) => isSelected(name));
+  const selected = [...metadata, ...fields].filter(([name]) => isSelected(name));
   return Object.fromEntries(
     selected.map(([name, mapping]) => [name, { full_name: name, mapping }]),
   );
@@ -82,9 +82,12 @@ function* fieldsIn(
   path: string,
 ): Generator<readonly [string, JsonObject], undefined> {
   for (const [name, field] of Object.entries(fields)) {
-    const { fields: more } = field as { readonly fields?: unknown };
+    const { fields: multiFields } = field as { readonly fields?: unknown };
     if (!isGroup(field)) yield [path + name, field];
-    yield* fieldsIn(propertiesOf(isGroup(field) ? field : { properties: more }), `${path}${name}.`);
+    yield* fieldsIn(
+      propertiesOf(isGroup(field) ? field : { properties: multiFields }),
+      `${path}${name}.`,
+    );
   }
   return undefined;
 }

@@ -1,4 +1,4 @@
-/** Converts JSON to Smile, the binary format of Jackson, and Smile to JSON. */
+/** Encodes responses as Smile, Jackson's binary JSON, and converts Smile request bodies to JSON. */
 import { httpBodyBytesMax } from "../limits.js";
 import { ByteReader, type BinaryEncoding } from "./binary-json.js";
 
@@ -33,7 +33,9 @@ function textBytes(text: string): Buffer {
   return joined(isAscii ? 0xe0 : 0xe4, bytes, textEnd);
 }
 
-/** Writes groups of 7 bits, and 6 bits in the last byte, which has the highest bit. */
+/**
+ * Encodes a variable-length integer: 7 bits in each byte, but 6 in the last, whose top bit is set.
+ */
 function variableBytes(value: bigint): Buffer {
   const bytes = [0x80 | Number(value & 63n)];
   for (let left = value >> 6n; left > 0n; left >>= 7n) bytes.unshift(Number(left & 127n));
@@ -83,11 +85,13 @@ export function smileToJson(bytes: Uint8Array): string {
 
 class SmileReader {
   readonly #input: ByteReader;
-  /** Short texts that the document can repeat by their number. Undefined if it does not. */
+  /** Names and strings for back references. Undefined if the header disables such references. */
   #names: string[] | undefined;
   #texts: string[] | undefined;
-  /** Repeated texts can make a small body very long. */
-  #length = 0;
+  /**
+   * Total length of resolved back references. It is limited, because a small body can have many.
+   */
+  #referencedLength = 0;
 
   constructor(bytes: Uint8Array) {
     this.#input = new ByteReader(bytes, "Smile");
@@ -133,40 +137,43 @@ class SmileReader {
 
   #name(token: number): string {
     if (token === 0x20) return "";
-    if (token >= 0x30 && token <= 0x33) return this.#repeated(this.#names, this.#longNumber(token));
+    if (token >= 0x30 && token <= 0x33)
+      return this.#backReference(this.#names, this.#longReferenceIndex(token));
     if (token === 0x34) return this.#input.takeUntil(textEnd).toString();
-    if (token >= 0x40 && token <= 0x7f) return this.#repeated(this.#names, token - 0x40);
-    if (token >= 0x80 && token <= 0xbf) return this.#short(this.#names, token - 0x80 + 1);
-    if (token >= 0xc0 && token <= 0xf7) return this.#short(this.#names, token - 0xc0 + 2);
+    if (token >= 0x40 && token <= 0x7f) return this.#backReference(this.#names, token - 0x40);
+    if (token >= 0x80 && token <= 0xbf) return this.#shortString(this.#names, token - 0x80 + 1);
+    if (token >= 0xc0 && token <= 0xf7) return this.#shortString(this.#names, token - 0xc0 + 2);
     throw this.#input.fault("a name must follow");
   }
 
   #text(token: number): string | undefined {
     if (token === 0x20) return "";
-    if (token >= 0x01 && token <= 0x1f) return this.#repeated(this.#texts, token - 1);
-    if (token >= 0xec && token <= 0xef) return this.#repeated(this.#texts, this.#longNumber(token));
-    if (token >= 0x40 && token <= 0x7f) return this.#short(this.#texts, token - 0x40 + 1);
-    if (token >= 0x80 && token <= 0xbf) return this.#short(this.#texts, token - 0x80 + 2);
+    if (token >= 0x01 && token <= 0x1f) return this.#backReference(this.#texts, token - 1);
+    if (token >= 0xec && token <= 0xef)
+      return this.#backReference(this.#texts, this.#longReferenceIndex(token));
+    if (token >= 0x40 && token <= 0x7f) return this.#shortString(this.#texts, token - 0x40 + 1);
+    if (token >= 0x80 && token <= 0xbf) return this.#shortString(this.#texts, token - 0x80 + 2);
     if (token === 0xe0 || token === 0xe4) return this.#input.takeUntil(textEnd).toString();
     return undefined;
   }
 
-  #longNumber(token: number): number {
+  #longReferenceIndex(token: number): number {
     return ((token & 3) << 8) | this.#input.byte();
   }
 
-  #short(known: string[] | undefined, bytesCount: number): string {
+  #shortString(known: string[] | undefined, bytesCount: number): string {
     const text = this.#input.take(bytesCount).toString();
     if (known?.length === sharedCountMax) known.length = 0;
     known?.push(text);
     return text;
   }
 
-  #repeated(known: readonly string[] | undefined, number: number): string {
+  #backReference(known: readonly string[] | undefined, number: number): string {
     const text = known?.[number];
     if (text === undefined) throw this.#input.fault("it repeats a text that does not exist");
-    this.#length += text.length;
-    if (this.#length > httpBodyBytesMax) throw this.#input.fault("it repeats too many texts");
+    this.#referencedLength += text.length;
+    if (this.#referencedLength > httpBodyBytesMax)
+      throw this.#input.fault("it repeats too many texts");
     return text;
   }
 
@@ -174,14 +181,14 @@ class SmileReader {
     if (token === 0x21) return "null";
     if (token === 0x22) return "false";
     if (token === 0x23) return "true";
-    if (token === 0x24 || token === 0x25) return String(signed(this.#variable()));
+    if (token === 0x24 || token === 0x25) return String(fromZigzag(this.#variableInteger()));
     if (token === 0x28) return this.#input.doubleText(this.#bits(5, 4).readFloatBE());
     if (token === 0x29) return this.#input.doubleText(this.#bits(10, 8).readDoubleBE());
-    if (token >= 0xc0 && token <= 0xdf) return String(signed(BigInt(token - 0xc0)));
+    if (token >= 0xc0 && token <= 0xdf) return String(fromZigzag(BigInt(token - 0xc0)));
     throw this.#input.fault("unknown kind of value");
   }
 
-  #variable(): bigint {
+  #variableInteger(): bigint {
     let value = 0n;
     for (let count = 0; count < 10; count += 1) {
       const byte = this.#input.byte();
@@ -191,7 +198,7 @@ class SmileReader {
     throw this.#input.fault("the number is too long");
   }
 
-  /** Reads groups of 7 bits, and returns their last bytes. */
+  /** Reads `groupsCount` groups of 7 bits as one number, and returns its low `bytesCount` bytes. */
   #bits(groupsCount: number, bytesCount: number): Buffer {
     let value = 0n;
     for (const byte of this.#input.take(groupsCount)) value = (value << 7n) | BigInt(byte & 127);
@@ -201,6 +208,6 @@ class SmileReader {
   }
 }
 
-function signed(zigzag: bigint): bigint {
+function fromZigzag(zigzag: bigint): bigint {
   return (zigzag & 1n) === 0n ? zigzag >> 1n : -(zigzag >> 1n) - 1n;
 }

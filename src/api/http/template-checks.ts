@@ -1,4 +1,4 @@
-/** Checks a template together with the other templates, with OpenSearch's errors. */
+/** Checks a new template, alone and against the stored templates, with OpenSearch's errors. */
 import type { JsonObject } from "../../base/canonical-json.js";
 import { MasterError } from "../../base/errors.js";
 import { bodyOf, partsOf, resolved, type ResolvedTemplate } from "../../state/apply-templates.js";
@@ -15,7 +15,7 @@ import { doOverlap } from "./pattern-overlap.js";
 import { mappingOf } from "./requested-mappings.js";
 import { newSettings } from "./setting-checks.js";
 
-const illegal = "illegal_argument_exception";
+const illegalArgumentType = "illegal_argument_exception";
 
 /** @throws RestError */
 export function requireTemplateName(name: string): void {
@@ -40,13 +40,14 @@ export function requireValidTemplate(template: Template, state: ClusterState): v
   }
   const { mappings } = (part ?? {}) as { readonly mappings?: JsonObject };
   if (kind === "legacy") {
-    // Only legacy templates have their own error for a mapping below a type.
+    // Throws for a mapping below the type `_doc`. Only for legacy templates is this error not
+    // wrapped.
     if (mappings?.["_doc"] !== undefined) mappingOf(mappings);
     requireMapping(mappings ?? {});
     requireVisible(template, resolved([part ?? {}]));
   } else {
     if (mappings !== undefined) requireMapping(mappings);
-    requireValidUsers(template, state);
+    requireValidDependents(template, state);
   }
 }
 
@@ -91,16 +92,15 @@ function requireSettings({ kind, name }: Template, settings: unknown): void {
   }
 }
 
-/** Rejects a template if another one with the same priority matches the same names. */
 function requireUniquePriority(template: Template, state: ClusterState): void {
   const { name } = template;
   const { indexPatterns, priority } = outlineOf(template);
-  const rivals = overlappingTemplates("index", indexPatterns, state).filter(
+  const conflicting = overlappingTemplates("index", indexPatterns, state).filter(
     (other) => other.name !== name && outlineOf(other).priority === priority,
   );
-  if (rivals.length === 0) return;
-  const names = rivals.map((one) => one.name).join(", ");
-  const patterns = rivals
+  if (conflicting.length === 0) return;
+  const names = conflicting.map((one) => one.name).join(", ");
+  const patterns = conflicting
     .map((one) => `${one.name} => [${outlineOf(one).indexPatterns.join(", ")}]`)
     .join(", ");
   const text =
@@ -125,7 +125,9 @@ function requireValidComposition(template: Template, state: ClusterState): void 
   const { name } = template;
   const body = bodyOf(template);
   const what = `composable template [${name}] template after composition is invalid`;
-  const composed = because(illegal, what, () => composition(name, body, state));
+  const composed = withErrorContext(illegalArgumentType, what, () =>
+    composition(name, body, state),
+  );
   requireVisible(template, composed);
   const named = { fields: {}, named: Object.fromEntries(composed.settings) };
   try {
@@ -133,14 +135,14 @@ function requireValidComposition(template: Template, state: ClusterState): void 
   } catch (thrown) {
     throw invalidTemplate(name, `Validation Failed: 1: ${firstReasonOf(thrown)};`);
   }
-  because(illegal, what, () => {
+  withErrorContext(illegalArgumentType, what, () => {
     const { aliases } = parseAliases(composed.aliases);
     requireNewAliases({ aliases, mapping: () => composed.mapping }, state);
   });
 }
 
 function composition(name: string, body: JsonObject, state: ClusterState): ResolvedTemplate {
-  return because(illegal, `invalid composite mappings for [${name}]`, () => {
+  return withErrorContext(illegalArgumentType, `invalid composite mappings for [${name}]`, () => {
     const { mappings } = (body["template"] ?? {}) as { readonly mappings?: unknown };
     if (mappings !== undefined) requireMapping(mappings);
     return resolved(partsOf(body, state));
@@ -148,7 +150,7 @@ function composition(name: string, body: JsonObject, state: ClusterState): Resol
 }
 
 function requireMapping(mappings: unknown): void {
-  because("mapper_parsing_exception", "Failed to parse mapping [_doc]", () => {
+  withErrorContext("mapper_parsing_exception", "Failed to parse mapping [_doc]", () => {
     try {
       mappingOf(mappings);
     } catch (thrown) {
@@ -157,7 +159,7 @@ function requireMapping(mappings: unknown): void {
   });
 }
 
-/** An index template for all names would hide every new index. */
+/** Rejects `index.hidden` in a template for `*`, because it would hide every new index. */
 function requireVisible(template: Template, { settings }: ResolvedTemplate): void {
   if (!outlineOf(template).indexPatterns.includes("*") || !settings.has("index.hidden")) return;
   const text = "global templates may not specify the setting index.hidden";
@@ -165,18 +167,20 @@ function requireVisible(template: Template, { settings }: ResolvedTemplate): voi
 }
 
 /**
- * Checks the index templates that contain this component, except those that are invalid without the
- * change, because earlier releases accepted them.
+ * Checks the index templates that use this component. Skips those that are already invalid, which
+ * earlier releases may have accepted.
  */
-function requireValidUsers(component: Template, state: ClusterState): void {
+function requireValidDependents(component: Template, state: ClusterState): void {
   const { name } = component;
   const templates = state.templates.set(templateKey("component", name), component);
-  for (const user of state.templates.sortedValues()) {
-    if (!outlineOf(user).composedOf.includes(name) || !isValidNow(user, state)) continue;
+  for (const dependent of state.templates.sortedValues()) {
+    if (!outlineOf(dependent).composedOf.includes(name) || !isValidNow(dependent, state)) continue;
     const what =
       `updating component template [${name}] results in invalid composable template ` +
-      `[${user.name}] after templates are merged`;
-    because(illegal, what, () => composition(user.name, bodyOf(user), { ...state, templates }));
+      `[${dependent.name}] after templates are merged`;
+    withErrorContext(illegalArgumentType, what, () =>
+      composition(dependent.name, bodyOf(dependent), { ...state, templates }),
+    );
   }
 }
 
@@ -189,8 +193,8 @@ function isValidNow(template: Template, state: ClusterState): boolean {
   }
 }
 
-/** Adds `what` to an error of `check`. */
-function because<T>(type: string, what: string, check: () => T): T {
+/** Runs `check`, and wraps its error in one of `type` that begins with `what`. */
+function withErrorContext<T>(type: string, what: string, check: () => T): T {
   try {
     return check();
   } catch (thrown) {

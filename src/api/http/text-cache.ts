@@ -1,12 +1,13 @@
 /**
- * Caches encoded parts of large responses, so that they are generated once for all clients. A part
- * depends on immutable records of the state: while the records are the same, its text is the same.
- * Parts that no client requests are removed. If the cache is full, parts are generated each time.
+ * Caches encoded parts of `/_cluster/state`, so that they are generated once for all clients. A
+ * part is valid as long as the immutable records from which it was generated are the same objects.
+ * A part is removed if no client requests it for a whole period of `textsKeptMs`. If the cache is
+ * full, new parts are generated for each request.
  */
 import type { Clock, TimerHandle } from "../../base/clock.js";
 import { keptTextsLengthMax, textsKeptMs } from "../limits.js";
 
-interface Kept {
+interface CacheEntry {
   readonly records: readonly unknown[];
   readonly bytes: Uint8Array;
 }
@@ -20,52 +21,52 @@ const encoder = new TextEncoder();
 export class TextCache {
   readonly #clock: Clock;
   /** Parts that were requested in the current period, by name. */
-  #recent = new Map<string, Kept>();
+  #recent = new Map<string, CacheEntry>();
   /** Parts that were requested in the previous period, but not in this one. */
-  #older = new Map<string, Kept>();
-  #recentLength = 0;
-  #olderLength = 0;
-  #look: TimerHandle | undefined;
+  #older = new Map<string, CacheEntry>();
+  #recentBytes = 0;
+  #olderBytes = 0;
+  #timer: TimerHandle | undefined;
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
   /** The text must depend only on `records`. */
-  get(name: string, records: readonly unknown[], make: () => string): Uint8Array {
+  get(name: string, records: readonly unknown[], generate: () => string): Uint8Array {
     const recent = this.#recent.get(name);
     if (recent !== undefined && areSame(recent.records, records)) return recent.bytes;
     const older = this.#older.get(name);
-    const isKnown = older !== undefined && areSame(older.records, records);
-    const kept = isKnown ? older : { records, bytes: encoder.encode(make()) };
-    if (recent !== undefined) this.#recentLength -= recent.bytes.length;
-    if (older !== undefined) this.#olderLength -= older.bytes.length;
+    const isOlderValid = older !== undefined && areSame(older.records, records);
+    const entry = isOlderValid ? older : { records, bytes: encoder.encode(generate()) };
+    if (recent !== undefined) this.#recentBytes -= recent.bytes.length;
+    if (older !== undefined) this.#olderBytes -= older.bytes.length;
     this.#recent.delete(name);
     this.#older.delete(name);
-    const { length } = kept.bytes;
-    if (this.#recentLength + this.#olderLength + length <= keptTextsLengthMax) {
-      this.#recent.set(name, kept);
-      this.#recentLength += length;
-      this.#look ??= this.#clock.after(textsKeptMs, () => {
-        this.#forgetOlder();
+    const { length } = entry.bytes;
+    if (this.#recentBytes + this.#olderBytes + length <= keptTextsLengthMax) {
+      this.#recent.set(name, entry);
+      this.#recentBytes += length;
+      this.#timer ??= this.#clock.after(textsKeptMs, () => {
+        this.#startNextPeriod();
       });
     }
-    return kept.bytes;
+    return entry.bytes;
   }
 
   close(): void {
-    this.#look?.cancel();
+    this.#timer?.cancel();
   }
 
-  #forgetOlder(): void {
+  #startNextPeriod(): void {
     this.#older = this.#recent;
-    this.#olderLength = this.#recentLength;
+    this.#olderBytes = this.#recentBytes;
     this.#recent = new Map();
-    this.#recentLength = 0;
-    this.#look = undefined;
+    this.#recentBytes = 0;
+    this.#timer = undefined;
     if (this.#older.size === 0) return;
-    this.#look = this.#clock.after(textsKeptMs, () => {
-      this.#forgetOlder();
+    this.#timer = this.#clock.after(textsKeptMs, () => {
+      this.#startNextPeriod();
     });
   }
 }

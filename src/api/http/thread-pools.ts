@@ -1,4 +1,6 @@
-/** OpenSearch's thread pools. Tools list them, although nodes here have none. */
+/**
+ * OpenSearch's thread pools. Nodes here have none, but monitoring tools expect them in responses.
+ */
 import { sortedBy } from "../../base/sorted.js";
 
 export interface ThreadPool {

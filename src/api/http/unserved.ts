@@ -15,7 +15,9 @@ interface KnownPath {
   readonly served: Set<string>;
 }
 
-/** Must be called before routes are added. `coordinationUrl` is the address of other nodes. */
+/**
+ * Must be called before routes are added. `coordinationUrl` is the address of coordination nodes.
+ */
 export function respondToUnserved(app: FastifyInstance, coordinationUrl: string | undefined): void {
   const known = new Map<string, KnownPath>();
   const pathOf = (pattern: string): KnownPath => {
@@ -39,10 +41,11 @@ export function respondToUnserved(app: FastifyInstance, coordinationUrl: string 
       served.add(one);
     }
   });
-  // This hook runs before the body is parsed: its format may be unknown.
+  // This hook runs before the body is parsed, because such a request can have an unsupported
+  // format.
   app.addHook("onRequest", (request, reply, done) => {
     const names = Object.values(request.params as Readonly<Record<string, string>>);
-    if (!request.is404 && !names.some(mayBePath)) {
+    if (!request.is404 && !names.some(mayBeFixedSegment)) {
       done();
       return;
     }
@@ -60,15 +63,13 @@ export function respondToUnserved(app: FastifyInstance, coordinationUrl: string 
 const specialNames: ReadonlySet<string> = new Set([
   ...["_all", "_local", "_master", "_cluster_manager"],
 ]);
-/**
- * Literal parts of OpenSearch's paths, at positions where a route of the masters has a parameter.
- */
-const partsLikeNames: ReadonlySet<string> = new Set([
+/** Fixed segments of OpenSearch's paths that a route of the masters would match as a parameter. */
+const fixedSegments: ReadonlySet<string> = new Set([
   ...["hot_threads", "hotthreads", "usage", "reload_secure_settings"],
 ]);
 
-function mayBePath(name: string): boolean {
-  if (name === "" || partsLikeNames.has(name)) return true;
+function mayBeFixedSegment(name: string): boolean {
+  if (name === "" || fixedSegments.has(name)) return true;
   return (name.startsWith("_") || name.includes(",_")) && !specialNames.has(name);
 }
 
@@ -87,20 +88,20 @@ function responseTo(
   const [path = ""] = url.split("?", 1);
   const parts = partsOf(path);
   const found = path.includes("//") ? undefined : bestMatch(known, parts);
-  if (found?.methods.has(method) !== true) return withoutMethod(method, path, found);
+  if (found?.methods.has(method) !== true) return noHandlerResponse(method, path, found);
   if (!found.served.has(method)) throw notServed(`${method} ${path}`, parts, coordinationUrl);
   const { index = "" } = params as Readonly<Record<string, string>>;
   const invalid =
     index === "_all" ? undefined : index.split(",").find((name) => name.startsWith("_"));
   if (invalid !== undefined) throw invalidIndexName(invalid);
-  return is404 ? withoutMethod(method, path, undefined) : undefined;
+  return is404 ? noHandlerResponse(method, path, undefined) : undefined;
 }
 
 function partsOf(path: string): string[] {
   return path.split("/").filter((part) => part !== "");
 }
 
-/** Returns the known form of a path. Literal parts have priority over names. */
+/** Returns the known path that matches. Fixed segments have priority over parameters. */
 function bestMatch(
   known: ReadonlyMap<string, KnownPath>,
   parts: readonly string[],
@@ -115,7 +116,11 @@ function bestMatch(
   return found.sort((one, other) => (rank(one) < rank(other) ? -1 : 1))[0];
 }
 
-function withoutMethod(method: string, path: string, found: KnownPath | undefined): TextResponse {
+function noHandlerResponse(
+  method: string,
+  path: string,
+  found: KnownPath | undefined,
+): TextResponse {
   const allowed = [...(found?.methods ?? [])].sort();
   if (method === "OPTIONS") return { status: 200, allowed };
   if (allowed.length === 0) {
@@ -143,14 +148,18 @@ function invalidIndexName(name: string): RestError {
 }
 
 /** Requests that would change all indices if the client forgot a name. */
-const withoutIndex: ReadonlySet<string> = new Set(["DELETE /", "POST /_close", "POST /_open"]);
+const requestsWithoutIndex: ReadonlySet<string> = new Set([
+  "DELETE /",
+  "POST /_close",
+  "POST /_open",
+]);
 
 function notServed(
   request: string,
   parts: readonly string[],
   coordinationUrl: string | undefined,
 ): Error {
-  if (withoutIndex.has(request)) {
+  if (requestsWithoutIndex.has(request)) {
     const text = "Validation Failed: 1: index / indices is missing;";
     return new RestError(400, "action_request_validation_exception", text);
   }
@@ -192,7 +201,7 @@ const alternativesByPath: ReadonlyMap<string, string> = new Map(
   alternatives.flatMap(([paths, text]) => paths.split(" ").map((path) => [path, text] as const)),
 );
 
-/** Returns undefined for documents and searches, and for paths that masters serve. */
+/** Returns advice from `alternatives`. There is none for documents, searches and served paths. */
 function alternativeTo(parts: readonly string[]): string | undefined {
   const [first = "", ...others] = parts.slice(parts.findIndex((part) => part.startsWith("_")));
   const below = others.map((part) => alternativesByPath.get(`${first}/${part}`));

@@ -1,7 +1,7 @@
 /**
- * Responses for the dashboard page. The page is compiled for browsers and only imports these types
- * from the server. Times are in wall-clock milliseconds. The page calculates ages from `nowMs` in
- * the same response, because the clock of the browser may be wrong.
+ * Types of the responses for the dashboard page. The page is compiled for browsers and imports only
+ * these types from the server. Times are in wall-clock milliseconds. The page calculates ages from
+ * `nowMs` in the same response, because the clock of the browser may be wrong.
  */
 import type { Heading } from "../../../base/finding.js";
 import type { TimedFinding } from "../../findings/report.js";
@@ -53,12 +53,12 @@ export interface Overview {
   readonly answeredBy: string;
   readonly health: Health;
   readonly heading: Heading;
-  /** Most important first. */
+  /** Problems of the cluster, most important first. */
   readonly findings: readonly TimedFinding[];
   readonly leader: Leadership;
   /** Earlier leaders that this master has seen, newest first. */
   readonly earlierLeaders: readonly Leadership[];
-  /** Time of the last report from the leader, or null while there is a leader. */
+  /** Without a leader, the time of the last report from one. Null while there is a leader. */
   readonly figuresAtMs: number | null;
   readonly masters: readonly Master[];
   readonly shards: {
@@ -82,6 +82,7 @@ export interface Page<Row> {
   readonly rows: readonly Row[];
 }
 
+/** An operator's declared plan for a data node. */
 export interface Intent {
   readonly kind: "drain" | "exclude" | "restart" | "replace";
   readonly owner: string;
@@ -190,7 +191,7 @@ export interface HistoryRow {
   readonly origin: string;
 }
 
-/** Null if nothing was measured in the interval. */
+/** A duration is null if nothing was measured in the interval. */
 export interface LatencySample {
   readonly atMs: number;
   readonly callsPerSec: number;

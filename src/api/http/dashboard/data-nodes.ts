@@ -1,6 +1,6 @@
 /**
- * Data nodes for the dashboard: the nodes in the cluster state, with the disk usage, load and
- * copies that the leader last reported.
+ * Builds the dashboard's rows for data nodes. A row combines the node in the cluster state with the
+ * disk usage, load and copies that the leader last reported.
  */
 import { sortedBy } from "../../../base/sorted.js";
 import { allocationSettings, type AllocationSettings } from "../../../state/allocation-settings.js";
@@ -34,7 +34,7 @@ export function dataNodeRows(
 function toRow(
   node: NodeRecord,
   reported: DataNode__Output | undefined,
-  of: { readonly settings: AllocationSettings; readonly intents: readonly Intent[] },
+  context: { readonly settings: AllocationSettings; readonly intents: readonly Intent[] },
 ): DataNodeRow {
   // Reports from before a node went offline are outdated.
   const figures = node.status === "offline" ? undefined : reported;
@@ -47,13 +47,13 @@ function toRow(
     tier: node.attributes.storageTier,
     status: node.status,
     statusReason: node.statusReason,
-    diskStage: stageOf(diskTotalBytes, diskUsedBytes, of.settings),
+    diskStage: stageOf(diskTotalBytes, diskUsedBytes, context.settings),
     diskTotalBytes,
     diskUsedBytes,
     cpuPercent: figures?.cpu_percent ?? null,
     primariesCount: reported?.primaries_count ?? null,
     replicasCount: reported?.replicas_count ?? null,
-    intents: of.intents,
+    intents: context.intents,
   };
 }
 
@@ -112,7 +112,7 @@ export function nodeTotals(rows: readonly DataNodeRow[], reported: NodeFiguresBy
 const statusRanks = { offline: 0, unhealthy: 1, degraded: 2, healthy: 4 } as const;
 const diskRanks = { flood: 0, high: 1, low: 3, ok: 4, unknown: 4 } as const;
 
-function troubleOf({ status, diskStage, intents }: DataNodeRow): number {
+function severityRankOf({ status, diskStage, intents }: DataNodeRow): number {
   return Math.min(statusRanks[status], diskRanks[diskStage], intents.length > 0 ? 3 : 4);
 }
 
@@ -123,7 +123,7 @@ function usedShareOf({ diskTotalBytes, diskUsedBytes }: DataNodeRow): number {
 }
 
 const orders: Readonly<Record<NodeOrder, (row: DataNodeRow) => number>> = {
-  trouble: troubleOf,
+  trouble: severityRankOf,
   disk: (row) => -usedShareOf(row),
   shards: (row) => -((row.primariesCount ?? 0) + (row.replicasCount ?? 0)),
   name: () => 0,

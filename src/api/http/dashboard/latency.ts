@@ -1,7 +1,7 @@
 /**
- * Recent latencies of this master, calculated from the histograms of its metrics. They go back half
- * an hour, so that operators can see when a problem began. While a page is open, this master also
- * measures linearizable reads, because it may have no other requests.
+ * Samples the latencies of this master for the dashboard, from the histograms of its metrics. The
+ * samples cover half an hour, so that operators can see when a problem began. While a page is open,
+ * this master also times its own linearizable reads, because it may have no other requests.
  */
 import type { Clock, TimerHandle } from "../../../base/clock.js";
 import type { ControlPlane } from "../../../cluster/control-plane.js";
@@ -12,7 +12,7 @@ import { leaderBudgetMs, sampleIntervalMs, samplesKeptCount, watchedMs } from ".
 /** Cumulative number of events by upper bound in seconds. The last bound is infinite. */
 type Buckets = ReadonlyMap<number, number>;
 
-interface Seen {
+interface Counters {
   readonly atMs: number;
   readonly version: number;
   readonly calls: Buckets;
@@ -28,7 +28,7 @@ interface Deps {
 export class LatencySamples {
   readonly #deps: Deps;
   #samples: readonly LatencySample[] = [];
-  #before: Seen | undefined;
+  #previous: Counters | undefined;
   #timer: TimerHandle | undefined;
   #watchedUntilMs = -Infinity;
   #isClosed = false;
@@ -44,7 +44,7 @@ export class LatencySamples {
   }
 
   start(): void {
-    this.#look().then(
+    this.#takeSample().then(
       () => {
         if (this.#isClosed) return;
         this.#timer = this.#deps.clock.after(sampleIntervalMs, () => {
@@ -61,19 +61,19 @@ export class LatencySamples {
     this.#timer?.cancel();
   }
 
-  async #look(): Promise<void> {
+  async #takeSample(): Promise<void> {
     const { clock, controlPlane } = this.#deps;
     const readMs = clock.monotonicMs() < this.#watchedUntilMs ? await this.#readMs() : null;
     const calls = await this.#bucketsOf("quidditch_master_grpc_request_duration_seconds");
     const commits = await this.#bucketsOf("quidditch_raft_commit_latency_seconds");
-    const now: Seen = {
+    const now: Counters = {
       atMs: clock.wallMs(),
       version: controlPlane.local().state.version,
       calls,
       commits,
     };
-    const before = this.#before;
-    this.#before = now;
+    const before = this.#previous;
+    this.#previous = now;
     if (before === undefined || now.atMs <= before.atMs) return;
     const sample = { ...sampleOf(before, now), readMs };
     this.#samples = [...this.#samples, sample].slice(-samplesKeptCount);
@@ -104,7 +104,7 @@ export class LatencySamples {
   }
 }
 
-function sampleOf(before: Seen, now: Seen): Omit<LatencySample, "readMs"> {
+function sampleOf(before: Counters, now: Counters): Omit<LatencySample, "readMs"> {
   const seconds = (now.atMs - before.atMs) / 1_000;
   const calls = difference(before.calls, now.calls);
   const commits = difference(before.commits, now.commits);

@@ -1,6 +1,6 @@
 /**
- * Data for the dashboard that only the leader has: members, data nodes, intents and recoveries. The
- * page of each master can show it. Without a leader, the last data stays available.
+ * Requests and caches the dashboard data that only the leader has: members, data nodes, intents and
+ * recoveries. This lets every master show it. Without a leader, the last data stays available.
  */
 import { Metadata } from "@grpc/grpc-js";
 
@@ -16,7 +16,7 @@ import { listNodes, type NodeFiguresById } from "../figures.js";
 import type { HttpDeps } from "../route.js";
 import { figuresKeptMs, leaderBudgetMs, movesListedMax, questionTimePercentMax } from "./limits.js";
 
-/** Caller of the requests to the leader. The page's own requests are authorized before. */
+/** Identity for calls to the leader. The routes have already authorized the viewer. */
 const dashboard: Caller = { name: "dashboard", via: "plain", roles: ["reader"] };
 
 /** A value of the leader, and the wall clock time at which it was received. */
@@ -25,14 +25,14 @@ interface Reported<T> {
   readonly atMs: number;
 }
 
-class Figure<T> {
+class LeaderValue<T> {
   readonly #clock: Clock;
-  readonly #ask: (signal: AbortSignal) => Promise<T>;
+  readonly #load: (signal: AbortSignal) => Promise<T>;
   readonly #cache: Cache<Reported<T>>;
 
-  constructor(clock: Clock, ask: (signal: AbortSignal) => Promise<T>) {
+  constructor(clock: Clock, load: (signal: AbortSignal) => Promise<T>) {
     this.#clock = clock;
-    this.#ask = ask;
+    this.#load = load;
     this.#cache = new Cache(clock, {
       ttlMs: figuresKeptMs,
       loadPercentMax: questionTimePercentMax,
@@ -47,60 +47,60 @@ class Figure<T> {
   /** Never rejects: callers show the age of the value. */
   async latest(signal: AbortSignal): Promise<Reported<T> | undefined> {
     if (signal.aborted) return this.last;
-    const ask = async (): Promise<Reported<T>> => ({
-      value: await this.#ask(signal),
+    const load = async (): Promise<Reported<T>> => ({
+      value: await this.#load(signal),
       atMs: this.#clock.wallMs(),
     });
-    return this.#cache.get("", ask).catch(() => this.last);
+    return this.#cache.get("", load).catch(() => this.last);
   }
 }
 
 export class LeaderFigures {
-  readonly members: Figure<MembersView | undefined>;
-  readonly nodes: Figure<NodeFiguresById>;
-  readonly intents: Figure<readonly NodeIntentStatus__Output[]>;
-  readonly recoveries: Figure<ListRecoveriesResponse__Output>;
+  readonly members: LeaderValue<MembersView | undefined>;
+  readonly nodes: LeaderValue<NodeFiguresById>;
+  readonly intents: LeaderValue<readonly NodeIntentStatus__Output[]>;
+  readonly recoveries: LeaderValue<ListRecoveriesResponse__Output>;
   readonly #deps: HttpDeps;
   readonly #subscription: Subscription;
   /** Aborted when the leader changes. Pending requests then get the last value. */
-  #leadership = new AbortController();
+  #leaderAborter = new AbortController();
 
   constructor(deps: HttpDeps) {
     this.#deps = deps;
     const { clock } = deps;
-    this.members = new Figure(clock, (signal) => this.#askMembers(signal));
-    this.nodes = new Figure(clock, (signal) => listNodes(deps, this.#context(signal)));
-    this.intents = new Figure(clock, async (signal) => {
+    this.members = new LeaderValue(clock, (signal) => this.#loadMembers(signal));
+    this.nodes = new LeaderValue(clock, (signal) => listNodes(deps, this.#context(signal)));
+    this.intents = new LeaderValue(clock, async (signal) => {
       const context = this.#context(signal);
       return (await deps.api.call("ListNodeIntents", {}, context)).intents;
     });
-    this.recoveries = new Figure(clock, (signal) => {
+    this.recoveries = new LeaderValue(clock, (signal) => {
       const request = { page_size: movesListedMax };
       return deps.api.call("ListRecoveries", request, this.#context(signal));
     });
     this.#subscription = deps.controlPlane.onLeaderChange((leader) => {
-      this.#follow(leader);
+      this.#onLeaderChange(leader);
     });
-    this.#follow(deps.controlPlane.leader());
+    this.#onLeaderChange(deps.controlPlane.leader());
   }
 
   /** Without a leader, returns the last value immediately. */
-  of<T>(figure: Figure<T>): Promise<Reported<T> | undefined> {
-    return figure.latest(this.#leadership.signal);
+  of<T>(value: LeaderValue<T>): Promise<Reported<T> | undefined> {
+    return value.latest(this.#leaderAborter.signal);
   }
 
   close(): void {
     this.#subscription.close();
-    this.#leadership.abort();
+    this.#leaderAborter.abort();
   }
 
-  #follow({ nodeId, movedTo }: LeaderView): void {
-    this.#leadership.abort();
-    this.#leadership = new AbortController();
-    if (nodeId === "" || movedTo !== undefined) this.#leadership.abort();
+  #onLeaderChange({ nodeId, movedTo }: LeaderView): void {
+    this.#leaderAborter.abort();
+    this.#leaderAborter = new AbortController();
+    if (nodeId === "" || movedTo !== undefined) this.#leaderAborter.abort();
   }
 
-  async #askMembers(signal: AbortSignal): Promise<MembersView | undefined> {
+  async #loadMembers(signal: AbortSignal): Promise<MembersView | undefined> {
     const { memberAdmin, clock } = this.#deps;
     return memberAdmin?.members({ deadlineMs: clock.monotonicMs() + leaderBudgetMs, signal });
   }

@@ -5,10 +5,10 @@ export const rowsPerPageCount = 15;
 /** Maximum position of the first row on a page. To see further rows, users filter the list. */
 export const rowsSkippedMax = 10_000;
 export const gridShardsCount = 20;
-/** Shards whose health is shown in the list of indices. */
+/** Maximum number of shards whose health is shown for each index in the list. */
 export const listedShardsMax = 128;
 export const movesListedMax = 50;
-/** The first `reasonsExplainedMax` reasons have advice. */
+/** Reasons for unassigned copies in the list. Only the first `reasonsExplainedMax` have advice. */
 export const reasonsListedMax: number = 12;
 export const reasonsExplainedMax: number = 4;
 /** Maximum number of shards that are listed for one reason. */
@@ -20,7 +20,7 @@ export const answerKeptMs: number = 1_000;
 export const answersKeptCount = 128;
 /** Maximum time that a request for the overview waits for a change. */
 export const overviewWaitMs: number = 15_000;
-/** Maximum time that the overview waits for the leader. */
+/** Maximum time that the overview waits for the leader's data before it uses the last values. */
 export const pictureWaitMs: number = 300;
 export const overviewWaitersMax = 256;
 
@@ -39,7 +39,7 @@ export const leadersKeptCount = 5;
 
 /** A master without contact for this time is shown as silent. Members report every second. */
 export const masterSilentMs: number = 3_000;
-/** The same limit if masters report to the Kubernetes API, every 10 seconds. */
+/** Replaces `masterSilentMs` in Kubernetes mode, where masters report only every 10 seconds. */
 export const kubernetesMasterSilentMs: number = 25_000;
 
 assert(leaderBudgetMs < overviewWaitMs, "an overview waits for longer than one question");

@@ -49,7 +49,7 @@ export function* indexPage(
   state: ClusterState,
   { from, find }: ListSelection,
 ): Steps<Omit<Page<IndexRow>, "nowMs">> {
-  const first = new FirstOf<IndexRecord>(from + rowsPerPageCount, (a, b) => {
+  const first = new SmallestValues<IndexRecord>(from + rowsPerPageCount, (a, b) => {
     const rank = ranks[indexHealth(a).status] - ranks[indexHealth(b).status];
     return rank === 0 ? compareStrings(a.name, b.name) : rank;
   });
@@ -64,13 +64,13 @@ export function* indexPage(
   return { from, size: rowsPerPageCount, count, rows: first.sorted().slice(from).map(toIndexRow) };
 }
 
-/** Finds the first values of an order without sorting all values. */
-class FirstOf<T> {
+/** Keeps the `countMax` smallest values, without sorting all values. */
+class SmallestValues<T> {
   readonly #countMax: number;
   readonly #compare: (a: T, b: T) => number;
   #values: T[] = [];
-  /** Last of the first values, once there are enough. */
-  #last: T | undefined;
+  /** Largest value that is kept. Undefined until there are `countMax` values. */
+  #largest: T | undefined;
 
   constructor(countMax: number, compare: (a: T, b: T) => number) {
     this.#countMax = countMax;
@@ -78,14 +78,14 @@ class FirstOf<T> {
   }
 
   add(value: T): void {
-    if (this.#last !== undefined && this.#compare(value, this.#last) > 0) return;
+    if (this.#largest !== undefined && this.#compare(value, this.#largest) > 0) return;
     this.#values.push(value);
     if (this.#values.length >= 2 * this.#countMax) this.sorted();
   }
 
   sorted(): readonly T[] {
     this.#values = this.#values.sort(this.#compare).slice(0, this.#countMax);
-    if (this.#values.length === this.#countMax) this.#last = this.#values.at(-1);
+    if (this.#values.length === this.#countMax) this.#largest = this.#values.at(-1);
     return this.#values;
   }
 }
@@ -194,10 +194,10 @@ function toHistoryRow(move: MoveRecord): HistoryRow {
   return { seq, atMs, indexName, shard, event, fromNode, toNode, reason, origin };
 }
 
-type Unexplained = Omit<UnassignedGroup, "advice">;
+type GroupWithoutAdvice = Omit<UnassignedGroup, "advice">;
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
-interface Gathering extends Mutable<Omit<Unexplained, "examples">> {
+interface MutableGroup extends Mutable<Omit<GroupWithoutAdvice, "examples">> {
   readonly examples: { indexName: string; shard: number }[];
 }
 
@@ -214,11 +214,11 @@ const reasons = {
 } as const satisfies Readonly<Record<UnassignedCopy["reason"], string>>;
 
 /**
- * Groups unassigned copies by reason, primaries first: if a lost node leaves 30,000 copies, the
- * node is the useful information.
+ * Groups unassigned copies by reason, primaries first. If a lost node had 30,000 copies, the
+ * operator sees one group that names the node.
  */
-export function* unassignedGroups(state: ClusterState): Generator<undefined, Unexplained[]> {
-  const groups = new Map<string, Gathering>();
+export function* unassignedGroups(state: ClusterState): Generator<undefined, GroupWithoutAdvice[]> {
+  const groups = new Map<string, MutableGroup>();
   for (const index of state.indices.values()) {
     yield;
     if (indexHealth(index).unassignedShards === 0) continue;
@@ -229,14 +229,14 @@ export function* unassignedGroups(state: ClusterState): Generator<undefined, Une
       }
     }
   }
-  const rankOf = ({ role }: Unexplained): number => (role === "primary" ? 0 : 1);
+  const rankOf = ({ role }: GroupWithoutAdvice): number => (role === "primary" ? 0 : 1);
   return [...groups.values()].sort(
     (a, b) => rankOf(a) - rankOf(b) || b.copiesCount - a.copiesCount,
   );
 }
 
 function addCopy(
-  groups: Map<string, Gathering>,
+  groups: Map<string, MutableGroup>,
   copy: UnassignedCopy,
   shard: { readonly indexName: string; readonly shard: number },
 ): void {

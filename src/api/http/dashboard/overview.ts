@@ -1,7 +1,7 @@
 /**
- * The overview of the dashboard: health, findings, masters and totals. A request with the tag of
- * the last overview waits for a change, so a page stays up to date with one connection, also when
- * the leader changes. All waiting requests share one overview.
+ * The overview of the dashboard: health, findings, masters and totals. The page long-polls it: a
+ * request with the tag of the current overview waits for a change, such as a new leader. All
+ * waiting requests share one overview.
  */
 import type { CancelSignal } from "../../../base/cancel-signal.js";
 import { MasterError } from "../../../base/errors.js";
@@ -30,7 +30,7 @@ import type { Clock } from "../../../base/clock.js";
 
 type Content = Omit<Overview, "tag" | "nowMs">;
 
-interface Made {
+interface TaggedContent {
   readonly tag: string;
   readonly content: Content;
   readonly atMs: number;
@@ -43,13 +43,14 @@ export class OverviewFeed {
   /** Distinguishes the tags of this process from those of earlier ones. */
   readonly #runId: string;
   readonly #subscription: Subscription;
-  #made: { readonly text: string; readonly content: Content; readonly number: number } | undefined;
-  #making: Promise<Made> | undefined;
-  #madeAtMs = -Infinity;
+  #cached:
+    { readonly text: string; readonly content: Content; readonly number: number } | undefined;
+  #building: Promise<TaggedContent> | undefined;
+  #builtAtMs = -Infinity;
   #waitersCount = 0;
   /** Shown until a newer report arrives. Undefined before the first one. */
   #findings: readonly TimedFinding[] | undefined;
-  /** Each ends the pause of a waiting request. */
+  /** One callback for each waiting request, which makes it check for a change. */
   readonly #wakers = new Set<() => void>();
 
   constructor(deps: HttpDeps, figures: LeaderFigures, leaders: LeadersSeen) {
@@ -58,12 +59,12 @@ export class OverviewFeed {
     this.#leaders = leaders;
     this.#runId = deps.newId().slice(0, 8);
     this.#subscription = deps.controlPlane.onLeaderChange(() => {
-      this.#madeAtMs = -Infinity;
+      this.#builtAtMs = -Infinity;
       for (const wake of [...this.#wakers]) wake();
     });
   }
 
-  /** Returns an overview with another tag. After `overviewWaitMs`, returns the same one again. */
+  /** Waits for an overview whose tag differs from `tag`, but at most for `overviewWaitMs`. */
   async after(tag: string, signal: CancelSignal): Promise<Overview> {
     const { clock } = this.#deps;
     const untilMs = clock.monotonicMs() + overviewWaitMs;
@@ -74,10 +75,11 @@ export class OverviewFeed {
     this.#waitersCount += 1;
     try {
       for (;;) {
-        const made = await this.#newest();
-        const isOver = signal.aborted || this.#deps.isStopping() || clock.monotonicMs() >= untilMs;
-        if (made.tag !== tag || isOver) {
-          return { tag: made.tag, nowMs: clock.wallMs(), ...made.content };
+        const latest = await this.#newest();
+        const mustReturn =
+          signal.aborted || this.#deps.isStopping() || clock.monotonicMs() >= untilMs;
+        if (latest.tag !== tag || mustReturn) {
+          return { tag: latest.tag, nowMs: clock.wallMs(), ...latest.content };
         }
         await this.#pause(signal);
       }
@@ -91,41 +93,47 @@ export class OverviewFeed {
     for (const wake of [...this.#wakers]) wake();
   }
 
-  #newest(): Promise<Made> {
+  #newest(): Promise<TaggedContent> {
     const nowMs = this.#deps.clock.monotonicMs();
-    const made = this.#made;
-    if (made !== undefined && nowMs - this.#madeAtMs < answerKeptMs) {
-      return Promise.resolve(this.#named(made));
+    const latest = this.#cached;
+    if (latest !== undefined && nowMs - this.#builtAtMs < answerKeptMs) {
+      return Promise.resolve(this.#tagged(latest));
     }
-    this.#making ??= this.#make(nowMs).finally(() => {
-      this.#making = undefined;
+    this.#building ??= this.#build(nowMs).finally(() => {
+      this.#building = undefined;
     });
-    return this.#making;
+    return this.#building;
   }
 
-  async #make(startedMs: number): Promise<Made> {
-    // If the leader changes while the overview is created, it is outdated immediately.
-    this.#madeAtMs = startedMs;
-    const content = await this.#look();
+  async #build(startedMs: number): Promise<TaggedContent> {
+    // Set before the wait, so that a leader change during the wait can reset it.
+    this.#builtAtMs = startedMs;
+    const content = await this.#collect();
     const text = JSON.stringify(content);
-    const before = this.#made;
+    const before = this.#cached;
     if (before?.text !== text) {
-      this.#made = { text, content, number: (before?.number ?? 0) + 1 };
+      this.#cached = { text, content, number: (before?.number ?? 0) + 1 };
     }
-    return this.#named(this.#made ?? { content, number: 0 });
+    return this.#tagged(this.#cached ?? { content, number: 0 });
   }
 
-  #named({ number, content }: { readonly number: number; readonly content: Content }): Made {
-    return { tag: `${this.#runId}-${String(number)}`, content, atMs: this.#madeAtMs };
+  #tagged({
+    number,
+    content,
+  }: {
+    readonly number: number;
+    readonly content: Content;
+  }): TaggedContent {
+    return { tag: `${this.#runId}-${String(number)}`, content, atMs: this.#builtAtMs };
   }
 
-  async #look(): Promise<Content> {
+  async #collect(): Promise<Content> {
     const { controlPlane, memberAdmin } = this.#deps;
     const figures = this.#figures;
     const [members, nodes, intents] = await Promise.all([
-      this.#inTime(figures.of(figures.members), figures.members.last),
-      this.#inTime(figures.of(figures.nodes), figures.nodes.last),
-      this.#inTime(figures.of(figures.intents), figures.intents.last),
+      this.#orLastIfLate(figures.of(figures.members), figures.members.last),
+      this.#orLastIfLate(figures.of(figures.nodes), figures.nodes.last),
+      this.#orLastIfLate(figures.of(figures.intents), figures.intents.last),
       this.#updateFindings(),
     ]);
     const findings = this.#findings ?? [];
@@ -152,12 +160,15 @@ export class OverviewFeed {
     };
   }
 
-  /** Waits for a late report only if the page would be inconsistent without it. */
+  /**
+   * Waits longer than `pictureWaitMs` only for the first findings, or if the cluster is in a
+   * critical state that the last findings do not show.
+   */
   async #updateFindings(): Promise<void> {
     const update = this.#deps.findings(false).then(({ findings }) => {
       this.#findings = findings;
     });
-    await this.#inTime(update, undefined);
+    await this.#orLastIfLate(update, undefined);
     const { state, leader } = this.#deps.controlPlane.local();
     const isCritical = leader.nodeId === "" || clusterHealth(state).status === "RED";
     const isShown = this.#findings !== undefined && headingOf(this.#findings) === "act now";
@@ -165,12 +176,12 @@ export class OverviewFeed {
   }
 
   /** Returns `last` if the value is late. The next overview then includes it. */
-  #inTime<T>(coming: Promise<T>, last: T): Promise<T> {
+  #orLastIfLate<T>(pending: Promise<T>, last: T): Promise<T> {
     return new Promise((resolve, reject) => {
       const timer = this.#deps.clock.after(pictureWaitMs, () => {
         resolve(last);
       });
-      coming.then(resolve, reject).finally(() => {
+      pending.then(resolve, reject).finally(() => {
         timer.cancel();
       });
     });
@@ -237,33 +248,33 @@ export class LeadersSeen {
   readonly #clock: Clock;
   readonly #subscription: Subscription;
   /** Newest first. Never empty. */
-  #seen: readonly Leadership[];
+  #history: readonly Leadership[];
 
   constructor(controlPlane: ControlPlane, clock: Clock) {
     this.#clock = clock;
     const { nodeId, electedAtMs } = controlPlane.leader();
-    this.#seen = [{ nodeId, sinceMs: electedAtMs === 0 ? clock.wallMs() : electedAtMs }];
+    this.#history = [{ nodeId, sinceMs: electedAtMs === 0 ? clock.wallMs() : electedAtMs }];
     this.#subscription = controlPlane.onLeaderChange((leader) => {
-      this.#note(leader);
+      this.#record(leader);
     });
   }
 
   get now(): Leadership {
-    return this.#seen[0] ?? { nodeId: "", sinceMs: 0 };
+    return this.#history[0] ?? { nodeId: "", sinceMs: 0 };
   }
 
   get earlier(): readonly Leadership[] {
-    return this.#seen.slice(1);
+    return this.#history.slice(1);
   }
 
   close(): void {
     this.#subscription.close();
   }
 
-  #note({ nodeId }: LeaderView): void {
+  #record({ nodeId }: LeaderView): void {
     if (nodeId === this.now.nodeId) return;
     const next = { nodeId, sinceMs: this.#clock.wallMs() };
-    this.#seen = [next, ...this.#seen].slice(0, leadersKeptCount + 1);
+    this.#history = [next, ...this.#history].slice(0, leadersKeptCount + 1);
   }
 }
 
@@ -274,9 +285,9 @@ function diskOf({ diskLow, diskCritical }: MemberView): Master["disk"] {
 }
 
 /**
- * Replaces the wall clock by the cluster time, which the timestamps in the state use. The clock of
- * a master can differ from it by hours after a jump, and ages would be wrong or negative. Durations
- * still use the monotonic clock.
+ * Replaces the wall clock by the cluster time, which the timestamps in the state use. After a clock
+ * jump, the two can differ by hours, and ages would be wrong or negative. Durations still use the
+ * monotonic clock.
  */
 export function onClusterTime<Deps extends HttpDeps>(deps: Deps): Deps {
   const { clock, controlPlane } = deps;

@@ -1,7 +1,7 @@
 /**
- * The web page for operators, and the data that it requests. All routes only read. Lists are paged,
- * and identical requests within a second share one response, so the cost depends neither on the
- * size of the cluster nor on the number of viewers.
+ * Routes of the dashboard, a web page for operators: its files and its data. All routes only read.
+ * Lists are paged, and identical requests within a second share one response, so the cost depends
+ * neither on the size of the cluster nor on the number of viewers.
  */
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -146,7 +146,7 @@ class Dashboard {
   }
 
   indices(query: Query): Promise<Omit<Page<IndexRow>, "nowMs">> {
-    return this.#inSteps(indexPage(this.deps.controlPlane.local().state, selectionOf(query)));
+    return this.#runSliced(indexPage(this.deps.controlPlane.local().state, selectionOf(query)));
   }
 
   async shards(query: Query): Promise<Omit<ShardGrid, "nowMs">> {
@@ -155,7 +155,7 @@ class Dashboard {
     const { index: selected = "" } = query;
     const first = { from: 0, find: "" };
     const name =
-      selected === "" ? (await this.#inSteps(indexPage(state, first))).rows[0]?.name : selected;
+      selected === "" ? (await this.#runSliced(indexPage(state, first))).rows[0]?.name : selected;
     if (name === undefined)
       return { indexName: "", from, size: gridShardsCount, count: 0, rows: [] };
     const index = state.indices.get(name);
@@ -164,12 +164,12 @@ class Dashboard {
   }
 
   history(query: Query): Promise<object> {
-    return this.#inSteps(historyPage(this.deps.controlPlane.local().state, selectionOf(query)));
+    return this.#runSliced(historyPage(this.deps.controlPlane.local().state, selectionOf(query)));
   }
 
   async unassigned(): Promise<Omit<Page<UnassignedGroup>, "nowMs">> {
     const { state } = this.deps.controlPlane.local();
-    const groups = await this.#inSteps(unassignedGroups(state));
+    const groups = await this.#runSliced(unassignedGroups(state));
     const { advisor } = this.deps;
     const explainedCount = advisor.isSlow ? 1 : reasonsExplainedMax;
     const rows = groups.slice(0, reasonsListedMax).map(async (group, position) => {
@@ -193,7 +193,7 @@ class Dashboard {
     return { measuredBy, samples: this.#samples.shown() };
   }
 
-  #inSteps<Result>(steps: Generator<undefined, Result>): Promise<Result> {
+  #runSliced<Result>(steps: Generator<undefined, Result>): Promise<Result> {
     return new Slicer(this.deps.clock).runAll(steps);
   }
 }
@@ -270,9 +270,9 @@ class PageFiles {
       }),
     });
     for (const [encoding, suffix] of encodings) {
-      const packed = files.get(`${name}${suffix}`);
-      if (packed === undefined || !acceptEncoding.includes(encoding)) continue;
-      return reply.header("content-encoding", encoding).send(packed);
+      const compressed = files.get(`${name}${suffix}`);
+      if (compressed === undefined || !acceptEncoding.includes(encoding)) continue;
+      return reply.header("content-encoding", encoding).send(compressed);
     }
     return reply.send(plain);
   }

@@ -138,9 +138,7 @@ export const aliasRoutes: readonly ApiRoute[] = [
   }),
 ];
 
-/**
- * If a named alias does not exist, the status is 404, but the body also has the aliases that exist.
- */
+/** If a named alias is missing, the status is 404, but the body still lists the existing ones. */
 async function aliasesResponse(request: ReadRequest): Promise<RouteResponse> {
   const indices = await selectedIndices(withHiddenIndices(request), "read");
   const expression = request.part("name");
@@ -149,20 +147,20 @@ async function aliasesResponse(request: ReadRequest): Promise<RouteResponse> {
   const foundNames = new Set<string>();
   const found = await request.slicer.runAll(
     (function* (): Generator<undefined, IndexRecord[]> {
-      const having: IndexRecord[] = [];
+      const matching: IndexRecord[] = [];
       for (const index of indices) {
         const selected = Object.keys(index.aliases).filter(isSelected);
         for (const name of selected) foundNames.add(name);
-        if (expression === "" || selected.length > 0) having.push(index);
+        if (expression === "" || selected.length > 0) matching.push(index);
         yield;
       }
-      return having;
+      return matching;
     })(),
   );
-  const answer = eachIndex(found, (index) => ({ aliases: aliasesOf(index, isSelected) }));
+  const response = eachIndex(found, (index) => ({ aliases: aliasesOf(index, isSelected) }));
   const missing = missingAliasNames(names, foundNames);
-  if (missing.length === 0) return answer;
-  const { members } = answer.body as LazyJson;
+  if (missing.length === 0) return response;
+  const { members } = response.body as LazyJson;
   const head: readonly Member[] = [
     ["error", `alias${missing.length > 1 ? "es" : ""} [${missing.join(",")}] missing`],
     ["status", 404],
@@ -172,7 +170,7 @@ async function aliasesResponse(request: ReadRequest): Promise<RouteResponse> {
     yield* members;
     return undefined;
   })();
-  return { ...answer, body: new LazyJson("{}", all), status: 404 };
+  return { ...response, body: new LazyJson("{}", all), status: 404 };
 }
 
 /** Requests for aliases also match hidden indices, unless `expand_wildcards` excludes them. */
@@ -204,11 +202,11 @@ async function updateAliases(
     requireUnblocked(indices, request.kind === "removeIndex" ? "delete" : "write");
     actions.push(...indices.flatMap((index) => actionsFor(request, index)));
   }
-  const isLenient = requests.some(
+  const allowsNoActions = requests.some(
     (request) => request.kind !== "remove" || request.mustExist === false,
   );
-  if (actions.length === 0 && !isLenient) throw missingAliases(requests.flatMap(aliasesIn));
-  requirePossible(actions, state);
+  if (actions.length === 0 && !allowsNoActions) throw missingAliases(requests.flatMap(aliasesIn));
+  requireValidActions(actions, state);
   if (actions.length > 0) await write(actions, change, deps);
   return { acknowledged: true };
 }
@@ -229,7 +227,7 @@ function* selectOpenIndices(
   return yield* selectNamedIndices(names.join(","), query, state);
 }
 
-function requirePossible(actions: readonly AliasAction[], state: ClusterState): void {
+function requireValidActions(actions: readonly AliasAction[], state: ClusterState): void {
   const removed = new Set(
     actions.flatMap((one) => (one.action === "removeIndex" ? [one.indexName] : [])),
   );

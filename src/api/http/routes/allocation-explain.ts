@@ -100,7 +100,7 @@ async function explain(request: ReadRequest, deps: HttpDeps): Promise<RouteRespo
     ? await deps.figures.nodes(context)
     : undefined;
   const withYes = flagOf(query, "include_yes_decisions");
-  const known = { state: view.state, explained, nodes, withYes };
+  const explainContext = { state: view.state, explained, nodes, withYes };
   return {
     body: {
       index: explained.index_name,
@@ -108,19 +108,19 @@ async function explain(request: ReadRequest, deps: HttpDeps): Promise<RouteRespo
       primary: copy.is_primary,
       current_state: copy.state.replace("SHARD_STATE_", "").toLowerCase(),
       ...(copy.state === "SHARD_STATE_UNASSIGNED"
-        ? waitingBody(copy)
+        ? unassignedInfoBody(copy)
         : { current_node: currentNodeBody(copy, nodes.get(copy.node_id)) }),
       ...(figures === undefined ? {} : { cluster_info: clusterInfoBody(figures) }),
       ...(copy.state === "SHARD_STATE_UNASSIGNED"
-        ? unassignedBody(copy, known)
+        ? unassignedBody(copy, explainContext)
         : copy.state === "SHARD_STATE_STARTED"
-          ? startedBody(copy, known)
+          ? startedBody(copy, explainContext)
           : { explanation: "the copy is being created or moved; wait until this is finished" }),
     },
   };
 }
 
-interface Known {
+interface ExplainContext {
   readonly state: ClusterState;
   readonly explained: ExplainShardResponse__Output;
   readonly nodes: ReadonlyMap<string, ListedNode>;
@@ -172,11 +172,11 @@ function copyOf(
     const found = unassigned.find((copy) => copy.is_primary) ?? unassigned[0];
     if (found !== undefined) return found;
   }
-  const fitting = copies.filter(
+  const matching = copies.filter(
     (copy) =>
       copy.is_primary === requested?.isPrimary && (requested.node ?? copy.node_id) === copy.node_id,
   );
-  const found = fitting.find(isUnassigned) ?? fitting[0];
+  const found = matching.find(isUnassigned) ?? matching[0];
   if (found !== undefined) return found;
   const kind = requested?.isPrimary === true ? "primary" : "replica";
   const where = requested?.node === undefined ? "" : ` on node [${requested.node}]`;
@@ -189,7 +189,7 @@ function clusterInfoBody(figures: NodeFiguresById): object {
 }
 
 function disksOf(figures: NodeFiguresById): object {
-  const known = [...figures].flatMap(([nodeId, node]) => {
+  const disks = [...figures].flatMap(([nodeId, node]) => {
     const { disk_total_bytes: total = 0, disk_used_bytes: used = 0 } = node;
     if (total === 0) return [];
     const disk = {
@@ -203,7 +203,7 @@ function disksOf(figures: NodeFiguresById): object {
     const body = { node_name: nodeId, least_available: disk, most_available: disk };
     return [[nodeId, body] as const];
   });
-  return Object.fromEntries(known);
+  return Object.fromEntries(disks);
 }
 
 const verdicts: Readonly<Record<string, string>> = {
@@ -213,47 +213,47 @@ const verdicts: Readonly<Record<string, string>> = {
   node_not_reported: "awaiting_info",
 };
 
-function canAllocate({ next, anywhere }: CopyExplanation__Output): string {
+function canAllocate({ next, anywhere: copyDecision }: CopyExplanation__Output): string {
   if (next?.kind !== "wait") return "yes";
-  return verdicts[(next.why ?? anywhere)?.code ?? ""] ?? "no";
+  return verdicts[(next.why ?? copyDecision)?.code ?? ""] ?? "no";
 }
 
-function waitingBody(copy: CopyExplanation__Output): object {
+function unassignedInfoBody(copy: CopyExplanation__Output): object {
   if (copy.waiting === null) return {};
   const { reason, since_ms: sinceMs, failed_attempts: attempts, detail } = copy.waiting;
-  const can = canAllocate(copy);
+  const verdict = canAllocate(copy);
   const info = {
     reason: (reasonNames as Readonly<Record<string, string>>)[reason] ?? reason.toUpperCase(),
     at: new Date(sinceMs).toISOString(),
     ...(attempts > 0 ? { failed_allocation_attempts: attempts } : {}),
     ...(detail === "" ? {} : { details: detail }),
-    last_allocation_status: can === "yes" || !copy.is_primary ? "no_attempt" : can,
+    last_allocation_status: verdict === "yes" || !copy.is_primary ? "no_attempt" : verdict,
   };
   return { unassigned_info: info };
 }
 
-function unassignedBody(copy: CopyExplanation__Output, known: Known): object {
-  const { waiting, next, anywhere } = copy;
-  const { state, explained, nodes } = known;
-  const can = canAllocate(copy);
-  const texts = [(next?.why ?? anywhere)?.text, explained.advice?.text];
+function unassignedBody(copy: CopyExplanation__Output, explainContext: ExplainContext): object {
+  const { waiting, next, anywhere: copyDecision } = copy;
+  const { state, explained, nodes } = explainContext;
+  const verdict = canAllocate(copy);
+  const texts = [(next?.why ?? copyDecision)?.text, explained.advice?.text];
   const reasons = texts.filter((text) => text !== undefined && text !== "");
-  const isDelayed = can === "allocation_delayed";
+  const isDelayed = verdict === "allocation_delayed";
   const index = state.indices.get(explained.index_name);
   // A delay applies to the copy, so it is not listed for each node.
-  const shared = isDelayed || anywhere === null ? [] : [anywhere];
+  const shared = isDelayed || copyDecision === null ? [] : [copyDecision];
   return {
-    can_allocate: can,
+    can_allocate: verdict,
     allocate_explanation: reasons.length === 0 ? "can allocate the shard" : reasons.join("; "),
     ...targetBody(copy, nodes),
     ...(isDelayed && {
       configured_delay_in_millis:
-        anywhere?.setting === requestSettings.massLossDelay.key
+        copyDecision?.setting === requestSettings.massLossDelay.key
           ? massLossDelayMs(state.settings)
           : (index?.settings.delayedTimeoutMs ?? 0),
       remaining_delay_in_millis: waiting?.next_try_in_ms ?? 0,
     }),
-    ...nodeDecisions(copy, known, (node) => {
+    ...nodeDecisions(copy, explainContext, (node) => {
       const decisions = [...shared, ...node.answers];
       const words = [wordOf(node.decision), ...shared.map(wordOf)];
       const decision = words.includes("NO")
@@ -266,13 +266,13 @@ function unassignedBody(copy: CopyExplanation__Output, known: Known): object {
   };
 }
 
-function startedBody(copy: CopyExplanation__Output, known: Known): object {
-  const { remain, next, anywhere } = copy;
+function startedBody(copy: CopyExplanation__Output, explainContext: ExplainContext): object {
+  const { remain, next, anywhere: copyDecision } = copy;
   const canMove = next?.kind === "move" ? "yes" : "no";
   const mayRemain = wordOf(remain) !== "NO";
   const decisions = mayRemain
     ? {
-        ...rebalanceBody(anywhere, known.state),
+        ...rebalanceBody(copyDecision, explainContext.state),
         can_rebalance_to_other_node: canMove,
         rebalance_explanation: textOf(next?.why) ?? "no other node improves the balance",
       }
@@ -282,10 +282,10 @@ function startedBody(copy: CopyExplanation__Output, known: Known): object {
         move_explanation: textOf(next?.why) ?? textOf(remain) ?? "",
       };
   return {
-    ...targetBody(copy, known.nodes),
+    ...targetBody(copy, explainContext.nodes),
     can_remain_on_current_node: mayRemain ? "yes" : "no",
     ...decisions,
-    ...nodeDecisions(copy, known, (node) => {
+    ...nodeDecisions(copy, explainContext, (node) => {
       const isTarget = next?.kind === "move" && next.node_id === node.node_id;
       const allowed = isTarget || !mayRemain ? "yes" : "worse_balance";
       const decision = { YES: allowed, THROTTLE: "throttled", NO: "no" }[wordOf(node.decision)];
@@ -301,13 +301,13 @@ const rebalanceDeciders: Readonly<Record<string, string>> = {
   throttled: "concurrent_rebalance",
 };
 
-function rebalanceBody(anywhere: Decision | null, state: ClusterState): object {
-  const word = wordOf(anywhere);
-  if (anywhere === null || word === "YES") return { can_rebalance_cluster: "yes" };
-  const decider = rebalanceDeciders[anywhere.code] ?? anywhere.code;
-  const decisions = [{ decider, decision: word, explanation: anywhere.text }];
+function rebalanceBody(copyDecision: Decision | null, state: ClusterState): object {
+  const word = wordOf(copyDecision);
+  if (copyDecision === null || word === "YES") return { can_rebalance_cluster: "yes" };
+  const decider = rebalanceDeciders[copyDecision.code] ?? copyDecision.code;
+  const decisions = [{ decider, decision: word, explanation: copyDecision.text }];
   const { allowRebalance } = allocationSettings(state.settings);
-  if (anywhere.code === "shard_not_active" && allowRebalance === "indices_all_active") {
+  if (copyDecision.code === "shard_not_active" && allowRebalance === "indices_all_active") {
     // The leader only reports the first objection, but this copy violates a second rule, too.
     const explanation = "the cluster is only rebalanced while all copies are active";
     decisions.push({ decider: "cluster_rebalance", decision: "NO", explanation });
@@ -321,17 +321,17 @@ function rebalanceBody(anywhere: Decision | null, state: ClusterState): object {
 /** OpenSearch omits the list if it is empty. */
 function nodeDecisions(
   copy: CopyExplanation__Output,
-  { nodes, withYes }: Known,
-  judge: (node: NodeExplanation__Output) => {
+  { nodes, withYes }: ExplainContext,
+  decide: (node: NodeExplanation__Output) => {
     readonly decision: string;
     readonly decisions: readonly Decision[];
   },
 ): object {
-  const isOwn = (id: string): boolean =>
+  const isCurrentNode = (id: string): boolean =>
     id === copy.node_id && copy.state !== "SHARD_STATE_UNASSIGNED";
   const bodies = copy.nodes.flatMap((node) => {
-    if (isOwn(node.node_id)) return [];
-    const { decision, decisions } = judge(node);
+    if (isCurrentNode(node.node_id)) return [];
+    const { decision, decisions } = decide(node);
     const deciders = shownDeciders(decisions, withYes);
     const listed = nodes.get(node.node_id);
     const body = {

@@ -22,14 +22,14 @@ export const catAliases: ApiRoute = tableRoute({
   defaultColumns: ["alias", "index", "filter", "routing.index", "routing.search", "is_write_index"],
   find: async (request) => {
     const { part, slicer } = request;
-    const isAsked = aliasMatcher(aliasNamesIn(part("alias")));
+    const isSelected = aliasMatcher(aliasNamesIn(part("alias")));
     const indices = await selectedIndices(withHiddenIndices(request), "read");
     const rows: Row[] = [];
     await slicer.runAll(
       (function* (): Generator<undefined, undefined> {
         for (const index of indices) {
           for (const alias of Object.keys(index.aliases)) {
-            if (isAsked(alias)) rows.push(aliasRow(index, alias));
+            if (isSelected(alias)) rows.push(aliasRow(index, alias));
           }
           yield;
         }

@@ -23,13 +23,15 @@ export const catAllocation: ApiRoute = tableRoute({
     ...["shards", "disk.indices", "disk.used", "disk.avail", "disk.total", "disk.percent"],
     ...["host", "ip", "node"],
   ],
-  find: async (reading, deps) => {
-    const { view, context, part } = reading;
+  find: async (request, deps) => {
+    const { view, context, part } = request;
     const figures = await deps.figures.nodes(context);
-    const held = await reading.slicer.runAll(heldBy(reading, await deps.figures.shards(context)));
-    const data = listedNodes(view, deps).filter(({ roles }) => roles.includes("data"));
-    const rows = selectNodes(data, part("nodes")).map(({ id, host }): Row => {
-      const { copiesCount = 0, bytes = 0 } = held.get(id) ?? {};
+    const usage = await request.slicer.runAll(
+      usageByNode(request, await deps.figures.shards(context)),
+    );
+    const dataNodes = listedNodes(view, deps).filter(({ roles }) => roles.includes("data"));
+    const rows = selectNodes(dataNodes, part("nodes")).map(({ id, host }): Row => {
+      const { copiesCount = 0, bytes = 0 } = usage.get(id) ?? {};
       const { disk_total_bytes: total, disk_used_bytes: used = 0 } = figures.get(id) ?? {};
       return {
         shards: copiesCount,
@@ -53,16 +55,16 @@ export const catAllocation: ApiRoute = tableRoute({
   },
 });
 
-interface Held {
+interface NodeUsage {
   readonly copiesCount: number;
   readonly bytes: number;
 }
 
-function* heldBy(
+function* usageByNode(
   { view: { state } }: ReadRequest,
   figures: ShardFiguresByIndex,
-): Generator<undefined, ReadonlyMap<string, Held>> {
-  // Stores the sums in arrays, because a number in an array changes without an allocation.
+): Generator<undefined, ReadonlyMap<string, NodeUsage>> {
+  // Stores the sums in arrays, because V8 updates a number in an array without allocating memory.
   const positions = new Map<string, number>();
   const copiesCounts: number[] = [];
   const bytes: number[] = [];
@@ -81,9 +83,9 @@ function* heldBy(
     }
     yield;
   }
-  const held = new Map<string, Held>();
+  const usage = new Map<string, NodeUsage>();
   for (const [nodeId, at] of positions) {
-    held.set(nodeId, { copiesCount: copiesCounts[at] ?? 0, bytes: bytes[at] ?? 0 });
+    usage.set(nodeId, { copiesCount: copiesCounts[at] ?? 0, bytes: bytes[at] ?? 0 });
   }
-  return held;
+  return usage;
 }

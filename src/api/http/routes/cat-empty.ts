@@ -1,5 +1,5 @@
 /**
- * Tables of OpenSearch features that masters do not have, such as tasks and snapshots, and of
+ * `/_cat` tables for features that masters do not have, such as tasks and snapshots, and for
  * details that data nodes do not report, such as segments. They have all columns, but no rows.
  */
 import { MasterError } from "../../../base/errors.js";

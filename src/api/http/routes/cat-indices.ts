@@ -87,16 +87,16 @@ export async function indexRows(
   { query, context }: Pick<ReadRequest, "query" | "context">,
   { figures, controlPlane }: HttpDeps,
 ): Promise<Rows<IndexRow>> {
-  const wanted = query["health"]?.toLowerCase();
-  if (wanted !== undefined && !statuses.includes(wanted)) {
-    const text = `unknown cluster health status [${wanted}]; use one of [${statuses.join(", ")}]`;
+  const filter = query["health"]?.toLowerCase();
+  if (filter !== undefined && !statuses.includes(filter)) {
+    const text = `unknown cluster health status [${filter}]; use one of [${statuses.join(", ")}]`;
     throw new MasterError("invalid_argument", text);
   }
   const known = { figures: await figures.shards(context), nowMs: controlPlane.nowMs() };
   return function* (): Generator<IndexRow | undefined, undefined> {
     for (const index of indices) {
       const health = indexHealth(index).status.toLowerCase();
-      const isShown = wanted === undefined || health === wanted;
+      const isShown = filter === undefined || health === filter;
       yield isShown ? { index, health, totals: shownTotals(index, known) } : undefined;
     }
     return undefined;

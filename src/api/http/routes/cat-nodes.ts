@@ -20,7 +20,7 @@ interface NodeRow {
   readonly node: ListedNode;
   /** Undefined for masters, and for data nodes that the leader does not know. */
   readonly figures: DataNode__Output | undefined;
-  /** Only for the master that responds. */
+  /** Statistics of this process. Undefined in the rows of other nodes. */
   readonly own: ProcessStats | undefined;
   readonly self: HttpDeps["self"];
   /** Wall clock time. */
@@ -36,12 +36,12 @@ function bytesOfProcess(cellOf: (stats: ProcessStats) => number): (row: NodeRow)
   return (row) => new Quantity("bytes", valueOf(row));
 }
 
-function load(names: string, at: 0 | 1 | 2, minutes: string): Column<NodeRow> {
+function loadColumn(names: string, at: 0 | 1 | 2, minutes: string): Column<NodeRow> {
   const valueOf = ofProcess(({ loads }) => loads[at]);
-  return right(`${names}: average load of ${minutes}`, (row) => figure(valueOf(row)));
+  return right(`${names}: average load of ${minutes}`, (row) => withTwoDecimals(valueOf(row)));
 }
 
-function figure(value: number): Figure {
+function withTwoDecimals(value: number): Figure {
   return new Figure(value, value.toFixed(2));
 }
 
@@ -97,7 +97,7 @@ export const catNodes: ApiRoute = tableRoute<NodeRow>({
     ),
     right(
       "disk.used_percent dup diskUsedPercent: used share of the disk",
-      ofDisk(({ totalBytes, usedBytes }) => figure((100 * usedBytes) / totalBytes)),
+      ofDisk(({ totalBytes, usedBytes }) => withTwoDecimals((100 * usedBytes) / totalBytes)),
     ),
     right(
       "heap.current hc heapCurrent: used heap",
@@ -138,9 +138,9 @@ export const catNodes: ApiRoute = tableRoute<NodeRow>({
     right("cpu cpu: used share of the processors", ({ own, figures }) => {
       return own?.cpuPercent ?? Math.round(figures?.cpu_percent ?? 0);
     }),
-    load("load_1m l", 0, "1 minute"),
-    load("load_5m l", 1, "5 minutes"),
-    load("load_15m l", 2, "15 minutes"),
+    loadColumn("load_1m l", 0, "1 minute"),
+    loadColumn("load_5m l", 1, "5 minutes"),
+    loadColumn("load_15m l", 2, "15 minutes"),
     right("uptime u: time since the start", ({ own, node, nowMs }) => {
       const startedMs = node.record?.joinedAtMs ?? nowMs;
       return new Quantity("ms", own?.uptimeMs ?? Math.max(0, nowMs - startedMs));

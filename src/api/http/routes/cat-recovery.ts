@@ -7,7 +7,7 @@ import { recoveriesOf, type Recovery } from "../recoveries.js";
 import type { ApiRoute } from "../route.js";
 
 interface RecoveryRow extends Recovery {
-  /** Bytes that the node has reported during the recovery. */
+  /** Bytes received so far, as the target node has reported them. */
   readonly reportedBytes: number;
   /** Wall clock time. */
   readonly nowMs: number;

@@ -24,7 +24,7 @@ import { selectedIndices, selectedOpenIndices } from "../index-selection.js";
 import type { ApiRoute, HttpDeps, ReadRequest } from "../route.js";
 import { reasonNames, recoverySources } from "../shard-routing.js";
 
-interface Known extends KnownFigures {
+interface TableContext extends KnownFigures {
   readonly state: ClusterState;
 }
 
@@ -34,7 +34,7 @@ interface ShardRow {
   readonly copy: ShardCopy;
   /** Undefined if the table shows no statistics of the copy. */
   readonly size: SizeCells | undefined;
-  readonly known: Known;
+  readonly known: TableContext;
 }
 
 /** Size of a shard, which is shown for each copy that can serve documents. */
@@ -123,12 +123,12 @@ export async function shardRows(
   indices: readonly IndexRecord[],
   { context, view: { state } }: Pick<ReadRequest, "context" | "view">,
   { figures, controlPlane }: HttpDeps,
-  isOfAll = false,
+  isAllIndices = false,
 ): Promise<Rows<ShardRow>> {
   const known = { figures: await figures.shards(context), nowMs: controlPlane.nowMs(), state };
   return function* (): Generator<ShardRow, undefined> {
     for (const index of indices) {
-      const isHidden = isOfAll && index.settings.custom["index.hidden"] === "true";
+      const isHidden = isAllIndices && index.settings.custom["index.hidden"] === "true";
       const hasSizes = index.state === "open" && !isHidden;
       const figuresOf = shownFigures(index, known);
       for (const shard of index.shards) {
@@ -151,10 +151,10 @@ function sizeOf(figures: CopyFigures | undefined): SizeCells {
 
 function nodeCell({ copy, shard, known: { state } }: ShardRow): string | null {
   if (copy.state === "UNASSIGNED") return null;
-  return copy.state === "RELOCATING" ? wayOf(copy, shard, state) : copy.nodeId;
+  return copy.state === "RELOCATING" ? relocationText(copy, shard, state) : copy.nodeId;
 }
 
-function wayOf(
+function relocationText(
   { nodeId, targetSlot }: RelocatingCopy,
   { copies }: ShardRecord,
   state: ClusterState,

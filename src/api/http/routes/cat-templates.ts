@@ -17,10 +17,10 @@ export const catTemplates: ApiRoute = tableRoute({
   ],
   defaultColumns: ["name", "index_patterns", "order", "version", "composed_of"],
   find: ({ view: { state }, part }) => {
-    const isAsked = globOf(part("name") || "*");
+    const isSelected = globOf(part("name") || "*");
     const all = state.templates.sortedValues();
     const templates = (["legacy", "index"] as const).flatMap((kind) =>
-      all.filter((one) => one.kind === kind && isAsked(one.name)),
+      all.filter((one) => one.kind === kind && isSelected(one.name)),
     );
     return listed(templates.map(templateRow));
   },

@@ -78,8 +78,8 @@ export const clusterHealthRoutes: readonly ApiRoute[] = [
     },
     problemStatus: 408,
     respond: (deps) => {
-      const waiting = { count: 0 };
-      return (request) => respondHealth(request, deps, waiting);
+      const waiters = { count: 0 };
+      return (request) => respondHealth(request, deps, waiters);
     },
   }),
 ];
@@ -101,14 +101,14 @@ function levelOf(query: Query, expression: string): string {
   throw new RestError(400, "action_request_validation_exception", text);
 }
 
-interface Waiting {
+interface WaiterCount {
   count: number;
 }
 
 async function respondHealth(
   request: RouteRequest,
   deps: HttpDeps,
-  waiting: Waiting,
+  waiters: WaiterCount,
 ): Promise<RouteResponse> {
   const { query, slicer, part } = request;
   const { clock, controlPlane, reader } = deps;
@@ -119,7 +119,7 @@ async function respondHealth(
   // As in OpenSearch, -1 does not wait here.
   const waitMs = timeoutMs === Infinity ? 0 : Math.min(timeoutMs, healthWaitMaxMs);
   const startedMs = clock.monotonicMs();
-  // A request that does not wait for a status still has time to read the state.
+  // With a timeout of 0, the request still needs time to read the state.
   const readMs = waitMs === 0 ? callBudgetDefaultMs : Math.min(waitMs, callBudgetDefaultMs);
   let view = await reader.read(readModeOf(query, deps), {
     deadlineMs: startedMs + readMs,
@@ -132,13 +132,13 @@ async function respondHealth(
   if (!isMet(view.state)) {
     const deadlineMs = startedMs + waitMs;
     const isLate = deadlineMs <= clock.monotonicMs();
-    timedOut = isLate || !(await waitUntil(isMet, { deadlineMs, signal }, deps, waiting));
+    timedOut = isLate || !(await waitUntil(isMet, { deadlineMs, signal }, deps, waiters));
     view = await reader.read("local", { deadlineMs, signal });
     scope = await slicer.runAll(scopeOf(view.state, select));
   }
   const totals = await slicer.runAll(totalsOf(view.state, scope));
   const nowMs = controlPlane.nowMs();
-  const delayed = await slicer.runAll(delayedOf(view.state, { scope, totals, nowMs }));
+  const delayed = await slicer.runAll(countDelayed(view.state, { scope, totals, nowMs }));
   const isReadable = flagOf(query, "human");
   const members = healthMembers(view, { totals, delayed, timedOut, isReadable });
   if (level === "indices" || level === "shards") {
@@ -155,23 +155,23 @@ async function waitUntil(
   isMet: (state: ClusterState) => boolean,
   limits: AwaitLimits,
   deps: HttpDeps,
-  waiting: Waiting,
+  waiters: WaiterCount,
 ): Promise<boolean> {
-  if (waiting.count >= healthWaitersMax) {
+  if (waiters.count >= healthWaitersMax) {
     throw new MasterError("overloaded", "too many requests wait for a health status; try again");
   }
-  waiting.count += 1;
+  waiters.count += 1;
   try {
     const end = await awaitState((state) => isMet(state) || undefined, limits, deps);
     return end.kind === "met";
   } finally {
-    waiting.count -= 1;
+    waiters.count -= 1;
   }
 }
 
-/** All must hold at the same time. The named indices must also exist. */
+/** The `wait_for_*` conditions, which must hold at the same time. Named indices must also exist. */
 interface Conditions {
-  /** Conditions that must hold for each index, so one failing index rejects a state. */
+  /** Conditions that each selected index must meet. */
   readonly ofTotals: readonly ((totals: ShardTotals) => boolean)[];
   readonly activeShardsMin: number;
   readonly ofNodes: (nodesCount: number) => boolean;
@@ -243,7 +243,7 @@ interface NamedIndices {
   readonly isForbidden: boolean;
 }
 
-/** Undefined for all indices. Their totals are always available. */
+/** The selected indices. Undefined selects all, whose totals the state already contains. */
 type Scope = NamedIndices | undefined;
 
 function* scopeOf(
@@ -257,7 +257,7 @@ function* scopeOf(
   // Skips exclusions, which is safe because no index name begins with `-`.
   const given = plainNames(expression)
     .filter((name) => !name.startsWith("-"))
-    .flatMap((name) => (state.indices.has(name) ? name : membersOrName(state, name)));
+    .flatMap((name) => (state.indices.has(name) ? name : aliasIndicesOrName(state, name)));
   const missing = given.filter((name) => !state.indices.has(name));
   // As in OpenSearch, all counts are 0 if a required index is missing.
   const isStrict = query["ignore_unavailable"] === "false" && missing.length > 0;
@@ -267,8 +267,7 @@ function* scopeOf(
   return { names, required, isForbidden };
 }
 
-/** Returns the indices of an alias, or the name itself if there is no such alias. */
-function membersOrName(state: ClusterState, name: string): readonly string[] {
+function aliasIndicesOrName(state: ClusterState, name: string): readonly string[] {
   const members = indexNamesOfAlias(state, name);
   return members.length === 0 ? [name] : members;
 }
@@ -289,13 +288,13 @@ function testOf(conditions: Conditions, scope: Scope): (state: ClusterState) => 
   const { ofTotals, activeShardsMin, ofNodes } = conditions;
   const isMetBy = (totals: ShardTotals): boolean => ofTotals.every((isMet) => isMet(totals));
   const { names = [], required = new Set<string>() } = scope ?? {};
-  const isAny = ofTotals.length > 0 || activeShardsMin > 0 || required.size > 0;
+  const hasConditions = ofTotals.length > 0 || activeShardsMin > 0 || required.size > 0;
   let at = 0;
   return (state) => {
     const cluster = clusterHealth(state);
     if (!ofNodes(cluster.numberOfNodes)) return false;
     if (scope === undefined) return isMetBy(cluster) && cluster.activeShards >= activeShardsMin;
-    if (!isAny) return true;
+    if (!hasConditions) return true;
     let activeShards = 0;
     for (let tested = 0; tested < names.length; tested += 1) {
       const name = names[at] ?? "";
@@ -311,7 +310,7 @@ function testOf(conditions: Conditions, scope: Scope): (state: ClusterState) => 
   };
 }
 
-/** A missing name can be created as an alias, too. */
+/** Resolves an index or an alias: a name that was missing at first can be created as either. */
 function recordsNamed(name: string, state: ClusterState): readonly IndexRecord[] {
   const record = state.indices.get(name);
   if (record !== undefined) return [record];
@@ -348,8 +347,8 @@ function* totalsOf(state: ClusterState, scope: Scope): Generator<undefined, Shar
   return totals;
 }
 
-/** Counts the copies whose allocation is delayed. */
-function* delayedOf(
+/** Counts the replicas whose allocation is delayed, because their node may return. */
+function* countDelayed(
   state: ClusterState,
   {
     scope,
@@ -357,21 +356,22 @@ function* delayedOf(
     nowMs,
   }: { readonly scope: Scope; readonly totals: ShardTotals; readonly nowMs: number },
 ): Generator<undefined, number> {
-  let { awaitedShards: left } = totals;
+  let { awaitedShards: remaining } = totals;
   let delayed = 0;
-  if (left === 0) return delayed;
-  const waitsLonger = yield* scanMassLoss(state, nowMs);
+  if (remaining === 0) return delayed;
+  const isDelayedByMassLoss = yield* scanMassLoss(state, nowMs);
   for (const record of recordsOf(state, scope)) {
     const { awaitedShards } = indexHealth(record);
     if (awaitedShards > 0) {
       for (const shard of record.shards) {
         delayed += shard.copies.filter(
-          (copy) => isDelayed(state, record, copy, nowMs) || waitsLonger(record, shard, copy),
+          (copy) =>
+            isDelayed(state, record, copy, nowMs) || isDelayedByMassLoss(record, shard, copy),
         ).length;
       }
     }
-    left -= awaitedShards;
-    if (left === 0) break;
+    remaining -= awaitedShards;
+    if (remaining === 0) break;
     yield;
   }
   return delayed;

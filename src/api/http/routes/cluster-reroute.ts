@@ -58,8 +58,8 @@ export const rerouteRoutes: readonly ApiRoute[] = [
 
 async function reroute(request: ChangeRequest, deps: HttpDeps): Promise<unknown> {
   const { query, context } = request;
-  const { commands, isDryRun: isDryBody } = rerouteBodyOf(request.body);
-  const isDryRun = isDryBody || flagOf(query, "dry_run");
+  const { commands, isDryRun: isDryRunInBody } = rerouteBodyOf(request.body);
+  const isDryRun = isDryRunInBody || flagOf(query, "dry_run");
   const explains = flagOf(query, "explain");
   const results = await execute(commands, { isDryRun, explains }, request, deps);
   if (flagOf(query, "retry_failed") && !isDryRun) {
@@ -82,7 +82,7 @@ async function stateBody(request: ChangeRequest, deps: HttpDeps): Promise<LazyJs
   return new LazyJson("{}", stateMembers(view, selection, deps));
 }
 
-/** A command that this master rejects before it asks the leader. */
+/** A command that this master rejects without sending it to the leader. */
 interface Refusal {
   readonly error: RestError;
   /** True if `explain` reports the rejection in the response instead of failing the request. */
@@ -130,12 +130,12 @@ async function execute(
 
 function rejection({ command: { name, parameters }, answer }: Result): RestError {
   const { index, shard } = parameters;
-  return refusedArgument(
+  return illegalArgumentError(
     `[${name}] is not allowed for [${index}][${String(shard)}]: ${answer.text}`,
   );
 }
 
-function refusedArgument(reason: string): RestError {
+function illegalArgumentError(reason: string): RestError {
   return new RestError(400, "illegal_argument_exception", reason);
 }
 
@@ -156,7 +156,7 @@ function refusalOf(
   }
   const [nodeError] = nodesOf(parameters).flatMap((node) => nodeErrorOf(node, nodes) ?? []);
   if (nodeError !== undefined) return { error: nodeError, isExplained: isAllocation };
-  // The leader rejects a move without a copy.
+  // For a move, the leader checks that the index and the shard exist.
   if (name === "move") return undefined;
   if (record === undefined) return { error: missingIndex(index), isExplained: isAllocation };
   const found = record.shards[shard];
@@ -182,7 +182,7 @@ function primaryRefusal(
   const text =
     `[cancel] can't cancel [${index}][${String(shard)}] on node [${node}]: ` +
     "it is a recovering primary; to cancel it anyway, set [allow_primary]";
-  return { error: refusedArgument(text), isExplained: true };
+  return { error: illegalArgumentError(text), isExplained: true };
 }
 
 function nodeErrorOf(name: string, nodes: readonly ListedNode[]): RestError | undefined {
@@ -210,11 +210,11 @@ function messageOf(
 
 function explanationOf({ command: { name, parameters }, answer }: Result): unknown {
   const { decisions, text, is_accepted: isAccepted } = answer;
-  const ofRules = decisions.length === 0 ? [] : shownDeciders(decisions, true);
+  const ruleDecisions = decisions.length === 0 ? [] : shownDeciders(decisions, true);
   const isExplained = isAccepted
-    ? ofRules.length > 0
-    : ofRules.some((one) => one.decision === "NO");
-  const own = {
+    ? ruleDecisions.length > 0
+    : ruleDecisions.some((one) => one.decision === "NO");
+  const commandDecision = {
     decider: name.startsWith("allocate_")
       ? `${name} (allocation command)`
       : `${name}_allocation_command`,
@@ -222,8 +222,12 @@ function explanationOf({ command: { name, parameters }, answer }: Result): unkno
     explanation: text === "" ? "the command is allowed" : text,
   };
   // An accepted command can have a warning, such as about documents that it discards.
-  const isOwnShown = !isExplained || (isAccepted && text !== "");
-  return { command: name, parameters, decisions: [...ofRules, ...(isOwnShown ? [own] : [])] };
+  const showsCommandDecision = !isExplained || (isAccepted && text !== "");
+  return {
+    command: name,
+    parameters,
+    decisions: [...ruleDecisions, ...(showsCommandDecision ? [commandDecision] : [])],
+  };
 }
 
 type CommandName =
@@ -231,7 +235,7 @@ type CommandName =
 
 interface RequestedCommand {
   readonly name: CommandName;
-  /** In the form in which OpenSearch echoes them in an explanation. */
+  /** An explanation repeats these in the same form, as in OpenSearch. */
   readonly parameters: CommandParameters;
 }
 
@@ -280,10 +284,10 @@ export function rerouteBodyOf(body: unknown): RerouteBody {
 }
 
 function commandError(type: string, reason: string): RestError {
-  return wrapped({ type, reason });
+  return commandsFieldError({ type, reason });
 }
 
-function wrapped(cause: ErrorCause): RestError {
+function commandsFieldError(cause: ErrorCause): RestError {
   return contentError(`failed to parse field [commands]: ${cause.reason}`, cause);
 }
 
@@ -305,30 +309,30 @@ function commandOf(given: unknown, where: string): RequestedCommand {
 }
 
 /** `move` and `cancel` have other error types than the newer commands, as in OpenSearch. */
-function parametersOf(name: CommandName, value: unknown, place: string): CommandParameters {
+function parametersOf(name: CommandName, value: unknown, path: string): CommandParameters {
   const isOlder = name === "move" || name === "cancel";
   const invalid = isOlder ? "parse_exception" : "x_content_parse_exception";
   if (!isJsonObject(value) && !isOlder) {
-    throw commandError(invalid, `[${place}] must be an object, not ${shown(value)}`);
+    throw commandError(invalid, `[${path}] must be an object, not ${shown(value)}`);
   }
   const fields = isJsonObject(value) ? value : {};
   const keys = commandKeys[name];
   const unknown = Object.keys(fields).find((key) => !keys.includes(key));
   if (unknown !== undefined) {
-    const text = `unknown key [${unknown}] in [${place}]; use [${keys.join(", ")}]`;
+    const text = `unknown key [${unknown}] in [${path}]; use [${keys.join(", ")}]`;
     throw commandError(invalid, text);
   }
-  const found = keys.map((key) => [key, fieldOf(fields, key, { place, isOlder })] as const);
+  const found = keys.map((key) => [key, fieldOf(fields, key, { place: path, isOlder })] as const);
   return Object.fromEntries(found) as unknown as CommandParameters;
 }
 
-interface FieldPlace {
+interface FieldContext {
   readonly place: string;
   readonly isOlder: boolean;
 }
 
-function fieldOf(fields: JsonObject, key: string, { place, isOlder }: FieldPlace): unknown {
-  const where = `${place}.${key}`;
+function fieldOf(fields: JsonObject, key: string, { place: path, isOlder }: FieldContext): unknown {
+  const where = `${path}.${key}`;
   const missing = isOlder ? "parse_exception" : "illegal_argument_exception";
   try {
     if (key === "allow_primary" || key === "accept_data_loss") {
@@ -340,12 +344,12 @@ function fieldOf(fields: JsonObject, key: string, { place, isOlder }: FieldPlace
       return value;
   } catch (thrown) {
     if (!(thrown instanceof RestError)) throw thrown;
-    throw wrapped(causeOf(thrown, isOlder));
+    throw commandsFieldError(causeOf(thrown, isOlder));
   }
   throw commandError(missing, `[${where}] is required`);
 }
 
-/** The parser of the older commands reports the innermost cause. */
+/** For `move` and `cancel`, OpenSearch reports only the inner cause. */
 function causeOf({ type, message: reason, details }: RestError, isOlder: boolean): ErrorCause {
   const { caused_by: cause } = details;
   if (isOlder) return cause ?? { type: "parse_exception", reason };

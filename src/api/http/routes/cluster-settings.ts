@@ -1,4 +1,7 @@
-/** `/_cluster/settings`. Transient settings override persistent ones, and survive restarts, too. */
+/**
+ * `/_cluster/settings`: reads and changes the cluster settings. Transient settings override
+ * persistent ones. Unlike in OpenSearch, they also survive restarts.
+ */
 import { isJsonObject } from "../../../base/canonical-json.js";
 import { clusterDefaults } from "../../../state/allocation-settings.js";
 import { flatSettings } from "../../../state/setting-values.js";
@@ -61,10 +64,14 @@ export const clusterSettingsRoutes: readonly ApiRoute[] = [
 
 /** Returns OpenSearch's defaults, overridden by those of the masters. */
 function defaultsFor(settings: Readonly<Record<string, string>>): Record<string, string> {
-  const own = clusterDefaults(settings).filter(({ key }) => !Object.hasOwn(settings, key));
+  const masterDefaults = clusterDefaults(settings).filter(
+    ({ key }) => !Object.hasOwn(settings, key),
+  );
   return {
     ...defaultsBeside(settings, "cluster"),
-    ...Object.fromEntries(own.flatMap(({ key, value }) => (value === "" ? [] : [[key, value]]))),
+    ...Object.fromEntries(
+      masterDefaults.flatMap(({ key, value }) => (value === "" ? [] : [[key, value]])),
+    ),
   };
 }
 
@@ -88,14 +95,15 @@ async function updateSettings(request: ChangeRequest, { api }: HttpDeps): Promis
     return Object.fromEntries(changeableSettings(given[kind], { scope: "cluster", kind, stored }));
   };
   const layered = { transient: changesOf("transient"), persistent: changesOf("persistent") };
-  // A temporary value must not become persistent when a transient value overrides it.
+  // Ignores values with an expiry time: one that a transient value overrides would become
+  // persistent.
   const permanent = permanentSettings(state);
   const changes = Object.entries(
     isLayered
       ? layeredChanges(permanent, layered)
       : { ...layered.persistent, ...layered.transient },
   );
-  requireOneKindOfWatermark(setOnly({ ...settings, ...Object.fromEntries(changes) }));
+  requireOneKindOfWatermark(withoutResets({ ...settings, ...Object.fromEntries(changes) }));
   if (isLayered) request.warn(ineffectiveResets(layered, settingLayers(permanent)));
   if (changes.length > 0) {
     const message = {
@@ -106,12 +114,15 @@ async function updateSettings(request: ChangeRequest, { api }: HttpDeps): Promis
   }
   return {
     acknowledged: true,
-    persistent: shownSettings(setOnly(layered.persistent), query),
-    transient: shownSettings(setOnly(layered.transient), query),
+    persistent: shownSettings(withoutResets(layered.persistent), query),
+    transient: shownSettings(withoutResets(layered.transient), query),
   };
 }
 
-/** Earlier releases stored transient settings as persistent ones. */
+/**
+ * Warns if a request resets a transient setting that has only a persistent value. Earlier releases
+ * stored transient settings as persistent ones.
+ */
 function ineffectiveResets(
   { persistent, transient }: Readonly<Record<"persistent" | "transient", Changes>>,
   stored: SettingLayers,
@@ -128,7 +139,7 @@ function ineffectiveResets(
 
 type Changes = Readonly<Record<string, string | null>>;
 
-function setOnly(changes: Changes): Record<string, string> {
+function withoutResets(changes: Changes): Record<string, string> {
   const set = Object.entries(changes).filter(
     (entry): entry is [string, string] => entry[1] !== null,
   );

@@ -188,13 +188,13 @@ async function reachedVersion(
   return end.kind === "met";
 }
 
-/** States of one cluster with the same version are equal on all members. */
+/** The version identifies a state, because all members have the same state at the same version. */
 function stateUuid({ clusterUuid, version }: ClusterState): string {
   return `${clusterUuid}.${String(version)}`;
 }
 
-const everything = ["read", "write"];
-const blockOf: readonly (readonly [string, string, object])[] = [
+const readAndWrite = ["read", "write"];
+const blockDefinitions: readonly (readonly [string, string, object])[] = [
   [
     "index.blocks.read_only",
     "5",
@@ -233,7 +233,7 @@ const blockOf: readonly (readonly [string, string, object])[] = [
 
 /** Lists all blocked indices, even if the client has named others, as OpenSearch does. */
 function blocksBody({ leader, state }: ReadView): LazyJson {
-  const noLeader = { description: "no cluster-manager", retryable: true, levels: everything };
+  const noLeader = { description: "no cluster-manager", retryable: true, levels: readAndWrite };
   const members: Member[] = [];
   if (leader.nodeId === "") members.push(["global", { 2: noLeader }]);
   const found = [...state.indices.values()].filter(isBlocked);
@@ -243,12 +243,12 @@ function blocksBody({ leader, state }: ReadView): LazyJson {
 }
 
 function isBlocked({ state, settings }: IndexRecord): boolean {
-  return state === "closed" || blockOf.some(([key]) => settings.custom[key] === "true");
+  return state === "closed" || blockDefinitions.some(([key]) => settings.custom[key] === "true");
 }
 
 function blocksOf({ state, settings }: IndexRecord): object {
-  const closed = { description: "index closed", retryable: false, levels: everything };
-  const set = blockOf.filter(([key]) => settings.custom[key] === "true");
+  const closed = { description: "index closed", retryable: false, levels: readAndWrite };
+  const set = blockDefinitions.filter(([key]) => settings.custom[key] === "true");
   return {
     ...(state === "closed" ? { 4: closed } : {}),
     ...Object.fromEntries(set.map(([, id, block]) => [id, block])),
@@ -301,12 +301,12 @@ function metadataBody(
     ],
     ["templates", isFiltered ? {} : templatesOf(state, "legacy")],
     ["indices", new LazyJson("{}", bodies())],
-    ...(isFiltered ? [] : sharedMembers(state)),
+    ...(isFiltered ? [] : composableTemplateMembers(state)),
     ["index-graveyard", { tombstones: isFiltered ? [] : tombstonesOf(state) }],
   ]);
 }
 
-function sharedMembers(state: ClusterState): readonly Member[] {
+function composableTemplateMembers(state: ClusterState): readonly Member[] {
   return [
     ["component_template", { component_template: templatesOf(state, "component") }],
     ["index_template", { index_template: templatesOf(state, "index") }],

@@ -81,13 +81,13 @@ export const clusterStatsRoutes: readonly ApiRoute[] = [
       const metrics = selectedMetrics(request);
       const listed = listedNodes(view, deps);
       const nodes = selectNodes(listed, part("nodeId"));
-      const isWhole = nodes.length === listed.length;
+      const isAllNodes = nodes.length === listed.length;
       const { length: total } = nodes;
       const indices = metrics.ofIndices.size > 0 && {
         indices: await slicer.runAll(
           indicesBody([...state.indices.values()], {
             figures: await deps.figures.shards(context),
-            nodeIds: isWhole ? undefined : new Set(nodes.map(({ id }) => id)),
+            nodeIds: isAllNodes ? undefined : new Set(nodes.map(({ id }) => id)),
             metrics: metrics.ofIndices,
           }),
         ),
@@ -125,7 +125,7 @@ function selectedMetrics({ part }: Pick<ReadRequest, "part">): {
   const given = part("index_metric");
   const hasIndices = names.delete("indices");
   if (!hasIndices && given !== "") {
-    throw refused(`index metrics [${given}] require the metric [indices]`);
+    throw illegalArgumentError(`index metrics [${given}] require the metric [indices]`);
   }
   const ofIndices = hasIndices ? namesOf("index metric", given, indexMetrics) : new Set<string>();
   return { ofIndices, ofNodes: names };
@@ -135,18 +135,22 @@ function namesOf(kind: string, given: string, known: readonly string[]): Set<str
   const names = new Set((given || "_all").split(","));
   if (names.has("_all")) {
     if (names.size === 1) return new Set(known);
-    throw refused(`[${given}] contains _all and a single ${kind}; use one or the other`);
+    throw illegalArgumentError(
+      `[${given}] contains _all and a single ${kind}; use one or the other`,
+    );
   }
   const unknown = [...names].filter((name) => !known.includes(name));
   if (unknown.length === 0) return names;
-  throw refused(`unrecognized ${kind} [${unknown.join(", ")}]; use [_all, ${known.join(", ")}]`);
+  throw illegalArgumentError(
+    `unrecognized ${kind} [${unknown.join(", ")}]; use [_all, ${known.join(", ")}]`,
+  );
 }
 
-function refused(reason: string): RestError {
+function illegalArgumentError(reason: string): RestError {
   return new RestError(400, "illegal_argument_exception", reason);
 }
 
-interface Spread {
+interface MinMaxSum {
   min: number;
   max: number;
   sum: number;
@@ -163,7 +167,11 @@ function* indicesBody(
   indices: readonly IndexRecord[],
   { figures, nodeIds, metrics }: IndexScope,
 ): Generator<undefined, object> {
-  const spreads = { shards: noSpread(), primaries: noSpread(), replication: noSpread() };
+  const distributions = {
+    shards: emptyMinMaxSum(),
+    primaries: emptyMinMaxSum(),
+    replication: emptyMinMaxSum(),
+  };
   const mappings = new MappingStats();
   const countsMappings = metrics.has("mappings") || metrics.has("analysis");
   let count = 0;
@@ -176,22 +184,22 @@ function* indicesBody(
     if (nodeIds === undefined || counts.shards > 0) {
       const { shards, primaries } = counts;
       count += 1;
-      add(spreads.shards, shards);
-      add(spreads.primaries, primaries);
-      add(spreads.replication, primaries === 0 ? 0 : (shards - primaries) / primaries);
+      add(distributions.shards, shards);
+      add(distributions.primaries, primaries);
+      add(distributions.replication, primaries === 0 ? 0 : (shards - primaries) / primaries);
       docsCount += counts.docsCount;
       bytes += counts.bytes;
     }
     yield;
   }
   const parts: Readonly<Record<string, unknown>> = {
-    shards: nodeIds?.size === 0 || indices.length === 0 ? {} : shardsBody(spreads, count),
+    shards: nodeIds?.size === 0 || indices.length === 0 ? {} : shardsBody(distributions, count),
     docs: { count: docsCount, deleted: 0 },
     store: { size_in_bytes: bytes, reserved_in_bytes: 0 },
     fielddata: { memory_size_in_bytes: 0, evictions: 0 },
     query_cache: noQueryCache,
     completion: { size_in_bytes: 0 },
-    segments: spreads.shards.sum === 0 ? { ...noSegments, ...noTimestamp } : noSegments,
+    segments: distributions.shards.sum === 0 ? { ...noSegments, ...noTimestamp } : noSegments,
     mappings: mappings.mappings(),
     analysis: mappings.analysis(),
   };
@@ -207,7 +215,7 @@ function shardsBody(
     shards,
     primaries,
     replication,
-  }: Readonly<Record<"shards" | "primaries" | "replication", Spread>>,
+  }: Readonly<Record<"shards" | "primaries" | "replication", MinMaxSum>>,
   count: number,
 ): object {
   const { sum: total } = shards;
@@ -216,9 +224,9 @@ function shardsBody(
     primaries: primaries.sum,
     replication: primaries.sum === 0 ? 0 : (total - primaries.sum) / primaries.sum,
     index: {
-      shards: shown(shards, count),
-      primaries: shown(primaries, count),
-      replication: shown(replication, count),
+      shards: minMaxAvg(shards, count),
+      primaries: minMaxAvg(primaries, count),
+      replication: minMaxAvg(replication, count),
     },
   };
 }
@@ -265,7 +273,7 @@ const noTimestamp = {
   max_unsafe_auto_id_timestamp: new ExactNumber("-9223372036854775808"),
 };
 
-/** Numbers of usable copies, as in OpenSearch, and of their documents and bytes. */
+/** Numbers of active copies, as in OpenSearch, and of their documents and bytes. */
 interface IndexCounts {
   readonly shards: number;
   readonly primaries: number;
@@ -304,17 +312,17 @@ function countsOn(
   return counts;
 }
 
-function noSpread(): Spread {
+function emptyMinMaxSum(): MinMaxSum {
   return { min: Infinity, max: 0, sum: 0 };
 }
 
-function add(spread: Spread, value: number): void {
-  spread.min = Math.min(spread.min, value);
-  spread.max = Math.max(spread.max, value);
-  spread.sum += value;
+function add(distribution: MinMaxSum, value: number): void {
+  distribution.min = Math.min(distribution.min, value);
+  distribution.max = Math.max(distribution.max, value);
+  distribution.sum += value;
 }
 
-function shown({ min, max, sum }: Spread, count: number): object {
+function minMaxAvg({ min, max, sum }: MinMaxSum, count: number): object {
   return count === 0 ? { min: 0, max: 0, avg: 0 } : { min, max, avg: sum / count };
 }
 
@@ -325,21 +333,22 @@ interface NodeScope {
   readonly metrics: Metrics;
 }
 
-/** Process statistics cover only this master, because data nodes report only their disks. */
+/** Process statistics cover only this master, because other nodes do not report them. */
 function nodesBody(nodes: readonly ListedNode[], known: NodeScope): object {
   const { length: total } = nodes;
-  const having = (role: string): number => nodes.filter(({ roles }) => roles.includes(role)).length;
+  const countWithRole = (role: string): number =>
+    nodes.filter(({ roles }) => roles.includes(role)).length;
   const versions = nodes.flatMap(({ record, isSelf }) =>
     record === undefined ? (isSelf ? [known.version] : []) : [record.attributes.version],
   );
-  const masters = having("master");
+  const masters = countWithRole("master");
   return {
     count: {
       total,
       cluster_manager: masters,
       coordinating_only: nodes.filter(({ roles }) => roles.length === 0).length,
-      data: having("data"),
-      ingest: having("ingest"),
+      data: countWithRole("data"),
+      ingest: countWithRole("ingest"),
       master: masters,
       remote_cluster_client: 0,
       search: 0,

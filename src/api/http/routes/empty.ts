@@ -127,7 +127,7 @@ function repositoryMissing(repository: string): RestError {
   return new RestError(404, "repository_missing_exception", `[${first}] missing`);
 }
 
-/** Rejects names that are not patterns. @throws RestError */
+/** There are no data streams, so any name that is not a pattern is missing. @throws RestError */
 function rejectStreams(expression: string): void {
   const [name] = plainNames(expression);
   if (name === undefined) return;

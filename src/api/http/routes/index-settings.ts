@@ -102,6 +102,7 @@ function readableTexts({ createdAtMs }: IndexRecord): Readonly<Record<string, st
   };
 }
 
+/** The typed fields of an `UpdateIndexSettings` request, with values that change nothing. */
 export const noSettings = {
   number_of_shards: 0,
   refresh_interval: "",
@@ -152,10 +153,10 @@ async function updateSettings(change: ChangeRequest, deps: HttpDeps): Promise<un
 function requireClosed(indices: readonly IndexRecord[], names: readonly string[]): void {
   const open = indices.filter(({ state }) => state === "open");
   if (open.length === 0 || names.length === 0) return;
-  const opened = open.slice(0, openNamesMax).map(({ name, uuid }) => `[${name}/${uuid}]`);
+  const openNames = open.slice(0, openNamesMax).map(({ name, uuid }) => `[${name}/${uuid}]`);
   const text =
     `Can't update non dynamic settings [[${names.join(", ")}]] for open indices ` +
-    `[${opened.join(", ")}]; close them first`;
+    `[${openNames.join(", ")}]; close them first`;
   throw new MasterError("invalid_argument", text);
 }
 
@@ -168,8 +169,8 @@ function settingsFor(
 ): FlatSettings {
   const stored = settableNames(index.settings.custom);
   const isClosed = index.state === "closed";
-  const place = { scope: "index", kind: index.name, stored, acceptsStatic: isClosed } as const;
-  const changes = withEmptyTexts(changeableSettings(given, place));
+  const target = { scope: "index", kind: index.name, stored, acceptsStatic: isClosed } as const;
+  const changes = withEmptyTexts(changeableSettings(given, target));
   if (!keepsExisting) return changes;
   const existing = flatSettingsOf(index);
   return new Map([...changes].filter(([name]) => !Object.hasOwn(existing, name)));

@@ -63,13 +63,13 @@ export const indexStatsRoutes: readonly ApiRoute[] = [
       const options = { hasCopies: true, hasFields: hasFields(query) };
       const statistics = new IndexStatistics(metrics, options);
       const indices = await openIndices(request);
-      const known = await figures.shards(request.context);
-      const sum = await slicer.runAll(sumOf(indices, known));
+      const shardFigures = await figures.shards(request.context);
+      const sum = await slicer.runAll(sumOf(indices, shardFigures));
       const toBody = (of: CopyFigures): LazyJson => new LazyJson("{}", statistics.ofIndex(of));
       const ofAll = (of: CopyFigures): LazyJson =>
         sum.activeCount === 0 ? new LazyJson("{}", []) : toBody(of);
       const members: Member[] = [
-        ["_shards", participantsOf(sum)],
+        ["_shards", shardsSummary(sum)],
         [
           "_all",
           new LazyJson(
@@ -80,12 +80,12 @@ export const indexStatsRoutes: readonly ApiRoute[] = [
       ];
       if (level !== "cluster") {
         const bodies = indexBodies(indices, (index) => {
-          const { primaries, total } = indexTotals(index, known) ?? noTotals;
+          const { primaries, total } = indexTotals(index, shardFigures) ?? noTotals;
           return [
             ["uuid", index.uuid],
             ["primaries", toBody(primaries)],
             ["total", toBody(total)],
-            ...(level === "shards" ? [shardsOf(index, known, statistics)] : []),
+            ...(level === "shards" ? [shardsOf(index, shardFigures, statistics)] : []),
           ];
         });
         members.push(["indices", new LazyJson("{}", bodies)]);
@@ -110,7 +110,7 @@ export const indexStatsRoutes: readonly ApiRoute[] = [
       const sum = await request.slicer.runAll(sumOf(indices, new Map()));
       const bodies = indexBodies(indices, (index) => [["shards", segmentsOf(index)]]);
       const members: Member[] = [
-        ["_shards", participantsOf(sum)],
+        ["_shards", shardsSummary(sum)],
         ["indices", new LazyJson("{}", bodies)],
       ];
       return { body: new LazyJson("{}", members) };
@@ -119,8 +119,8 @@ export const indexStatsRoutes: readonly ApiRoute[] = [
 ];
 
 /**
- * Patterns only match open indices. Other closed indices are rejected, unless the request ignores
- * them or permits them with `forbid_closed_indices=false`.
+ * By default, patterns match only open indices. A selected closed index fails the request, unless
+ * the request sets `ignore_unavailable` or `forbid_closed_indices=false`.
  */
 async function openIndices(request: ReadRequest): Promise<readonly IndexRecord[]> {
   const query: Query = { expand_wildcards: "open", ...request.query };
@@ -141,11 +141,11 @@ interface Sum extends IndexTotals {
 
 function* sumOf(
   indices: readonly IndexRecord[],
-  known: ShardFiguresByIndex,
+  shardFigures: ShardFiguresByIndex,
 ): Generator<undefined, Sum> {
   let sum: Sum = { ...noTotals, copiesCount: 0, activeCount: 0 };
   for (const index of indices) {
-    const { primaries, total } = indexTotals(index, known) ?? noTotals;
+    const { primaries, total } = indexTotals(index, shardFigures) ?? noTotals;
     const { numberOfShards, numberOfReplicas } = index.settings;
     sum = {
       primaries: added(sum.primaries, primaries),
@@ -162,7 +162,7 @@ function added(one: CopyFigures, other: CopyFigures): CopyFigures {
   return { docsCount: one.docsCount + other.docsCount, bytes: one.bytes + other.bytes };
 }
 
-function participantsOf({ copiesCount, activeCount }: Sum): object {
+function shardsSummary({ copiesCount, activeCount }: Sum): object {
   return { total: copiesCount, successful: activeCount, failed: 0 };
 }
 
@@ -171,18 +171,18 @@ function* indexBodies(
   toMembers: (index: IndexRecord) => readonly Step[],
 ): Generator<Step, undefined> {
   for (const index of indices) {
-    const isUsed = indexHealth(index).activeShards > 0;
-    yield isUsed ? [index.name, new LazyJson("{}", toMembers(index))] : undefined;
+    const hasActiveCopies = indexHealth(index).activeShards > 0;
+    yield hasActiveCopies ? [index.name, new LazyJson("{}", toMembers(index))] : undefined;
   }
   return undefined;
 }
 
 function shardsOf(
   { name, shards }: IndexRecord,
-  known: ShardFiguresByIndex,
+  shardFigures: ShardFiguresByIndex,
   statistics: IndexStatistics,
 ): Member {
-  const ofIndex = known.get(name);
+  const ofIndex = shardFigures.get(name);
   function* members(): Generator<Step, undefined> {
     for (const shard of shards) {
       const copies = statistics.ofShard(shard, ofIndex?.get(shard.number) ?? none);

@@ -125,15 +125,19 @@ async function createIndex(change: ChangeRequest, deps: HttpDeps): Promise<unkno
   const { state } = deps.controlPlane.local();
   // The local state can be stale, so a rejection is confirmed with the newest state.
   if (nameProblem(name, state) !== undefined) requireFreeName(name, (await change.read()).state);
-  const asked = indexBodyOf(change.body, state);
+  const requested = indexBodyOf(change.body, state);
   const providedName = change.part("givenName") || undefined;
   const waitMaxMs = durationMsOf(change.query, "timeout");
-  const index = { name, asked, copiesMin, providedName, waitMaxMs };
+  const index = { name, asked: requested, copiesMin, providedName, waitMaxMs };
   const isActive = await addIndex(index, change, deps);
   return { acknowledged: true, shards_acknowledged: copiesMin === 0 || isActive, index: name };
 }
 
-/** Returns true if the copies are active in time. @throws MasterError or RestError */
+/**
+ * Creates an index. Returns true if its copies became active in time.
+ *
+ * @throws MasterError or RestError
+ */
 export async function addIndex(
   index: NewIndex,
   change: ChangeRequest,
@@ -168,7 +172,7 @@ async function removeIndices(change: ChangeRequest, deps: HttpDeps): Promise<unk
       await deps.api.call("DeleteIndex", request, change.context);
     } catch (thrown) {
       // If one of several indices was deleted by another request, the result is the same.
-      if (indices.length === 1 || !isGone(thrown)) throw thrown;
+      if (indices.length === 1 || !isIndexNotFound(thrown)) throw thrown;
     }
   });
   return { acknowledged: true };
@@ -177,7 +181,7 @@ async function removeIndices(change: ChangeRequest, deps: HttpDeps): Promise<unk
 async function openIndices(change: ChangeRequest, deps: HttpDeps): Promise<unknown> {
   const isAwaited = change.query["wait_for_completion"] !== "false";
   const copiesMin = copiesMinOf(change.query);
-  const indices = await selectedNamed(change, "closed", deps);
+  const indices = await indicesToChange(change, "closed", deps);
   await changeEach(indices, ({ name, uuid }) => {
     const request = { index_name: name, expected_index_uuid: uuid };
     return deps.api.call("OpenIndex", request, change.context);
@@ -188,7 +192,7 @@ async function openIndices(change: ChangeRequest, deps: HttpDeps): Promise<unkno
 
 async function closeIndices(change: ChangeRequest, deps: HttpDeps): Promise<unknown> {
   const copiesMin = copiesMinOf(change.query);
-  const selected = await selectedNamed(change, "open", deps);
+  const selected = await indicesToChange(change, "open", deps);
   const indices = selected.filter(({ state }) => state === "open");
   await changeEach(indices, ({ name, uuid }) => {
     const request = { index_name: name, expected_index_uuid: uuid };
@@ -204,8 +208,8 @@ async function closeIndices(change: ChangeRequest, deps: HttpDeps): Promise<unkn
   };
 }
 
-/** `kind` is the state of indices that patterns match by default. */
-async function selectedNamed(
+/** Selects the indices to open or close. By default, patterns match those in the state `kind`. */
+async function indicesToChange(
   change: ChangeRequest,
   kind: IndexRecord["state"],
   deps: HttpDeps,
@@ -271,7 +275,7 @@ function nameProblem(name: string, state: ClusterState): Error | undefined {
   return new RestError(400, "invalid_index_name_exception", problem, details);
 }
 
-function isGone(thrown: unknown): boolean {
+function isIndexNotFound(thrown: unknown): boolean {
   return thrown instanceof MasterError && thrown.code === "index_not_found";
 }
 
@@ -287,18 +291,18 @@ export function indexBodyOf(body: unknown, state: ClusterState): RequestedIndex 
   const { settings = {}, mappings = {}, aliases = {} } = indexFieldsOf(body);
   const flat = indexSettingsOf(settings, "settings");
   const named = customOf(newSettings(flat));
-  const judged = parseAliases(objectAt(aliases ?? {}, "aliases"));
-  requireExactFilters(Object.values(judged.aliases), state);
+  const parsedAliases = parseAliases(objectAt(aliases ?? {}, "aliases"));
+  requireExactFilters(Object.values(parsedAliases.aliases), state);
   return {
     settings: { fields: {}, named },
     mappings: mappingsFor(newMappingOf(objectAt(mappings ?? {}, "mappings"), named, state), state),
-    ...judged,
+    ...parsedAliases,
   };
 }
 
 /**
- * While a master of an older release can be a member, uses the old format if it can express the
- * mappings.
+ * Returns the mappings in the format of older releases, as long as not all masters support the new
+ * format and the old one can express them.
  */
 function mappingsFor(text: string, state: ClusterState): Mappings {
   if (text === "{}") return {};

@@ -1,4 +1,4 @@
-/** `/_list`: the tables of indices and shards in pages, with the oldest index first. */
+/** `/_list`: the tables of indices and shards in pages, by default with the oldest index first. */
 import { compareStrings } from "../../../base/sorted.js";
 import type { IndexRecord } from "../../../state/model.js";
 import { tableBody, tableParameters, tableResponse, type Rows, type Table } from "../cat-table.js";
@@ -11,8 +11,7 @@ import { object, orNull, text, type ResponseBody } from "../schema.js";
 import { indexRows, indicesTable } from "./cat-indices.js";
 import { shardRows, shardsTable } from "./cat-shards.js";
 
-/** Sort key in the list of all indices. */
-type Place = Pick<IndexRecord, "createdAtMs" | "name">;
+type SortKey = Pick<IndexRecord, "createdAtMs" | "name">;
 
 interface Page {
   readonly indices: readonly IndexRecord[];
@@ -42,7 +41,7 @@ function sizeOf({ size: given }: Query, { usual, least, most }: PageSizes): numb
   throw new RestError(400, "illegal_argument_exception", text);
 }
 
-function orderOf({ sort = "asc" }: Query): (one: Place, other: Place) => number {
+function orderOf({ sort = "asc" }: Query): (one: SortKey, other: SortKey) => number {
   if (sort !== "asc" && sort !== "desc") {
     const text = `value of sort can either be asc or desc, not [${sort}]`;
     throw new RestError(400, "illegal_argument_exception", text);
@@ -65,23 +64,23 @@ function tokenOf(...parts: readonly (string | number)[]): string {
   return Buffer.from(parts.join("|")).toString("base64");
 }
 
-function placeOf(createdAt: string | undefined, name = ""): Place {
+function sortKeyOf(createdAt: string | undefined, name = ""): SortKey {
   return { createdAtMs: Number(createdAt), name };
 }
 
 /**
- * If the request names no index, pages count all indices, as in OpenSearch. The response
- * then omits indices that `expand_wildcards` excludes.
+ * If the request names no index, the page is cut from all indices, as in OpenSearch. Indices that
+ * `expand_wildcards` excludes are removed afterwards, so a page can be shorter than `size`.
  */
 async function pageOfIndices(request: ReadRequest): Promise<Page> {
   const { query, part, view } = request;
   const size = sizeOf(query, indexPageSizes);
   const compare = orderOf(query);
   const parts = tokenParts(query, /^(\d+)\|([^|]+)$/);
-  const after = parts && placeOf(...(parts as [string, string]));
+  const after = parts && sortKeyOf(...(parts as [string, string]));
   const selected = new Set(await selectedIndices(request));
-  const counted = part("index") === "" ? view.state.indices.values() : selected;
-  const indices = [...counted].filter((one) => after === undefined || compare(one, after) > 0);
+  const candidates = part("index") === "" ? view.state.indices.values() : selected;
+  const indices = [...candidates].filter((one) => after === undefined || compare(one, after) > 0);
   const page = indices.sort(compare).slice(0, size);
   const last = page.at(-1);
   const isLast = last === undefined || indices.length <= size;
@@ -98,7 +97,7 @@ async function pageOfShards(request: ReadRequest): Promise<Page> {
   const compare = orderOf(query);
   const parts = tokenParts(query, /^(\d+)\|(\d+)\|([^|]+)$/);
   const [lastShard, ...last] = parts ?? [];
-  const after = parts && placeOf(...(last as [string, string]));
+  const after = parts && sortKeyOf(...(last as [string, string]));
   const allKinds = part("index") === "" ? { expand_wildcards: "all" } : {};
   const selection = { ...request, query: { ignore_unavailable: "true", ...allKinds } };
   const indices = [...(await selectedIndices(selection))].sort(compare);

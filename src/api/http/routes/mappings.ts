@@ -93,10 +93,10 @@ async function addFields(change: ChangeRequest, deps: HttpDeps): Promise<unknown
   const mapping = mappingOf(change.body);
   const added = toMappingTree(mapping);
   const view = await change.read();
-  const isForWriters = flagOf(change.query, "write_index_only");
+  const isWriteIndexOnly = flagOf(change.query, "write_index_only");
   const names = change.part("index").split(",");
   const expression = names.map((name) =>
-    isForWriters ? writeIndexNameOf(name, view.state) : name,
+    isWriteIndexOnly ? writeIndexNameOf(name, view.state) : name,
   );
   const part = (): string => expression.join(",");
   const query = { allow_no_indices: "false", ...change.query };
@@ -125,8 +125,8 @@ function requireMergeable({ mappings, settings }: IndexRecord, added: MappingTre
   });
 }
 
-/** Field parameters that cannot change, in addition to those that `apply` checks. */
-const fixedOfFields = [
+/** Field parameters that cannot change, in addition to those that the state machine checks. */
+const fixedFieldParameters = [
   ...["index_phrases", "index_prefixes", "locale", "null_value", "position_increment_gap"],
   ...["preserve_position_increments", "preserve_separators", "print_format"],
 ];
@@ -134,7 +134,7 @@ const fixedOfFields = [
 /** Rejects changes of parameters with which existing documents were indexed. */
 function requireSameParameters(old: JsonObject, field: JsonObject, name: string): void {
   // These parameters do not affect how a `geo_point` is stored.
-  const fixed = typeOf(old) === "geo_point" ? [] : fixedOfFields;
+  const fixed = typeOf(old) === "geo_point" ? [] : fixedFieldParameters;
   for (const key of fixed) {
     const [from, to] = [old, field].map((one) => textOf(one[key] ?? null));
     if (from === to) continue;
@@ -145,7 +145,7 @@ function requireSameParameters(old: JsonObject, field: JsonObject, name: string)
   }
 }
 
-const fixedOfObjects = { enabled: true, include_in_parent: false, include_in_root: false };
+const fixedObjectDefaults = { enabled: true, include_in_parent: false, include_in_root: false };
 
 /** OpenSearch reports these changes with status 500. @throws RestError */
 function requireSameObjects(existing: JsonObject, added: JsonObject, path: string): void {
@@ -156,7 +156,7 @@ function requireSameObjects(existing: JsonObject, added: JsonObject, path: strin
     requireSameParameters(old, field, `${path}${name}`);
     if (!isGroup(old)) continue;
     const [changed] =
-      Object.entries(fixedOfObjects).find(([key, fallback]) => {
+      Object.entries(fixedObjectDefaults).find(([key, fallback]) => {
         return field[key] !== undefined && textOf(field[key]) !== textOf(old[key] ?? fallback);
       }) ?? [];
     if (changed !== undefined) {
@@ -169,12 +169,12 @@ function requireSameObjects(existing: JsonObject, added: JsonObject, path: strin
 
 /** @throws MasterError if the stored parts of documents would change. */
 function requireSameSource(
-  { _source: was = {} }: { readonly _source?: JsonObject },
-  { _source: is }: { readonly _source?: JsonObject },
+  { _source: oldSource = {} }: { readonly _source?: JsonObject },
+  { _source: newSource }: { readonly _source?: JsonObject },
 ): void {
-  if (is === undefined) return;
+  if (newSource === undefined) return;
   for (const key of ["includes", "excludes"]) {
-    const [from, to] = [was, is].map((source) => JSON.stringify(source[key] ?? []));
+    const [from, to] = [oldSource, newSource].map((source) => JSON.stringify(source[key] ?? []));
     if (from === to) continue;
     const text =
       "Mapper for [_source] conflicts with existing mapper: " +

@@ -21,7 +21,7 @@ import {
 } from "../schema.js";
 import { nodesResponse } from "./nodes.js";
 
-/** Caps the measurement, so that the client does not time out. */
+/** Maximum `interval` of `hot_threads`, so that the client does not time out. */
 const intervalMsMax = 5_000;
 const threadTypes: readonly string[] = ["cpu", "wait", "block"];
 

@@ -74,7 +74,7 @@ async function statsResponse(request: ReadRequest, deps: HttpDeps): Promise<Rout
   const level = query["level"]?.toLowerCase() ?? "node";
   const nodes = request.part("nodeId");
   if (ofIndices !== undefined && !["node", "indices", "shards"].includes(level)) {
-    return failureOfAll(request, deps, level);
+    return unknownLevelResponse(request, deps, level);
   }
   const figures = await deps.figures.nodes(context);
   const own: NodeMeasures = {
@@ -88,7 +88,9 @@ async function statsResponse(request: ReadRequest, deps: HttpDeps): Promise<Rout
   return nodesResponse({ view, query }, deps, nodes, (node) => [
     ...joinedMembers(Object.entries({ timestamp, ...headOf(node), ip: node.address })),
     ...(indices === undefined ? [] : [indices(node.id)]),
-    ...(node.isSelf ? statistics.ofSelf(own) : statistics.ofOther(reported(figures.get(node.id)))),
+    ...(node.isSelf
+      ? statistics.ofSelf(own)
+      : statistics.ofOther(reportedMeasures(figures.get(node.id)))),
   ]);
 }
 
@@ -107,7 +109,11 @@ function selectIndexMetrics(
 }
 
 /** In OpenSearch, each node rejects an unknown level separately. */
-function failureOfAll({ view, part }: ReadRequest, deps: HttpDeps, level: string): RouteResponse {
+function unknownLevelResponse(
+  { view, part }: ReadRequest,
+  deps: HttpDeps,
+  level: string,
+): RouteResponse {
   const failures = selectNodes(listedNodes(view, deps), part("nodeId")).map(({ id }) => ({
     type: "failed_node_exception",
     reason: `Failed node [${id}]`,
@@ -122,7 +128,7 @@ function failureOfAll({ view, part }: ReadRequest, deps: HttpDeps, level: string
   return { body: { _nodes: participants, cluster_name: view.state.clusterName, nodes: {} } };
 }
 
-function reported(node: DataNode__Output | undefined): NodeMeasures {
+function reportedMeasures(node: DataNode__Output | undefined): NodeMeasures {
   const { disk_total_bytes: totalBytes = 0, disk_used_bytes: usedBytes = 0 } = node ?? {};
   const freeBytes = totalBytes - usedBytes;
   const cpuPercent = Math.round(node?.cpu_percent ?? 0);
@@ -172,13 +178,13 @@ async function indicesOfNodes(
   }
 }
 
-interface OfIndex {
+interface IndexOnNode {
   readonly nodeId: string;
   readonly known: ReturnType<ShardFiguresByIndex["get"]>;
   readonly statistics: IndexStatistics;
 }
 
-function indexBody(shards: readonly ShardRecord[], { known, statistics }: OfIndex): LazyJson {
+function indexBody(shards: readonly ShardRecord[], { known, statistics }: IndexOnNode): LazyJson {
   const sum = { docsCount: 0, bytes: 0 };
   for (const { number } of shards) {
     const { docsCount, bytes } = known?.get(number) ?? none;
@@ -190,7 +196,7 @@ function indexBody(shards: readonly ShardRecord[], { known, statistics }: OfInde
 
 function shardBodies(
   shards: readonly ShardRecord[],
-  { nodeId, known, statistics }: OfIndex,
+  { nodeId, known, statistics }: IndexOnNode,
 ): LazyJson {
   const bodies = shards.flatMap((shard) =>
     statistics

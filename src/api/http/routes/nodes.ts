@@ -61,7 +61,7 @@ export const nodeRoutes: readonly ApiRoute[] = [
     respond: async (request, deps) => {
       const { nodes: expression, metrics } = selectionOf(request);
       const features = nodeFeatures(metrics);
-      const known: KnownNodes = {
+      const context: SectionContext = {
         deps,
         state: request.view.state,
         query: request.query,
@@ -69,7 +69,9 @@ export const nodeRoutes: readonly ApiRoute[] = [
         distribution: await distributionName(),
       };
       return nodesResponse(request, deps, expression, (node) => {
-        const sections = Object.entries(informed).filter(([metric]) => metrics.includes(metric));
+        const sections = Object.entries(infoSections).filter(([metric]) =>
+          metrics.includes(metric),
+        );
         const members: Member[] = [
           ...Object.entries(headOf(node)),
           ["version", openSearchVersion.number],
@@ -80,7 +82,7 @@ export const nodeRoutes: readonly ApiRoute[] = [
           ],
           ...(metrics.includes("indices") ? [["total_indexing_buffer", 0] as const] : []),
           ...sections.flatMap(([metric, toBody]) => {
-            const body = toBody(node, known);
+            const body = toBody(node, context);
             return body === undefined ? [] : [[metric, body] as const];
           }),
         ];
@@ -145,21 +147,20 @@ export function headOf({ id, address, host, roles, record }: ListedNode): object
   };
 }
 
-interface KnownNodes {
+interface SectionContext {
   readonly deps: HttpDeps;
   readonly state: ClusterState;
   readonly query: Query;
-  /** Of this master. */
   readonly process: ProcessStats;
   readonly distribution: string;
 }
 
-type Section = (node: ListedNode, known: KnownNodes) => object | undefined;
+type Section = (node: ListedNode, context: SectionContext) => object | undefined;
 
-/** Clients repeat a request after this time. The values are measured for each request. */
-const refreshed = { refresh_interval_in_millis: 1000 };
+/** Only for compatibility: the values are measured for each request. */
+const refreshInterval = { refresh_interval_in_millis: 1000 };
 
-const informed: Readonly<Record<string, Section>> = {
+const infoSections: Readonly<Record<string, Section>> = {
   settings: ({ id, record }, { state, query }) => {
     const labels = Object.entries(attributesOf(record));
     const flat = {
@@ -175,7 +176,7 @@ const informed: Readonly<Record<string, Section>> = {
     return shownSettings(flat, query);
   },
   os: ({ isSelf }, { process: { processorsCount }, distribution }) => ({
-    ...refreshed,
+    ...refreshInterval,
     name: "Linux",
     pretty_name: isSelf ? distribution : "Linux",
     arch: isSelf ? (javaNames[arch()] ?? arch()) : "unknown",
@@ -183,7 +184,7 @@ const informed: Readonly<Record<string, Section>> = {
     available_processors: isSelf ? processorsCount : 0,
     allocated_processors: isSelf ? processorsCount : 0,
   }),
-  process: ({ isSelf }) => ({ ...refreshed, id: isSelf ? process.pid : 0, mlockall: false }),
+  process: ({ isSelf }) => ({ ...refreshInterval, id: isSelf ? process.pid : 0, mlockall: false }),
   jvm: ({ isSelf }, { deps, process: own }) => ({
     ...runtimeBody(isSelf ? own : unknownProcess, isSelf ? runtimeOfSelf() : unknownRuntime),
     start_time_in_millis: isSelf ? Math.round(deps.clock.wallMs() - own.uptimeMs) : 0,
@@ -204,7 +205,7 @@ const informed: Readonly<Record<string, Section>> = {
       : undefined,
 };
 
-const infoMetrics: readonly string[] = [...Object.keys(informed), ...featureMetrics, "indices"];
+const infoMetrics: readonly string[] = [...Object.keys(infoSections), ...featureMetrics, "indices"];
 
 const javaNames: Readonly<Record<string, string>> = { x64: "amd64", arm64: "aarch64" };
 

@@ -22,7 +22,7 @@ export const recoveryRoutes: readonly ApiRoute[] = [
       const isActiveOnly = flagOf(query, "active_only");
       const indices = await selectedIndices(request, "read");
       const known = { state: view.state, figures: await figures.shards(context) };
-      const shown: Shown = {
+      const recoveryContext: RecoveryContext = {
         nowMs: controlPlane.nowMs(),
         recovered: await figures.recoveries(view.state, context),
         isDetailed: flagOf(query, "detailed"),
@@ -32,7 +32,7 @@ export const recoveryRoutes: readonly ApiRoute[] = [
           const found = [...recoveriesOf(index, known)].filter(
             ({ isDone }) => !isDone || !isActiveOnly,
           );
-          const shards = found.map((recovery) => recoveryBody(recovery, shown));
+          const shards = found.map((recovery) => recoveryBody(recovery, recoveryContext));
           yield shards.length === 0 ? undefined : [index.name, { shards }];
         }
         return undefined;
@@ -42,13 +42,16 @@ export const recoveryRoutes: readonly ApiRoute[] = [
   }),
 ];
 
-interface Shown {
+interface RecoveryContext {
   readonly nowMs: number;
   readonly recovered: RecoveredBytes;
   readonly isDetailed: boolean;
 }
 
-function recoveryBody(recovery: Recovery, { nowMs, recovered, isDetailed }: Shown): object {
+function recoveryBody(
+  recovery: Recovery,
+  { nowMs, recovered, isDetailed }: RecoveryContext,
+): object {
   const { index, shard, source, target, isDone, startMs } = recovery;
   const stopMs = Math.max(startMs, isDone ? recovery.stopMs : nowMs);
   const totalMs = stopMs - startMs;
@@ -62,8 +65,8 @@ function recoveryBody(recovery: Recovery, { nowMs, recovered, isDetailed }: Show
     start_time_in_millis: startMs,
     ...(isDone ? { stop_time_in_millis: stopMs } : {}),
     total_time_in_millis: totalMs,
-    source: source === undefined ? {} : endBody(source),
-    target: endBody(target),
+    source: source === undefined ? {} : nodeBody(source),
+    target: nodeBody(target),
     index: {
       size: {
         total_in_bytes: bytes,
@@ -90,7 +93,7 @@ function recoveryBody(recovery: Recovery, { nowMs, recovered, isDetailed }: Show
   };
 }
 
-function endBody({ id, host, address }: RecoveryEnd): object {
+function nodeBody({ id, host, address }: RecoveryEnd): object {
   return { id, host, transport_address: address, ip: host, name: id };
 }
 

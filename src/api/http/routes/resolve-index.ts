@@ -57,8 +57,8 @@ interface Selection {
 }
 
 /**
- * Returns names of indices and aliases, sorted. Unlike in other requests, names that do not exist
- * are ignored, and `_all` is such a name.
+ * Returns names of indices and aliases, sorted. Unlike other routes, this one ignores missing
+ * names, and treats `_all` as an ordinary name.
  */
 function* namesIn(
   expression: string,

@@ -185,8 +185,8 @@ async function putTemplate(
   if (kind === "index") {
     const { settings } = resolved(partsOf(body, state));
     const named = { fields: {}, named: Object.fromEntries(settings) };
-    const { settings: judged } = newIndexSettings(named, state);
-    change.warn(replicaOutlook(state, { name, settings: judged }));
+    const { settings: indexSettings } = newIndexSettings(named, state);
+    change.warn(replicaOutlook(state, { name, settings: indexSettings }));
   }
   await deps.writer.write(
     { kind: "template.set", template: kind, name, body: template.body, mustBeNew },
@@ -259,27 +259,32 @@ async function simulateTemplate(change: ChangeRequest): Promise<unknown> {
   const { state } = await change.read();
   const name = change.part("name");
   const template =
-    change.body === undefined ? storedTemplate(name, state) : triedTemplate(name, change, state);
+    change.body === undefined
+      ? storedTemplate(name, state)
+      : requestedTemplate(name, change, state);
   const composed = resolved(partsOf(bodyOf(template), state));
-  return simulationBody(composed, othersLike(template, state));
+  return simulationBody(composed, othersOverlapping(template, state));
 }
 
 /** Simulates a new index. A template in the body counts as if it were stored. */
 async function simulateIndex(change: ChangeRequest): Promise<unknown> {
   const { state } = await change.read();
   const name = change.part("name");
-  const tried = change.body === undefined ? undefined : triedTemplate("", change, state);
-  const supposed =
-    tried === undefined
+  const requested = change.body === undefined ? undefined : requestedTemplate("", change, state);
+  const simulatedState =
+    requested === undefined
       ? state
-      : { ...state, templates: state.templates.set(templateKey("index", tried.name), tried) };
-  const best = bestTemplate(name, supposed);
+      : {
+          ...state,
+          templates: state.templates.set(templateKey("index", requested.name), requested),
+        };
+  const best = bestTemplate(name, simulatedState);
   if (best === undefined) return {};
-  const composed = withIndexName(resolved(partsOf(bodyOf(best), supposed)), name);
-  return simulationBody(composed, othersLike(best, state));
+  const composed = withIndexName(resolved(partsOf(bodyOf(best), simulatedState)), name);
+  return simulationBody(composed, othersOverlapping(best, state));
 }
 
-function triedTemplate(
+function requestedTemplate(
   name: string,
   { body, query }: ChangeRequest,
   state: ClusterState,
@@ -308,7 +313,7 @@ function storedTemplate(name: string, { templates }: ClusterState): Template {
   throw new MasterError("invalid_argument", text, { template: name });
 }
 
-function othersLike(template: Template, state: ClusterState): readonly Template[] {
+function othersOverlapping(template: Template, state: ClusterState): readonly Template[] {
   const { indexPatterns } = outlineOf(template);
   return [
     ...overlappingTemplates("index", indexPatterns, state).filter(

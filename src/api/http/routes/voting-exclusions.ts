@@ -1,8 +1,8 @@
 /**
  * `/_cluster/voting_config_exclusions`: clients call it before they stop masters. Unlike in
  * OpenSearch, the masters keep their votes, because a stopped member does no harm while a majority
- * of the voters runs. The route checks that, and transfers the leadership if necessary. To reduce
- * the number of voters, remove members.
+ * of the voters runs. The route checks that a majority will remain, and transfers the leadership if
+ * the leader is to stop. To reduce the number of voters, remove members.
  */
 import { counted } from "../../../base/counted.js";
 import { MasterError } from "../../../base/errors.js";
@@ -41,13 +41,14 @@ async function exclude(request: ChangeRequest, deps: HttpDeps): Promise<unknown>
   const { query, context, part } = request;
   const names = namesOf([part("node_name"), query["node_names"], query["node_ids"]]);
   const { memberAdmin } = deps;
-  // Without votes, any master can be stopped.
+  // Without Raft members, there is no majority to protect.
   if (memberAdmin === undefined) return noBody;
   const { members } = await memberAdmin.members(context);
   const isNamed = ({ nodeId, memberId }: MemberView): boolean =>
     names.includes(nodeId) || names.includes(String(memberId));
   const leaving = members.filter(isNamed);
-  // Only the older path rejects unknown names. Other names may be of masters that start later.
+  // Only the path with `node_name` rejects unknown names. Parameters can name masters that join
+  // later.
   if (leaving.length === 0 && part("node_name") !== "") throw unmatched(names, members);
   if (leaving.length === 0) return noBody;
   const voters = members.filter(({ suffrage }) => suffrage === "voter");
