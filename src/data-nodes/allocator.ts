@@ -1,6 +1,6 @@
 /**
- * Assigns copies to data nodes while this member leads: it places unassigned copies, requests
- * desired placements from the planner, and carries them out.
+ * Assigns copies to data nodes while this member leads. The allocator places unassigned copies,
+ * requests a balanced placement from the planner, and proposes the moves that lead to it.
  */
 import { type ClusterView, shardKey } from "../placement/view/cluster-view.js";
 import { DesiredMoves, type PlanBasis } from "../placement/placing/moves.js";
@@ -21,17 +21,18 @@ import type { Session } from "./session.js";
 import type { Placement } from "../placement/view/loads.js";
 import type { Command } from "../state/commands.js";
 
-interface PlanReason {
+interface PlanRequest {
   readonly sinceMs: number;
   /**
-   * True if nodes, settings or figures have changed, so that copies may have to leave their nodes.
+   * True if nodes, settings or statistics have changed, so that copies may have to leave their
+   * nodes.
    */
   readonly isUrgent: boolean;
 }
 
 /**
- * Proposes one set of decisions at a time, because the next one depends on its result. The planner
- * works in the meantime.
+ * Proposes one set of assignments at a time, because the next set depends on the result. The
+ * planner keeps running while a proposal is pending.
  */
 export class Allocator {
   readonly #session: Session;
@@ -41,16 +42,15 @@ export class Allocator {
   #proposing = false;
   #isDue = true;
   #changedAtMs = -Infinity;
-  #restUntilMs = -Infinity;
-  /** Start of the wait before new shards are reported as having no data node. */
+  #rebalancePausedUntilMs = -Infinity;
+  /** Time since which the leader has delayed the `shard.noPlace` command for new shards. */
   #missingSinceMs: number | undefined;
   #wakeAtMs: number;
   #recheckAtMs: number;
-  /** Start of the wait for the first reports of data nodes, or undefined if there is no wait. */
   #waitingSinceMs: number | undefined;
-  #planRequest: PlanReason | undefined;
+  #planRequest: PlanRequest | undefined;
   #topologyNo = -1;
-  #running: PlanHandle | undefined;
+  #runningPlan: PlanHandle | undefined;
   #plannedAtMs = -Infinity;
   /** Number of consecutive plans that left copies on nodes which they must leave. */
   #stuckPlansCount = 0;
@@ -78,12 +78,16 @@ export class Allocator {
     const { topologyNo } = this.#session.view;
     const isUrgent = topologyNo !== this.#topologyNo;
     this.#topologyNo = topologyNo;
-    if (delta.changes.some(isCreation)) this.#restUntilMs = nowMs + limits.creationRestMs;
-    else if (delta.changes.some(({ kind }) => kind === "index")) this.#restUntilMs = -Infinity;
-    if (isUrgent || delta.changes.some(isOfCopies)) this.#requestPlan(isUrgent, nowMs);
+    if (delta.changes.some(isCreation))
+      this.#rebalancePausedUntilMs = nowMs + limits.creationRestMs;
+    else if (delta.changes.some(({ kind }) => kind === "index"))
+      this.#rebalancePausedUntilMs = -Infinity;
+    if (isUrgent || delta.changes.some(affectsCopies)) this.#requestPlan(isUrgent, nowMs);
   }
 
-  /** Called after a change outside the state: figures, reports or rejections. */
+  /**
+   * Called after a change outside the state: statistics, reports or rejected orders of data nodes.
+   */
   noteChange(nowMs: number): void {
     this.#isDue = true;
     this.#requestPlan(true, nowMs);
@@ -115,7 +119,7 @@ export class Allocator {
   }
 
   close(): void {
-    this.#running = undefined;
+    this.#runningPlan = undefined;
     this.#planner.close();
   }
 
@@ -129,8 +133,8 @@ export class Allocator {
     this.#missingSinceMs = undefined;
     this.#isDue = false;
     const { view } = this.#session;
-    // A healthy node can take the shards as soon as it is ready. A new cluster gets its feature
-    // version shortly after its first leader, and that change calls this method again.
+    // A healthy node can take the shards as soon as it is ready. A new cluster enables `noPlace`
+    // shortly after its first election, and that state change triggers this method again.
     const hasNode = view.dataNodes.some(({ status }) => status === "healthy");
     if (hasNode || !isEnabled(view.state, "noPlace")) return;
     view.pending.releaseDue(nowMs);
@@ -154,9 +158,9 @@ export class Allocator {
     if (this.#isStuck(nowMs)) this.#requestPlan(true, nowMs);
     if (this.#planRequest === undefined || !this.#feeder.isLoaded) return;
     const { sinceMs, isUrgent } = this.#planRequest;
-    const mayRest = nowMs < this.#restUntilMs || !this.isSettled;
-    if (!isUrgent && mayRest && nowMs < sinceMs + limits.planUnsettledMs) return;
-    const gapMs = this.#running === undefined ? limits.planGapMs : limits.planReplaceGapMs;
+    const shouldWait = nowMs < this.#rebalancePausedUntilMs || !this.isSettled;
+    if (!isUrgent && shouldWait && nowMs < sinceMs + limits.planUnsettledMs) return;
+    const gapMs = this.#runningPlan === undefined ? limits.planGapMs : limits.planReplaceGapMs;
     if (nowMs < this.#plannedAtMs + gapMs) return;
     this.#planRequest = undefined;
     this.#plannedAtMs = nowMs;
@@ -166,14 +170,14 @@ export class Allocator {
     const basis = { topologyNo, indicesNo };
     const workload = this.#session.workloads.current(nowMs)?.summary;
     const massLossNodeIds = this.#session.view.lostNodes.massLossNodes(nowMs);
-    this.#running = this.#planner.request({ nowMs, workload, massLossNodeIds }, (result) => {
+    this.#runningPlan = this.#planner.request({ nowMs, workload, massLossNodeIds }, (result) => {
       this.#adopt(result, basis);
     });
   }
 
   /** True if copies still cannot leave their nodes, and another plan for them is due. */
   #isStuck(nowMs: number): boolean {
-    if (!this.moves.isStuck || this.#running !== undefined) return false;
+    if (!this.moves.isStuck || this.#runningPlan !== undefined) return false;
     const { planStuckBaseMs, planStuckMaxMs } = limits;
     const waitMs = Math.min(planStuckBaseMs * 2 ** this.#stuckPlansCount, planStuckMaxMs);
     return nowMs >= this.#plannedAtMs + waitMs;
@@ -184,7 +188,7 @@ export class Allocator {
     if (signal.aborted) return;
     const { planNo, isFinal, moves, imbalanceBefore, imbalanceAfter } = result;
     const plan = `p${String(epoch)}-${String(planNo)}`;
-    if (isFinal) this.#running = undefined;
+    if (isFinal) this.#runningPlan = undefined;
     if (moves.length > 0) {
       const figures = { plan, isFinal, count: moves.length, imbalanceBefore, imbalanceAfter };
       log.info({ event: "placement-planned", ...figures }, "planned a better placement");
@@ -194,7 +198,7 @@ export class Allocator {
     wake();
   }
 
-  /** Regularly checks copies that wait for a free slot, in case an event was missed. */
+  /** Regularly checks copies that wait for a recovery slot, in case an event was missed. */
   #recheck(nowMs: number): void {
     if (nowMs < this.#recheckAtMs) return;
     this.#recheckAtMs = nowMs + limits.recheckMs;
@@ -203,8 +207,8 @@ export class Allocator {
   }
 
   /**
-   * True while a node that has just registered may still report its shards. It gets no copies until
-   * then, and copies that are placed without it may never move there. The wait is limited.
+   * True while placement waits, up to a limit, for the first report of a new node. The node gets no
+   * copies before that report, and copies that are placed elsewhere may never move to it.
    */
   #awaitsFirstReports(nowMs: number): boolean {
     if (!this.#session.readiness.awaitsReports) {
@@ -278,11 +282,11 @@ function isCreation(change: StateDelta["changes"][number]): boolean {
   return change.kind === "index" && change.before === undefined;
 }
 
-function isOfCopies({ kind }: StateDelta["changes"][number]): boolean {
+function affectsCopies({ kind }: StateDelta["changes"][number]): boolean {
   return kind === "shard" || kind === "index" || kind === "tombstone";
 }
 
-interface Late {
+interface QueuedDelta {
   readonly delta: StateDelta;
   readonly nowMs: number;
 }
@@ -293,55 +297,56 @@ type FeederSession = Pick<
 >;
 
 /**
- * Sends the state to the planner in parts, followed by the changes of each version. Before each
- * request, it also sends the data that only the leader has.
+ * Sends the cluster state to the planner in parts, then the changes of each version. Before each
+ * plan request, it also sends the readiness, rejections and statistics of the data nodes.
  */
 class PlanFeeder {
   readonly #session: FeederSession;
-  readonly #port: PlannerPort;
-  #state: Generator<FeedItem, undefined> | undefined;
+  readonly #plannerPort: PlannerPort;
+  #unsentState: Generator<FeedItem, undefined> | undefined;
   /** Changes that arrived before the whole state was sent. */
-  #late: Late[] = [];
+  #queuedDeltas: QueuedDelta[] = [];
   readonly #ready = new Set<string>();
-  /** Keys of rejected shards that the planner knows, by node ID. */
+  /** Keys of the shards that each node has rejected, as last sent to the planner. */
   readonly #refused = new Map<string, Set<string>>();
 
   constructor(session: FeederSession, port: PlannerPort) {
     this.#session = session;
-    this.#port = port;
-    this.#state = feedOfState(session.view.state, session.clock.monotonicMs());
+    this.#plannerPort = port;
+    this.#unsentState = feedOfState(session.view.state, session.clock.monotonicMs());
   }
 
   get isLoaded(): boolean {
-    return this.#state === undefined;
+    return this.#unsentState === undefined;
   }
 
   noteDelta(delta: StateDelta, nowMs: number): void {
     if (this.isLoaded) {
-      this.#port.feed(feedOfDelta(delta, nowMs));
+      this.#plannerPort.feed(feedOfDelta(delta, nowMs));
       return;
     }
-    this.#late.push({ delta, nowMs });
-    while (this.#late.length >= limits.lateVersionsCountMax) this.sendSome();
+    this.#queuedDeltas.push({ delta, nowMs });
+    while (this.#queuedDeltas.length >= limits.lateVersionsCountMax) this.sendSome();
   }
 
   sendSome(): void {
-    if (this.#state === undefined) return;
+    if (this.#unsentState === undefined) return;
     const items: FeedItem[] = [];
     let shards = 0;
     while (shards < limits.sentShardsPerIterationCountMax) {
-      const next = this.#state.next();
+      const next = this.#unsentState.next();
       if (next.done === true) {
-        this.#state = undefined;
+        this.#unsentState = undefined;
         break;
       }
       items.push(next.value);
       shards += next.value.kind === "index" ? next.value.index.shards.length : 1;
     }
-    this.#port.feed(items);
-    if (this.#state !== undefined) return;
-    for (const { delta, nowMs } of this.#late) this.#port.feed(feedOfDelta(delta, nowMs));
-    this.#late = [];
+    this.#plannerPort.feed(items);
+    if (this.#unsentState !== undefined) return;
+    for (const { delta, nowMs } of this.#queuedDeltas)
+      this.#plannerPort.feed(feedOfDelta(delta, nowMs));
+    this.#queuedDeltas = [];
   }
 
   /** Sends the changed workloads in parts, because there can be too many for one request. */
@@ -354,7 +359,7 @@ class PlanFeeder {
       if (ref !== undefined)
         items.push({ kind: "workload", ...ref, workload: workloads.ofShard(key) });
     }
-    this.#port.feed(items);
+    this.#plannerPort.feed(items);
   }
 
   sendFigures(nowMs: number): void {
@@ -363,27 +368,28 @@ class PlanFeeder {
     this.#addRefusals(items);
     const leaderStats = this.#session.leaderStats(nowMs);
     const { nodeIds, shardKeys } = this.#session.figures.take();
-    this.#addFigures(items, new Set(nodeIds));
+    this.#addNodeStats(items, new Set(nodeIds));
     for (const key of shardKeys) {
       const ref = refOf(this.#session.view, key);
       if (ref !== undefined)
         items.push({ kind: "bytes", ...ref, bytes: leaderStats.shardBytes(key) });
     }
-    if (items.length > 0) this.#port.feed(items);
+    if (items.length > 0) this.#plannerPort.feed(items);
   }
 
   /**
-   * Sends every change of a disk, because the rules use the exact values. Sends the load only after
-   * a large change, because small ones would move copies.
+   * Sends every change of disk usage, because the placement rules use exact values. Sends the load
+   * of a node only after a large change, because small fluctuations would move copies.
    */
-  #addFigures(items: FeedItem[], changed: ReadonlySet<string>): void {
+  #addNodeStats(items: FeedItem[], changed: ReadonlySet<string>): void {
     for (const [nodeId, tracker] of this.#session.trackers) {
-      const { disk, plannedFigures: told } = tracker;
+      const { disk, plannedFigures: planned } = tracker;
       const isSameDisk =
-        told.disk?.usedBytes === disk?.usedBytes && told.disk?.totalBytes === disk?.totalBytes;
+        planned.disk?.usedBytes === disk?.usedBytes &&
+        planned.disk?.totalBytes === disk?.totalBytes;
       if (isSameDisk && !changed.has(nodeId)) continue;
-      tracker.plannedFigures = { ...told, disk };
-      items.push({ kind: "figures", nodeId, disk, heat: told.heat });
+      tracker.plannedFigures = { ...planned, disk };
+      items.push({ kind: "figures", nodeId, disk, heat: planned.heat });
     }
   }
 
@@ -403,7 +409,7 @@ class PlanFeeder {
 
   #addRefusals(items: FeedItem[]): void {
     const { trackers, view } = this.#session;
-    const tell = (nodeId: string, key: string, isRefused: boolean): void => {
+    const addRefusal = (nodeId: string, key: string, isRefused: boolean): void => {
       const ref = refOf(view, key);
       if (ref !== undefined) items.push({ kind: "refusal", nodeId, ...ref, isRefused });
     };
@@ -412,7 +418,7 @@ class PlanFeeder {
       for (const key of [...keys]) {
         if (refusals?.has(key) === true) continue;
         keys.delete(key);
-        tell(nodeId, key, false);
+        addRefusal(nodeId, key, false);
       }
       if (keys.size === 0) this.#refused.delete(nodeId);
     }
@@ -423,7 +429,7 @@ class PlanFeeder {
       for (const key of refusals.keys()) {
         if (keys.has(key)) continue;
         keys.add(key);
-        tell(nodeId, key, true);
+        addRefusal(nodeId, key, true);
       }
     }
   }
@@ -438,18 +444,18 @@ function refOf(
   return { indexName: place.index.name, shard: place.shard.number };
 }
 
-interface UnderWay {
+interface PendingCreation {
   readonly placements: readonly Placement[];
   readonly sinceMs: number;
 }
 
 /**
- * Adds a node for each copy to commands that create an index. Assignments in commands that are not
- * applied yet count as used.
+ * Chooses the nodes for the copies of a new index, and adds them to its `index.create` command.
+ * Copies in earlier commands that are not applied yet count as assigned.
  */
 export class CreationPlaces {
   readonly #session: Session;
-  readonly #underWay = new Map<string, UnderWay>();
+  readonly #pendingCreations = new Map<string, PendingCreation>();
 
   constructor(session: Session) {
     this.#session = session;
@@ -461,27 +467,27 @@ export class CreationPlaces {
     if (!isEnabled(view.state, "emptyReplicas")) return command;
     if (!readiness.hasReady || readiness.awaitsReports) return command;
     const nowMs = clock.monotonicMs();
-    this.#forgetOld(nowMs);
+    this.#removeExpired(nowMs);
     const { name } = command;
-    if (this.#underWay.has(name) || view.state.indices.has(name)) return command;
-    const underWay = [...this.#underWay.values()].flatMap(({ placements }) => placements);
+    if (this.#pendingCreations.has(name) || view.state.indices.has(name)) return command;
+    const underWay = [...this.#pendingCreations.values()].flatMap(({ placements }) => placements);
     const inputs = { leaderStats: leaderStats(nowMs), newId, underWay };
     const { places, placements } = placeNewIndex(view, command, inputs);
     if (places.length === 0) return command;
-    this.#underWay.set(name, { placements, sinceMs: nowMs });
+    this.#pendingCreations.set(name, { placements, sinceMs: nowMs });
     return { ...command, places };
   }
 
-  /** Called after a change of the state, which then contains the copies of the index. */
+  /** Forgets the pending placements of an index as soon as the state contains the index. */
   note(change: Change): void {
-    if (change.kind === "index") this.#underWay.delete(change.name);
+    if (change.kind === "index") this.#pendingCreations.delete(change.name);
   }
 
   /** Entries must expire, because a rejected command never reaches {@link note}. */
-  #forgetOld(nowMs: number): void {
-    for (const [name, { sinceMs }] of this.#underWay) {
+  #removeExpired(nowMs: number): void {
+    for (const [name, { sinceMs }] of this.#pendingCreations) {
       if (nowMs - sinceMs < limits.creationMs) return;
-      this.#underWay.delete(name);
+      this.#pendingCreations.delete(name);
     }
   }
 }

@@ -1,4 +1,8 @@
-/** Manages the data nodes while this member leads. This is the interface for other folders. */
+/**
+ * Entry point of this folder, for the daemon and the API. While this member leads, the controller
+ * monitors the data nodes, assigns copies to them, and orders them to create, update and delete
+ * copies.
+ */
 import { hostPortText } from "../base/host-port.js";
 import { WhileLeading } from "../base/while-leading.js";
 import { shardKey, type ClusterView } from "../placement/view/cluster-view.js";
@@ -36,7 +40,7 @@ export interface LeaderQueries {
   leaderStats(): LeaderStats | undefined;
   /** Changes in place when log entries are applied. */
   view(): ClusterView | undefined;
-  /** Steps that the leader's plan still has to make. */
+  /** Moves of the current plan that are still to be done. */
   moves(): UpcomingMoves | undefined;
   /** Undefined if the node is not a registered data node. */
   nodeFigures(nodeId: string): NodeFigures | undefined;
@@ -52,18 +56,18 @@ export interface Controller {
   /** Has no effect if this member does not lead. */
   heartbeat(nodeId: string, stats: ReportedStats): void;
   /**
-   * Returns the wall-clock time of the last heartbeat or answer, or undefined if it is unknown
-   * here.
+   * Returns the wall-clock time of the node's last heartbeat or response, or undefined if this
+   * member does not know it.
    */
   lastSeenMs(nodeId: string): number | undefined;
   /**
-   * Returns the last reports about all primaries, index by index, so that other work can run
-   * between them. Empty if this member does not lead.
+   * Yields the reported size and document count of the primaries, one index at a time, so that
+   * callers can pause in between. Empty if this member does not lead.
    */
   shardFigures(names?: Iterable<string>): Iterable<readonly ShardFigures[]>;
   /**
-   * Returns true if a node may register from this address. It may not while another process answers
-   * under this node ID at its known address. Works on every member.
+   * Returns false if another process still responds with this node ID at the registered address.
+   * Works on every member.
    */
   mayRegister(nodeId: string, address: NodeAddress): Promise<boolean>;
   /** Works on every member. */
@@ -74,7 +78,10 @@ export interface Controller {
 }
 
 export function createController(options: ControllerOptions, deps: ControllerDeps): Controller {
-  const terms = new WhileLeading(deps.controlPlane, (epoch) => new Term(epoch, options, deps));
+  const terms = new WhileLeading(
+    deps.controlPlane,
+    (epoch) => new LeaderTerm(epoch, options, deps),
+  );
   const current = (): LeaderSession | undefined => terms.session?.session;
   return {
     heartbeat: (nodeId, stats) => current()?.heartbeat(nodeId, stats),
@@ -99,7 +106,7 @@ export function createController(options: ControllerOptions, deps: ControllerDep
 }
 
 /** Scans the state in parts, then runs the session of one leadership. */
-class Term {
+class LeaderTerm {
   /** Undefined during the scan. */
   session: LeaderSession | undefined;
   readonly #epoch: number;
@@ -111,7 +118,7 @@ class Term {
     this.#epoch = epoch;
     this.#options = options;
     this.#deps = deps;
-    this.#begin();
+    this.#startScan();
   }
 
   close(): void {
@@ -121,7 +128,7 @@ class Term {
     this.session = undefined;
   }
 
-  #begin(): void {
+  #startScan(): void {
     const { controlPlane, clock } = this.#deps;
     const missed = new MissedChanges(controlPlane);
     this.#missed = missed;
@@ -142,9 +149,9 @@ class Term {
     const begin = { epoch: this.#epoch, scanned };
     this.session = new LeaderSession(begin, this.#options, this.#deps, () => {
       this.session = undefined;
-      // If this member no longer leads, the leader change closes this term.
+      // A snapshot has replaced the state, so the scan starts again if this member still leads.
       const { isSelf, epoch } = this.#deps.controlPlane.leader();
-      if (isSelf && epoch === this.#epoch) this.#begin();
+      if (isSelf && epoch === this.#epoch) this.#startScan();
     });
     this.session.start(missed);
   }
@@ -159,20 +166,20 @@ async function mayRegister(
   if (known === undefined) return true;
   const isSame = known.bindAddr === address.host && known.grpcPort === address.port;
   if (isSame) return true;
-  const there = await askAt(deps, addressOf(known), tlsNameOf(known));
-  if (there?.nodeId !== nodeId) return true;
+  const atOldAddress = await probeAt(deps, addressOf(known), tlsNameOf(known));
+  if (atOldAddress?.nodeId !== nodeId) return true;
   // The old address may also lead to the new process.
-  const here = await askAt(deps, hostPortText(address), address.tls && nodeId);
-  return here !== undefined && isSameProcess(there, here);
+  const atNewAddress = await probeAt(deps, hostPortText(address), address.tls && nodeId);
+  return atNewAddress !== undefined && isSameProcess(atOldAddress, atNewAddress);
 }
 
 async function answers(deps: ControllerDeps, nodeId: string): Promise<boolean> {
   const known = deps.controlPlane.local().state.nodes.get(nodeId);
   if (known === undefined) return false;
-  return (await askAt(deps, addressOf(known), tlsNameOf(known)))?.nodeId === nodeId;
+  return (await probeAt(deps, addressOf(known), tlsNameOf(known)))?.nodeId === nodeId;
 }
 
-async function askAt(
+async function probeAt(
   deps: ControllerDeps,
   address: string,
   tlsName: string | undefined,

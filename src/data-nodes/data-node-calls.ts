@@ -1,11 +1,15 @@
-/** Calls to data nodes. The gRPC client and the fakes of tests implement them. */
+/**
+ * The interface through which the leader calls a data node, and the interpretation of the node's
+ * response to an order (a request to create, update or delete a copy).
+ */
 import type { Leadership, NodeAnswer, Order, OrderAuthority, ReportedShard } from "./data-node.js";
 import { grpcStatus } from "../base/errors.js";
 import { limits as bounds } from "./limits.js";
 
 /**
- * `unreachable`: the connection was refused or reset. `timeout`: there was no answer in time, or
- * the name of the node has no address now.
+ * - `unreachable`: the connection was refused or reset.
+ * - `timeout`: there was no response in time, or the host name does not resolve.
+ * - `answered`: the node responded with an error.
  */
 export interface CallFailure {
   readonly kind: "unreachable" | "timeout" | "cancelled" | "unimplemented" | "answered";
@@ -46,7 +50,7 @@ export type OrderOutcome =
   | { readonly kind: "done" }
   /** The node has accepted the order. It reports when the copy is complete. */
   | { readonly kind: "recovering" }
-  /** The copy needs another node. `lasting`: until the process of this node restarts. */
+  /** The copy needs another node. If `lasting`, this holds until the node restarts. */
   | { readonly kind: "refused"; readonly detail: string; readonly lasting: boolean }
   /** The result is unclear or temporary. The order can be repeated. */
   | { readonly kind: "retry"; readonly detail: string }
@@ -65,12 +69,12 @@ interface OrderCall {
 }
 
 /**
- * Existing Go nodes answer "already exists" both for a loaded shard and for files of a deleted one,
- * so another call finds out which is true.
+ * Sends an order and interprets the response. The Go data nodes respond "already exists" both for a
+ * loaded shard and for the files of a deleted one, so a second call finds out which it is.
  */
-export async function executeOrder(sending: OrderCall): Promise<OrderOutcome> {
-  const answer = await sending.client.send(sending.order, sending.authority, sending.limits);
-  if (answer.ok) return obeyed(sending);
+export async function executeOrder(call: OrderCall): Promise<OrderOutcome> {
+  const answer = await call.client.send(call.order, call.authority, call.limits);
+  if (answer.ok) return successOutcome(call);
   const { failure } = answer;
   switch (failure.kind) {
     case "cancelled":
@@ -80,58 +84,59 @@ export async function executeOrder(sending: OrderCall): Promise<OrderOutcome> {
       return { kind: "retry", detail: detailOf(failure) };
     case "unimplemented":
       // A node without this method does not need roles and peers.
-      if (sending.order.kind === "update") return { kind: "done" };
+      if (call.order.kind === "update") return { kind: "done" };
       return { kind: "refused", detail: detailOf(failure), lasting: true };
     case "answered":
-      return await interpret(sending, failure);
+      return await interpret(call, failure);
   }
 }
 
-function obeyed({ order, peerRecovery }: OrderCall): OrderOutcome {
+function successOutcome({ order, peerRecovery }: OrderCall): OrderOutcome {
   const recovers = order.kind === "create" && order.source === "peer" && peerRecovery;
   return { kind: recovers ? "recovering" : "done" };
 }
 
-async function interpret(sending: OrderCall, failure: CallFailure): Promise<OrderOutcome> {
+async function interpret(call: OrderCall, failure: CallFailure): Promise<OrderOutcome> {
   const detail = detailOf(failure);
   if (failure.code === grpcStatus.failedPrecondition) return { kind: "fenced", detail };
-  switch (sending.order.kind) {
+  switch (call.order.kind) {
     case "create":
-      return await interpretCreate(sending, failure);
+      return await interpretCreate(call, failure);
     case "delete":
-      if (saysAbsent(failure)) return { kind: "done" };
+      if (isNotFound(failure)) return { kind: "done" };
       return { kind: "retry", detail };
     case "update":
       return { kind: "retry", detail };
   }
 }
 
-async function interpretCreate(sending: OrderCall, failure: CallFailure): Promise<OrderOutcome> {
+async function interpretCreate(call: OrderCall, failure: CallFailure): Promise<OrderOutcome> {
   const detail = detailOf(failure);
-  if (/already exists/.test(failure.message)) return await askWhichMeaning(sending, detail);
+  if (/already exists/.test(failure.message)) return await resolveAlreadyExists(call, detail);
   if (/max shards limit reached/.test(failure.message)) {
     return { kind: "refused", detail, lasting: false };
   }
   if (failure.code === grpcStatus.invalidArgument)
     return { kind: "refused", detail, lasting: true };
-  // There is no old copy. A repeated order would not create one.
+  // The node has no stale copy to open, so a retry cannot succeed.
   const isGone = failure.code === grpcStatus.notFound || failure.code === grpcStatus.dataLoss;
-  if (sending.order.kind === "create" && sending.order.source === "stale" && isGone) {
+  if (call.order.kind === "create" && call.order.source === "stale" && isGone) {
     return { kind: "refused", detail, lasting: false };
   }
   return { kind: "retry", detail };
 }
 
-async function askWhichMeaning(sending: OrderCall, detail: string): Promise<OrderOutcome> {
-  const { client, order, limits } = sending;
+async function resolveAlreadyExists(call: OrderCall, detail: string): Promise<OrderOutcome> {
+  const { client, order, limits } = call;
   const loaded: CallResult<string> = await client.getShardPhase(order, limits);
-  if (loaded.ok) return loaded.value === "started" ? obeyed(sending) : { kind: "retry", detail };
+  if (loaded.ok)
+    return loaded.value === "started" ? successOutcome(call) : { kind: "retry", detail };
   if (loaded.failure.kind === "cancelled") return { kind: "dropped" };
-  if (saysAbsent(loaded.failure)) return { kind: "refused", detail, lasting: true };
+  if (isNotFound(loaded.failure)) return { kind: "refused", detail, lasting: true };
   return { kind: "retry", detail };
 }
 
-function saysAbsent(failure: CallFailure): boolean {
+function isNotFound(failure: CallFailure): boolean {
   return failure.code === grpcStatus.notFound || /not found/.test(failure.message);
 }
 

@@ -1,4 +1,7 @@
-/** The gRPC client for one data node. It never repeats a call that the node may have received. */
+/**
+ * The leader's gRPC client for one data node. It never repeats a call that the node may have
+ * received.
+ */
 import { connect } from "node:net";
 
 import { status } from "@grpc/grpc-js";
@@ -24,8 +27,8 @@ import { limits } from "./limits.js";
 /** One timer for all calls, because nearly all of them end before their deadline. */
 const clock = new SharedTimer(systemClock);
 
-/** If a name has several addresses, each gets the full time for a connection. */
-const route = { lookup: sharedLookup, autoSelectFamilyAttemptTimeout: connectMsMax };
+/** If a host name resolves to several addresses, each gets the full connect timeout. */
+const connectOptions = { lookup: sharedLookup, autoSelectFamilyAttemptTimeout: connectMsMax };
 
 /** Implements `ControllerDeps.dialDataNode`. Without `security`, the client uses plain text. */
 export function createDataNodeClient(
@@ -39,8 +42,11 @@ export function createDataNodeClient(
     scheme: security === undefined ? "http" : "https",
     dial: ({ onOpen, onread }) =>
       security === undefined
-        ? connect({ ...route, onread, host, port, noDelay: true }, onOpen)
-        : security.connect({ ...route, onread, host, port, ALPNProtocols: ["h2"] }, onOpen),
+        ? connect({ ...connectOptions, onread, host, port, noDelay: true }, onOpen)
+        : security.connect(
+            { ...connectOptions, onread, host, port, ALPNProtocols: ["h2"] },
+            onOpen,
+          ),
     clock,
     answerBytesMax: limits.answerBytesMax,
     onDisconnect,

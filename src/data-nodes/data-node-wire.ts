@@ -1,6 +1,6 @@
 /**
- * Converts orders into requests of DataService, and its answers and statuses back. The connection
- * is separate, so that simulated networks carry the same messages.
+ * Converts between the types of data-node.ts and the protobuf messages of the gRPC service
+ * DataService. The transport is a separate interface, so that simulations use the same messages.
  */
 import { status } from "@grpc/grpc-js";
 
@@ -76,9 +76,9 @@ export interface DataNodeLink {
 export function clientOver(link: DataNodeLink): DataNodeClient {
   return {
     getNodeStats: ({ includeShards, includeWorkloads, leader }, limits) => {
-      const signature =
+      const leaderFields =
         leader === undefined ? {} : { cluster_uuid: leader.clusterUuid, epoch: leader.epoch };
-      const request: GetNodeStatsRequest = { include_shards: includeShards, ...signature };
+      const request: GetNodeStatsRequest = { include_shards: includeShards, ...leaderFields };
       if (includeWorkloads === true) request.include_load = true;
       return link.call("GetNodeStats", request, limits);
     },
@@ -99,12 +99,13 @@ export function clientOver(link: DataNodeLink): DataNodeClient {
 }
 
 export function failureOf(code: status, message: string): CallFailure {
-  const isSilence = code === status.UNAVAILABLE && silences.some((one) => message.startsWith(one));
-  return { kind: isSilence ? "timeout" : kindOf(code), code, message };
+  const wasNeverSent =
+    code === status.UNAVAILABLE && unsentErrorPrefixes.some((one) => message.startsWith(one));
+  return { kind: wasNeverSent ? "timeout" : kindOf(code), code, message };
 }
 
 /** Beginnings of error messages for calls that never reached a node. */
-const silences: readonly string[] = [
+const unsentErrorPrefixes: readonly string[] = [
   "Name resolution failed",
   "Channel closed before call started",
 ];
@@ -118,7 +119,7 @@ const unacknowledged: CallResult<void> = {
   },
 };
 
-interface Sending {
+interface OrderCall {
   readonly order: Order;
   readonly authority: OrderAuthority;
   readonly limits: CallLimits;
@@ -126,17 +127,17 @@ interface Sending {
 
 function sendOrder(
   link: DataNodeLink,
-  sending: Sending,
+  call: OrderCall,
 ): Promise<CallResult<{ readonly acknowledged: boolean }>> {
-  const { order, authority, limits } = sending;
+  const { order, authority, limits } = call;
   const shard = { index_name: order.indexName, shard_id: order.shard };
-  const signed = { ...shard, order: wireOrder(order, authority) };
+  const commonFields = { ...shard, order: wireOrder(order, authority) };
   switch (order.kind) {
     case "create":
-      return link.call("CreateShard", { ...signed, ...creation(order) }, limits);
+      return link.call("CreateShard", { ...commonFields, ...createFields(order) }, limits);
     case "update": {
       const request = {
-        ...signed,
+        ...commonFields,
         is_primary: order.primary,
         peers: order.peers.map(wirePeer),
         shard_version: order.shardVersion,
@@ -145,7 +146,7 @@ function sendOrder(
       return link.call("UpdateShard", request, limits);
     }
     case "delete":
-      return link.call("DeleteShard", signed, limits);
+      return link.call("DeleteShard", commonFields, limits);
   }
 }
 
@@ -155,7 +156,7 @@ const wireSources = {
   stale: "RECOVERY_SOURCE_STALE",
 } as const;
 
-function creation(
+function createFields(
   order: CreateOrder,
 ): Pick<CreateShardRequest, "is_primary" | "settings" | "source" | "primary" | "accept_data_loss"> {
   return {
@@ -296,7 +297,7 @@ function heatOf(stats: StatsMessage): NodeHeat | undefined {
   return isSane ? { cpuPercent, searchPerSec, indexingPerSec } : undefined;
 }
 
-/** By the numbers of ShardState. */
+/** Indexed by the values of the protobuf enum ShardState. */
 const phases: readonly ReportedShard["phase"][] = ["unknown", "initializing", "started", "started"];
 
 function phaseOf(state: string): ReportedShard["phase"] {
@@ -313,7 +314,10 @@ function phaseOf(state: string): ReportedShard["phase"] {
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
-/** Number of known shards to search for a reported one, in case earlier ones were removed. */
+/**
+ * Number of entries of the previous report that are searched for a reported shard. More than one,
+ * because shards before it may have been removed.
+ */
 const guessesCountMax = 8;
 
 /**
@@ -322,8 +326,8 @@ const guessesCountMax = 8;
  */
 export class NodeAnswerReader {
   /** Shards of the last answer that contained any. */
-  #known: readonly ReportedShard[] = [];
-  #next = 0;
+  #previousShards: readonly ReportedShard[] = [];
+  #nextPosition = 0;
 
   /** @throws RangeError if the message is invalid. */
   read(bytes: Buffer): NodeAnswer {
@@ -331,31 +335,31 @@ export class NodeAnswerReader {
     const stats: Mutable<StatsMessage> = emptyStats();
     const shards: ReportedShard[] = [];
     const problems: ConnectionProblem__Output[] = [];
-    this.#next = 0;
+    this.#nextPosition = 0;
     while (fields.at < fields.length) {
       const tag = fields.uint();
-      if (tag === shardsTag) shards.push(this.#shard(fields));
+      if (tag === shardsTag) shards.push(this.#readShardEntry(fields));
       else if (tag === problemsTag) problems.push(readProblem(fields));
       else if (tag === loadTag) stats.load = { copies: readLoads(fields) };
       else readStats(stats, tag, fields);
     }
     mustEndAt(fields, fields.length);
-    if (shards.length > 0) this.#known = shards;
+    if (shards.length > 0) this.#previousShards = shards;
     stats.connection_problems = problems;
     return answerWith(stats, shards);
   }
 
-  #shard(fields: ProtoBytes): ReportedShard {
-    const guess = this.#known[this.#next] ?? emptyReport;
+  #readShardEntry(fields: ProtoBytes): ReportedShard {
+    const guess = this.#previousShards[this.#nextPosition] ?? emptyReport;
     const shard: Mutable<ReportedShard> = { ...emptyReport };
     const end = fields.end();
     while (fields.at < end) readShard(shard, fields.uint(), fields, guess);
     mustEndAt(fields, end);
-    const last = Math.min(this.#next + guessesCountMax, this.#known.length);
-    for (let at = this.#next; at < last; at += 1) {
-      const known = this.#known[at];
+    const last = Math.min(this.#nextPosition + guessesCountMax, this.#previousShards.length);
+    for (let at = this.#nextPosition; at < last; at += 1) {
+      const known = this.#previousShards[at];
       if (known?.shard !== shard.shard || known.indexName !== shard.indexName) continue;
-      this.#next = at + 1;
+      this.#nextPosition = at + 1;
       return isSame(known, shard) ? known : shard;
     }
     return shard;

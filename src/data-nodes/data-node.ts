@@ -1,6 +1,7 @@
 /**
- * Types of the orders (create, update or delete a copy) that data nodes receive, and of their
- * reports.
+ * Types of the messages between the leader and the data nodes. An order tells a node to create,
+ * update or delete a copy. A probe (GetNodeStats) checks that the node is alive, and can request a
+ * report of all its shards.
  */
 import type {
   CopyWorkload,
@@ -9,7 +10,7 @@ import type {
 } from "../placement/view/leader-stats.js";
 import type { RecoverySource } from "../state/model.js";
 
-/** A node without `peer_recovery` only reports the index name and the number. */
+/** A node without the capability `peer_recovery` reports no UUID, allocation ID or term. */
 export interface ReportedShard {
   readonly indexName: string;
   readonly shard: number;
@@ -59,7 +60,9 @@ export function isSameCondition(one: ReportedShard, other: ReportedShard): boole
 export interface NodeAnswer {
   readonly nodeId: string;
   readonly stats: ReportedStats;
-  /** Cluster whose orders the node accepts, or empty if it has none, or has no `fencing`. */
+  /**
+   * Cluster whose orders the node accepts, or empty before its first order or without `fencing`.
+   */
   readonly clusterUuid: string;
   /** Newest leader epoch that the node has accepted. 0 if there is none, or without `fencing`. */
   readonly epoch: number;

@@ -1,6 +1,7 @@
 /**
- * Purges deleted indices, the oldest first: when their retention ends, when there are too many,
- * when a data node needs the space, or when a new index reuses the name.
+ * A deleted index can be restored until it is purged, which lets the data nodes delete its files.
+ * The leader purges the oldest first: when their retention ends, when there are too many, when a
+ * data node needs the space, or when a new index reuses the name.
  */
 import { ownValue } from "../base/own-value.js";
 import { decideNode } from "../placement/rules/decider.js";
@@ -25,9 +26,10 @@ interface Freed {
   readonly count: number;
 }
 
+/** Returns the reason to purge more, or undefined if `freed` is enough. */
 type Need = (freed: Freed) => string | undefined;
 
-interface Kept {
+interface RestorableIndex {
   /** Monotonic time of the deletion, so that a jump of the wall clock purges nothing. */
   readonly sinceMs: number;
   readonly name: string;
@@ -35,7 +37,7 @@ interface Kept {
 }
 
 /** The indices of one purge command. Limited, because members hash each changed tombstone. */
-class Purges {
+class PurgeBatch {
   /** By index UUID. */
   readonly reasons = new Map<string, string>();
   #shardsCount = 0;
@@ -45,7 +47,7 @@ class Purges {
     return this.reasons.size >= purgeIndicesCountMax || this.#shardsCount >= purgeShardsCountMax;
   }
 
-  add(uuid: string, kept: Kept | undefined, why: string): void {
+  add(uuid: string, kept: RestorableIndex | undefined, why: string): void {
     if (kept === undefined || this.isFull || this.reasons.has(uuid)) return;
     this.reasons.set(uuid, why);
     this.#shardsCount += kept.shardsCount;
@@ -56,11 +58,10 @@ export class DeletedIndices {
   readonly #deps: DeletedIndicesDeps;
   readonly #stuck: StuckCopies;
   /** By index UUID, oldest first. */
-  readonly #kept = new Map<string, Kept>();
-  /** UUIDs of kept indices, by name. */
-  readonly #uuids = new Map<string, Set<string>>();
-  /** Names of kept indices that a new index reuses. */
-  readonly #reused = new Set<string>();
+  readonly #restorable = new Map<string, RestorableIndex>();
+  readonly #uuidsByName = new Map<string, Set<string>>();
+  /** Names of restorable indices that a new index reuses. */
+  readonly #reusedNames = new Set<string>();
   #shardsCount = 0;
   #pausedUntilMs = -Infinity;
   #proposedCount = 0;
@@ -76,52 +77,52 @@ export class DeletedIndices {
   }
 
   note(uuid: string, tombstone: Tombstone | undefined, ageMs = 0): void {
-    const known = this.#kept.get(uuid);
+    const known = this.#restorable.get(uuid);
     if (known === undefined && tombstone?.kept !== undefined) {
       const { name, shards } = tombstone.kept;
       const sinceMs = this.#deps.clock.monotonicMs() - ageMs;
-      this.#kept.set(uuid, { sinceMs, name, shardsCount: shards.length });
+      this.#restorable.set(uuid, { sinceMs, name, shardsCount: shards.length });
       this.#shardsCount += shards.length;
-      this.#uuids.set(name, (this.#uuids.get(name) ?? new Set<string>()).add(uuid));
-      if (this.#deps.view.state.indices.has(name)) this.#reused.add(name);
+      this.#uuidsByName.set(name, (this.#uuidsByName.get(name) ?? new Set<string>()).add(uuid));
+      if (this.#deps.view.state.indices.has(name)) this.#reusedNames.add(name);
     } else if (known !== undefined && tombstone?.kept === undefined) {
-      this.#kept.delete(uuid);
+      this.#restorable.delete(uuid);
       this.#shardsCount -= known.shardsCount;
-      this.#uuids.get(known.name)?.delete(uuid);
-      if (this.#uuids.get(known.name)?.size === 0) this.#uuids.delete(known.name);
+      this.#uuidsByName.get(known.name)?.delete(uuid);
+      if (this.#uuidsByName.get(known.name)?.size === 0) this.#uuidsByName.delete(known.name);
     }
   }
 
-  /** Frees the name immediately, so that the new index does not wait for the next check. */
+  /** Purges conflicting indices with this name at once, so that the new index does not wait. */
   noteCreated(name: string): void {
-    if (!this.#uuids.has(name)) return;
-    this.#reused.add(name);
-    this.#purge(this.#freeName(name, new Purges()));
+    if (!this.#uuidsByName.has(name)) return;
+    this.#reusedNames.add(name);
+    this.#purge(this.#addNameConflicts(name, new PurgeBatch()));
   }
 
   run(nowMs: number): void {
-    if (this.#kept.size === 0 || this.#proposedCount > 0) return;
-    const purges = this.#oldest(nowMs);
-    for (const name of this.#reused) this.#freeName(name, purges);
+    if (this.#restorable.size === 0 || this.#proposedCount > 0) return;
+    const purges = this.#expiredOrSurplus(nowMs);
+    for (const name of this.#reusedNames) this.#addNameConflicts(name, purges);
     if (nowMs >= this.#pausedUntilMs) {
-      this.#freeNodes(nowMs, purges);
+      this.#addForSpace(nowMs, purges);
       if (purges.reasons.size > 0) this.#pausedUntilMs = nowMs + limits.purgePauseMs;
     }
     this.#purge(purges);
   }
 
   /** If the proposal is lost, the next check repeats it. */
-  #purge({ reasons, isFull }: Purges): void {
+  #purge({ reasons, isFull }: PurgeBatch): void {
     if (reasons.size === 0) return;
     const { proposer, log, clock } = this.#deps;
     for (const [indexUuid, why] of reasons) {
-      const index = this.#kept.get(indexUuid)?.name;
+      const index = this.#restorable.get(indexUuid)?.name;
       log.info({ event: "index-purged", index, indexUuid, why }, "purging a deleted index");
     }
     this.#proposedCount += 1;
     const settle = (isApplied: boolean): void => {
       this.#proposedCount -= 1;
-      // Clients can delete thousands of indices in a second.
+      // Continues at once, because clients can delete thousands of indices in a second.
       if (isApplied && isFull) this.run(clock.monotonicMs());
     };
     proposer.propose({ kind: "index.purge", uuids: [...reasons.keys()] }).then(
@@ -135,10 +136,10 @@ export class DeletedIndices {
   }
 
   /** Ignores nodes without `peer_recovery`, because they keep the files even after a purge. */
-  #freeName(name: string, purges: Purges): Purges {
+  #addNameConflicts(name: string, purges: PurgeBatch): PurgeBatch {
     const { indices, nodes, tombstones } = this.#deps.view.state;
-    const uuids = indices.has(name) ? this.#uuids.get(name) : undefined;
-    if (uuids === undefined) this.#reused.delete(name);
+    const uuids = indices.has(name) ? this.#uuidsByName.get(name) : undefined;
+    if (uuids === undefined) this.#reusedNames.delete(name);
     for (const uuid of uuids ?? []) {
       const holder = Object.keys(tombstones.get(uuid)?.holders ?? {}).find((nodeId) => {
         const node = nodes.get(nodeId);
@@ -147,19 +148,23 @@ export class DeletedIndices {
         );
       });
       if (holder === undefined) continue;
-      purges.add(uuid, this.#kept.get(uuid), `${holder} cannot have two indices with one name`);
+      purges.add(
+        uuid,
+        this.#restorable.get(uuid),
+        `${holder} cannot have two indices with one name`,
+      );
     }
     return purges;
   }
 
-  #oldest(nowMs: number): Purges {
+  #expiredOrSurplus(nowMs: number): PurgeBatch {
     const keepMs = keepDeletedMs(this.#deps.view.state.settings);
-    const purges = new Purges();
+    const purges = new PurgeBatch();
     let shardsLeft = this.#shardsCount;
-    for (const [uuid, kept] of this.#kept) {
+    for (const [uuid, kept] of this.#restorable) {
       const isDue = nowMs - kept.sinceMs >= keepMs;
       const isTooMany =
-        this.#kept.size - purges.reasons.size > limits.keptIndicesCountMax ||
+        this.#restorable.size - purges.reasons.size > limits.keptIndicesCountMax ||
         shardsLeft > limits.keptShardsCountMax;
       if ((!isDue && !isTooMany) || purges.isFull) break;
       purges.add(uuid, kept, isDue ? "its time has passed" : "too many deleted indices are kept");
@@ -168,41 +173,50 @@ export class DeletedIndices {
     return purges;
   }
 
-  #freeNodes(nowMs: number, purges: Purges): void {
+  #addForSpace(nowMs: number, purges: PurgeBatch): void {
     const { view, trackers } = this.#deps;
     const holders = [...trackers.values()].filter(
       ({ nodeId, liveness }) => liveness.reachable && view.load(nodeId).deleted.size > 0,
     );
-    for (const node of holders) this.#free(node, (freed) => this.#needOf(node, freed), purges);
+    for (const node of holders)
+      this.#addFromNode(node, (freed) => this.#shortageOf(node, freed), purges);
     if (purges.reasons.size > 0) return;
     for (const copy of this.#stuck.next(nowMs)) {
       for (const node of holders) {
-        if (!takesAfter(copy, node, node.disk?.usedBytes ?? 0)) continue;
-        const all = this.#free(node, () => "", new Purges());
-        if (!takesAfter(copy, node, all.bytes)) continue;
+        if (!acceptsAfterFreeing(copy, node, node.disk?.usedBytes ?? 0)) continue;
+        const all = this.#addFromNode(node, () => "", new PurgeBatch());
+        if (!acceptsAfterFreeing(copy, node, all.bytes)) continue;
         const why = `a copy of ${copy.key} needs the space on ${node.nodeId}`;
-        this.#free(node, ({ bytes }) => (takesAfter(copy, node, bytes) ? undefined : why), purges);
+        this.#addFromNode(
+          node,
+          ({ bytes }) => (acceptsAfterFreeing(copy, node, bytes) ? undefined : why),
+          purges,
+        );
         return;
       }
     }
   }
 
   /**
-   * Adds indices of a node while `need` returns a reason. Files that the node is already deleting
-   * count as free.
+   * Adds the deleted indices of a node to `purges` while `need` returns a reason. Files that the
+   * node is already deleting count as freed.
    */
-  #free({ nodeId, held }: NodeTracker, need: Need, purges: Purges): Freed {
+  #addFromNode({ nodeId, held }: NodeTracker, need: Need, purges: PurgeBatch): Freed {
     const { view } = this.#deps;
     const freed = { bytes: 0, count: 0 };
     if (held === undefined || need(freed) === undefined) return freed;
     const { deleting } = view.load(nodeId);
-    for (const uuid of new Set([...deleting, ...purges.reasons.keys(), ...this.#kept.keys()])) {
+    for (const uuid of new Set([
+      ...deleting,
+      ...purges.reasons.keys(),
+      ...this.#restorable.keys(),
+    ])) {
       const tombstone = view.state.tombstones.get(uuid);
       const numbers = tombstone && ownValue(tombstone.holders, nodeId);
       if (tombstone === undefined || numbers === undefined) continue;
       const why = need(freed);
       if (why === undefined) break;
-      purges.add(uuid, this.#kept.get(uuid), why);
+      purges.add(uuid, this.#restorable.get(uuid), why);
       for (const entry of numbers.flatMap((n) => held.of(shardKey(tombstone.indexName, n)))) {
         if (!fits(entry.indexUuid, uuid)) continue;
         freed.bytes += entry.sizeBytes;
@@ -212,7 +226,7 @@ export class DeletedIndices {
     return freed;
   }
 
-  #needOf(node: NodeTracker, freed: Freed): string | undefined {
+  #shortageOf(node: NodeTracker, freed: Freed): string | undefined {
     const { view } = this.#deps;
     const { nodeId, held, record } = node;
     const { maxShards } = record.attributes;
@@ -233,7 +247,11 @@ function diskAfter({ disk, record }: NodeTracker, freedBytes: number): DiskFigur
   return { ...disk, usedBytes: disk.usedBytes - freedBytes };
 }
 
-function takesAfter(question: CopyQuestion, tracker: NodeTracker, freedBytes: number): boolean {
+function acceptsAfterFreeing(
+  question: CopyQuestion,
+  tracker: NodeTracker,
+  freedBytes: number,
+): boolean {
   const disk = diskAfter(tracker, freedBytes);
   if (disk === undefined) return false;
   const leaderStats = { ...question.leaderStats, disk: () => disk };

@@ -1,7 +1,8 @@
 /**
  * Makes indices read-only before a disk is full. An index with a copy on a disk above the flood
  * stage gets a block. The block is removed when all disks of the index are below the high
- * watermark. As in OpenSearch, this also overrides operators who set or remove the block.
+ * watermark. As in OpenSearch, the leader does this even if an operator has set or removed the
+ * block manually.
  */
 import type { DiskFigures } from "../placement/view/leader-stats.js";
 import { diskStage } from "../placement/rules/capacity.js";
@@ -18,8 +19,8 @@ export class DiskGuard {
   readonly #deps: DiskGuardDeps;
   readonly #blocked = new Set<string>();
   readonly #proposed = new Set<string>();
-  /** Time until which an index stays unchanged after a proposal. */
-  readonly #settledUntilMs = new Map<string, number>();
+  /** Earliest time for the next change of each index's block. */
+  readonly #cooldownUntilMs = new Map<string, number>();
 
   constructor(deps: DiskGuardDeps) {
     this.#deps = deps;
@@ -32,21 +33,21 @@ export class DiskGuard {
   }
 
   run(nowMs: number): void {
-    for (const [name, untilMs] of this.#settledUntilMs) {
-      if (untilMs <= nowMs) this.#settledUntilMs.delete(name);
+    for (const [name, untilMs] of this.#cooldownUntilMs) {
+      if (untilMs <= nowMs) this.#cooldownUntilMs.delete(name);
     }
-    const isWatched = allocationSettings(this.#deps.view.state.settings).diskThresholdEnabled;
-    if (isWatched) this.#block(nowMs);
-    const why = isWatched
+    const isEnabled = allocationSettings(this.#deps.view.state.settings).diskThresholdEnabled;
+    if (isEnabled) this.#blockFloodedIndices(nowMs);
+    const why = isEnabled
       ? "all disks of the index are below the high watermark"
       : "disk watermarks are turned off";
     for (const name of this.#blocked) {
-      if (isWatched && !this.#mayGrow(name)) continue;
+      if (isEnabled && !this.#isBelowHighWatermark(name)) continue;
       if (!this.#propose(name, { value: null, why, nowMs })) return;
     }
   }
 
-  #block(nowMs: number): void {
+  #blockFloodedIndices(nowMs: number): void {
     const { trackers, view } = this.#deps;
     for (const { disk, nodeId } of trackers.values()) {
       if (disk === undefined || diskStage(disk, view.state.settings) !== "flood") continue;
@@ -59,7 +60,7 @@ export class DiskGuard {
     }
   }
 
-  #mayGrow(name: string): boolean {
+  #isBelowHighWatermark(name: string): boolean {
     const { trackers, view } = this.#deps;
     const index = view.state.indices.get(name);
     return (index?.shards ?? []).every((shard) =>
@@ -80,10 +81,10 @@ export class DiskGuard {
   ): boolean {
     if (this.#proposed.size >= limits.floodProposalsCountMax) return false;
     const index = this.#deps.view.state.indices.get(name);
-    if (index === undefined || this.#proposed.has(name) || this.#settledUntilMs.has(name))
+    if (index === undefined || this.#proposed.has(name) || this.#cooldownUntilMs.has(name))
       return true;
     this.#proposed.add(name);
-    this.#settledUntilMs.set(name, change.nowMs + limits.floodRepeatMs);
+    this.#cooldownUntilMs.set(name, change.nowMs + limits.floodRepeatMs);
     const { value, why } = change;
     const { log, proposer } = this.#deps;
     log.warn(

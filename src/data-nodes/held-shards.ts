@@ -1,6 +1,6 @@
 /**
- * The shards on one node: those of its last full report, updated by the orders that it has
- * acknowledged since.
+ * The leader's record of the shards on one data node: the node's last full report, updated by the
+ * orders that the node has acknowledged since then.
  */
 import { shardKey } from "../placement/view/cluster-view.js";
 import { isSameCondition, type Order, type ReportedShard } from "./data-node.js";
@@ -36,28 +36,28 @@ export interface ReportChanges {
   readonly incomplete: readonly ReportedShard[];
 }
 
-interface Slot {
+interface ShardEntries {
   readonly key: string;
   /** Not empty while the slot is used. */
   entries: readonly ReportedShard[];
-  /** Number of the last report with the shard, and the number of its copies that were processed. */
+  /** Number of the last report that listed the shard, and the count of its copies seen there. */
   reportNo: number;
   reportedCount: number;
-  /** Next shard in that report. It is probably the next one in the next report, too. */
-  next: Slot | undefined;
+  /** The shard that followed in that report. Nodes usually keep the order, which saves a lookup. */
+  next: ShardEntries | undefined;
 }
 
 /**
  * Unchanged shards stay the same objects, so that a report needs memory only for its changes. If a
- * node reports no allocation IDs, the shards get the IDs of the orders that this leader has seen
- * acknowledged.
+ * node reports no allocation IDs, its shards get their IDs from the orders that it has acknowledged
+ * to this leader.
  */
 export class HeldShards implements HeldView {
   #requestedAtVersion = 0;
   #isBinding = false;
-  readonly #slots = new Map<string, Slot>();
+  readonly #byKey = new Map<string, ShardEntries>();
   readonly #uncertain = new Set<string>();
-  #first: Slot | undefined;
+  #first: ShardEntries | undefined;
   #reportNo = 0;
   #count = 0;
 
@@ -71,11 +71,11 @@ export class HeldShards implements HeldView {
   }
 
   of(key: string): readonly ReportedShard[] {
-    return this.#slots.get(key)?.entries ?? none;
+    return this.#byKey.get(key)?.entries ?? none;
   }
 
   keys(): IterableIterator<string> {
-    return this.#slots.keys();
+    return this.#byKey.keys();
   }
 
   isSince(version: number, key: string): boolean {
@@ -90,23 +90,23 @@ export class HeldShards implements HeldView {
     const changed: string[] = [];
     const resized: string[] = [];
     const incomplete: ReportedShard[] = [];
-    let last: Slot | undefined;
+    let last: ShardEntries | undefined;
     let next = this.#first;
     for (const shard of shards) {
-      const slot = next !== undefined && isOf(next, shard) ? next : this.#slotOf(shard);
-      next = slot.next;
-      if (last === undefined) this.#first = slot;
-      else if (last.next !== slot) last.next = slot;
-      last = slot;
+      const held = next !== undefined && isSameShard(next, shard) ? next : this.#findOrAdd(shard);
+      next = held.next;
+      if (last === undefined) this.#first = held;
+      else if (last.next !== held) last.next = held;
+      last = held;
       if (shard.phase === "initializing") incomplete.push(shard);
-      const at = this.#countIn(slot);
-      const known = slot.entries[at];
+      const at = this.#nextCopyPosition(held);
+      const known = held.entries[at];
       const isKnown = known !== undefined && isSame(known, shard);
       if (isKnown && known.sizeBytes === shard.sizeBytes && known.docsCount === shard.docsCount) {
         continue;
       }
-      (isKnown ? resized : changed).push(slot.key);
-      this.#replace(slot, at, shard);
+      (isKnown ? resized : changed).push(held.key);
+      this.#replace(held, at, shard);
     }
     if (last === undefined) this.#first = undefined;
     else last.next = undefined;
@@ -117,21 +117,22 @@ export class HeldShards implements HeldView {
   /** `startsAtOnce` is true if the copy needs no recovery. */
   acknowledge(order: Order, startsAtOnce: boolean): void {
     const key = shardKey(order.indexName, order.shard);
-    const others = this.of(key).filter((entry) => !isMeant(entry, order));
+    const others = this.of(key).filter((entry) => !isTargetOf(entry, order));
     switch (order.kind) {
       case "create": {
-        // A new copy uses the files of an earlier one, so these stay until it is complete.
-        const beside = others.filter((entry) => entry.indexUuid !== order.indexUuid);
-        if (beside.length < others.length) this.doubt(key);
-        this.#set(key, [...beside, createdEntry(order, startsAtOnce)]);
+        // A new copy uses the files of an earlier one, so only a report shows when that one is
+        // gone.
+        const ofOtherIndices = others.filter((entry) => entry.indexUuid !== order.indexUuid);
+        if (ofOtherIndices.length < others.length) this.doubt(key);
+        this.#set(key, [...ofOtherIndices, createdEntry(order, startsAtOnce)]);
         return;
       }
       case "update": {
-        const known = this.of(key).find((entry) => isMeant(entry, order));
+        const known = this.of(key).find((entry) => isTargetOf(entry, order));
         if (known === undefined) return;
         const { primary: isPrimary, primaryTerm, shardVersion, writeBlocked } = order;
-        const told = { ...known, isPrimary, primaryTerm, shardVersion, writeBlocked };
-        this.#set(key, [...others, told]);
+        const updated = { ...known, isPrimary, primaryTerm, shardVersion, writeBlocked };
+        this.#set(key, [...others, updated]);
         return;
       }
       case "delete":
@@ -153,40 +154,40 @@ export class HeldShards implements HeldView {
     );
   }
 
-  #countIn(slot: Slot): number {
-    if (slot.reportNo !== this.#reportNo) {
-      slot.reportNo = this.#reportNo;
-      slot.reportedCount = 0;
+  #nextCopyPosition(held: ShardEntries): number {
+    if (held.reportNo !== this.#reportNo) {
+      held.reportNo = this.#reportNo;
+      held.reportedCount = 0;
     }
-    slot.reportedCount += 1;
-    return slot.reportedCount - 1;
+    held.reportedCount += 1;
+    return held.reportedCount - 1;
   }
 
-  #slotOf({ indexName, shard }: ReportedShard): Slot {
+  #findOrAdd({ indexName, shard }: ReportedShard): ShardEntries {
     const key = shardKey(indexName, shard);
-    return this.#slots.get(key) ?? this.#open(key);
+    return this.#byKey.get(key) ?? this.#add(key);
   }
 
-  #open(key: string): Slot {
-    const slot = { key, entries: none, reportNo: 0, reportedCount: 0, next: undefined };
-    this.#slots.set(key, slot);
-    return slot;
+  #add(key: string): ShardEntries {
+    const held = { key, entries: none, reportNo: 0, reportedCount: 0, next: undefined };
+    this.#byKey.set(key, held);
+    return held;
   }
 
-  #replace(slot: Slot, at: number, shard: ReportedShard): void {
-    const [first] = slot.entries;
-    const entry = identified(shard, first);
+  #replace(held: ShardEntries, at: number, shard: ReportedShard): void {
+    const [first] = held.entries;
+    const entry = withKnownIds(shard, first);
     // `push` would reserve memory for 16 more copies in each list.
-    if (at < slot.entries.length) {
-      slot.entries = slot.entries.with(at, entry);
+    if (at < held.entries.length) {
+      held.entries = held.entries.with(at, entry);
     } else {
-      slot.entries = slot.entries.concat(entry);
+      held.entries = held.entries.concat(entry);
       this.#count += 1;
     }
   }
 
   #dropUnreported(changed: string[]): void {
-    for (const { key, entries, reportNo, reportedCount } of this.#slots.values()) {
+    for (const { key, entries, reportNo, reportedCount } of this.#byKey.values()) {
       const count = reportNo === this.#reportNo ? reportedCount : 0;
       if (count === entries.length) continue;
       changed.push(key);
@@ -195,17 +196,20 @@ export class HeldShards implements HeldView {
   }
 
   #set(key: string, entries: readonly ReportedShard[]): void {
-    const slot = this.#slots.get(key);
-    this.#count += entries.length - (slot?.entries.length ?? 0);
-    if (entries.length === 0) this.#slots.delete(key);
-    if (slot !== undefined) slot.entries = entries;
-    else if (entries.length > 0) this.#open(key).entries = entries;
+    const held = this.#byKey.get(key);
+    this.#count += entries.length - (held?.entries.length ?? 0);
+    if (entries.length === 0) this.#byKey.delete(key);
+    if (held !== undefined) held.entries = entries;
+    else if (entries.length > 0) this.#add(key).entries = entries;
   }
 }
 
 const none: readonly ReportedShard[] = [];
 
-function isOf({ entries: [entry] }: Slot, { indexName, shard }: ReportedShard): boolean {
+function isSameShard(
+  { entries: [entry] }: ShardEntries,
+  { indexName, shard }: ReportedShard,
+): boolean {
   return entry?.shard === shard && entry.indexName === indexName;
 }
 
@@ -218,12 +222,12 @@ function isSame(known: ReportedShard, shard: ReportedShard): boolean {
   );
 }
 
-function identified(shard: ReportedShard, known: ReportedShard | undefined): ReportedShard {
+function withKnownIds(shard: ReportedShard, known: ReportedShard | undefined): ReportedShard {
   if (shard.allocationId !== "" || known === undefined) return shard;
   return { ...shard, allocationId: known.allocationId, indexUuid: known.indexUuid };
 }
 
-function isMeant(entry: ReportedShard, order: Order): boolean {
+function isTargetOf(entry: ReportedShard, order: Order): boolean {
   if (entry.allocationId === "" || order.allocationId === "") return true;
   return entry.allocationId === order.allocationId;
 }

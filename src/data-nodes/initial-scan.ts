@@ -1,6 +1,6 @@
 /**
- * Prepares a new leader: it reads the state in parts, because a large one would delay heartbeats
- * and writes for seconds.
+ * Builds the data that a new leader needs to manage the data nodes. It scans the cluster state in
+ * parts, because a large state would delay heartbeats and writes for seconds.
  */
 import { ClusterView } from "../placement/view/cluster-view.js";
 import { assert } from "../base/assert.js";
@@ -23,9 +23,9 @@ export interface ScannedState {
 export class InitialScan {
   readonly #steps: Generator<number, ScannedState>;
 
-  /** `timeMs` is `nowMs` on the clock of times in the state. */
+  /** `nowMs` is the monotonic time, and `timeMs` the same moment as a timestamp of the state. */
   constructor(state: ClusterState, nowMs: number, timeMs: number = 0) {
-    this.#steps = takeIndices(state, nowMs, timeMs);
+    this.#steps = scanIndices(state, nowMs, timeMs);
   }
 
   /** Returns undefined until the last part is scanned. */
@@ -40,29 +40,30 @@ export class InitialScan {
 }
 
 /** Yields the number of scanned shards. */
-function* takeIndices(
+function* scanIndices(
   state: ClusterState,
   nowMs: number,
   timeMs: number,
 ): Generator<number, ScannedState> {
   const unfencedDelays = new UnfencedNodeDelays(state, nowMs);
-  const begun = new Set<string>();
-  const viewing = ClusterView.buildInSteps(state, nowMs, timeMs);
+  const maybeOrdered = new Set<string>();
+  const viewSteps = ClusterView.buildInSteps(state, nowMs, timeMs);
   for (const index of state.indices.sortedValues()) {
-    const step = viewing.next();
+    const step = viewSteps.next();
     assert(step.done !== true, "the view adds one index per step");
     unfencedDelays.takeIndex(index);
     for (const { copies } of index.shards) {
-      for (const copy of copies) if (copy.state === "INITIALIZING") begun.add(copy.allocationId);
+      for (const copy of copies)
+        if (copy.state === "INITIALIZING") maybeOrdered.add(copy.allocationId);
     }
     yield index.shards.length;
   }
-  const last = viewing.next();
+  const last = viewSteps.next();
   assert(last.done === true, "the view contains all indices");
-  return { view: last.value, unfencedDelays, maybeOrdered: begun };
+  return { view: last.value, unfencedDelays, maybeOrdered };
 }
 
-/** Keeps the changes that are applied during the scan, so that they can be applied afterwards. */
+/** Buffers the state changes that arrive during the scan, to replay them afterwards. */
 export class MissedChanges {
   readonly #missed: ((sink: WatchSink) => void)[] = [];
   readonly #watch: Subscription;
@@ -85,7 +86,7 @@ export class MissedChanges {
 
   replay(sink: WatchSink): void {
     this.close();
-    for (const tell of this.#missed.splice(0)) tell(sink);
+    for (const deliver of this.#missed.splice(0)) deliver(sink);
   }
 
   close(): void {
@@ -94,27 +95,27 @@ export class MissedChanges {
 }
 
 /**
- * Nodes without `fencing` may still carry out orders of the previous leader. Copies that it may be
- * creating, and places where it may be deleting shards, are not used until the longest possible
- * order has ended.
+ * Nodes without `fencing` may still carry out orders of the previous leader. Until the deadline of
+ * such orders has passed, the new leader waits with copies that these nodes may be creating, and
+ * with indices whose shards they may be deleting.
  */
 export class UnfencedNodeDelays {
   readonly #nodes: ClusterState["nodes"];
   readonly #endMs: number;
-  readonly #places = new Set<string>();
+  readonly #nodeIndexKeys = new Set<string>();
   readonly #allocations = new Set<string>();
 
-  /** Callers must then add all indices of the state. */
+  /** Callers must then pass each index of the state to {@link takeIndex}. */
   constructor(state: ClusterState, nowMs: number) {
     this.#nodes = state.nodes;
     this.#endMs = nowMs + limits.orderDeadlineMs;
     for (const { holders, indexName } of state.tombstones.values()) {
-      for (const nodeId of Object.keys(holders)) this.#holdPlace(nodeId, indexName);
+      for (const nodeId of Object.keys(holders)) this.#delayIndexOnNode(nodeId, indexName);
     }
   }
 
   takeIndex({ name, shards }: IndexRecord): void {
-    for (const shard of shards) this.#takeShard(name, shard);
+    for (const shard of shards) this.#scanShard(name, shard);
   }
 
   /** Returns the end of the wait, or 0 if there is none. */
@@ -124,28 +125,28 @@ export class UnfencedNodeDelays {
     readonly allocationId: string;
   }): number {
     const { nodeId, indexName, allocationId } = place;
-    const isHeld =
-      this.#allocations.has(allocationId) || this.#places.has(`${nodeId}/${indexName}`);
-    return isHeld ? this.#endMs : 0;
+    const isDelayed =
+      this.#allocations.has(allocationId) || this.#nodeIndexKeys.has(`${nodeId}/${indexName}`);
+    return isDelayed ? this.#endMs : 0;
   }
 
-  #takeShard(indexName: string, shard: ShardRecord): void {
+  #scanShard(indexName: string, shard: ShardRecord): void {
     for (const copy of shard.copies) {
       const mayBeCreating = copy.state === "INITIALIZING" || copy.state === "UNASSIGNED";
       if (!mayBeCreating || shard.inSync.includes(copy.allocationId)) continue;
       // The capabilities of a lost node are unknown. But only nodes that know allocation IDs have
       // replicas, and there, a late order cannot affect another copy.
       if (copy.role === "replica" && !this.#nodes.has(copy.nodeId)) continue;
-      if (this.#canMisunderstand(copy.nodeId)) this.#allocations.add(copy.allocationId);
+      if (this.#isUnfenced(copy.nodeId)) this.#allocations.add(copy.allocationId);
     }
-    for (const old of shard.superseded) this.#holdPlace(old.nodeId, indexName);
+    for (const old of shard.superseded) this.#delayIndexOnNode(old.nodeId, indexName);
   }
 
-  #holdPlace(nodeId: string, indexName: string): void {
-    if (this.#canMisunderstand(nodeId)) this.#places.add(`${nodeId}/${indexName}`);
+  #delayIndexOnNode(nodeId: string, indexName: string): void {
+    if (this.#isUnfenced(nodeId)) this.#nodeIndexKeys.add(`${nodeId}/${indexName}`);
   }
 
-  #canMisunderstand(nodeId: string): boolean {
+  #isUnfenced(nodeId: string): boolean {
     const node = this.#nodes.get(nodeId);
     return nodeId !== "" && (node === undefined || !hasCapability(node, "fencing"));
   }

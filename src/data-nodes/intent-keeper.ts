@@ -1,7 +1,7 @@
 /**
- * Maintains the intents of operators for nodes, such as drains. It records what a node had at the
- * start, so that its progress can be shown, and removes expired intents. The placement rules decide
- * how intents affect copies.
+ * Maintains intents: requests of operators for a node, such as a drain or a restart. The leader
+ * records the copies and bytes on the node at the start, so that progress can be shown, and removes
+ * expired intents. The placement rules decide how intents affect copies.
  */
 import type { NodeIntent } from "../state/model.js";
 import type { Command } from "../state/commands.js";
@@ -13,7 +13,7 @@ export type IntentKeeperDeps = Pick<
   "epoch" | "controlPlane" | "view" | "trackers" | "sizes" | "proposer" | "clock" | "log"
 >;
 
-interface Ending {
+interface Expiry {
   readonly expiresAtMs: number;
   /** Expiry on the monotonic clock, calculated when this leader first saw the intent. */
   readonly dueAtMs: number;
@@ -22,11 +22,12 @@ interface Ending {
 export class IntentKeeper {
   readonly #deps: IntentKeeperDeps;
   /** Intents whose start is not recorded yet, with the time at which this leader first saw each. */
-  readonly #unnoted = new Map<string, number>();
+  readonly #unrecorded = new Map<string, number>();
   /**
-   * Uses the monotonic clock, so that a change of the system time does not end a restart too early.
+   * Expiries use the monotonic clock, so that a jump of the system time does not end an intent
+   * early.
    */
-  readonly #endings = new Map<string, Ending>();
+  readonly #expiries = new Map<string, Expiry>();
   #nextDueAtMs = Infinity;
   readonly #proposed = new Set<string>();
 
@@ -46,28 +47,28 @@ export class IntentKeeper {
     timeMs: number = this.#deps.controlPlane.nowMs(),
   ): void {
     const nowMs = this.#deps.clock.monotonicMs();
-    if (intent === undefined || intent.copiesAtStart >= 0) this.#unnoted.delete(key);
-    else if (!this.#unnoted.has(key)) this.#unnoted.set(key, nowMs);
+    if (intent === undefined || intent.copiesAtStart >= 0) this.#unrecorded.delete(key);
+    else if (!this.#unrecorded.has(key)) this.#unrecorded.set(key, nowMs);
     const { expiresAtMs = 0, sinceMs = 0 } = intent ?? {};
-    if (this.#endings.get(key)?.expiresAtMs === expiresAtMs) return;
-    this.#endings.delete(key);
+    if (this.#expiries.get(key)?.expiresAtMs === expiresAtMs) return;
+    this.#expiries.delete(key);
     if (expiresAtMs === 0) return;
     const dueAtMs = nowMs + Math.min(expiresAtMs - timeMs, expiresAtMs - sinceMs);
-    this.#endings.set(key, { expiresAtMs, dueAtMs });
+    this.#expiries.set(key, { expiresAtMs, dueAtMs });
     this.#nextDueAtMs = Math.min(this.#nextDueAtMs, dueAtMs);
   }
 
   run(nowMs: number): void {
-    for (const [key, sinceMs] of this.#unnoted) this.#note(key, nowMs - sinceMs);
+    for (const [key, sinceMs] of this.#unrecorded) this.#recordStart(key, nowMs - sinceMs);
     if (nowMs >= this.#nextDueAtMs) this.#clearExpired(nowMs);
   }
 
-  #note(key: string, waitedMs: number): void {
+  #recordStart(key: string, waitedMs: number): void {
     const { epoch, view, trackers, sizes } = this.#deps;
     const intent = view.state.intents.get(key);
     if (intent === undefined) return;
     const { nodeId, kind } = intent;
-    // Sizes come from reports, so a short wait for the first one is useful.
+    // Shard sizes are unknown until the first report of the node.
     const awaitsReport = trackers.get(nodeId)?.awaitsFirstReport === true;
     if (awaitsReport && waitedMs < limits.intentNoteWaitMs) return;
     const { held } = view.load(nodeId);
@@ -81,14 +82,14 @@ export class IntentKeeper {
     const { epoch, view, controlPlane, log } = this.#deps;
     const timeMs = controlPlane.nowMs();
     this.#nextDueAtMs = Infinity;
-    for (const [key, { expiresAtMs, dueAtMs }] of this.#endings) {
+    for (const [key, { expiresAtMs, dueAtMs }] of this.#expiries) {
       // Includes intents that are due, in case their command is lost.
       this.#nextDueAtMs = Math.min(this.#nextDueAtMs, dueAtMs);
       const intent = view.state.intents.get(key);
       // The state machine compares the timestamp of the command, which can be behind after the
       // system time was set back.
-      const isOver = dueAtMs <= nowMs && expiresAtMs <= timeMs;
-      if (intent === undefined || !isOver || this.#proposed.has(key)) continue;
+      const isExpired = dueAtMs <= nowMs && expiresAtMs <= timeMs;
+      if (intent === undefined || !isExpired || this.#proposed.has(key)) continue;
       const { nodeId, kind, owner, reason } = intent;
       log.info({ event: "intent-expired", nodeId, intent: kind, owner, reason }, "intent expired");
       const command = { kind: "node.intentClear", nodeId, intent: kind, epoch } as const;

@@ -1,4 +1,7 @@
-/** Manages the data nodes during one leadership. */
+/**
+ * Creates and runs the components that manage the data nodes during one leadership: prober,
+ * allocator, order driver and periodic checks. The controller starts one session for each epoch.
+ */
 import { shardKey, type ClusterView } from "../placement/view/cluster-view.js";
 import type {
   LeaderStats,
@@ -39,9 +42,9 @@ export interface SessionStats {
 }
 
 /**
- * Runs from the first applied entry of an epoch until this member no longer leads. Changes schedule
- * an iteration, in which all parts process the changes since the last one. After the end, nothing
- * is sent or proposed.
+ * Runs from the first applied entry of an epoch until this member no longer leads. An event
+ * schedules an iteration, in which each component processes the changes since the last iteration. A
+ * closed session sends and proposes nothing.
  */
 export class LeaderSession {
   readonly #deps: ControllerDeps;
@@ -54,9 +57,9 @@ export class LeaderSession {
   readonly #judge: NodeJudge;
   readonly #checks: NodeChecks;
   readonly #roster: NodeRoster;
-  readonly #places: CreationPlaces;
+  readonly #creationPlaces: CreationPlaces;
   #watch: Subscription | undefined;
-  #completion: Subscription | undefined;
+  #commandHook: Subscription | undefined;
   #tick: TimerHandle | undefined;
   #isScheduled = false;
   #iteratedAtMs = -Infinity;
@@ -79,11 +82,11 @@ export class LeaderSession {
       proposer: this.#session.proposer,
       epoch,
       onLost: () => {
-        this.#checkAllLater();
+        this.#recheckOpenShardsLater();
       },
     });
     this.#driver = new OrderDriver(this.#session, this.#events, scanned.maybeOrdered, options);
-    this.#places = new CreationPlaces(this.#session);
+    this.#creationPlaces = new CreationPlaces(this.#session);
     this.#allocator = new Allocator(this.#session, deps.startPlanner());
     this.#judge = new NodeJudge(this.#session);
     const hasStuckMoves = (): boolean => this.#allocator.moves.isStuck;
@@ -112,7 +115,9 @@ export class LeaderSession {
       return;
     }
     this.#watch = watch;
-    this.#completion = controlPlane.completeCommands?.((command) => this.#places.complete(command));
+    this.#commandHook = controlPlane.completeCommands?.((command) =>
+      this.#creationPlaces.complete(command),
+    );
     this.#scheduleTick();
     wake();
   }
@@ -138,13 +143,13 @@ export class LeaderSession {
     if (tracker === undefined) return undefined;
     const nowMs = this.#session.clock.monotonicMs();
     const peerRecovery = hasCapability(tracker.record, "peer_recovery");
-    const patience = silenceLimits(tracker.liveness, { peerRecovery }, nowMs);
+    const timeouts = silenceLimits(tracker.liveness, { peerRecovery }, nowMs);
     return {
       isReachable: tracker.liveness.reachable,
       isReady: tracker.ready,
       lastSeenMs: tracker.lastSeenWallMs,
       silentMs: nowMs - Math.max(tracker.liveness.heardAtMs, tracker.liveness.gaps.sinceMs),
-      ...patience,
+      ...timeouts,
       disk: tracker.disk,
       heat: tracker.lastHeat,
       // Only the existing Go nodes, which have no capabilities, send no heartbeats.
@@ -224,7 +229,7 @@ export class LeaderSession {
     this.#tick?.cancel();
     this.#indexTimer?.cancel();
     this.#watch?.close();
-    this.#completion?.close();
+    this.#commandHook?.close();
     this.#driver.close();
     this.#prober.close();
     this.#allocator.close();
@@ -248,7 +253,7 @@ export class LeaderSession {
       gapMs: options.electionTimeoutMs,
       signal,
       onConfirmed: () => {
-        this.#checkAll();
+        this.#recheckOpenShards();
       },
     });
     const trackers = new Map<string, NodeTracker>();
@@ -313,8 +318,8 @@ export class LeaderSession {
   }
 
   /**
-   * Changes of indices are collected for a few milliseconds, unless their copies are the only ones
-   * to place.
+   * Schedules an iteration after a change of indices. Such changes are batched for a few
+   * milliseconds, unless the allocator was idle and now has copies to place.
    */
   #scheduleForIndices(nowMs: number, wasSettled: boolean): void {
     const isUrgent = wasSettled && this.#session.view.pending.hasReady;
@@ -385,14 +390,14 @@ export class LeaderSession {
     agenda.changed.clear();
   }
 
-  #checkAll(): void {
+  #recheckOpenShards(): void {
     for (const tracker of this.#session.trackers.values()) tracker.markOpen();
     this.#session.wake();
   }
 
-  #checkAllLater(): void {
+  #recheckOpenShardsLater(): void {
     this.#session.clock.after(limits.proposeRetryMs, () => {
-      if (!this.#abort.signal.aborted) this.#checkAll();
+      if (!this.#abort.signal.aborted) this.#recheckOpenShards();
     });
   }
 
@@ -405,7 +410,7 @@ export class LeaderSession {
     const wasSettled = this.#allocator.isSettled;
     view.apply(delta, nowMs);
     for (const change of delta.changes) {
-      this.#places.note(change);
+      this.#creationPlaces.note(change);
       this.#driver.note(change, delta.after.version);
       this.#roster.note(change, delta.after.version);
       this.#checks.noteChange(change);

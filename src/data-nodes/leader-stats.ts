@@ -1,4 +1,7 @@
-/** Collects the statistics that data nodes report: disk usage, load and shard sizes. */
+/**
+ * Provides the statistics that data nodes report (disk usage, load and shard sizes) to the
+ * placement code, and detects changes that are large enough for a new plan.
+ */
 import { type ClusterView, shardKey } from "../placement/view/cluster-view.js";
 import type { DiskFigures, LeaderStats, NodeHeat } from "../placement/view/leader-stats.js";
 import type { UnfencedNodeDelays } from "./initial-scan.js";
@@ -15,13 +18,13 @@ export interface LeaderStatsSources {
   readonly workloads: WorkloadTracker;
 }
 
-/** Returns the data for placement decisions. Later changes of the inputs affect it. */
+/** Returns the data for placement decisions. It is a live view of `sources`. */
 export function leaderStatsOf(sources: LeaderStatsSources, nowMs: number): LeaderStats {
   const { trackers, unfencedDelays, sizes } = sources;
   return {
     nowMs,
     isReady: (nodeId) => trackers.get(nodeId)?.ready === true,
-    holds: (nodeId, ref) => holds(sources, nodeId, ref),
+    holds: (nodeId, ref) => hasUsableCopy(sources, nodeId, ref),
     isRefused: (nodeId, { indexName, shard }) => {
       const untilMs = trackers.get(nodeId)?.refusals.get(shardKey(indexName, shard));
       return untilMs !== undefined && untilMs > nowMs;
@@ -39,7 +42,7 @@ export function leaderStatsOf(sources: LeaderStatsSources, nowMs: number): Leade
   };
 }
 
-function holds(
+function hasUsableCopy(
   { trackers, view }: LeaderStatsSources,
   nodeId: string,
   ref: Parameters<LeaderStats["holds"]>[1],
@@ -115,14 +118,13 @@ export class ShardSizes {
   }
 }
 
-interface ChangedFigures {
+interface ChangedKeys {
   readonly nodeIds: readonly string[];
-  /** Keys in the cluster view. */
   readonly shardKeys: readonly string[];
 }
 
 /**
- * Collects changes of figures that may affect a plan. Values are compared with those that the
+ * Collects changes of statistics that may affect a plan. Values are compared with those that the
  * planner has, so that small changes add up.
  */
 export class ChangedStats {
@@ -132,12 +134,12 @@ export class ChangedStats {
 
   noteNode(nodeId: string, nowMs: number): void {
     this.#nodes.add(nodeId);
-    this.#announce(nowMs);
+    this.#scheduleDue(nowMs);
   }
 
   noteShard(key: string, nowMs: number): void {
     this.#shards.add(key);
-    this.#announce(nowMs);
+    this.#scheduleDue(nowMs);
   }
 
   forgetShard(key: string): void {
@@ -151,14 +153,14 @@ export class ChangedStats {
     return true;
   }
 
-  take(): ChangedFigures {
+  take(): ChangedKeys {
     const taken = { nodeIds: [...this.#nodes], shardKeys: [...this.#shards] };
     this.#nodes.clear();
     this.#shards.clear();
     return taken;
   }
 
-  #announce(nowMs: number): void {
+  #scheduleDue(nowMs: number): void {
     this.#dueAtMs = Math.min(this.#dueAtMs, nowMs + limits.figuresQuietMs);
   }
 }

@@ -11,7 +11,7 @@ export interface FenceDeps {
   readonly controlPlane: ControlPlane;
   readonly clock: Clock;
   readonly epoch: number;
-  /** After a longer pause of the process, there may be another leader. */
+  /** If the process pauses for longer than this, another leader may have been elected. */
   readonly gapMs: number;
   readonly signal: AbortSignal;
   /** Called when orders may be sent again. */
@@ -24,31 +24,32 @@ export interface FenceDeps {
  */
 export class LeadershipFence {
   readonly #deps: FenceDeps;
-  #beatAtMs: number;
+  #tickedAtMs: number;
   #confirming = false;
 
   constructor(deps: FenceDeps) {
     this.#deps = deps;
-    this.#beatAtMs = deps.clock.monotonicMs();
+    this.#tickedAtMs = deps.clock.monotonicMs();
   }
 
   /** Must be called regularly to detect pauses of the process. */
   tick(): void {
     const nowMs = this.#deps.clock.monotonicMs();
-    if (nowMs - this.#beatAtMs > this.#deps.gapMs) this.doubt();
-    this.#beatAtMs = nowMs;
+    if (nowMs - this.#tickedAtMs > this.#deps.gapMs) this.doubt();
+    this.#tickedAtMs = nowMs;
   }
 
   maySend(): boolean {
-    const pausedMs = this.#deps.clock.monotonicMs() - this.#beatAtMs;
+    const pausedMs = this.#deps.clock.monotonicMs() - this.#tickedAtMs;
     if (pausedMs > this.#deps.gapMs) this.doubt();
     return !this.#confirming && !this.#deps.signal.aborted;
   }
 
+  /** Stops all orders until a quorum has confirmed this leader. */
   doubt(): void {
     if (this.#confirming || this.#deps.signal.aborted) return;
     this.#confirming = true;
-    this.#ask();
+    this.#confirmWithRetries();
   }
 
   /** Asks a quorum for confirmation, for orders that cannot be undone. */
@@ -58,12 +59,11 @@ export class LeadershipFence {
     try {
       return await controlPlane.confirmLeadership(epoch, options);
     } catch {
-      // Without an answer, the leadership is not confirmed.
       return false;
     }
   }
 
-  #ask(): void {
+  #confirmWithRetries(): void {
     const { clock, signal, onConfirmed } = this.#deps;
     const settle = (confirmed: boolean): void => {
       if (signal.aborted) return;
@@ -72,7 +72,7 @@ export class LeadershipFence {
         onConfirmed();
       } else {
         clock.after(limits.confirmRetryMs, () => {
-          if (!signal.aborted) this.#ask();
+          if (!signal.aborted) this.#confirmWithRetries();
         });
       }
     };

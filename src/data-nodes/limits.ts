@@ -1,25 +1,22 @@
-/** Limits and times for the management of data nodes. */
+/** Limits and intervals for the leader's management of data nodes. */
 import { assert } from "../base/assert.js";
 
 export const limits = {
   /** Interval of regular checks. */
   tickMs: 100,
-  /**
-   * Minimum time between iterations for changes of indices, unless their copies are the only ones
-   * to place.
-   */
+  /** Time for which changes of indices are batched, unless the allocator is idle. */
   indexIterationGapMs: 20,
   probeIntervalMs: 1_000,
   /** Probes are spread randomly over this part of the interval. */
   probeJitterPercent: 20,
-  /** Time after which a late heartbeat is replaced by a probe. */
+  /** Time that the leader waits for an overdue heartbeat before it probes the node. */
   heartbeatLateMs: 100,
   probeDeadlineMs: 2_000,
   /** Reports with shards can be large. */
   reportDeadlineMs: 10_000,
   /**
-   * High enough for all nodes of a lost zone plus the others, because a node without a probe cannot
-   * show that it is alive.
+   * Must exceed the number of nodes in a lost zone: their unanswered probes must not block the
+   * probes of healthy nodes.
    */
   probesInFlightCountMax: 1_024,
   /** Maximum number of probes in flight that request a full report. */
@@ -30,33 +27,28 @@ export const limits = {
   /** Silence after which a node counts as lost. Longer for nodes whose copies cannot be rebuilt. */
   lostAfterMs: 10_000,
   lostWithoutRecoveryAfterMs: 30_000,
-  /** Minimum and maximum silence for nodes with a known history of gaps. */
+  /** Bounds of the silence limits that are derived from a node's gaps between signs of life. */
   suspectFloorMs: 3_300,
   lostFloorMs: 4_000,
   lostCeilingMs: 20_000,
   /** A node may be silent for this many times its longest gap. */
   silencePerGapFactor: 3,
-  /**
-   * Number of gaps and time after which the history counts as known, and time for which gaps are
-   * remembered.
-   */
+  /** A history of gaps is used once it has this many gaps and this age. */
   gapsCountMin: 30,
   gapsKnownAfterMs: 60_000,
+  /** A gap is remembered for one to two times this period. */
   gapsSpanMs: 1_800_000,
   /** Number of unanswered probes before a node can be lost earlier than after `lostAfterMs`. */
   probesBeforeLossCount: 2,
   refusedRetryMs: 500,
-  /**
-   * Delay of a check from which the leader counts as paused, so that the silence of nodes is
-   * ignored.
-   */
+  /** If a tick is this late, the delay does not count as silence of the nodes. */
   lateMs: 30,
   /**
-   * Extension of a probe's deadline, in multiples of the leader's event loop delay. A new
-   * connection needs the most.
+   * A probe's deadline grows by this multiple of the leader's event loop delay. The value allows
+   * for a new connection, which needs the most iterations.
    */
   delaysPerAnswerCount: 12,
-  /** Time for which changed figures are collected before a plan considers them. */
+  /** Time for which changed statistics are collected before a plan considers them. */
   figuresQuietMs: 1_000,
   /**
    * Time over which the load of a node is averaged, and minimum time before the average is used.
@@ -91,20 +83,17 @@ export const limits = {
   /** Interval of the checks of disks, intents and versions. */
   checkIntervalMs: 1_000,
   /**
-   * Maximum number of blocks that are changed at the same time, and pause before another change of
-   * an index.
+   * Maximum number of concurrent changes of flood-stage blocks, and pause between two changes for
+   * one index.
    */
   floodProposalsCountMax: 32,
   floodRepeatMs: 30_000,
   intentProposalsCountMax: 32,
-  /**
-   * Maximum wait for the first report of a node before its state at the start of an intent is
-   * recorded.
-   */
+  /** Maximum wait for a node's first report before the start of an intent is recorded. */
   intentNoteWaitMs: 10_000,
   /** Maximum time for which placement waits for the first report of new nodes. */
   firstReportWaitMs: 500,
-  /** Interval of routine full reports, which the nodes send in turn. */
+  /** Interval at which the leader requests a routine full report from the next node. */
   rotationMs: 5_000,
   /** Minimum time between reports that are requested because of a wrong number of shards. */
   recountMs: 2_000,
@@ -123,7 +112,7 @@ export const limits = {
   polledShardsPerSecCount: 20_000,
   /** Time after which a recovery without progress is cancelled. */
   recoveryIdleMs: 1_800_000,
-  /** Time after which the places of an index that was not created are free again. */
+  /** Time after which the nodes chosen for a pending `index.create` are no longer reserved. */
   creationMs: 1_000,
   /** Time for which the primary of a new shard waits for its empty replicas. */
   emptyReplicaWaitMs: 300,
@@ -137,21 +126,21 @@ export const limits = {
   createTriesCountMax: 5,
   /** Time for which a node does not get a shard after a temporary rejection. */
   refusalMs: 60_000,
-  /** Deleted indices that can be restored, and their shards. */
+  /** Maximum number of restorable deleted indices, and of their shards. */
   keptIndicesCountMax: 5_000,
   keptShardsCountMax: 500_000,
-  /** Indices and shards in one purge. */
+  /** Maximum number of indices and of shards in one purge command. */
   purgeIndicesCountMax: 100,
   purgeShardsCountMax: 1_000,
   /** Time for data nodes to report the space that a purge has freed. */
   purgePauseMs: 3_000,
   /** Fraction of `max_shards` at which the deleted indices on a node are purged. */
   purgeShardsRatio: 0.8,
-  /** Shards and nodes that one search for unallocatable copies checks. */
+  /** Maximum number of shards plus nodes that one search for unallocatable copies checks. */
   stuckChecksCountMax: 500,
   /**
-   * Delay before a copy that broke twice is created on the same node again, and time for which
-   * failures count.
+   * Delay before a node gets a shard again whose copy has failed there twice, and time for which
+   * such a failure counts.
    */
   brokenRetryMs: 1_000,
   brokenSpanMs: 600_000,
@@ -162,7 +151,7 @@ export const limits = {
   /** Maximum delay of this report if the changes do not pause. */
   missingNodesWaitMsMax: 2_000,
   planGapMs: 250,
-  /** Minimum time before a more urgent request replaces a running one. */
+  /** Minimum time before a new plan request replaces a running one. */
   planReplaceGapMs: 2_000,
   /**
    * Delay before another plan for copies that cannot leave their node. Doubles up to the maximum.
@@ -187,8 +176,8 @@ export const limits = {
   /** Minimum time between groups of probes. With 1,000 nodes, each group has about 10. */
   probeGapMs: 20,
   /**
-   * Limits for probes in one iteration: a minimum time, a part of the time since the last group,
-   * and a maximum number.
+   * An iteration sends probes for the longer of `probesPerIterationMs` and the time since the last
+   * group divided by `probesTimeShare`.
    */
   probesPerIterationMs: 1,
   probesTimeShare: 8,
@@ -209,15 +198,9 @@ export const limits = {
   addressCheckMs: 1_000,
   /** Maximum time for which a restored cluster waits for reports of data nodes. */
   restoreWaitMsMax: 300_000,
-  /**
-   * Distance between the primary term that a restore chooses and the highest known one, in case a
-   * missing node knows a higher one.
-   */
+  /** A restore raises primary terms by this much, because a missing node may know a higher term. */
   restoredTermGapCount: 1_000_000,
-  /**
-   * Distance between the epoch of a restored cluster and a higher one that a data node has
-   * accepted.
-   */
+  /** A restored cluster continues this far above a newer epoch that a data node has accepted. */
   overtakenEpochGapCount: 1_000_000_000,
   /** Maximum number of nodes that are remembered because they tried to register. */
   arrivalsCountMax: 10_000,

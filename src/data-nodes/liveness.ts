@@ -1,5 +1,6 @@
 /**
- * Determines the status of a data node from its heartbeats, its answers to probes, and its silence.
+ * Pure functions that determine the status of a data node from its heartbeats, its responses to
+ * probes, and its silence. The prober records the signs, and `NodeJudge` proposes the status.
  */
 import type { NodeStatus } from "../state/model.js";
 import { limits } from "./limits.js";
@@ -17,7 +18,7 @@ export interface Liveness {
   readonly refusals: number;
   /** True if the last probe was answered correctly. Only then are orders sent. */
   readonly reachable: boolean;
-  /** Reason why the last answer was not from this node, or empty if it was. */
+  /** Problem if another node, process or cluster sent the last response. Otherwise empty. */
   readonly wrongAnswer: string;
   /** Reason why the node rejects the orders of this leader, or empty if it accepts them. */
   readonly disobedience: string;
@@ -72,10 +73,10 @@ export function observe(liveness: Liveness, sign: Sign, nowMs: number): Liveness
       return { ...liveness, unansweredCount: liveness.unansweredCount + 1, unansweredSinceMs };
     }
     case "heartbeat":
-      return heard(liveness, nowMs);
+      return withSignOfLife(liveness, nowMs);
     case "answered": {
       const { disobeys: disobedience = "" } = sign;
-      const alive = heard(liveness, nowMs);
+      const alive = withSignOfLife(liveness, nowMs);
       return { ...alive, answeredAtMs: nowMs, reachable: true, wrongAnswer: "", disobedience };
     }
     case "stranger":
@@ -89,12 +90,12 @@ export function observe(liveness: Liveness, sign: Sign, nowMs: number): Liveness
 
 /** Ignores the silence during a pause of the leader, which ended at `nowMs`. */
 export function discountPause(liveness: Liveness, stalledMs: number, nowMs: number): Liveness {
-  const later = (atMs: number): number => Math.min(atMs + stalledMs, Math.max(atMs, nowMs));
+  const shifted = (atMs: number): number => Math.min(atMs + stalledMs, Math.max(atMs, nowMs));
   return {
     ...liveness,
-    heardAtMs: later(liveness.heardAtMs),
-    answeredAtMs: later(liveness.answeredAtMs),
-    unansweredSinceMs: later(liveness.unansweredSinceMs),
+    heardAtMs: shifted(liveness.heardAtMs),
+    answeredAtMs: shifted(liveness.answeredAtMs),
+    unansweredSinceMs: shifted(liveness.unansweredSinceMs),
   };
 }
 
@@ -106,11 +107,11 @@ export function silenceLimits(
   const { suspectAfterMs, lostWithoutRecoveryAfterMs } = limits;
   if (!node.peerRecovery) return { suspectAfterMs, lostAfterMs: lostWithoutRecoveryAfterMs };
   const usual = usualLimits(liveness.gaps, nowMs);
-  const isAsked =
+  const hasMissedProbes =
     liveness.unansweredCount >= limits.probesBeforeLossCount &&
     nowMs - liveness.unansweredSinceMs >= limits.probeDeadlineMs;
   // Shorter limits only apply after probes without an answer.
-  if (isAsked || usual.lostAfterMs >= limits.lostAfterMs) return usual;
+  if (hasMissedProbes || usual.lostAfterMs >= limits.lostAfterMs) return usual;
   return { suspectAfterMs, lostAfterMs: limits.lostAfterMs };
 }
 
@@ -159,7 +160,7 @@ export function isNewVerdict(
   return verdict.status !== "offline" && known.statusReason !== verdict.reason;
 }
 
-function heard(liveness: Liveness, nowMs: number): Liveness {
+function withSignOfLife(liveness: Liveness, nowMs: number): Liveness {
   return {
     ...liveness,
     heardAtMs: nowMs,
@@ -171,9 +172,9 @@ function heard(liveness: Liveness, nowMs: number): Liveness {
 }
 
 /**
- * The longest gaps between heartbeats or answers. A node may be silent for a multiple of its
- * longest gap, within limits. There are two time spans, so that old gaps can be removed without a
- * list.
+ * The longest gaps between a node's heartbeats or responses. The node may be silent for a multiple
+ * of its longest gap, within limits. Only the maxima of the current and the previous time span are
+ * stored, so old gaps expire without a list.
  */
 export interface GapHistory {
   readonly sinceMs: number;
@@ -194,29 +195,31 @@ export function newGapHistory(nowMs: number): GapHistory {
 }
 
 export function noteGap(history: GapHistory, gapMs: number, nowMs: number): GapHistory {
-  // After an absence in which the node was lost, the normal limits apply.
+  // If the gap was so long that the node was lost, it only resets the limits to their defaults.
   const isAbsence = gapMs >= usualLimits(history, nowMs).lostAfterMs;
   const pauseMs = isAbsence ? limits.lostAfterMs / limits.silencePerGapFactor : gapMs;
-  const turned = turn(history, nowMs);
+  const rotated = rotateSpans(history, nowMs);
   return {
-    ...turned,
-    gapsCount: turned.gapsCount + 1,
-    longestMs: Math.max(turned.longestMs, pauseMs),
+    ...rotated,
+    gapsCount: rotated.gapsCount + 1,
+    longestMs: Math.max(rotated.longestMs, pauseMs),
   };
 }
 
-/** Returns the limits for this history, or the normal ones if it is too short. */
+/**
+ * Returns the limits for this history, which are never below the defaults while it is too short.
+ */
 export function usualLimits(history: GapHistory, nowMs: number): SilenceLimits {
   const longestMs = Math.max(history.longestMs, history.longestBeforeMs);
   const isKnown =
     history.gapsCount >= limits.gapsCountMin && nowMs - history.sinceMs >= limits.gapsKnownAfterMs;
-  const wantedMs = limits.silencePerGapFactor * longestMs;
+  const scaledMs = limits.silencePerGapFactor * longestMs;
   const floorMs = isKnown ? limits.lostFloorMs : limits.lostAfterMs;
-  const lostAfterMs = Math.min(Math.max(wantedMs, floorMs), limits.lostCeilingMs);
+  const lostAfterMs = Math.min(Math.max(scaledMs, floorMs), limits.lostCeilingMs);
   return { lostAfterMs, suspectAfterMs: Math.max(lostAfterMs / 2, limits.suspectFloorMs) };
 }
 
-function turn(history: GapHistory, nowMs: number): GapHistory {
+function rotateSpans(history: GapHistory, nowMs: number): GapHistory {
   const spans = Math.floor((nowMs - history.spanStartMs) / limits.gapsSpanMs);
   if (spans < 1) return history;
   const spanStartMs = history.spanStartMs + spans * limits.gapsSpanMs;

@@ -1,4 +1,7 @@
-/** Regular checks of the data nodes: status, figures, disks, intents and versions. */
+/**
+ * The leader's periodic checks: status and statistics of data nodes, full disks, deleted indices,
+ * expired intents and settings, and mixed software versions.
+ */
 import { shardKey } from "../placement/view/cluster-view.js";
 import { diskStage } from "../placement/rules/capacity.js";
 import type { ReportedStats } from "../placement/view/leader-stats.js";
@@ -24,20 +27,20 @@ export type NodeChecksDeps = DiskGuardDeps &
 
 export class NodeChecks {
   readonly #session: NodeChecksDeps;
-  readonly #guard: DiskGuard;
+  readonly #diskGuard: DiskGuard;
   readonly #intents: IntentKeeper;
   readonly #deleted: DeletedIndices;
   readonly #expiry: SettingsExpiry;
   readonly #versions: VersionWatch;
-  /** Called if figures have changed enough to affect a plan. */
-  readonly #onNews: (nowMs: number) => void;
+  /** Called if statistics have changed enough to affect a plan. */
+  readonly #onStatsChanged: (nowMs: number) => void;
   #versionsDirty = true;
   #runAtMs: number;
 
-  constructor(session: NodeChecksDeps, onNews: (nowMs: number) => void) {
+  constructor(session: NodeChecksDeps, onStatsChanged: (nowMs: number) => void) {
     this.#session = session;
-    this.#onNews = onNews;
-    this.#guard = new DiskGuard(session);
+    this.#onStatsChanged = onStatsChanged;
+    this.#diskGuard = new DiskGuard(session);
     this.#intents = new IntentKeeper(session);
     this.#deleted = new DeletedIndices(session);
     this.#expiry = new SettingsExpiry(session);
@@ -48,12 +51,12 @@ export class NodeChecks {
   noteStats(tracker: NodeTracker, stats: ReportedStats): void {
     const nowMs = this.#session.clock.monotonicMs();
     tracker.applyStats(stats, nowMs);
-    const { disk, heat, plannedFigures: told } = tracker;
-    const isNews =
-      isDiskChanged(told.disk, disk) ||
-      isHeatChanged(told.heat, heat) ||
-      (disk !== undefined && told.stage !== this.#stageOf(tracker));
-    if (!isNews) return;
+    const { disk, heat, plannedFigures: planned } = tracker;
+    const isChanged =
+      isDiskChanged(planned.disk, disk) ||
+      isHeatChanged(planned.heat, heat) ||
+      (disk !== undefined && planned.stage !== this.#stageOf(tracker));
+    if (!isChanged) return;
     tracker.plannedFigures = { disk, heat, stage: this.#stageOf(tracker) };
     this.#session.figures.noteNode(tracker.nodeId, nowMs);
   }
@@ -68,7 +71,7 @@ export class NodeChecks {
   noteChange(change: Change): void {
     switch (change.kind) {
       case "index":
-        this.#guard.noteIndex(change.name, change.after);
+        this.#diskGuard.noteIndex(change.name, change.after);
         this.#forgetSizes(change.before, change.after);
         if (change.before !== undefined) return;
         this.#deleted.noteCreated(change.name);
@@ -97,10 +100,10 @@ export class NodeChecks {
   }
 
   tick(nowMs: number): void {
-    if (this.#session.figures.isDue(nowMs)) this.#onNews(nowMs);
+    if (this.#session.figures.isDue(nowMs)) this.#onStatsChanged(nowMs);
     if (nowMs < this.#runAtMs) return;
     this.#runAtMs = nowMs + limits.checkIntervalMs;
-    this.#guard.run(nowMs);
+    this.#diskGuard.run(nowMs);
     this.#intents.run(nowMs);
     this.#deleted.run(nowMs);
     this.#expiry.run(nowMs);
@@ -140,8 +143,8 @@ export class NodeChecks {
 
 /**
  * Proposes changes of the status of data nodes. If the leader itself was paused or late, it ignores
- * the silence during this time. Otherwise, an overloaded leader would lose healthy nodes and would
- * also have to place their copies again.
+ * the silence during this time. Otherwise, an overloaded leader would mark healthy nodes as
+ * offline, and get even more work from reassigning their copies.
  */
 export class NodeJudge {
   readonly #session: Session;
@@ -172,7 +175,7 @@ export class NodeJudge {
     const peerRecovery = hasCapability(tracker.record, "peer_recovery");
     const verdict = judge(tracker.liveness, { peerRecovery }, nowMs);
     if (tracker.verdictProposed || !isNewVerdict(tracker.record, verdict)) return;
-    // Without a probe, silence has no meaning.
+    // Silence only counts if the node was probed.
     if (verdict.status === "offline" && tracker.liveness.unansweredCount === 0) return;
     // Until a node answers a probe, its status cannot improve. Heartbeats are not enough, because
     // the node may refuse connections.
@@ -204,7 +207,7 @@ export function countVersions(trackers: Iterable<NodeTracker>): Map<string, numb
 /** Logs when data nodes have different versions, once per change. */
 export class VersionWatch {
   readonly #log: Logger;
-  #told = "";
+  #loggedText = "";
 
   constructor(log: Logger) {
     this.#log = log;
@@ -217,8 +220,8 @@ export class VersionWatch {
       (version) => `${version === "" ? "unknown" : version}: ${String(counts.get(version) ?? 0)}`,
     );
     const text = isMixed ? parts.join(", ") : "";
-    if (text === this.#told) return;
-    this.#told = text;
+    if (text === this.#loggedText) return;
+    this.#loggedText = text;
     if (isMixed) {
       this.#log.warn(
         { event: "versions-mixed", versions: text },

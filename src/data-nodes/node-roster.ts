@@ -54,7 +54,7 @@ export class NodeRoster {
       case "shard":
         this.#markShard(change.indexName, change.before);
         this.#markShard(change.indexName, change.after);
-        this.#noteLostTarget(change);
+        this.#noteFailedMove(change);
         this.#noteBroken(change);
         return;
       case "tombstone":
@@ -66,13 +66,14 @@ export class NodeRoster {
 
   #markIndex(change: Extract<Change, { kind: "index" }>): void {
     const { name, before, after } = change;
-    // Even a new index marks its shards: if it was adopted, its copies are already on the nodes.
+    // Even a new index marks its shards: if it was restored or adopted from dangling shards, its
+    // copies are already on the nodes.
     if (before?.uuid === after?.uuid && !isBlockChange(change)) return;
     for (const shard of before?.shards ?? []) this.#markShard(name, shard);
     for (const shard of after?.shards ?? []) this.#markShard(name, shard);
   }
 
-  /** Marks the shards of a deleted index on each node for which the two tombstones differ. */
+  /** Marks the shards of `tombstone` on each node, unless `other` says the same about that node. */
   #markHolders(tombstone: Tombstone | undefined, other: Tombstone | undefined): void {
     if (tombstone === undefined) return;
     for (const [nodeId, numbers] of Object.entries(tombstone.holders)) {
@@ -92,14 +93,16 @@ export class NodeRoster {
     for (const former of formerPrimaries(shard)) trackers.get(former.nodeId)?.mark(key);
   }
 
-  /** After a move has failed, delays the next one to that node: the state does not count these. */
-  #noteLostTarget(change: Extract<Change, { kind: "shard" }>): void {
+  /**
+   * Delays the next move to a node after one has failed, because the state counts no such failures.
+   */
+  #noteFailedMove(change: Extract<Change, { kind: "shard" }>): void {
     const { before, after, indexName, shard } = change;
     const untilMs = this.#deps.clock.monotonicMs() + limits.refusalMs;
     for (const copy of before?.copies ?? []) {
       if (!isRelocationTarget(copy)) continue;
-      const stays = after?.copies.some((other) => other.allocationId === copy.allocationId);
-      if (stays === true) continue;
+      const targetRemains = after?.copies.some((other) => other.allocationId === copy.allocationId);
+      if (targetRemains === true) continue;
       this.#deps.trackers.get(copy.nodeId)?.refusals.set(shardKey(indexName, shard), untilMs);
     }
   }

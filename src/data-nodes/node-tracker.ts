@@ -1,4 +1,7 @@
-/** The leader's data about each data node: liveness, last report, marked shards and orders. */
+/**
+ * The leader's in-memory data about each data node: liveness, last report, running orders, and the
+ * shards that are marked for a check (see shard-marks.ts).
+ */
 import { type ClusterView, shardKey } from "../placement/view/cluster-view.js";
 import type {
   DiskFigures,
@@ -23,7 +26,7 @@ export interface Retry {
   readonly notBeforeMs: number;
 }
 
-/** Figures that the planner has. */
+/** Statistics as last sent to the planner. */
 export interface PlannedFigures {
   readonly disk: DiskFigures | undefined;
   readonly heat: NodeHeat | undefined;
@@ -38,8 +41,8 @@ export interface AppliedReport {
 }
 
 /**
- * Only the parts of a {@link LeaderSession} change a tracker. Shards are given by their keys in the
- * cluster view.
+ * Only the components of a {@link LeaderSession} change a tracker. Shards are identified by
+ * `shardKey`.
  */
 export class NodeTracker {
   readonly #agenda: NodeAgenda<NodeTracker>;
@@ -79,10 +82,13 @@ export class NodeTracker {
 
   readonly marks: ShardMarks = new ShardMarks();
   /** True if the next report must be compared with all shards. */
-  #wantsReview = false;
-  /** Shards whose orders ended while a report was requested, or undefined if none is. */
-  #endedMeanwhile: Set<string> | undefined;
-  /** End of the last order. A number of shards that was requested earlier is not comparable. */
+  #isReviewRequested = false;
+  /**
+   * Shards whose orders ended since a pending report was requested, or undefined if none is
+   * pending.
+   */
+  #endedSinceRequest: Set<string> | undefined;
+  /** End of the last order. A shard count that was requested before this time is outdated. */
   orderEndedAtMs: number = -Infinity;
   /** True if the state lists exactly the dangling shards of the last report. */
   danglingSettled = false;
@@ -92,25 +98,26 @@ export class NodeTracker {
   readonly inFlight: Map<string, Order> = new Map<string, Order>();
   readonly retries: Map<string, Retry> = new Map<string, Retry>();
   /**
-   * End of the time for which the node must not get a shard. Infinity means until its process
+   * Time until which the node must not get a shard, by shard. Infinity means until the node
    * restarts.
    */
   readonly refusals: Map<string, number> = new Map<string, number>();
 
   /**
-   * Version at which the current process registered, if it is known to be new. A new process has
-   * opened all files that existed. -1 means that it may be older.
+   * State version at which a newly started process registered, or -1 if the process may be older. A
+   * new process has opened all files that existed.
    */
   registeredAtVersion = -1;
   /**
-   * Shards that this process had orders to delete. A node without `peer_recovery` keeps their files.
+   * Shards that the node's current process was ordered to delete. Without `peer_recovery`, it keeps
+   * their files.
    */
   readonly deleted: Set<string> = new Set<string>();
 
   /** Allocation IDs of recoveries that the node has accepted, by shard. */
   readonly begun: Map<string, string> = new Map<string, string>();
   /** Number of consecutive failures of started copies, by shard, and the time of the last one. */
-  readonly #broken = new Map<string, { readonly times: number; readonly atMs: number }>();
+  readonly #failures = new Map<string, { readonly times: number; readonly atMs: number }>();
 
   constructor(
     record: NodeRecord,
@@ -131,7 +138,6 @@ export class NodeTracker {
     return this.record.nodeId;
   }
 
-  /** Mean load, or undefined if it is unknown. */
   get heat(): NodeHeat | undefined {
     return this.#heat.value;
   }
@@ -196,26 +202,27 @@ export class NodeTracker {
     this.#agenda.changed.add(this);
   }
 
+  /** Requests a full report, after which all shards are checked, not only the marked ones. */
   requestReview(nowMs: number): void {
-    this.#wantsReview = true;
+    this.#isReviewRequested = true;
     this.requestReport(nowMs);
   }
 
   /** Nodes with many shards send fewer reports. */
   get #reportGapMs(): number {
-    const leastMs = ((this.held?.count ?? 0) * 1_000) / limits.polledShardsPerSecCount;
-    return Math.max(limits.reportGapMs, leastMs);
+    const minMs = ((this.held?.count ?? 0) * 1_000) / limits.polledShardsPerSecCount;
+    return Math.max(limits.reportGapMs, minMs);
   }
 
   /** Must be called when a report is requested, because it may miss orders that end meanwhile. */
   awaitReport(): void {
-    this.#endedMeanwhile = new Set<string>();
+    this.#endedSinceRequest = new Set<string>();
   }
 
   noteOrderEnd(key: string, nowMs: number): void {
     this.orderEndedAtMs = nowMs;
-    if (this.#endedMeanwhile === undefined) return;
-    this.#endedMeanwhile.add(key);
+    if (this.#endedSinceRequest === undefined) return;
+    this.#endedSinceRequest.add(key);
     this.held?.doubt(key);
   }
 
@@ -234,9 +241,9 @@ export class NodeTracker {
   }
 
   /**
-   * If a heartbeat is due at about the time of the next probe, that probe waits for it. A node
-   * without `peer_recovery` can be probed less often, because it is not lost before 30 s of
-   * silence, and an ending process closes its connection.
+   * Delays the next probe if a heartbeat is due at about the same time. A node without
+   * `peer_recovery` is probed less often: it is lost only after 30 s of silence, and its connection
+   * closes if its process ends.
    */
   noteAnswer(nowMs: number): void {
     if (!hasCapability(this.record, "peer_recovery")) {
@@ -266,8 +273,7 @@ export class NodeTracker {
 
   /** Missing values keep the previous disk usage and mean load. */
   applyStats(stats: ReportedStats, nowMs: number): void {
-    // Equal objects are not replaced, because thousands of answers per second would fill the memory
-    // with new ones.
+    // Keeps equal objects, because thousands of responses per second would cause much garbage.
     if (!isSameHeat(this.lastHeat, stats.heat)) this.lastHeat = stats.heat;
     if (!isSameDisk(this.disk, stats.disk)) this.disk = stats.disk ?? this.disk;
     if (stats.heat !== undefined) this.#heat.note(stats.heat, nowMs);
@@ -277,8 +283,8 @@ export class NodeTracker {
     const isFirst = this.held === undefined;
     const held = (this.held ??= new HeldShards());
     const reported = held.applyReport(report);
-    for (const key of this.#endedMeanwhile ?? []) held.doubt(key);
-    this.#endedMeanwhile = undefined;
+    for (const key of this.#endedSinceRequest ?? []) held.doubt(key);
+    this.#endedSinceRequest = undefined;
     this.heldEpoch = epoch;
     this.heldAtMs = nowMs;
     this.growth.note(reported.incomplete, nowMs);
@@ -287,8 +293,8 @@ export class NodeTracker {
     for (const key of reported.changed) this.mark(key);
     if (isFirst) this.markAll();
     if (isFirst || reported.changed.length > 0) this.danglingSettled = false;
-    if (!this.#wantsReview) return { held, changed, resized: reported.resized };
-    this.#wantsReview = false;
+    if (!this.#isReviewRequested) return { held, changed, resized: reported.resized };
+    this.#isReviewRequested = false;
     this.marks.review();
     this.markOpen();
     return { held, changed: [...held.keys()], resized: [] };
@@ -299,10 +305,10 @@ export class NodeTracker {
    * a growing delay.
    */
   noteBroken(key: string, nowMs: number): void {
-    const known = this.#broken.get(key);
-    const isAgain = known !== undefined && nowMs - known.atMs < limits.brokenSpanMs;
-    const times = isAgain ? known.times + 1 : 1;
-    this.#broken.set(key, { times, atMs: nowMs });
+    const known = this.#failures.get(key);
+    const isRepeated = known !== undefined && nowMs - known.atMs < limits.brokenSpanMs;
+    const times = isRepeated ? known.times + 1 : 1;
+    this.#failures.set(key, { times, atMs: nowMs });
     if (times === 1) return;
     const waitMs = Math.min(limits.brokenRetryMs * 2 ** (times - 2), limits.refusalMs);
     this.refusals.set(key, nowMs + waitMs);
@@ -373,15 +379,15 @@ export class MeanHeat {
       this.#mean = { ...now };
       return;
     }
-    const heardMs = Math.min(nowMs - this.#sinceMs, limits.heatSpanMs);
-    const weight = passedMs / Math.max(1, heardMs + passedMs);
+    const coveredMs = Math.min(nowMs - this.#sinceMs, limits.heatSpanMs);
+    const weight = passedMs / Math.max(1, coveredMs + passedMs);
     mean.cpuPercent += weight * (now.cpuPercent - mean.cpuPercent);
     mean.searchPerSec += weight * (now.searchPerSec - mean.searchPerSec);
     mean.indexingPerSec += weight * (now.indexingPerSec - mean.indexingPerSec);
   }
 }
 
-interface Seen {
+interface Progress {
   readonly docsCount: number;
   readonly sizeBytes: number;
   /** Time of the first report with these values. */
@@ -391,29 +397,29 @@ interface Seen {
 /** Detects recoveries without progress: the copy does not grow between reports. */
 export class RecoveryGrowth {
   /** Incomplete copies in the last report, by allocation ID. */
-  #seen: ReadonlyMap<string, Seen> = new Map<string, Seen>();
+  #progress: ReadonlyMap<string, Progress> = new Map<string, Progress>();
 
   note(incomplete: readonly ReportedShard[], nowMs: number): void {
-    if (incomplete.length + this.#seen.size === 0) return;
-    const seen = new Map<string, Seen>();
+    if (incomplete.length + this.#progress.size === 0) return;
+    const seen = new Map<string, Progress>();
     for (const { allocationId, docsCount, sizeBytes } of incomplete) {
-      const before = this.#seen.get(allocationId);
+      const before = this.#progress.get(allocationId);
       const isSame = before?.docsCount === docsCount && before.sizeBytes === sizeBytes;
       const sinceMs = isSame ? before.sinceMs : nowMs;
       seen.set(allocationId, { docsCount, sizeBytes, sinceMs });
     }
-    this.#seen = seen;
+    this.#progress = seen;
   }
 
   isIdle(allocationId: string, nowMs: number): boolean {
-    const seen = this.#seen.get(allocationId);
+    const seen = this.#progress.get(allocationId);
     return seen !== undefined && nowMs - seen.sinceMs >= limits.recoveryIdleMs;
   }
 }
 
 /**
- * Nodes with work for the next iteration. Entries can be outdated, so each must be compared with
- * the current tracker.
+ * Nodes with work for the next iteration. An entry may be a tracker that was replaced since, so
+ * callers must check that it is current.
  */
 export class NodeAgenda<Tracker> {
   /** Nodes with marked shards, in the order in which they were marked. */
@@ -423,8 +429,8 @@ export class NodeAgenda<Tracker> {
 }
 
 /**
- * Counts the nodes that can get copies, and those that have yet to send their first report. Updated
- * by changes, because each iteration needs it.
+ * Counts the nodes that can get copies, and those that have yet to send their first report. It is
+ * updated incrementally, because each iteration reads it.
  */
 export class Readiness {
   readonly #ready = new Set<NodeTracker>();
@@ -438,6 +444,7 @@ export class Readiness {
     return this.#awaited.size > 0;
   }
 
+  /** Returns true if the node has just become ready. */
   note(tracker: NodeTracker): boolean {
     const wasReady = this.#ready.has(tracker);
     if (tracker.ready) this.#ready.add(tracker);

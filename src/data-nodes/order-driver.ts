@@ -1,19 +1,20 @@
 /**
- * Reconciles the marked shards of each node: sends the resulting orders, and proposes the resulting
- * changes of the state. shard-marks.ts explains why other shards need no check.
+ * Brings the data nodes in line with the cluster state. For each shard that is marked for a check
+ * (see shard-marks.ts), it runs the reconciler, sends the resulting order to the node, and proposes
+ * the resulting changes of the state.
  *
- * A full report is requested only for these questions:
+ * The leader requests a full report of a node's shards only in these cases:
  *
- * - What does a process have that has just registered, or that has returned after it was lost?
- * - Does a started or returning copy exist, if the last report is older than its record? Has the
- *   node finished opening it?
- * - What was the result of an order without an answer, or of one that ended during a report?
- * - How far is a recovery? Nodes report its end themselves, so these reports become rarer.
- * - Has a shard been removed from a node without `fencing` or `peer_recovery`? For other nodes, the
- *   acknowledged deletion is enough.
+ * - The node has just registered, or has returned after it was lost.
+ * - A started or returning copy must be verified, but the last report is older than its record, or
+ *   the node is still opening it.
+ * - An order had no response, or ended while a report was pending.
+ * - A recovery is running. Nodes report its end themselves, so these requests become rarer.
+ * - A node without `fencing` or `peer_recovery` must confirm a deletion. For other nodes, the
+ *   acknowledgement is enough.
  *
  * Other probes return only the number of shards, which reveals unexpected changes. In addition, the
- * nodes take turns to send a full report, whose shards are all checked.
+ * nodes take turns to send a full report for a review, which checks all their shards.
  */
 import { shardKey } from "../placement/view/cluster-view.js";
 import { assertDefined } from "../base/assert.js";
@@ -40,16 +41,15 @@ export class OrderDriver {
   readonly #sender: OrderSender;
   readonly #firstStarts: FirstStarts;
 
-  /** `begun`: allocation IDs of copies that an earlier leader may have ordered. */
   constructor(
     session: Session,
     events: ShardEvents,
-    begun: Set<string>,
+    maybeOrdered: Set<string>,
     options: ControllerOptions,
   ) {
     this.#session = session;
     this.#events = events;
-    this.#contexts = new NodeContexts(session, begun);
+    this.#contexts = new NodeContexts(session, maybeOrdered);
     this.#sender = new OrderSender(session, { events, contexts: this.#contexts }, options);
     const { view, clock, wake, onLateReplicas: onLate } = session;
     const onReady = (items: readonly ShardStartedItem[]): void => {
@@ -89,15 +89,15 @@ export class OrderDriver {
     this.#sender.markOverflow();
     const { agenda, trackers } = this.#session;
     const { marked, changed } = agenda;
-    let roomCount = limits.reconciledPerIterationCountMax;
+    let remainingCount = limits.reconciledPerIterationCountMax;
     // Shards that are marked during this loop come after the others.
     for (const tracker of [...marked]) {
-      if (roomCount <= 0) break;
+      if (remainingCount <= 0) break;
       marked.delete(tracker);
       const { held, marks, nodeId } = tracker;
       // The first report marks all shards.
       if (held === undefined || trackers.get(nodeId) !== tracker) continue;
-      roomCount -= this.#checkNode(tracker, held, roomCount);
+      remainingCount -= this.#checkNode(tracker, held, remainingCount);
       changed.add(tracker);
       if (marks.hasDue || marks.hasUnreviewed) marked.add(tracker);
     }
@@ -105,7 +105,7 @@ export class OrderDriver {
   }
 
   /**
-   * Returns the shards that should have been marked, if the node has no marked shards. For tests.
+   * For tests: returns the shards that need a check but have no mark. Empty while any shard is due.
    */
   overlookedOn(tracker: NodeTracker): string[] {
     const { held, marks } = tracker;
@@ -122,16 +122,18 @@ export class OrderDriver {
     const keys = marks.take(countMax, () => tracker.keys(view));
     for (const key of keys) this.#checkShard(tracker, key, { context, cleaned });
     if (marks.hasDue) return keys.length;
-    const isWhole = marks.takeWhole();
+    const hasCheckedAll = marks.takeWhole();
     const reviewedCount = this.#review(tracker, context, countMax - keys.length);
-    // An order of an earlier leader may bring back shards that are not reported.
+    // Until the node has accepted this epoch, a late order of an earlier leader can recreate a
+    // shard.
     const isFinal = !hasCapability(tracker.record, "fencing") || tracker.heldEpoch >= epoch;
-    // A node without `peer_recovery` only shows at its start that files are gone.
-    if (isWhole || hasCapability(tracker.record, "peer_recovery")) {
+    // A node without `peer_recovery` reveals that files are gone only in its first report after a
+    // start.
+    if (hasCheckedAll || hasCapability(tracker.record, "peer_recovery")) {
       cleaned.tombstones.push(...this.#finishedTombstones(tracker, context, isFinal));
     }
     if (isFinal) this.#events.cleaned(nodeId, cleaned);
-    this.#settleDangling(tracker, context);
+    this.#syncDangling(tracker, context);
     return keys.length + reviewedCount;
   }
 
@@ -140,53 +142,54 @@ export class OrderDriver {
     key: string,
     { context, cleaned }: { readonly context: NodeContext; readonly cleaned: CleanedItems },
   ): void {
-    const { found, noted } = this.#reconcile(context, key);
+    const { found: reconciled, noted } = this.#reconcile(context, key);
     if (tracker.marks.note(key, noted)) tracker.danglingSettled = false;
     // The shard is marked again when its order ends.
     if (tracker.inFlight.has(key)) return;
     const { view } = this.#session;
     // The report may contain a copy that waits for this node.
     if (view.load(tracker.nodeId).returning.has(key)) view.pending.touch(key);
-    this.#act(tracker, key, { found, cleaned });
+    this.#applyResult(tracker, key, { found: reconciled, cleaned });
   }
 
   #reconcile(
     context: NodeContext,
     key: string,
   ): { readonly found: Reconciled; readonly noted: Noted } {
-    const found = reconcileShard(context, key);
+    const reconciled = reconcileShard(context, key);
     const shard = this.#session.view.place(key)?.shard;
     const dangling = danglingOf(context, context.held.of(key));
-    return { found, noted: { isOpen: isOpen(context, shard, found), dangling } };
+    return { found: reconciled, noted: { isOpen: isOpen(context, shard, reconciled), dangling } };
   }
 
-  #act(
+  #applyResult(
     tracker: NodeTracker,
     key: string,
     result: { readonly found: Reconciled; readonly cleaned: CleanedItems },
   ): void {
-    const { found, cleaned } = result;
+    const { found: reconciled, cleaned } = result;
     const nowMs = this.#session.clock.monotonicMs();
-    const delayMs = found.opening === true ? limits.pollMs : limits.recoveryPollMs;
-    if (found.recovering === true) tracker.startRecovering(key, nowMs, delayMs);
+    const delayMs = reconciled.opening === true ? limits.pollMs : limits.recoveryPollMs;
+    if (reconciled.recovering === true) tracker.startRecovering(key, nowMs, delayMs);
     else tracker.stopRecovering(key);
-    if (found.stale === true) tracker.requestReport(nowMs);
-    const by = processOf(tracker);
-    if (found.started !== undefined) this.#firstStarts.started(key, { ...found.started, ...by });
-    if (found.failed !== undefined) this.#events.failed({ ...found.failed, ...by });
+    if (reconciled.stale === true) tracker.requestReport(nowMs);
+    const reporter = processOf(tracker);
+    if (reconciled.started !== undefined)
+      this.#firstStarts.started(key, { ...reconciled.started, ...reporter });
+    if (reconciled.failed !== undefined) this.#events.failed({ ...reconciled.failed, ...reporter });
     const place = this.#session.view.place(key);
-    for (const allocationId of found.cleaned ?? []) {
+    for (const allocationId of reconciled.cleaned ?? []) {
       if (place === undefined) continue;
       const { index, shard } = place;
       const ref = { indexName: index.name, indexUuid: index.uuid, shard: shard.number };
       cleaned.superseded.push({ ...ref, allocationId });
     }
-    if (found.order !== undefined) {
-      this.#sender.submit(tracker, key, found.order);
+    if (reconciled.order !== undefined) {
+      this.#sender.submit(tracker, key, reconciled.order);
       return;
     }
     tracker.retries.delete(key);
-    if (found.recovering !== true) tracker.begun.delete(key);
+    if (reconciled.recovering !== true) tracker.begun.delete(key);
   }
 
   /** Returns the number of unmarked shards that it has checked. */
@@ -215,7 +218,8 @@ export class OrderDriver {
     const finished: string[] = [];
     const { view } = this.#session;
     const { deleted, deleting } = view.load(tracker.nodeId);
-    // On a node without `peer_recovery`, an operator may have removed the files of a kept index.
+    // On a node without `peer_recovery`, an operator may have removed the files of a restorable
+    // index.
     const uuids = hasCapability(tracker.record, "peer_recovery")
       ? deleting
       : [...deleted.values()].flatMap((some) => [...some]);
@@ -239,7 +243,7 @@ export class OrderDriver {
   }
 
   /** Makes the state list exactly the dangling shards of the node. */
-  #settleDangling(tracker: NodeTracker, context: NodeContext): void {
+  #syncDangling(tracker: NodeTracker, context: NodeContext): void {
     if (tracker.danglingSettled || tracker.danglingProposed) return;
     const dangling = normalized(tracker.marks.dangling);
     if (isSameList(dangling, context.node.dangling)) {

@@ -1,4 +1,7 @@
-/** Sends orders to data nodes, one at a time per shard and node, and repeats failed ones. */
+/**
+ * Sends orders (create, update or delete a copy) to data nodes for the order driver, and retries
+ * failed ones. Only one order per shard and node runs at a time.
+ */
 import { hasCapability, type ShardRecord } from "../state/model.js";
 import type { Order, OrderAuthority } from "./data-node.js";
 import type { ControllerOptions, Session } from "./session.js";
@@ -14,7 +17,7 @@ import type { Change } from "../state/changes.js";
 import type { HeldShards } from "./held-shards.js";
 import { fits, type NodeContext } from "./shard-fate.js";
 
-interface Sent {
+interface SentOrder {
   readonly key: string;
   readonly order: Order;
 }
@@ -25,8 +28,8 @@ export interface OrderSenderDeps {
 }
 
 /**
- * An order that has waited is created again from the current state before it is sent. Before a
- * deletion, a quorum must confirm this leader.
+ * An order that has waited in the queue is recomputed from the current state before it is sent.
+ * Before a deletion, a quorum must confirm this leader.
  */
 export class OrderSender {
   readonly #session: Session;
@@ -63,7 +66,7 @@ export class OrderSender {
     this.#queue.close();
   }
 
-  /** Marks overflowed shards while the queue has space. They may no longer need an order. */
+  /** Marks the shards whose orders did not fit into the queue, as far as it has space now. */
   markOverflow(): void {
     let { room } = this.#queue;
     for (const [id, { tracker, key }] of this.#overflow) {
@@ -78,9 +81,9 @@ export class OrderSender {
     if (!tracker.mayOrder || !this.#session.fence.maySend()) return;
     const retry = tracker.retries.get(key);
     const isEarly = retry !== undefined && retry.notBeforeMs > this.#session.clock.monotonicMs();
-    if (isEarly && retry.marker === markerOf(order)) return;
+    if (isEarly && retry.marker === orderIdOf(order)) return;
     tracker.inFlight.set(key, order);
-    // An order that is sent immediately is up to date.
+    // If the queue runs the task at once, `current` is still set. A later run recomputes the order.
     let current: Order | undefined = order;
     const task = (): Promise<void> => this.#carryOut(tracker, key, current);
     const isQueued = this.#queue.push(tracker.nodeId, task);
@@ -92,13 +95,13 @@ export class OrderSender {
 
   async #carryOut(tracker: NodeTracker, key: string, current: Order | undefined): Promise<void> {
     try {
-      const order = current ?? this.#orderNow(tracker, key);
+      const order = current ?? this.#currentOrder(tracker, key);
       if (order === undefined) return;
       const outcome = await this.#send(tracker, key, order);
       this.#session.onOrderFinished(order.kind, outcome.kind);
       if (this.#session.signal.aborted) return;
       tracker.noteOrderEnd(key, this.#session.clock.monotonicMs());
-      this.#conclude(tracker, { key, order }, outcome);
+      this.#handleOutcome(tracker, { key, order }, outcome);
     } finally {
       tracker.inFlight.delete(key);
       tracker.mark(key);
@@ -106,7 +109,7 @@ export class OrderSender {
     }
   }
 
-  #orderNow(tracker: NodeTracker, key: string): Order | undefined {
+  #currentOrder(tracker: NodeTracker, key: string): Order | undefined {
     const { signal, trackers, fence } = this.#session;
     if (signal.aborted || trackers.get(tracker.nodeId) !== tracker) return undefined;
     if (!tracker.mayOrder || !fence.maySend() || tracker.held === undefined) return undefined;
@@ -120,8 +123,8 @@ export class OrderSender {
         fence.doubt();
         return { kind: "dropped" };
       }
-      const still = this.#orderNow(tracker, key);
-      const isSame = still?.kind === "delete" && markerOf(still) === markerOf(order);
+      const recomputed = this.#currentOrder(tracker, key);
+      const isSame = recomputed?.kind === "delete" && orderIdOf(recomputed) === orderIdOf(order);
       if (!isSame) return { kind: "dropped" };
     }
     if (order.kind === "create") this.#contexts.noteOrdered(order.allocationId);
@@ -139,14 +142,14 @@ export class OrderSender {
     });
   }
 
-  #conclude(tracker: NodeTracker, sent: Sent, outcome: OrderOutcome): void {
+  #handleOutcome(tracker: NodeTracker, sent: SentOrder, outcome: OrderOutcome): void {
     const { key, order } = sent;
     const { clock, fence, log } = this.#session;
     const nowMs = clock.monotonicMs();
     const shard = { nodeId: tracker.nodeId, index: order.indexName, shard: order.shard };
     switch (outcome.kind) {
       case "recovering":
-        if (lacksBegun(tracker, sent)) {
+        if (isAcceptedButUnreported(tracker, sent)) {
           const detail = "the node accepts the recovery but does not report the copy";
           this.#retryLater(tracker, sent, detail);
           return;
@@ -188,9 +191,9 @@ export class OrderSender {
     }
   }
 
-  #retryLater(tracker: NodeTracker, { key, order }: Sent, detail: string): void {
+  #retryLater(tracker: NodeTracker, { key, order }: SentOrder, detail: string): void {
     const { clock, random, log } = this.#session;
-    const marker = markerOf(order);
+    const marker = orderIdOf(order);
     const known = tracker.retries.get(key);
     const tries = known?.marker === marker ? known.tries + 1 : 1;
     log.debug(
@@ -209,8 +212,8 @@ export class OrderSender {
     // A report shows whether the node has the shard after all.
     tracker.held?.doubt(key);
     tracker.requestReport(clock.monotonicMs());
-    const mostMs = Math.min(limits.orderRetryBaseMs * 2 ** tries, limits.orderRetryMaxMs);
-    const delayMs = mostMs / 2 + random.below(mostMs / 2);
+    const maxDelayMs = Math.min(limits.orderRetryBaseMs * 2 ** tries, limits.orderRetryMaxMs);
+    const delayMs = maxDelayMs / 2 + random.below(maxDelayMs / 2);
     tracker.retries.set(key, { marker, tries, notBeforeMs: clock.monotonicMs() + delayMs });
   }
 
@@ -222,13 +225,13 @@ export class OrderSender {
 }
 
 /** Returns true if the node accepted the same recovery before, but does not report it. */
-function lacksBegun({ begun, held }: NodeTracker, { key, order }: Sent): boolean {
+function isAcceptedButUnreported({ begun, held }: NodeTracker, { key, order }: SentOrder): boolean {
   const { allocationId } = order;
   if (begun.get(key) !== allocationId) return false;
   return held?.of(key).every((entry) => entry.allocationId !== allocationId) === true;
 }
 
-function markerOf(order: Order): string {
+function orderIdOf(order: Order): string {
   return `${order.kind} ${order.indexUuid} ${order.allocationId}`;
 }
 
@@ -241,7 +244,7 @@ interface OrderQueueLimits {
 /** Must not reject. */
 type NodeTask = () => Promise<void>;
 
-interface Lane {
+interface NodeQueue {
   readonly waiting: NodeTask[];
   running: number;
 }
@@ -252,7 +255,7 @@ interface Lane {
  */
 export class OrderQueue {
   readonly #limits: OrderQueueLimits;
-  readonly #lanes = new Map<string, Lane>();
+  readonly #nodeQueues = new Map<string, NodeQueue>();
   #running = 0;
   #queued = 0;
   #closed = false;
@@ -277,52 +280,53 @@ export class OrderQueue {
   /** Returns false if the queue is full or closed. */
   push(nodeId: string, task: NodeTask): boolean {
     if (this.room <= 0) return false;
-    const lane = this.#lanes.get(nodeId) ?? { waiting: [], running: 0 };
-    this.#lanes.set(nodeId, lane);
+    const nodeQueue = this.#nodeQueues.get(nodeId) ?? { waiting: [], running: 0 };
+    this.#nodeQueues.set(nodeId, nodeQueue);
     const { perNodeCountMax, countMax } = this.#limits;
-    if (this.#queued === 0 && lane.running < perNodeCountMax && this.#running < countMax) {
-      this.#start(nodeId, lane, task);
+    if (this.#queued === 0 && nodeQueue.running < perNodeCountMax && this.#running < countMax) {
+      this.#start(nodeId, nodeQueue, task);
       return true;
     }
-    lane.waiting.push(task);
+    nodeQueue.waiting.push(task);
     this.#queued += 1;
-    this.#pump();
+    this.#startWaiting();
     return true;
   }
 
   /** Removes waiting tasks. Running ones continue. */
   close(): void {
     this.#closed = true;
-    this.#lanes.clear();
+    this.#nodeQueues.clear();
     this.#queued = 0;
   }
 
-  #pump(): void {
+  #startWaiting(): void {
     let started = true;
     while (started && this.#queued > 0 && this.#running < this.#limits.countMax) {
       started = false;
-      for (const [nodeId, lane] of [...this.#lanes]) {
+      for (const [nodeId, nodeQueue] of [...this.#nodeQueues]) {
         if (this.#queued === 0 || this.#running >= this.#limits.countMax) return;
-        if (lane.running >= this.#limits.perNodeCountMax) continue;
-        const task = lane.waiting.shift();
+        if (nodeQueue.running >= this.#limits.perNodeCountMax) continue;
+        const task = nodeQueue.waiting.shift();
         if (task === undefined) continue;
         this.#queued -= 1;
         started = true;
-        this.#lanes.delete(nodeId);
-        this.#lanes.set(nodeId, lane);
-        this.#start(nodeId, lane, task);
+        this.#nodeQueues.delete(nodeId);
+        this.#nodeQueues.set(nodeId, nodeQueue);
+        this.#start(nodeId, nodeQueue, task);
       }
     }
   }
 
-  #start(nodeId: string, lane: Lane, task: NodeTask): void {
-    lane.running += 1;
+  #start(nodeId: string, nodeQueue: NodeQueue, task: NodeTask): void {
+    nodeQueue.running += 1;
     this.#running += 1;
     const done = (): void => {
-      lane.running -= 1;
+      nodeQueue.running -= 1;
       this.#running -= 1;
-      if (lane.running === 0 && lane.waiting.length === 0) this.#lanes.delete(nodeId);
-      this.#pump();
+      if (nodeQueue.running === 0 && nodeQueue.waiting.length === 0)
+        this.#nodeQueues.delete(nodeId);
+      this.#startWaiting();
     };
     task().then(done, done);
   }

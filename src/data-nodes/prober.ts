@@ -1,4 +1,7 @@
-/** Probes data nodes, and sometimes requests a full report of their shards. */
+/**
+ * The leader probes each data node with GetNodeStats about once a second, to learn its liveness and
+ * statistics. When necessary, a probe also requests a full report of the node's shards.
+ */
 import type { ClusterView } from "../placement/view/cluster-view.js";
 import type { TimerHandle } from "../base/clock.js";
 import { hasCapability, type IndexRecord } from "../state/model.js";
@@ -23,7 +26,7 @@ export class Prober {
   #reportsInFlight = 0;
   #rotateAtMs: number;
   #rotatedId = "";
-  /** Recent delay of the leader. */
+  /** Recent event loop delay of the leader. */
   #lateMs = 0;
 
   constructor(session: Session, checks: Pick<NodeChecks, "noteStats" | "noteReport">) {
@@ -34,15 +37,14 @@ export class Prober {
     this.#rotateAtMs = this.#ranAtMs + limits.rotationMs;
   }
 
-  /** Must be called regularly, with the delay of this call. */
+  /** Must be called regularly. `lateMs` is the time by which this call is overdue. */
   tick(nowMs: number, lateMs: number): void {
-    // Answers may be waiting in this process, so the deadlines of probes are extended.
+    // Responses may wait unread in a busy leader, so this value extends the deadlines of probes.
     this.#lateMs = Math.max(lateMs, 0.9 * this.#lateMs);
     this.#times.pollGapMs = this.#pollGapMs();
     this.#rotate(nowMs);
   }
 
-  /** Called when the time of the next probe may have changed. */
   note(tracker: NodeTracker): void {
     this.#times.note(tracker);
   }
@@ -53,22 +55,22 @@ export class Prober {
    */
   run(nowMs: number): void {
     const { clock, wake, mayWait } = this.#session;
-    const restedMs = nowMs - this.#ranAtMs;
-    if (restedMs < limits.probesDelayMsMax && mayWait?.() === true) {
+    const sinceLastRunMs = nowMs - this.#ranAtMs;
+    if (sinceLastRunMs < limits.probesDelayMsMax && mayWait?.() === true) {
       this.#setTimer(nowMs, nowMs + limits.probesDelayMs);
       return;
     }
-    const untilMs = this.#untilMs(clock.monotonicMs());
+    const untilMs = this.#startBudget(clock.monotonicMs());
     for (let started = 0; this.#inFlight < limits.probesInFlightCountMax; started += 1) {
-      const isEnough =
+      const isBudgetUsed =
         started >= limits.probesPerIterationCountMax || clock.monotonicMs() > untilMs;
-      if (started > 0 && isEnough) {
+      if (started > 0 && isBudgetUsed) {
         wake();
         break;
       }
-      const tracker = this.#times.next(nowMs, this.#hasReportPlace);
+      const tracker = this.#times.next(nowMs, this.#hasReportSlot);
       if (tracker === undefined) break;
-      this.#start(tracker, mayReport(tracker) && this.#hasReportPlace);
+      this.#start(tracker, mayReport(tracker) && this.#hasReportSlot);
     }
     this.#setTimer(nowMs);
   }
@@ -81,13 +83,13 @@ export class Prober {
    * End of the time for probes in this iteration. A late leader gets more time, so that it can
    * catch up.
    */
-  #untilMs(nowMs: number): number {
+  #startBudget(nowMs: number): number {
     const sinceMs = nowMs - this.#ranAtMs;
     this.#ranAtMs = nowMs;
     return nowMs + Math.max(limits.probesPerIterationMs, sinceMs / limits.probesTimeShare);
   }
 
-  get #hasReportPlace(): boolean {
+  get #hasReportSlot(): boolean {
     return this.#reportsInFlight < limits.reportsInFlightCountMax;
   }
 
@@ -118,8 +120,8 @@ export class Prober {
   }
 
   /**
-   * With thousands of recoveries, polls can be rare, because nodes report the end of a recovery
-   * anyway.
+   * Returns the minimum time between two progress reports of a node. It can be long if there are
+   * thousands of recoveries, because nodes report the end of a recovery anyway.
    */
   #pollGapMs(): number {
     let shards = 0;
@@ -158,26 +160,26 @@ export class Prober {
     const answerMs = includeShards ? limits.reportDeadlineMs : limits.probeDeadlineMs;
     const deadlineMs = answerMs + limits.delaysPerAnswerCount * this.#lateMs;
     tracker.askedAtMs = clock.monotonicMs();
-    this.#sign(tracker, { kind: "asked" }, tracker.askedAtMs);
+    this.#observe(tracker, { kind: "asked" }, tracker.askedAtMs);
     const { clusterUuid } = view.state;
     const leader = includeShards ? { clusterUuid, epoch: this.#session.epoch } : undefined;
     const includeWorkloads = tracker.askedAtMs >= tracker.workloadsAtMs;
-    const asked = { includeShards, includeWorkloads, leader };
-    const answer = await tracker.client.getNodeStats(asked, { deadlineMs, signal });
+    const request = { includeShards, includeWorkloads, leader };
+    const answer = await tracker.client.getNodeStats(request, { deadlineMs, signal });
     if (signal.aborted || !this.#isCurrent(tracker)) return;
     const nowMs = clock.monotonicMs();
     if (!answer.ok) {
       if (includeShards) tracker.wantsReport = true;
-      this.#sign(tracker, signOf(answer.failure), nowMs);
+      this.#observe(tracker, signOf(answer.failure), nowMs);
       this.#probeAgainSoon(tracker, nowMs);
       return;
     }
     const isOtherNode = answer.value.nodeId !== tracker.nodeId;
     tracker.connectionProblems = isOtherNode ? [] : (answer.value.connectionProblems ?? []);
-    const stranger = this.#wrongAnswerOf(tracker, answer.value);
-    if (stranger !== "") {
+    const mismatch = this.#mismatchOf(tracker, answer.value);
+    if (mismatch !== "") {
       tracker.wantsReport = true;
-      this.#sign(tracker, { kind: "stranger", reason: stranger }, nowMs);
+      this.#observe(tracker, { kind: "stranger", reason: mismatch }, nowMs);
       return;
     }
     if (includeWorkloads) {
@@ -185,10 +187,10 @@ export class Prober {
       workloads.noteReport(tracker.nodeId, answer.value.workloads, nowMs);
       tracker.workloadsAtMs = nowMs + workloads.nextIntervalMs();
     }
-    this.#answered(tracker, answer.value, { includeShards, requestedAtVersion, nowMs });
+    this.#onResponse(tracker, answer.value, { includeShards, requestedAtVersion, nowMs });
   }
 
-  #answered(
+  #onResponse(
     tracker: NodeTracker,
     answer: NodeAnswer,
     probe: {
@@ -199,23 +201,28 @@ export class Prober {
   ): void {
     const { includeShards, requestedAtVersion, nowMs } = probe;
     const wasReachable = tracker.liveness.reachable;
-    this.#sign(tracker, { kind: "answered", disobeys: this.#disobedienceOf(answer) }, nowMs);
+    this.#observe(
+      tracker,
+      { kind: "answered", disobeys: this.#newerEpochProblemOf(answer) },
+      nowMs,
+    );
     this.#checks.noteStats(tracker, answer.stats);
     if (includeShards) {
-      this.#takeReport(tracker, answer, { requestedAtVersion, nowMs });
+      this.#applyReport(tracker, answer, { requestedAtVersion, nowMs });
       tracker.noteAnswer(nowMs);
       return;
     }
     const { held } = tracker;
     const isMiscounted = held !== undefined && held.count !== answer.stats.totalShards;
-    const isFair = tracker.inFlight.size === 0 && tracker.askedAtMs > tracker.orderEndedAtMs;
-    const mayRecount = isFair && nowMs - tracker.heldAtMs >= limits.recountMs;
-    const isWanted = tracker.wantsReport || !wasReachable || (isMiscounted && mayRecount);
-    if (isWanted) tracker.requestReport(nowMs);
+    const isCountComparable =
+      tracker.inFlight.size === 0 && tracker.askedAtMs > tracker.orderEndedAtMs;
+    const mayRecount = isCountComparable && nowMs - tracker.heldAtMs >= limits.recountMs;
+    const needsReport = tracker.wantsReport || !wasReachable || (isMiscounted && mayRecount);
+    if (needsReport) tracker.requestReport(nowMs);
     else tracker.noteAnswer(nowMs);
   }
 
-  #takeReport(
+  #applyReport(
     tracker: NodeTracker,
     { shards, epoch }: NodeAnswer,
     { requestedAtVersion, nowMs }: { readonly requestedAtVersion: number; readonly nowMs: number },
@@ -227,11 +234,11 @@ export class Prober {
       epoch >= ownEpoch;
     const report = { shards, requestedAtVersion, isBinding };
     const { held, changed, resized } = tracker.applyReport(report, epoch, nowMs);
-    for (const key of changed) shareNames(view, held.of(key));
+    for (const key of changed) internNames(view, held.of(key));
     this.#checks.noteReport(held, [...changed, ...resized]);
   }
 
-  #sign(tracker: NodeTracker, sign: Sign, nowMs: number): void {
+  #observe(tracker: NodeTracker, sign: Sign, nowMs: number): void {
     const { reachable } = tracker.liveness;
     tracker.liveness = observe(tracker.liveness, sign, nowMs);
     if (tracker.liveness.reachable !== reachable) this.#session.agenda.changed.add(tracker);
@@ -249,7 +256,7 @@ export class Prober {
   }
 
   /** Returns the reason why the answer is not from this node, or an empty text. */
-  #wrongAnswerOf(tracker: NodeTracker, answer: NodeAnswer): string {
+  #mismatchOf(tracker: NodeTracker, answer: NodeAnswer): string {
     if (answer.nodeId !== tracker.nodeId) return `wrong_node: [${answer.nodeId}] answers there`;
     const { processUuid } = tracker.record;
     if (processUuid !== "" && answer.processUuid !== "" && answer.processUuid !== processUuid) {
@@ -264,7 +271,7 @@ export class Prober {
    * Returns the reason if the node has accepted a newer leader, for example because a backup was
    * restored.
    */
-  #disobedienceOf({ epoch }: NodeAnswer): string {
+  #newerEpochProblemOf({ epoch }: NodeAnswer): string {
     if (epoch <= this.#session.epoch) return "";
     const epochs = `it obeyed epoch ${String(epoch)}, the leader's is ${String(this.#session.epoch)}`;
     return `refuses every order: ${epochs}, so the masters' data is older than the node's`;
@@ -278,10 +285,10 @@ export class Prober {
   }
 }
 
-type OwnedShard = { -readonly [K in keyof ReportedShard]: ReportedShard[K] };
+type MutableShard = { -readonly [K in keyof ReportedShard]: ReportedShard[K] };
 
 /** Replaces reported names and IDs by the equal texts in the state, which saves memory. */
-function shareNames({ state }: ClusterView, shards: readonly OwnedShard[]): void {
+function internNames({ state }: ClusterView, shards: readonly MutableShard[]): void {
   let index: IndexRecord | undefined;
   for (const shard of shards) {
     if (shard.indexName !== index?.name) index = state.indices.get(shard.indexName);
@@ -299,14 +306,14 @@ function signOf(failure: CallFailure): Sign {
 }
 
 /**
- * Finds the next node to probe without a check of all nodes. A node that is due is either planned
- * for a time in the past or in a queue. Planned times can be too early, so the tracker decides. For
- * recoveries, they can be late by one interval of {@link Prober.tick}.
+ * Finds the next node to probe without a scan of all nodes. A node that is due is either scheduled
+ * for a time in the past or in one of the queues. A scheduled time can be too early, so the
+ * tracker's times are checked again. A poll for a recovery can be late by one {@link Prober.tick}.
  */
 export class ProbeTimes {
   readonly #trackers: ReadonlyMap<string, NodeTracker>;
-  readonly #planned = new Map<string, number>();
-  readonly #times = new TimeQueue((nodeId, atMs) => this.#planned.get(nodeId) === atMs);
+  readonly #scheduled = new Map<string, number>();
+  readonly #times = new TimeQueue((nodeId, atMs) => this.#scheduled.get(nodeId) === atMs);
   /** IDs of nodes that are due, longest waiting first. */
   readonly #due = new Set<string>();
   /** IDs of nodes that were probed recently and wait for a free slot for a full report. */
@@ -331,47 +338,47 @@ export class ProbeTimes {
   /** Must be called when the time of the next probe may have changed, and after each answer. */
   note(tracker: NodeTracker): void {
     if (tracker.probing) return;
-    this.#plan(tracker.nodeId, Math.min(tracker.nextProbeAtMs, tracker.pollAtMs));
+    this.#schedule(tracker.nodeId, Math.min(tracker.nextProbeAtMs, tracker.pollAtMs));
   }
 
   /** Callers must send a probe to the returned node. */
-  next(nowMs: number, hasReportPlace: boolean): NodeTracker | undefined {
+  next(nowMs: number, hasReportSlot: boolean): NodeTracker | undefined {
     for (const nodeId of this.#times.takeDue(nowMs)) {
-      this.#planned.delete(nodeId);
+      this.#scheduled.delete(nodeId);
       this.#due.add(nodeId);
     }
-    for (const queue of hasReportPlace ? [this.#waiting, this.#due] : [this.#due]) {
+    for (const queue of hasReportSlot ? [this.#waiting, this.#due] : [this.#due]) {
       for (const nodeId of queue) {
         queue.delete(nodeId);
         const tracker = this.#trackers.get(nodeId);
         if (tracker === undefined || tracker.probing) continue;
-        if (this.#isDue(tracker, nowMs, hasReportPlace)) return tracker;
+        if (this.#isDue(tracker, nowMs, hasReportSlot)) return tracker;
       }
     }
     return undefined;
   }
 
-  /** Plans another check if the node is not due. */
-  #isDue(tracker: NodeTracker, nowMs: number, hasReportPlace: boolean): boolean {
+  /** Schedules another check if the node is not due. */
+  #isDue(tracker: NodeTracker, nowMs: number, hasReportSlot: boolean): boolean {
     const { nodeId } = tracker;
     if (nowMs >= tracker.pollAtMs && nowMs >= tracker.heldAtMs + this.pollGapMs) {
       poll(tracker, nowMs);
     }
     if (nowMs < tracker.nextProbeAtMs) {
       const pollAtMs = tracker.pollAtMs > nowMs ? tracker.pollAtMs : nowMs + limits.tickMs;
-      this.#plan(nodeId, Math.min(tracker.nextProbeAtMs, pollAtMs));
+      this.#schedule(nodeId, Math.min(tracker.nextProbeAtMs, pollAtMs));
       return false;
     }
-    const briefAtMs = tracker.askedAtMs + limits.probeIntervalMs;
-    if (!mayReport(tracker) || hasReportPlace || nowMs >= briefAtMs) return true;
+    const shortProbeAtMs = tracker.askedAtMs + limits.probeIntervalMs;
+    if (!mayReport(tracker) || hasReportSlot || nowMs >= shortProbeAtMs) return true;
     this.#waiting.add(nodeId);
-    this.#plan(nodeId, briefAtMs);
+    this.#schedule(nodeId, shortProbeAtMs);
     return false;
   }
 
-  #plan(nodeId: string, atMs: number): void {
-    if (atMs === Infinity || this.#planned.get(nodeId) === atMs) return;
-    this.#planned.set(nodeId, atMs);
+  #schedule(nodeId: string, atMs: number): void {
+    if (atMs === Infinity || this.#scheduled.get(nodeId) === atMs) return;
+    this.#scheduled.set(nodeId, atMs);
     this.#times.add(nodeId, atMs);
   }
 }

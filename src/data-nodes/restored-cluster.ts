@@ -1,24 +1,25 @@
 /**
- * Compares the state of a restored cluster with the shards on the data nodes. The state comes from
- * a backup, or from the data of the only remaining member. It may be older than the shards: copies
- * may have been promoted, moved, lost or created since. So nothing is promoted, overwritten or
- * deleted because of the state alone:
+ * Before a restored cluster starts, corrects its state with the shards that the data nodes report.
+ * The state comes from a backup, or from the data of the only remaining member. It may be older
+ * than the shards: copies may have been promoted, moved, lost or created since. So nothing is
+ * promoted, overwritten or deleted because of the state alone:
  *
  * - A shard keeps its record only if all its copies exist, and its primary has last accepted
  *   exactly this version of the record.
- * - Otherwise, the primary with the highest known term becomes the only in-sync copy, and the
- *   others are filled from it again. If its node does not answer, the shard waits for it.
+ * - Otherwise, the primary with the highest known term becomes the only in-sync copy, and the other
+ *   copies recover from it. If its node does not answer, the shard waits for it.
  * - If a higher term is known, but not its primary, an operator must choose a copy. The same
  *   applies if the shard is new in the state, but a node may have documents.
  * - Copies that were not reported are removed from the record. If they return later, they are
- *   dangling: they are listed but never changed. Additional copies are superseded only if all nodes
- *   have answered. They are deleted after an in-sync copy has started elsewhere.
+ *   dangling: they are listed but never changed. Surplus copies are superseded (listed for
+ *   deletion) only if all nodes have answered. They are deleted after an in-sync copy has started
+ *   elsewhere.
  * - A late node may know a higher term than all others. So the new primary gets a much higher one:
  *   no two primaries accept writes in the same term, and an operator can still choose the other
  *   copy.
  *
- * A node without `peer_recovery` only knows index names, and no other node has its copies. They
- * stay as they are. But nothing is deleted there because of an old state, because the name may now
+ * A node without `peer_recovery` only knows index names, and no other node has its copies, so their
+ * records stay unchanged. Pending deletions on such a node are dropped, because the name may now
  * belong to another index.
  */
 import { assert } from "../base/assert.js";
@@ -64,27 +65,27 @@ export interface SettledState {
 /** An allocation ID that no copy has, so that only an operator can bring the shard back. */
 const lostAllocation = "lost-after-the-backup";
 
-interface Held extends ReportedShard {
+interface NodeCopy extends ReportedShard {
   readonly nodeId: string;
 }
 
 /**
- * `nowMs` is for display. `isComplete`: all expected nodes have answered. Yields the number of
- * checked shards, so that other work can run.
+ * Returns the corrected state. `isComplete` is true if all expected nodes have answered, and
+ * `nowMs` is only for display. Yields the number of checked shards, so that other work can run.
  */
 export function* settleRestored(
   cluster: ClusterState,
-  stock: ReportsByNode,
+  reports: ReportsByNode,
   { nowMs, isComplete }: { readonly nowMs: number; readonly isComplete: boolean },
 ): Generator<number, SettledState> {
-  // The shards of a node that is not in the state show whether it has this capability.
-  const recovers = (nodeId: string): boolean => {
+  // For a node that is not in the state, the allocation IDs in its report show the capability.
+  const hasPeerRecovery = (nodeId: string): boolean => {
     const node = cluster.nodes.get(nodeId);
     return node === undefined || hasCapability(node, "peer_recovery");
   };
-  const held = new Map<string, Held[]>();
-  for (const [nodeId, shards] of stock) {
-    if (!recovers(nodeId)) continue;
+  const held = new Map<string, NodeCopy[]>();
+  for (const [nodeId, shards] of reports) {
+    if (!hasPeerRecovery(nodeId)) continue;
     for (const shard of shards) {
       if (shard.allocationId === "") continue;
       const key = keyOf(shard.indexUuid, shard.shard);
@@ -97,9 +98,9 @@ export function* settleRestored(
   const now = { version: cluster.version, nowMs, isComplete };
   const count = { changed: 0, undecided: 0 };
   const settle = (index: IndexRecord, before: ShardRecord): ShardRecord => {
-    const shard = withoutEvidence(before, recovers);
+    const shard = withoutDeletionsByName(before, hasPeerRecovery);
     const copies = held.get(keyOf(index.uuid, shard.number)) ?? [];
-    if (isAsRecorded(shard, copies) || isByName(shard, recovers)) return shard;
+    if (isAsRecorded(shard, copies) || isPrimaryKnownByName(shard, hasPeerRecovery)) return shard;
     const settled = settledShard(shard, copies, now);
     count.changed += settled === shard ? 0 : 1;
     count.undecided += settled.inSync.includes(lostAllocation) ? 1 : 0;
@@ -117,7 +118,7 @@ export function* settleRestored(
     const isChanged = (shard: ShardRecord): boolean =>
       !isAsRecorded(shard, held.get(keyOf(uuid, shard.number)) ?? []);
     if (tombstone.kept?.shards.some(isChanged) === true) return [];
-    const known = withoutNames(tombstone, recovers);
+    const known = withoutHoldersByName(tombstone, hasPeerRecovery);
     return known === undefined ? [] : [[uuid, known] as const];
   });
   return {
@@ -131,30 +132,34 @@ export function* settleRestored(
   };
 }
 
-function isAsRecorded(shard: ShardRecord, held: readonly Held[]): boolean {
+function isAsRecorded(shard: ShardRecord, held: readonly NodeCopy[]): boolean {
   const primary = primaryOf(shard);
   if (primary?.state !== "STARTED") return false;
-  const areThere = shard.copies.every((copy) => {
+  const allCopiesExist = shard.copies.every((copy) => {
     if (copy.state === "UNASSIGNED") return true;
     const entry = held.find((one) => one.allocationId === copy.allocationId);
     return copy.state === "STARTED" && entry?.nodeId === copy.nodeId && isUsable(entry);
   });
-  const own = held.find((one) => one.allocationId === primary.allocationId);
+  const reportedPrimary = held.find((one) => one.allocationId === primary.allocationId);
   const known = new Set([...shard.copies, ...shard.superseded].map((one) => one.allocationId));
   if (!held.every((one) => known.has(one.allocationId))) return false;
-  const isCurrent = own?.isPrimary === true && own.shardVersion === shard.version;
-  return areThere && isCurrent && held.every((one) => one.primaryTerm <= shard.primaryTerm);
+  const isCurrent =
+    reportedPrimary?.isPrimary === true && reportedPrimary.shardVersion === shard.version;
+  return allCopiesExist && isCurrent && held.every((one) => one.primaryTerm <= shard.primaryTerm);
 }
 
 /** Returns true if the primary is or was on a node that cannot send its copy to other nodes. */
-function isByName(shard: ShardRecord, recovers: (nodeId: string) => boolean): boolean {
+function isPrimaryKnownByName(
+  shard: ShardRecord,
+  hasPeerRecovery: (nodeId: string) => boolean,
+): boolean {
   const primary = primaryOf(shard);
-  return primary !== undefined && primary.nodeId !== "" && !recovers(primary.nodeId);
+  return primary !== undefined && primary.nodeId !== "" && !hasPeerRecovery(primary.nodeId);
 }
 
 function settledShard(
   shard: ShardRecord,
-  held: readonly Held[],
+  held: readonly NodeCopy[],
   {
     version,
     nowMs,
@@ -165,12 +170,12 @@ function settledShard(
   const term = Math.max(shard.primaryTerm, ...terms);
   const newest = held.find((one) => one.isPrimary && one.primaryTerm === term && isUsable(one));
   const former = primaryOf(shard);
-  // A node with a copy, or one that did not answer, may have documents.
+  // A new shard stays new only if no node can have documents of it.
   if (!shard.everStarted && held.length === 0 && isComplete) return shard;
-  // No copy knows a later primary, so the one in the state is awaited.
-  const waited = term > shard.primaryTerm ? undefined : awaited(shard);
-  const chosen = newest ?? waited ?? { nodeId: "", allocationId: lostAllocation };
-  const detail = newest === undefined && waited === undefined ? undecidedText(term, held) : "";
+  // If no copy knows a higher term, the shard waits for the primary that the state names.
+  const awaitedCopy = term > shard.primaryTerm ? undefined : lastInSyncCopy(shard);
+  const chosen = newest ?? awaitedCopy ?? { nodeId: "", allocationId: lostAllocation };
+  const detail = newest === undefined && awaitedCopy === undefined ? undecidedText(term, held) : "";
   const lost = { state: "UNASSIGNED", sinceMs: nowMs, failedAttempts: 0 } as const;
   const others = held
     .filter((one) => one.allocationId !== chosen.allocationId && one.nodeId !== chosen.nodeId)
@@ -193,7 +198,7 @@ function settledShard(
     });
   const used = new Set(copies.map((copy) => copy.allocationId));
   const superseded = supersededBy(shard, used, isComplete ? others : []);
-  // A copy knows all terms in which it accepted an acknowledged write. So no additional copy has a
+  // A copy knows all terms in which it accepted an acknowledged write. So no surplus copy has a
   // document that the newest primary lacks. A node that did not answer may know a higher term.
   const before = new Set(shard.superseded.map((old) => old.allocationId));
   assert(
@@ -215,11 +220,11 @@ function settledShard(
   };
 }
 
-/** Returns the copies that may be deleted: those that the state lists, and additional ones. */
+/** Returns the copies that may be deleted: those that the state lists, and surplus ones. */
 function supersededBy(
   shard: ShardRecord,
   used: ReadonlySet<string>,
-  surplus: readonly Held[],
+  surplus: readonly NodeCopy[],
 ): readonly SupersededCopy[] {
   const known = shard.superseded.filter((old) => !used.has(old.allocationId));
   const isKnown = new Set(known.map((old) => old.allocationId));
@@ -233,15 +238,17 @@ function supersededBy(
  * Returns the last copy with all documents: the primary or, if an operator was replacing it, the
  * previous one.
  */
-function awaited(shard: ShardRecord): Pick<UnassignedCopy, "nodeId" | "allocationId"> | undefined {
+function lastInSyncCopy(
+  shard: ShardRecord,
+): Pick<UnassignedCopy, "nodeId" | "allocationId"> | undefined {
   const primary = primaryOf(shard);
-  const isOwn = primary !== undefined && shard.inSync.includes(primary.allocationId);
-  if (isOwn && (isActive(primary) || primary.state === "UNASSIGNED")) return primary;
+  const isInSync = primary !== undefined && shard.inSync.includes(primary.allocationId);
+  if (isInSync && (isActive(primary) || primary.state === "UNASSIGNED")) return primary;
   const all = [...shard.copies, ...formerPrimaries(shard)];
   return all.find((copy) => shard.inSync.includes(copy.allocationId));
 }
 
-function undecidedText(term: number, held: readonly Held[]): string {
+function undecidedText(term: number, held: readonly NodeCopy[]): string {
   const nodes = held.filter((one) => one.primaryTerm === term).map((one) => one.nodeId);
   if (nodes.length === 0) return "no known copy has all documents";
   return (
@@ -250,18 +257,23 @@ function undecidedText(term: number, held: readonly Held[]): string {
   );
 }
 
-/** Nodes without `peer_recovery` only know index names, which may belong to another index now. */
-function withoutEvidence(shard: ShardRecord, recovers: (nodeId: string) => boolean): ShardRecord {
-  const superseded = shard.superseded.filter((old) => recovers(old.nodeId));
+/**
+ * Drops pending deletions on nodes without `peer_recovery`: the name may belong to another index.
+ */
+function withoutDeletionsByName(
+  shard: ShardRecord,
+  hasPeerRecovery: (nodeId: string) => boolean,
+): ShardRecord {
+  const superseded = shard.superseded.filter((old) => hasPeerRecovery(old.nodeId));
   return superseded.length === shard.superseded.length ? shard : { ...shard, superseded };
 }
 
-function withoutNames(
+function withoutHoldersByName(
   tombstone: Tombstone,
-  recovers: (nodeId: string) => boolean,
+  hasPeerRecovery: (nodeId: string) => boolean,
 ): Tombstone | undefined {
   const all = Object.entries(tombstone.holders);
-  const known = all.filter(([nodeId]) => recovers(nodeId));
+  const known = all.filter(([nodeId]) => hasPeerRecovery(nodeId));
   if (known.length === all.length) return tombstone;
   return known.length === 0 ? undefined : { ...tombstone, holders: Object.fromEntries(known) };
 }
@@ -274,7 +286,7 @@ function keyOf(indexUuid: string, shard: number): string {
   return `${indexUuid}/${String(shard)}`;
 }
 
-/** A data node that tried to register. It must wait for a leader. */
+/** A data node that tried to register. Its registration must wait until there is a leader. */
 export type ArrivedNode = Pick<
   NodeRecord,
   "nodeId" | "nodeType" | "bindAddr" | "grpcPort" | "capabilities"
@@ -302,7 +314,7 @@ interface SettleDeps {
   readonly dialDataNode: (address: string, tlsName: string | undefined) => DataNodeClient;
 }
 
-interface Waiting {
+interface WaitOptions {
   readonly onWait: (why: string) => void;
   readonly signal: AbortSignal;
 }
@@ -314,60 +326,61 @@ interface SettledCluster {
 }
 
 /**
- * Requests reports from all data nodes and returns the state with which the cluster continues. A
- * node with `fencing` that has answered rejects earlier leaders, so its report stays valid. Waits
- * for missing nodes, up to a limit. Nodes that try to register in the meantime are included,
- * because the state may not know them. If a node has accepted a later epoch, the cluster continues
- * with a higher one. Otherwise, the node would reject its orders. The version of the state
- * increases by the same amount.
+ * Requests reports from all data nodes and returns the state with which the cluster continues.
+ * Waits for missing nodes, up to a limit. Nodes that try to register in the meantime are included,
+ * because the state may not know them.
+ *
+ * A node with `fencing` that has answered rejects earlier leaders, so its report stays valid. If a
+ * node has accepted a later epoch, it would reject orders, so the cluster continues with a still
+ * higher epoch. The version of the state increases by the same amount.
  *
  * @throws MasterError `stopping` if the signal is aborted.
  */
 export async function settleCluster(
   cluster: ClusterState,
   leader: Leadership,
-  { onWait, signal }: Waiting,
+  { onWait, signal }: WaitOptions,
   { clock, log, dialDataNode, arrivals }: SettleDeps,
 ): Promise<SettledCluster> {
-  const stock = new Map<string, readonly ReportedShard[]>();
+  const reports = new Map<string, readonly ReportedShard[]>();
   const endMs = clock.monotonicMs() + limits.restoreWaitMsMax;
   let silent: readonly string[] = [];
   let { epoch } = leader;
   for (;;) {
     if (signal.aborted) throw new MasterError("stopping", "stopped before the cluster started");
     const nodes = knownNodes(cluster, arrivals.all());
-    const asker = { ...leader, epoch };
-    const asked = [...nodes.values()].map(async (node) => {
-      if (stock.has(node.nodeId)) return 0;
+    const sender = { ...leader, epoch };
+    const probes = [...nodes.values()].map(async (node) => {
+      if (reports.has(node.nodeId)) return 0;
       const client = dialDataNode(addressOf(node), tlsNameOf(node));
-      const answer = await answerOf(node.nodeId, client, asker, signal);
+      const answer = await answerOf(node.nodeId, client, sender, signal);
       client.close();
-      if (answer !== undefined && !isOpening(answer)) stock.set(node.nodeId, answer.shards);
+      if (answer !== undefined && !isOpening(answer)) reports.set(node.nodeId, answer.shards);
       return answer?.epoch ?? 0;
     });
-    const obeyed = Math.max(0, ...(await Promise.all(asked)));
-    if (obeyed > epoch) {
-      epoch = obeyed + limits.overtakenEpochGapCount;
-      stock.clear();
+    const highestEpoch = Math.max(0, ...(await Promise.all(probes)));
+    if (highestEpoch > epoch) {
+      epoch = highestEpoch + limits.overtakenEpochGapCount;
+      reports.clear();
       continue;
     }
-    silent = [...expectedNodes(cluster, nodes)].filter((nodeId) => !stock.has(nodeId));
+    silent = [...expectedNodes(cluster, nodes)].filter((nodeId) => !reports.has(nodeId));
     const leftMs = endMs - clock.monotonicMs();
     if (silent.length === 0 || leftMs <= 0) break;
-    onWait(textOf(silent, leftMs));
+    onWait(waitText(silent, leftMs));
     await pause(clock, limits.restoreIntervalMs);
   }
   const version = cluster.version + epoch - leader.epoch;
-  const steps = settleRestored({ ...cluster, version }, stock, {
+  const steps = settleRestored({ ...cluster, version }, reports, {
     nowMs: Math.round(clock.wallMs()),
     isComplete: silent.length === 0,
   });
-  const settled = await inPortions(steps, clock);
+  const settled = await runInSlices(steps, clock);
   const { changedCount, undecidedCount } = settled;
   log.warn(
     {
       event: "stock-taken",
-      nodes: stock.size,
+      nodes: reports.size,
       silent: silent.join(),
       changedCount,
       undecidedCount,
@@ -378,7 +391,7 @@ export async function settleCluster(
 }
 
 /** Runs the steps between other work, so that the process still answers. */
-async function inPortions<T>(steps: Generator<number, T>, clock: Clock): Promise<T> {
+async function runInSlices<T>(steps: Generator<number, T>, clock: Clock): Promise<T> {
   for (let shards = 0; ;) {
     const step = steps.next();
     if (step.done === true) return step.value;
@@ -402,7 +415,7 @@ function knownNodes(
   return nodes;
 }
 
-/** Returns these nodes, and those that had left but may have the last copy of a shard. */
+/** Returns the IDs of `nodes`, and of departed nodes that may have the last copy of a shard. */
 function expectedNodes(
   cluster: ClusterState,
   nodes: ReadonlyMap<string, ArrivedNode>,
@@ -438,7 +451,7 @@ function isOpening({ shards }: NodeAnswer): boolean {
   return shards.some((one) => one.isPrimary && one.phase === "initializing");
 }
 
-function textOf(silent: readonly string[], leftMs: number): string {
+function waitText(silent: readonly string[], leftMs: number): string {
   const names = silent.slice(0, 8).join(", ");
   const more = silent.length > 8 ? ` and ${String(silent.length - 8)} more` : "";
   const left = String(Math.max(1, Math.ceil(leftMs / 60_000)));

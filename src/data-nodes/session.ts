@@ -1,4 +1,7 @@
-/** Data and functions that all parts share while this member leads. */
+/**
+ * The data and functions that the components of a `LeaderSession` share, and the options and
+ * dependencies of the controller.
+ */
 import type { ClusterView } from "../placement/view/cluster-view.js";
 import type { LeaderStats } from "../placement/view/leader-stats.js";
 import type { Clock } from "../base/clock.js";
@@ -31,7 +34,7 @@ export interface Session {
   readonly readiness: Readiness;
   readonly sizes: ShardSizes;
   readonly workloads: WorkloadTracker;
-  /** Changed figures that the planner does not have yet. */
+  /** Changed statistics that the planner does not have yet. */
   readonly figures: ChangedStats;
   readonly leaderStats: (nowMs: number) => LeaderStats;
   readonly fence: LeadershipFence;
@@ -42,7 +45,8 @@ export interface Session {
 
 export interface ControllerOptions {
   /**
-   * After a longer pause of the process, a quorum must confirm this leader before orders are sent.
+   * If the process pauses for longer than this, a quorum must confirm the leader before it sends
+   * orders.
    */
   readonly electionTimeoutMs: number;
   /** Maximum number of waiting orders. The default is in limits.ts. */
@@ -62,16 +66,16 @@ export interface ControllerDeps {
   /**
    * Returns a client for `address` (host:port). It connects at the first call. `tlsName` is the
    * node ID that the certificate of the node must contain. Without it, the client uses plain text.
-   * `onDisconnect` is called if the node ends a connection without running calls.
+   * `onDisconnect` is called if the node closes an idle connection.
    */
   readonly dialDataNode: (
     address: string,
     tlsName?: string,
     onDisconnect?: () => void,
   ) => DataNodeClient;
-  /** Starts the planner for one leader, which closes it. */
+  /** Starts a planner for one session. The session closes it. */
   readonly startPlanner: () => PlannerPort;
-  /** Returns true if work should wait some tenths of a second, as during a garbage collection. */
+  /** Returns true if work should be postponed briefly, for example during a garbage collection. */
   readonly mayWait?: () => boolean;
   /** Runs the callback in the next iteration of the event loop. */
   readonly defer: (callback: () => void) => void;

@@ -1,4 +1,4 @@
-/** Proposes the expiry of cluster settings. */
+/** Operators can change a cluster setting for a limited time. The leader proposes its expiry. */
 import { nextExpiryMs } from "../state/settings-history.js";
 import type { Session } from "./session.js";
 
@@ -10,8 +10,8 @@ export type SettingsExpiryDeps = Pick<
 export class SettingsExpiry {
   readonly #deps: SettingsExpiryDeps;
   /**
-   * Monotonic time for each time of expiry, so that a jump of the wall clock does not expire a
-   * setting early.
+   * Maps each wall-clock expiry to a monotonic time, so that a jump of the wall clock does not
+   * expire a setting early.
    */
   #dueMs = new Map<number, number>();
   #isProposed = false;

@@ -1,4 +1,7 @@
-/** Collects the events that nodes report about copies, and proposes them in few commands. */
+/**
+ * Collects the copies that the order driver has found started, failed or deleted on data nodes, and
+ * proposes these events in batches.
+ */
 import type { ShardFailedItem, ShardStartedItem } from "../state/commands/shard-reports.js";
 import { primaryOf, type ShardCopy, type ShardRecord, type ShardRef } from "../state/model.js";
 import { limits } from "./limits.js";
@@ -18,13 +21,15 @@ type CleanedItem = CleanedItems["superseded"][number] | string;
 export interface ShardEventsDeps {
   readonly proposer: Proposer;
   readonly epoch: number;
-  /** Called if events may be lost. All open shards must then be checked again. */
+  /**
+   * Called if events may be lost. All open shards (see shard-marks.ts) must then be checked again.
+   */
   readonly onLost: () => void;
 }
 
 /**
- * Events that arrive while a command is running share the next one, so that a thousand
- * acknowledgements need only a few log entries. A lost event is found again with the next report.
+ * Events that arrive while a command is pending share the next one, so that a thousand started
+ * copies need only a few log entries. If an event is lost, the next check finds it again.
  */
 export class ShardEvents {
   readonly #deps: ShardEventsDeps;
@@ -32,7 +37,7 @@ export class ShardEvents {
   readonly #failed = new Map<string, ShardFailedItem>();
   readonly #cleaned = new Map<string, Map<string, CleanedItem>>();
   readonly #proposed = new Set<string>();
-  #startingCount = 0;
+  #pendingStartCommandsCount = 0;
 
   constructor(deps: ShardEventsDeps) {
     this.#deps = deps;
@@ -62,14 +67,14 @@ export class ShardEvents {
   flush(): void {
     if (this.#failed.size + this.#started.size + this.#cleaned.size === 0) return;
     const { epoch } = this.#deps;
-    for (const [keys, items] of this.#take(this.#failed)) {
+    for (const [keys, items] of this.#takeBatches(this.#failed)) {
       this.#propose(keys, { kind: "shard.failed", epoch, items });
     }
-    if (this.#startingCount === 0) {
-      for (const [keys, items] of this.#take(this.#started)) {
-        this.#startingCount += 1;
+    if (this.#pendingStartCommandsCount === 0) {
+      for (const [keys, items] of this.#takeBatches(this.#started)) {
+        this.#pendingStartCommandsCount += 1;
         this.#propose(keys, { kind: "shard.started", items }, () => {
-          this.#startingCount -= 1;
+          this.#pendingStartCommandsCount -= 1;
           if (this.#started.size > 0) this.flush();
         });
       }
@@ -84,14 +89,16 @@ export class ShardEvents {
     this.#cleaned.clear();
   }
 
-  #take<T extends ShardRef>(items: Map<string, T>): (readonly [keys: string[], items: T[]])[] {
+  #takeBatches<T extends ShardRef>(
+    items: Map<string, T>,
+  ): (readonly [keys: string[], items: T[]])[] {
     const entries = [...items];
     items.clear();
     const batches: (readonly [string[], T[]])[] = [];
     for (let at = 0; at < entries.length;) {
       const end = endOfBatch(entries, at);
-      const some = entries.slice(at, end);
-      batches.push([some.map(([key]) => key), some.map(([, item]) => item)]);
+      const batch = entries.slice(at, end);
+      batches.push([batch.map(([key]) => key), batch.map(([, item]) => item)]);
       at = end;
     }
     return batches;
@@ -145,20 +152,20 @@ interface FirstStartsDeps {
   readonly wake: () => void;
 }
 
-interface Waiting {
+interface PendingStart {
   readonly items: Map<string, ShardStartedItem>;
-  /** Started by the event of the primary. */
+  /** Runs from the moment at which the primary has started on its node. */
   timer: TimerHandle | undefined;
 }
 
 /**
  * Delays the start of a new primary until its empty replicas exist, because only the log entry that
- * starts the primary can start them without a recovery. The delay is short and fixed. Events may be
- * repeated. Shards are given by their keys in the cluster view.
+ * starts the primary can start them without a recovery. The delay is short and fixed. The same
+ * event may arrive more than once.
  */
 export class FirstStarts {
   readonly #deps: FirstStartsDeps;
-  readonly #waiting = new Map<string, Waiting>();
+  readonly #waiting = new Map<string, PendingStart>();
 
   constructor(deps: FirstStartsDeps) {
     this.#deps = deps;

@@ -1,6 +1,6 @@
 /**
- * Decides whether a node keeps a reported shard. Shards that the state does not explain are
- * dangling: they are neither deleted nor used.
+ * Decides for the reconciler whether a data node keeps or deletes a shard that it reports. Shards
+ * that the state does not explain are dangling: they are neither deleted nor used.
  */
 import { shardKey, type ShardPlace } from "../placement/view/cluster-view.js";
 import { ownValue } from "../base/own-value.js";
@@ -33,10 +33,11 @@ export interface NodeContext {
    */
   readonly maybeOrdered: (allocationId: string) => boolean;
   /**
-   * Returns true if the process started after the index was deleted, has opened all files, and has
-   * received no order to delete shards of the index. Then, it has no files that it does not report.
+   * Returns true if the node reports all files that it has of the deleted index. This holds if its
+   * process started after the deletion, and was not ordered to delete shards of the index since.
    */
   readonly showsFilesOf: (tombstone: Tombstone) => boolean;
+  /** Returns true if the recovery of this copy has made no progress for too long. */
   readonly isIdle: (allocationId: string) => boolean;
   /** Returns true if the node reaches its maximum number of shards only because of deleted ones. */
   readonly isFullOfDeleted: () => boolean;
@@ -63,7 +64,7 @@ export function fateOf(context: NodeContext, entry: ReportedShard): Fate {
       (candidate) =>
         candidate.nodeId === node.nodeId && fits(entry.allocationId, candidate.allocationId),
     );
-    if (copy !== undefined && !isForeign(context, entry, { shard, copy }))
+    if (copy !== undefined && !predatesOrder(context, entry, { shard, copy }))
       return { kind: "copy", copy };
     if (mayBeForeign(node, entry)) return { kind: "dangling" };
     if (isFormerPrimary(context, entry, shard)) return { kind: "keep" };
@@ -115,7 +116,7 @@ export function isTombstoneDone(context: NodeContext, tombstone: Tombstone): boo
 }
 
 /** Returns true if a shard has the name of the copy, but existed before the copy was ordered. */
-function isForeign(
+function predatesOrder(
   context: NodeContext,
   entry: ReportedShard,
   { shard, copy }: { readonly shard: ShardRecord; readonly copy: ShardCopy },
@@ -154,14 +155,14 @@ function isFormerPrimary({ node }: NodeContext, entry: ReportedShard, shard: Sha
   );
 }
 
-/** A superseded copy is deleted after another in-sync copy has started elsewhere. */
+/** A superseded (replaced) copy is deleted after another in-sync copy has started. */
 function supersededFate(context: NodeContext, place: ShardPlace, old: SupersededCopy): Fate {
   const { shard } = place;
-  const here = shard.copies.find(
+  const assignedHere = shard.copies.find(
     (copy) => copy.nodeId === context.node.nodeId && copy.state !== "UNASSIGNED",
   );
-  // The new copy on this node uses the old files first.
-  if (here !== undefined && !isActive(here)) return { kind: "keep" };
+  // A new copy on this node may still need the old files for its recovery.
+  if (assignedHere !== undefined && !isActive(assignedHere)) return { kind: "keep" };
   const isSafe = shard.copies.some(
     (copy) =>
       isActive(copy) &&

@@ -1,7 +1,10 @@
 /**
- * Records which shards of a node need a check. The invariant: for a shard that is neither due nor
- * open, `reconcileShard` returns nothing, and its dangling copies are exactly those recorded here.
- * Other shards need no check, because the result depends only on these inputs:
+ * Records which shards of a data node the order driver must check with `reconcileShard`. A shard is
+ * _due_ if it was marked for a check. It is _open_ if its result can change without a mark.
+ *
+ * Invariant: for a shard that is neither due nor open, `reconcileShard` returns nothing, and its
+ * dangling copies are exactly those recorded here. This holds because the result depends only on
+ * these inputs:
  *
  * - The records of the shard and its index, and deleted indices. A change marks the shard on every
  *   node that the old or the new record contains.
@@ -13,7 +16,7 @@
  *   a result that is not empty, or a copy that is not active. Such a shard is open: it is due again
  *   with each report, and whenever an event may have been lost.
  *
- * A regular review checks all shards and reports those that should have been marked.
+ * A periodic review checks all shards and logs those that should have been marked.
  */
 import type { DanglingShard } from "../state/model.js";
 
@@ -26,8 +29,8 @@ export interface Noted {
 export class ShardMarks {
   readonly #due = new Set<string>();
   #isAllDue = false;
-  /** True until all shards have been checked after {@link markAll}. */
-  #isWhole = false;
+  /** True from {@link markAll} until all shards have been checked. */
+  #isFullCheckRunning = false;
   readonly #open = new Set<string>();
   readonly #dangling = new Map<string, readonly DanglingShard[]>();
   #isReviewDue = false;
@@ -71,7 +74,7 @@ export class ShardMarks {
   take(countMax: number, all: () => Iterable<string>): string[] {
     if (this.#isAllDue) {
       this.#isAllDue = false;
-      this.#isWhole = true;
+      this.#isFullCheckRunning = true;
       for (const key of all()) this.#due.add(key);
     }
     const taken: string[] = [];
@@ -83,11 +86,11 @@ export class ShardMarks {
     return taken;
   }
 
-  /** Returns true once after all shards have been checked. */
+  /** Returns true once when all shards have been checked after {@link markAll}. */
   takeWhole(): boolean {
-    const isOver = this.#isWhole && !this.hasDue;
-    if (isOver) this.#isWhole = false;
-    return isOver;
+    const isFinished = this.#isFullCheckRunning && !this.hasDue;
+    if (isFinished) this.#isFullCheckRunning = false;
+    return isFinished;
   }
 
   takeUnreviewed(countMax: number, all: () => Iterable<string>): string[] {
@@ -102,7 +105,7 @@ export class ShardMarks {
   note(key: string, { isOpen, dangling }: Noted): boolean {
     if (isOpen) this.#open.add(key);
     else this.#open.delete(key);
-    if (this.#isNoted(key, dangling)) return false;
+    if (this.#hasSameDangling(key, dangling)) return false;
     if (dangling.length === 0) this.#dangling.delete(key);
     else this.#dangling.set(key, dangling);
     return true;
@@ -115,12 +118,12 @@ export class ShardMarks {
 
   /** Returns true if a shard with this result needed no mark. */
   wasRight(key: string, { isOpen, dangling }: Noted): boolean {
-    return this.#open.has(key) || (!isOpen && this.#isNoted(key, dangling));
+    return this.#open.has(key) || (!isOpen && this.#hasSameDangling(key, dangling));
   }
 
   clear(): void {
     this.#isAllDue = false;
-    this.#isWhole = false;
+    this.#isFullCheckRunning = false;
     this.#due.clear();
     this.#open.clear();
     this.#dangling.clear();
@@ -128,7 +131,7 @@ export class ShardMarks {
     this.#unreviewed = [];
   }
 
-  #isNoted(key: string, dangling: readonly DanglingShard[]): boolean {
+  #hasSameDangling(key: string, dangling: readonly DanglingShard[]): boolean {
     const known = this.#dangling.get(key) ?? [];
     return (
       known.length === dangling.length &&

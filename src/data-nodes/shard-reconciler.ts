@@ -1,8 +1,9 @@
 /**
  * Compares the copies that a node should have with those that it reports, one shard at a time, and
- * returns the necessary orders and changes of the state. Equal inputs give equal results. Only an
- * INITIALIZING copy gets a create order. A missing started copy is reported as missing, and never
- * created again. A shard is deleted only if the state confirms it; see shard-fate.ts.
+ * returns the necessary orders and changes of the state. It has no side effects: the order driver
+ * acts on the result. Only an INITIALIZING copy gets a create order. A missing started copy is
+ * reported as missing, and never created again. A shard is deleted only if the state confirms it;
+ * see shard-fate.ts.
  */
 import { placeIn, shardKey, type ShardPlace } from "../placement/view/cluster-view.js";
 import {
@@ -39,9 +40,11 @@ export interface Reconciled {
   readonly order?: Order;
   readonly started?: ShardStartedItem;
   readonly failed?: ShardFailedItem;
+  /** Allocation IDs of superseded copies that the node has deleted. */
   readonly cleaned?: readonly string[];
   /** The copy is recovering, so another report is needed. */
   readonly recovering?: boolean;
+  /** The node is still opening an existing copy. */
   readonly opening?: boolean;
   /** The report is older than the record, so another one is needed. */
   readonly stale?: boolean;
@@ -50,24 +53,30 @@ export interface Reconciled {
 export function reconcileShard(context: NodeContext, key: string): Reconciled {
   const entries = context.held.of(key);
   const place = placeIn(context.state, key);
-  const mine: ReportedShard[] = [];
-  let doomed: DeleteOrder | UpdateOrder | undefined;
+  const ownEntries: ReportedShard[] = [];
+  let cleanupOrder: DeleteOrder | UpdateOrder | undefined;
   for (const entry of entries) {
     const fate = fateOf(context, entry);
-    if (fate.kind === "copy") mine.push(entry);
-    if (fate.kind === "delete") doomed = deletion(context, entry, fate);
-    if (fate.kind === "restorable") doomed ??= writeBlock(context, entry, fate.index);
+    if (fate.kind === "copy") ownEntries.push(entry);
+    if (fate.kind === "delete") cleanupOrder = deleteOrder(context, entry, fate);
+    if (fate.kind === "restorable") cleanupOrder ??= writeBlockOrder(context, entry, fate.index);
   }
-  if (place === undefined) return doomed === undefined ? {} : { order: doomed };
+  if (place === undefined) return cleanupOrder === undefined ? {} : { order: cleanupOrder };
   const copy =
     place.shard.copies.find((one) => one.nodeId === context.node.nodeId && isAssigned(one)) ??
-    place.shard.copies.find((one) => isWaitingHere(context, one, mine));
+    place.shard.copies.find((one) => isWaitingHere(context, one, ownEntries));
   // The node may also have files of another copy of this shard.
-  const entry = mine.find((one) => copy !== undefined && fits(one.allocationId, copy.allocationId));
-  const wanted = copy === undefined ? {} : reconcileCopy(context, place, { copy, entry });
-  if (doomed === undefined && place.shard.superseded.length === 0) return wanted;
-  const order = wanted.order ?? doomed;
-  return { ...wanted, ...(order === undefined ? {} : { order }), ...cleaned(context, place) };
+  const entry = ownEntries.find(
+    (one) => copy !== undefined && fits(one.allocationId, copy.allocationId),
+  );
+  const copyResult = copy === undefined ? {} : reconcileCopy(context, place, { copy, entry });
+  if (cleanupOrder === undefined && place.shard.superseded.length === 0) return copyResult;
+  const order = copyResult.order ?? cleanupOrder;
+  return {
+    ...copyResult,
+    ...(order === undefined ? {} : { order }),
+    ...cleanedCopies(context, place),
+  };
 }
 
 /**
@@ -90,45 +99,49 @@ function peersOf(state: ClusterState, shard: ShardRecord, except: ShardCopy): Pe
     .filter((peer) => peer !== undefined);
 }
 
-interface CopyHere {
+interface CopyOnNode {
   readonly copy: ShardCopy;
   readonly entry: ReportedShard | undefined;
 }
 
-function reconcileCopy(context: NodeContext, place: ShardPlace, here: CopyHere): Reconciled {
-  const { copy, entry } = here;
+function reconcileCopy(context: NodeContext, place: ShardPlace, onNode: CopyOnNode): Reconciled {
+  const { copy, entry } = onNode;
   switch (copy.state) {
     case "UNASSIGNED":
-      return reconcileReturned(context, place, here);
+      return reconcileReturned(context, place, onNode);
     case "INITIALIZING":
       return reconcileInitializing(context, place, { copy, entry });
     case "STARTED":
     case "RELOCATING":
-      return reconcileActive(context, place, here);
+      return reconcileActive(context, place, onNode);
   }
 }
 
 /** Checks whether a node that has returned still has the in-sync copy that waits for it. */
-function reconcileReturned(context: NodeContext, place: ShardPlace, here: CopyHere): Reconciled {
-  const { copy, entry } = here;
+function reconcileReturned(
+  context: NodeContext,
+  place: ShardPlace,
+  onNode: CopyOnNode,
+): Reconciled {
+  const { copy, entry } = onNode;
   const { shard } = place;
   if (copy.state !== "UNASSIGNED") return {};
-  const waits = shard.inSync.includes(copy.allocationId) && context.node.status === "healthy";
-  if (!waits) return {};
+  const isAwaited = shard.inSync.includes(copy.allocationId) && context.node.status === "healthy";
+  if (!isAwaited) return {};
   if (context.held.requestedAtVersion < shard.version) return { stale: true };
   // The result is known when the node has opened the copy.
   if (entry?.phase === "initializing") return { recovering: true, opening: true };
-  const lacks = entry === undefined ? "the node returned without the shard" : entry.failure;
-  if (lacks === "" || copy.reason === "copy_missing") return {};
-  return { failed: missing(place, copy, lacks) };
+  const problem = entry === undefined ? "the node returned without the shard" : entry.failure;
+  if (problem === "" || copy.reason === "copy_missing") return {};
+  return { failed: missingCopyFailure(place, copy, problem) };
 }
 
 function reconcileInitializing(
   context: NodeContext,
   place: ShardPlace,
-  here: { readonly copy: InitializingCopy; readonly entry: ReportedShard | undefined },
+  onNode: { readonly copy: InitializingCopy; readonly entry: ReportedShard | undefined },
 ): Reconciled {
-  const { copy, entry } = here;
+  const { copy, entry } = onNode;
   const { index, shard } = place;
   const ref = { indexName: index.name, indexUuid: index.uuid, shard: shard.number };
   const { allocationId } = copy;
@@ -137,8 +150,9 @@ function reconcileInitializing(
     return { failed: { ...ref, allocationId, reason: "allocation_failed", detail } };
   }
   if (entry === undefined) {
-    if (!isForeignInTheWay(context, place)) return createIfPossible(context, place, copy);
-    // The state must list the dangling shard first, so that it is never used as this copy.
+    if (!hasConflictingFiles(context, place)) return createIfPossible(context, place, copy);
+    // The copy fails only after the state lists the old files as dangling, so that they are never
+    // mistaken for it.
     const detail = "the node has files of another index with this name";
     return isNameListed(context.node, index.name)
       ? { failed: { ...ref, allocationId, reason: "allocation_failed", detail } }
@@ -161,23 +175,23 @@ function reconcileInitializing(
     return { started: { ...ref, allocationId, primaryTerm: entry.primaryTerm } };
   }
   if (entry.primaryTerm !== shard.primaryTerm) {
-    // The copy was sent by an earlier primary, so it starts again.
+    // The data came from an earlier primary, so the recovery restarts.
     return { ...createIfPossible(context, place, copy), recovering: true };
   }
   const order = updateIfNeeded(context, place, { copy, entry });
   return order === undefined ? { recovering: true } : { order, recovering: true };
 }
 
-function reconcileActive(context: NodeContext, place: ShardPlace, here: CopyHere): Reconciled {
-  const { copy, entry } = here;
+function reconcileActive(context: NodeContext, place: ShardPlace, onNode: CopyOnNode): Reconciled {
+  const { copy, entry } = onNode;
   const isFresh = context.held.requestedAtVersion >= place.shard.version;
   if (entry === undefined) {
     if (!isFresh) return { stale: true };
-    return { failed: missing(place, copy, "the node does not have the shard") };
+    return { failed: missingCopyFailure(place, copy, "the node does not have the shard") };
   }
   if (entry.failure !== "") {
     if (!isFresh) return { stale: true };
-    return { failed: missing(place, copy, entry.failure) };
+    return { failed: missingCopyFailure(place, copy, entry.failure) };
   }
   const order = updateIfNeeded(context, place, { copy, entry });
   return order === undefined ? {} : { order };
@@ -187,7 +201,7 @@ function reconcileActive(context: NodeContext, place: ShardPlace, here: CopyHere
  * A node without `peer_recovery` would open existing files with this name instead of creating a
  * copy. Files of a shard that never started are empty and can be used.
  */
-function isForeignInTheWay({ node, held }: NodeContext, { index, shard }: ShardPlace): boolean {
+function hasConflictingFiles({ node, held }: NodeContext, { index, shard }: ShardPlace): boolean {
   if (hasCapability(node, "peer_recovery")) return false;
   const entries = held.of(shardKey(index.name, shard.number));
   const wasTried = !shard.everStarted && shard.superseded.some((old) => old.nodeId === node.nodeId);
@@ -205,7 +219,7 @@ function createIfPossible(
       ? peerOf(context.state, shard, primary)
       : undefined;
   if (copy.source === "peer" && from === undefined) return {};
-  // The node would reject the copy. The leader is about to purge deleted indices.
+  // The node would reject the copy until the leader has purged deleted indices.
   if (context.isFullOfDeleted()) return { stale: true };
   const order: CreateOrder = {
     kind: "create",
@@ -229,9 +243,9 @@ function createIfPossible(
 function updateIfNeeded(
   context: NodeContext,
   { index, shard }: ShardPlace,
-  here: { readonly copy: ShardCopy; readonly entry: ReportedShard },
+  onNode: { readonly copy: ShardCopy; readonly entry: ReportedShard },
 ): UpdateOrder | undefined {
-  const { copy, entry } = here;
+  const { copy, entry } = onNode;
   if (!hasCapability(context.node, "peer_recovery")) return undefined;
   const primary = copy.role === "primary";
   // An update allows writes, but the replicas are only known after the primary has started.
@@ -274,7 +288,7 @@ function isWaitingHere(
 }
 
 /** A primary of a deleted index must reject the writes of clients with an old routing table. */
-function writeBlock(
+function writeBlockOrder(
   context: NodeContext,
   entry: ReportedShard,
   index: IndexRecord,
@@ -286,7 +300,7 @@ function writeBlock(
   return updateIfNeeded(context, { index: { ...index, state: "closed" }, shard }, { copy, entry });
 }
 
-function deletion(
+function deleteOrder(
   context: NodeContext,
   entry: ReportedShard,
   fate: Extract<Fate, { kind: "delete" }>,
@@ -303,7 +317,7 @@ function deletion(
 }
 
 /** Returns the superseded copies that the node has deleted, or empty for nodes that keep files. */
-function cleaned(
+function cleanedCopies(
   { node, held }: NodeContext,
   { index, shard }: ShardPlace,
 ): Pick<Reconciled, "cleaned" | "stale"> {
@@ -316,7 +330,7 @@ function cleaned(
   return held.isSince(shard.version, key) ? { cleaned: gone } : { stale: true };
 }
 
-function missing(place: ShardPlace, copy: ShardCopy, detail: string): ShardFailedItem {
+function missingCopyFailure(place: ShardPlace, copy: ShardCopy, detail: string): ShardFailedItem {
   return {
     indexName: place.index.name,
     indexUuid: place.index.uuid,

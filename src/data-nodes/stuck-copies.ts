@@ -1,4 +1,7 @@
-/** Finds copies that need a node but cannot be allocated. Each call continues the search. */
+/**
+ * Finds copies that no node accepts, so that deleted-indices.ts can free space for them. Each call
+ * continues the search where the last one stopped.
+ */
 import { bestOf } from "../placement/placing/placement.js";
 import { decideCopy, decideRemain } from "../placement/rules/decider.js";
 import type { CopyQuestion } from "../placement/rules/decision.js";
@@ -8,7 +11,7 @@ import { limits } from "./limits.js";
 import type { Session } from "./session.js";
 
 export interface StuckCopiesDeps extends Pick<Session, "view" | "leaderStats"> {
-  /** True if the planner found no place for a copy that must leave its node. */
+  /** True if the planner found no target for a copy that must leave its node. */
   readonly hasStuckMoves: () => boolean;
 }
 
@@ -25,7 +28,7 @@ export class StuckCopies {
     const leaderStats = this.#deps.leaderStats(nowMs);
     const loads = new Loads(view, leaderStats);
     this.#keys ??= this.#allKeys();
-    for (let effort = 0; effort < limits.stuckChecksCountMax; effort += 1) {
+    for (let checksCount = 0; checksCount < limits.stuckChecksCountMax; checksCount += 1) {
       const { value: key } = this.#keys.next();
       if (key === undefined) {
         this.#keys = undefined;
@@ -38,7 +41,7 @@ export class StuckCopies {
       };
       const question = place.shard.copies.map(questionOf).find(needsNode);
       if (question === undefined) continue;
-      effort += view.dataNodes.length;
+      checksCount += view.dataNodes.length;
       const found = bestOf(question);
       if (found.kind === "none" && found.decision.verdict === "no") yield question;
     }

@@ -1,7 +1,8 @@
 /**
- * Averages the workloads that data nodes report for their copies. Only active copies that are not
- * idle have an entry. A copy that replaces another one, or takes its role, inherits that copy's
- * workload, so that its node does not appear idle before the first report.
+ * Averages the workloads (time spent on searches and writes) that data nodes report for their
+ * copies, so that the planner can balance them. Only active copies that are not idle have an entry.
+ * A copy that replaces another one, or takes its role, inherits that copy's workload, so that its
+ * node does not appear idle before the first report.
  */
 import type { ControlPlane } from "../cluster/control-plane.js";
 import { limits as placementLimits } from "../placement/limits.js";
@@ -20,7 +21,7 @@ import { limits } from "./limits.js";
 interface Entry extends CopyWorkload {
   /** Time that the average covers. */
   readonly spanMs: number;
-  /** Total at the last change that the planner received. */
+  /** Search plus write time as last sent to the planner. */
   readonly sentMsPerSec: number;
 }
 
@@ -95,8 +96,8 @@ export class WorkloadTracker {
   ofShard(key: string): ShardWorkload | undefined {
     const shard = this.#view.place(key)?.shard;
     if (shard === undefined) return undefined;
-    const primary = totalOf(this.#ofRole(key, shard, "primary"));
-    const replica = totalOf(this.#ofRole(key, shard, "replica"));
+    const primary = totalOf(this.#meanOfRole(key, shard, "primary"));
+    const replica = totalOf(this.#meanOfRole(key, shard, "replica"));
     return primary + replica === 0 ? undefined : { primary, replica };
   }
 
@@ -112,16 +113,16 @@ export class WorkloadTracker {
   /** Returns the time until the next request to a node. It varies, so that requests spread out. */
   nextIntervalMs(): number {
     this.#intervalsCount += 1;
-    const leastMs = (this.#entriesCount * 1_000) / limits.workloadsPerSecCountMax;
+    const minMs = (this.#entriesCount * 1_000) / limits.workloadsPerSecCountMax;
     const spread = (this.#intervalsCount * Math.SQRT2) % 1;
-    return Math.max(limits.workloadIntervalMs, leastMs) * (1 + spread);
+    return Math.max(limits.workloadIntervalMs, minMs) * (1 + spread);
   }
 
   /** Must be called regularly. Returns true if a plan should consider the current workloads. */
   isPlanDue(nowMs: number): boolean {
     if (!this.#isBusy || nowMs < this.#plannedAtMs + limits.workloadPlanIntervalMs) return false;
-    const fade = Math.exp((this.#plannedAtMs - nowMs) / limits.newCopyFadeMs);
-    for (const [nodeId, count] of this.#newCopies) this.#newCopies.set(nodeId, count * fade);
+    const decay = Math.exp((this.#plannedAtMs - nowMs) / limits.newCopyFadeMs);
+    for (const [nodeId, count] of this.#newCopies) this.#newCopies.set(nodeId, count * decay);
     this.#plannedAtMs = nowMs;
     this.#isBusy = nowMs < this.#busyUntilMs;
     return true;
@@ -167,7 +168,8 @@ export class WorkloadTracker {
     } else if (change.kind === "shard" && change.before !== undefined) {
       const { indexName, before, after } = change;
       if (this.#isBusy && after?.everStarted === false) this.#countNewCopies(before, after);
-      if (this.#entriesCount > 0) this.#handOver(shardKey(indexName, before.number), before, after);
+      if (this.#entriesCount > 0)
+        this.#inheritWorkloads(shardKey(indexName, before.number), before, after);
     }
   }
 
@@ -196,13 +198,13 @@ export class WorkloadTracker {
   }
 
   /**
-   * Returns the mean of the active copies with this role. If none is on a node that reports
+   * Returns the mean of the active copies with this role. If no such copy is on a node that reports
    * workloads, it uses the copies with the other role.
    */
-  #ofRole(key: string, shard: ShardRecord, role: CopyRole): Entry | undefined {
+  #meanOfRole(key: string, shard: ShardRecord, role: CopyRole): Entry | undefined {
     const known = shard.copies.filter((copy) => isActive(copy) && this.#nodes.has(copy.nodeId));
-    const alike = known.filter((copy) => copy.role === role);
-    const copies = alike.length > 0 ? alike : known;
+    const sameRole = known.filter((copy) => copy.role === role);
+    const copies = sameRole.length > 0 ? sameRole : known;
     let mean: Entry | undefined;
     for (const { nodeId } of copies) {
       const entry = this.#nodes.get(nodeId)?.entries.get(key);
@@ -216,16 +218,19 @@ export class WorkloadTracker {
     return mean;
   }
 
-  #handOver(key: string, before: ShardRecord, after: ShardRecord | undefined): void {
-    const primary = this.#ofRole(key, before, "primary");
-    const replica = this.#ofRole(key, before, "replica");
+  #inheritWorkloads(key: string, before: ShardRecord, after: ShardRecord | undefined): void {
+    const primary = this.#meanOfRole(key, before, "primary");
+    const replica = this.#meanOfRole(key, before, "replica");
     if (primary === undefined && replica === undefined) return;
-    const [was, is] = [before.copies.filter(isActive), after?.copies.filter(isActive) ?? []];
-    for (const { nodeId } of was) {
-      if (!is.some((copy) => copy.nodeId === nodeId)) this.#setOn(nodeId, key, undefined);
+    const [activeBefore, activeAfter] = [
+      before.copies.filter(isActive),
+      after?.copies.filter(isActive) ?? [],
+    ];
+    for (const { nodeId } of activeBefore) {
+      if (!activeAfter.some((copy) => copy.nodeId === nodeId)) this.#setOn(nodeId, key, undefined);
     }
-    for (const { nodeId, role } of is) {
-      if (was.some((copy) => copy.nodeId === nodeId && copy.role === role)) continue;
+    for (const { nodeId, role } of activeAfter) {
+      if (activeBefore.some((copy) => copy.nodeId === nodeId && copy.role === role)) continue;
       const workload = role === "primary" ? primary : replica;
       const entry = workload && { ...workload, sentMsPerSec: 0 };
       this.#setOn(nodeId, key, entry);
@@ -274,7 +279,7 @@ export class WorkloadTracker {
       if (isChanged) this.#changed.add(key);
     }
     this.#entriesCount += entries.size;
-    // Without entries, the sums are exactly 0, in spite of rounding errors.
+    // Resets empty sums to exactly 0, so that rounding errors do not accumulate.
     node.msPerSec = entries.size === 0 ? 0 : node.msPerSec + after - before;
     this.#sum = this.#entriesCount === 0 ? 0 : this.#sum + after - before;
     this.#squares = this.#entriesCount === 0 ? 0 : this.#squares + after * after - before * before;
