@@ -1,4 +1,4 @@
-/** Helpers for asynchronous code, and the clock of a data node. */
+/** The mutex, the deferred promise and the system clock that the reference data node uses. */
 import type { Clock } from "../base/clock.js";
 
 /**
@@ -22,7 +22,7 @@ export class Mutex {
   }
 }
 
-/** Later calls of the function have no effect. */
+/** Only the first call of `resolve` has an effect. */
 export interface Deferred<T> {
   readonly promise: Promise<T>;
   readonly resolve: (value: T) => void;

@@ -1,4 +1,4 @@
-/** Errors with a gRPC status. */
+/** Creates and inspects the errors of a data node's gRPC calls. */
 import { status } from "@grpc/grpc-js";
 
 /** If a handler throws it, the client receives its code and message. */
@@ -33,7 +33,7 @@ export function textOf(thrown: unknown): string {
   return thrown.message;
 }
 
-const rejections: readonly status[] = [
+const rejectionCodes: readonly status[] = [
   status.INVALID_ARGUMENT,
   status.NOT_FOUND,
   status.ALREADY_EXISTS,
@@ -47,5 +47,5 @@ const rejections: readonly status[] = [
  * True if a master processed the call and rejected it. Another attempt would have the same result.
  */
 export function isRejection(thrown: unknown): boolean {
-  return rejections.includes(statusOf(thrown));
+  return rejectionCodes.includes(statusOf(thrown));
 }

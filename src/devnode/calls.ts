@@ -132,7 +132,8 @@ export interface DocumentCalls {
 }
 
 /**
- * The part of a data node that processes calls. `node.ts` runs the server and registers the node.
+ * The part of a data node that processes calls. It is implemented by reference-node.ts and
+ * go-node.ts.
  */
 export interface NodeBehaviour {
   /** Sent with the registration. */
@@ -144,12 +145,12 @@ export interface NodeBehaviour {
   readonly processUuid: string | undefined;
   readonly data: DataCalls;
   readonly documents: DocumentCalls;
-  /** Returns the figures for the next heartbeat. If undefined, the node sends none. */
+  /** Returns the statistics for the next heartbeat, or undefined if the node sends none. */
   heartbeatStats(): Promise<NodeStats | undefined>;
   onRegistered(): void;
   /** Ends all background work immediately, without further calls to other processes. */
   halt(): void;
-  /** Prepares the files for a start with any release. Called before `close` if the node stops. */
+  /** Before a clean stop, brings the files into a form that older releases can read, too. */
   prepareStop(): Promise<void>;
   close(): Promise<void>;
 }

@@ -61,11 +61,11 @@ export interface Target {
   /** host:port. */
   readonly address: string;
   readonly callerId: string;
-  /** True if it connects with its certificate. */
+  /** True if this node connects with TLS. */
   readonly isSecured: boolean;
 }
 
-/** Both texts are sentences without a full stop. */
+/** Both texts end without a full stop. */
 interface Explanation {
   readonly reason: string;
   /** Starts with a lower-case letter. */
@@ -94,7 +94,7 @@ export function explainFailure(thrown: unknown, target: Target): unknown {
   const details = textOf(thrown);
   const code = statusOf(thrown);
   if (code === status.DEADLINE_EXCEEDED) {
-    return new ConnectionError(code, silence(target, "does not answer"));
+    return new ConnectionError(code, noResponse(target, "does not answer"));
   }
   const isMissingService =
     code === status.UNIMPLEMENTED && details.startsWith("The server does not implement");
@@ -107,11 +107,11 @@ export function explainFailure(thrown: unknown, target: Target): unknown {
   const known = explanations.find(({ pattern }) => pattern.test(cause));
   return new ConnectionError(
     code,
-    known?.explain(target, cause) ?? silence(target, `cannot be reached (${cause})`),
+    known?.explain(target, cause) ?? noResponse(target, `cannot be reached (${cause})`),
   );
 }
 
-function silence({ address, callerId }: Target, what: string): Explanation {
+function noResponse({ address, callerId }: Target, what: string): Explanation {
   return {
     reason: `${address} ${what}`,
     remedy: `check that it runs, and that no firewall or wrong address separates it from ${callerId}`,
@@ -158,7 +158,7 @@ const explanations: readonly KnownExplanation[] = [
   },
   {
     pattern: /EHOSTUNREACH|ENETUNREACH|ETIMEDOUT/,
-    explain: (target) => silence(target, "cannot be reached"),
+    explain: (target) => noResponse(target, "cannot be reached"),
   },
   {
     pattern: /wrong version number|packet length too long/i,
@@ -200,7 +200,7 @@ const explanations: readonly KnownExplanation[] = [
   },
   {
     pattern: /Failed to connect|ECONNRESET|EPIPE|connection was closed|socket hang up/,
-    explain: closed,
+    explain: explainImmediateClose,
   },
 ];
 
@@ -208,7 +208,7 @@ const explanations: readonly KnownExplanation[] = [
  * With TLS 1.3, a server rejects a certificate after the handshake. To the client this looks like a
  * connection that is closed for no reason.
  */
-function closed({ address, role, callerId, isSecured }: Target): Explanation {
+function explainImmediateClose({ address, role, callerId, isSecured }: Target): Explanation {
   if (isSecured) {
     return {
       reason: `${address} closes connections at once, as if it rejected the certificate of ${callerId}`,

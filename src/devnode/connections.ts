@@ -25,7 +25,7 @@ import { Masters } from "./masters.js";
 import type { NodeSecurity } from "./node-tls.js";
 import type { DevNodeOptions } from "./options.js";
 
-async function observed<T>(
+async function withProblemTracking<T>(
   target: Target,
   problems: ConnectionProblems,
   call: () => Promise<T>,
@@ -35,11 +35,11 @@ async function observed<T>(
     problems.resolve(target.address);
     return answer;
   } catch (thrown) {
-    throw noted(thrown, target, problems);
+    throw recordFailure(thrown, target, problems);
   }
 }
 
-function noted(thrown: unknown, target: Target, problems: ConnectionProblems): unknown {
+function recordFailure(thrown: unknown, target: Target, problems: ConnectionProblems): unknown {
   const explained = explainFailure(thrown, target);
   const code = statusOf(thrown);
   if (explained instanceof ConnectionError) problems.add(target, explained.explanation);
@@ -81,7 +81,9 @@ export class GrpcMasterLink implements MasterLink {
     const { deadlineMs, signal } = limits;
     const send = (client: MasterServiceClient): Promise<MasterCalls[M]["response"]> =>
       unaryCall(client, definition, { request, deadline: Date.now() + deadlineMs, signal });
-    return observed(this.#target, this.#problems, () => this.#connection.call(deadlineMs, send));
+    return withProblemTracking(this.#target, this.#problems, () =>
+      this.#connection.call(deadlineMs, send),
+    );
   }
 
   async reachable(deadlineMs: number, signal: AbortSignal): Promise<boolean> {
@@ -103,7 +105,7 @@ export class GrpcMasterLink implements MasterLink {
   }
 }
 
-/** One connection for each address. Connections stay open until the node stops. */
+/** Keeps one connection open for each address. */
 export class GrpcPeerLinks implements PeerLinks {
   readonly #callerId: string;
   readonly #security: OutgoingSecurity | undefined;
@@ -129,7 +131,7 @@ export class GrpcPeerLinks implements PeerLinks {
     const { ReplicateDocument: method } = wire.DocumentService.service;
     const send = (client: DocumentServiceClient): Promise<ReplicateDocumentResponse__Output> =>
       unaryCall(client, method, { request, deadline: Date.now() + deadlineMs, signal });
-    return observed(this.#targetAt(address), this.#problems, () =>
+    return withProblemTracking(this.#targetAt(address), this.#problems, () =>
       this.#connectionTo(address).call(deadlineMs, send),
     );
   }
@@ -153,13 +155,13 @@ export class GrpcPeerLinks implements PeerLinks {
     } catch (thrown) {
       const isSilent = signal.aborted && signal.reason instanceof CallError;
       const cause: unknown = isSilent ? signal.reason : thrown;
-      throw noted(cause, this.#targetAt(address), this.#problems);
+      throw recordFailure(cause, this.#targetAt(address), this.#problems);
     } finally {
       signal.removeEventListener("abort", cancel);
     }
   }
 
-  /** The next call opens a new one. */
+  /** Closes all connections. Later calls open new ones. */
   close(): void {
     for (const connection of this.#connections.values()) connection.close();
     this.#connections.clear();
@@ -200,7 +202,7 @@ export interface NodeLinks {
   readonly masters: Masters<GrpcMasterLink>;
   readonly peers: GrpcPeerLinks;
   readonly problems: ConnectionProblems;
-  /** Applies the rule of the masters: a node with TLS uses plain text only while they allow it. */
+  /** Called with the masters' setting: a node with TLS accepts plain text only while they do. */
   readonly onPlainTextRule: (acceptsPlainText: boolean) => void;
 }
 

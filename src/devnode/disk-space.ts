@@ -40,7 +40,7 @@ export class DiskSpace {
     return this.#registry.all().reduce((sum, copy) => sum + this.bytesOf(copy), ballastBytes);
   }
 
-  /** Grows during a slow recovery. */
+  /** Returns the simulated size of a copy, which grows during a slow recovery. */
   bytesOf(copy: ShardCopy): number {
     const documentsBytes = copy.readable ? copy.documents.sizeBytes : 0;
     const share = copy.pace?.share ?? 1;

@@ -8,10 +8,11 @@ import type { Clock } from "../base/clock.js";
 import { pause } from "../host/pause.js";
 import { CallError } from "./call-error.js";
 
-/** 0 stands for the real hardware. */
+/** A value of 0 turns that part of the simulation off. */
 export interface Equipment {
   /** 0 means the size of the disk with the data directory. */
   readonly diskBytes: number;
+  /** Space that other files use. */
   readonly ballastBytes: number;
   /** Space that each copy uses in addition to its documents. */
   readonly copyBytes: number;
@@ -47,7 +48,7 @@ export class RecoveryPace {
   #durationMs: number;
   #totalBytes = 0;
   #doneBytes = 0;
-  #frozenShare: number | undefined;
+  #frozenProgress: number | undefined;
 
   constructor(clock: Clock, rules: PaceRules) {
     this.#clock = clock;
@@ -58,36 +59,36 @@ export class RecoveryPace {
 
   /** Progress, from 0 to 1. */
   get share(): number {
-    if (this.#frozenShare !== undefined) return this.#frozenShare;
+    if (this.#frozenProgress !== undefined) return this.#frozenProgress;
     if (this.#durationMs === 0) return 1;
     return Math.min(1, (this.#clock.monotonicMs() - this.#startMs) / this.#durationMs);
   }
 
   /** Keeps the present progress after the recovery has failed. */
   freeze(): void {
-    this.#frozenShare = this.share;
+    this.#frozenProgress = this.share;
   }
 
-  /** Waits until `bytes` more of `totalBytes` may be complete. */
+  /** Waits until the simulated speed allows `bytes` more of `totalBytes` to be complete. */
   async advance(bytes: number, totalBytes: number, signal: AbortSignal): Promise<void> {
     this.#totalBytes = Math.max(totalBytes, this.#doneBytes + bytes);
     this.#durationMs = this.#durationOf(this.#totalBytes);
     this.#doneBytes += bytes;
-    await this.#reach(this.#doneBytes / this.#totalBytes, signal);
+    await this.#waitForProgress(this.#doneBytes / this.#totalBytes, signal);
   }
 
   finish(signal: AbortSignal): Promise<void> {
-    return this.#reach(1, signal);
+    return this.#waitForProgress(1, signal);
   }
 
-  async #reach(share: number, signal: AbortSignal): Promise<void> {
-    const failShare = (this.#rules.failPercent ?? Infinity) / 100;
-    const dueMs = this.#startMs + this.#durationMs * Math.min(share, failShare);
+  async #waitForProgress(progress: number, signal: AbortSignal): Promise<void> {
+    const failProgress = (this.#rules.failPercent ?? Infinity) / 100;
+    const dueMs = this.#startMs + this.#durationMs * Math.min(progress, failProgress);
     const waitMs = dueMs - this.#clock.monotonicMs();
     if (waitMs > 0) await pause(this.#clock, waitMs, signal);
     signal.throwIfAborted();
-    if (failShare > share) return;
-    const text = `injected fault: the recovery fails at ${failShare * 100} %`;
+    if (failProgress > progress) return;
+    const text = `injected fault: the recovery fails at ${failProgress * 100} %`;
     throw new CallError(status.ABORTED, text);
   }
 

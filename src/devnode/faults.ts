@@ -1,6 +1,7 @@
 /**
- * Faults that tests inject with FaultService. Every gRPC call first passes {@link FaultGate.pass}.
- * The processing of orders passes named steps at which the process can crash.
+ * Faults that tests inject into a data node with FaultService. Every gRPC call first passes
+ * {@link FaultGate.pass}, which can delay or reject it. Orders and recoveries pass named steps at
+ * which the process can crash.
  */
 import { status } from "@grpc/grpc-js";
 
@@ -17,11 +18,11 @@ const crashSteps = [
   "create-ordered",
   /** The copy is durable. The master has no response. */
   "create-done",
-  /** The copy has all documents, but its record does not say so. */
+  /** The copy has all documents, but its record on disk is not updated yet. */
   "recovery-filled",
-  /** The record says so. The masters have no report. */
+  /** The record on disk shows a complete recovery. The masters have no report yet. */
   "recovery-recorded",
-  /** The masters accepted the report, but the record does not say so. */
+  /** The masters accepted the report, but the record is not STARTED yet. */
   "recovery-reported",
   /** A DeleteShard order was accepted. Nothing was deleted. */
   "delete-ordered",
@@ -36,7 +37,7 @@ export interface Faults {
   readonly failCreatesCount: number;
   readonly failText: string;
   readonly failRecoveryPercent: number | undefined;
-  /** Either "index" or "index:shard". */
+  /** Copies that the node hides in its statistics, as "index" or "index:shard". */
   readonly deniedShards: readonly string[];
   readonly crashAt: CrashStep | undefined;
   readonly cpuPercent: number | undefined;
@@ -100,8 +101,8 @@ export class FaultGate {
 
   passCreate(): void {
     const { failCreate, failCreatesCount, failText } = this.#faults;
-    const isCounted = this.#failedCreates < failCreatesCount;
-    if (!failCreate && !isCounted) return;
+    const hasFailuresLeft = this.#failedCreates < failCreatesCount;
+    if (!failCreate && !hasFailuresLeft) return;
     this.#failedCreates += 1;
     throw new CallError(
       status.INTERNAL,
@@ -146,6 +147,6 @@ export function faultsOf(request: SetFaultsRequest__Output): Faults {
 function crashStepIn(text: string): CrashStep {
   const step = crashSteps.find((one) => one === text);
   if (step !== undefined) return step;
-  const wanted = `must be one of ${crashSteps.join(", ")}`;
-  throw new CallError(status.INVALID_ARGUMENT, `crash_at '${text}': ${wanted}`);
+  const expected = `must be one of ${crashSteps.join(", ")}`;
+  throw new CallError(status.INVALID_ARGUMENT, `crash_at '${text}': ${expected}`);
 }

@@ -1,6 +1,7 @@
 /**
- * Runs up to 1000 data nodes in one process. Each node has a port and a data directory, and
- * registers separately. Tests can kill and restart single nodes.
+ * Runs up to 1000 data nodes in one process, for `quidditch-devnode --count` and for tests. Each
+ * node has a port and a data directory, and registers separately. Tests can kill and restart single
+ * nodes.
  */
 import { join } from "node:path";
 
@@ -45,7 +46,7 @@ export class Fleet {
   /** Starts nodes that are not running, with their previous port and data directory. */
   async start(nodeIds: readonly string[]): Promise<void> {
     const waiting = nodeIds.values();
-    const startOn = async (): Promise<void> => {
+    const startWaiting = async (): Promise<void> => {
       for (const nodeId of waiting) {
         const options = assertDefined(this.#options.get(nodeId), `the fleet has a node ${nodeId}`);
         const node = await startDevNode(options, this.#deps);
@@ -55,21 +56,21 @@ export class Fleet {
       }
     };
     const outcomes = await Promise.allSettled(
-      Array.from({ length: fleetStartsCountMax }, () => startOn()),
+      Array.from({ length: fleetStartsCountMax }, () => startWaiting()),
     );
     const failed = outcomes.find((outcome) => outcome.status === "rejected");
     if (failed !== undefined) throw failed.reason as Error;
   }
 
   async kill(nodeIds: readonly string[]): Promise<void> {
-    await Promise.all(this.#leaving(nodeIds).map((node) => node.kill()));
+    await Promise.all(this.#takeNodes(nodeIds).map((node) => node.kill()));
   }
 
   async stop(): Promise<void> {
-    await Promise.all(this.#leaving([...this.#nodes.keys()]).map((node) => node.stop()));
+    await Promise.all(this.#takeNodes([...this.#nodes.keys()]).map((node) => node.stop()));
   }
 
-  #leaving(nodeIds: readonly string[]): DevNodeHandle[] {
+  #takeNodes(nodeIds: readonly string[]): DevNodeHandle[] {
     return nodeIds.map((nodeId) => {
       const node = assertDefined(this.#nodes.get(nodeId), `node ${nodeId} of the fleet runs`);
       this.#nodes.delete(nodeId);

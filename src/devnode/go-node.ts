@@ -1,13 +1,14 @@
 /**
- * Behaves exactly like the existing data node in Go, including its defects:
+ * Imitates the existing data node, which is written in Go, for `--mode go`. Its defects are
+ * included:
  *
  * - The files of a deleted shard stay, and the shard exists again after a restart.
  * - A shard that was deleted cannot be created again in the same process.
  * - Roles and document counts are lost at a restart.
  * - Shards are never copied.
  *
- * There are two differences. It rejects index names that lead out of the data directory, and every
- * search finds all documents.
+ * Unlike the original, it rejects index names that lead out of the data directory, and every search
+ * finds all documents.
  */
 import { mkdir, readdir } from "node:fs/promises";
 import { join } from "node:path";
@@ -52,11 +53,9 @@ class GoNode implements NodeBehaviour {
   readonly #gate: FaultGate;
   readonly #logger: Logger;
   readonly #shards = new Map<string, GoShard>();
-  /**
-   * Folders that were opened in this process. They stay in this list after the shard was deleted.
-   */
-  readonly #engine = new Set<string>();
-  readonly #turns = new Mutex();
+  /** Folders that this process has opened, including those of deleted shards. */
+  readonly #openedFolders = new Set<string>();
+  readonly #orderMutex = new Mutex();
 
   constructor(deps: {
     readonly options: DevNodeOptions;
@@ -89,14 +88,14 @@ class GoNode implements NodeBehaviour {
         const { index_name: indexName, shard_id: shard } = request;
         checkFolderName(indexName);
         if (shard < 0) throw invalid("shard_id must be non-negative");
-        await this.#turns.run(() =>
+        await this.#orderMutex.run(() =>
           this.#create({ indexName, shard, isPrimary: request.is_primary }),
         );
         return { acknowledged: true, shard_key: keyOf(indexName, shard) };
       },
       DeleteShard: async (request) => {
         if (request.index_name === "") throw invalid("index name is required");
-        await this.#turns.run(() => this.#delete(request.index_name, request.shard_id));
+        await this.#orderMutex.run(() => this.#delete(request.index_name, request.shard_id));
         return acknowledged;
       },
       GetShardInfo: (request) => infoOf(this.#get(request.index_name, request.shard_id)),
@@ -160,22 +159,22 @@ class GoNode implements NodeBehaviour {
   }
 
   async close(): Promise<void> {
-    await this.#turns.idle();
+    await this.#orderMutex.idle();
     await Promise.all([...this.#shards.values()].map((shard) => shard.log.close()));
   }
 
-  async #create(wanted: Pick<GoShard, "indexName" | "shard" | "isPrimary">): Promise<void> {
-    const key = keyOf(wanted.indexName, wanted.shard);
+  async #create(spec: Pick<GoShard, "indexName" | "shard" | "isPrimary">): Promise<void> {
+    const key = keyOf(spec.indexName, spec.shard);
     const { maxShards } = this.#options;
     if (this.#shards.has(key)) throw cannotCreate(`shard ${key} already exists`);
     if (maxShards > 0 && this.#shards.size >= maxShards) {
       throw cannotCreate(`max shards limit reached (${maxShards})`);
     }
-    const path = this.#path(wanted.indexName, wanted.shard);
-    if (this.#engine.has(path)) {
+    const path = this.#path(spec.indexName, spec.shard);
+    if (this.#openedFolders.has(path)) {
       throw cannotCreate(`failed to create Diagon shard: shard at path ${path} already exists`);
     }
-    await this.#open(wanted);
+    await this.#open(spec);
   }
 
   async #delete(indexName: string, number: number): Promise<void> {
@@ -188,12 +187,12 @@ class GoNode implements NodeBehaviour {
     await shard.log.close();
   }
 
-  async #open(wanted: Pick<GoShard, "indexName" | "shard" | "isPrimary">): Promise<void> {
-    const path = this.#path(wanted.indexName, wanted.shard);
+  async #open(spec: Pick<GoShard, "indexName" | "shard" | "isPrimary">): Promise<void> {
+    const path = this.#path(spec.indexName, spec.shard);
     await mkdir(path, { recursive: true, mode: 0o755 });
     const log = await DocumentLog.open(diskFiles, join(path, "documents.log"));
-    this.#engine.add(path);
-    this.#shards.set(keyOf(wanted.indexName, wanted.shard), { ...wanted, log, docsCount: 0 });
+    this.#openedFolders.add(path);
+    this.#shards.set(keyOf(spec.indexName, spec.shard), { ...spec, log, docsCount: 0 });
   }
 
   #get(indexName: string, number: number): GoShard {

@@ -1,4 +1,4 @@
-/** Writes log lines as JSON. */
+/** The logger of quidditch-devnode, which writes one JSON object per line. */
 import type { LogFields, Logger } from "../base/log.js";
 import type { NodeLogLevel } from "./options.js";
 
@@ -9,9 +9,15 @@ export function createJsonLog(
   level: NodeLogLevel,
   bindings: Readonly<Record<string, unknown>> = {},
 ): Logger {
-  const emit = (at: NodeLogLevel, fields: LogFields, text: string): void => {
-    if (levels.indexOf(at) < levels.indexOf(level)) return;
-    const line = { level: at, time: new Date().toISOString(), ...bindings, ...fields, msg: text };
+  const emit = (lineLevel: NodeLogLevel, fields: LogFields, text: string): void => {
+    if (levels.indexOf(lineLevel) < levels.indexOf(level)) return;
+    const line = {
+      level: lineLevel,
+      time: new Date().toISOString(),
+      ...bindings,
+      ...fields,
+      msg: text,
+    };
     write(`${JSON.stringify(line)}\n`);
   };
   return {

@@ -1,6 +1,6 @@
 /**
- * Calls the masters. Every master accepts every call, so the node uses one master until a call
- * fails, and then the next.
+ * Sends the calls of a data node to the masters. Every master accepts every call, so the node uses
+ * one master until a call fails, and then the next.
  */
 import { status } from "@grpc/grpc-js";
 
@@ -60,8 +60,8 @@ export class Masters<Link extends MasterLink = MasterLink> {
   }
 
   /**
-   * Sends a heartbeat to one of the other masters, in rotation. So the node notices a master that
-   * it cannot reach before that is the only one left. The connection records the failure.
+   * Sends a heartbeat to one of the other masters, in rotation. This reveals an unreachable master
+   * before the node depends on it. The connection records the failure.
    */
   async checkOther(request: NodeHeartbeatRequest, limits: CallLimits): Promise<void> {
     const others = this.#links.filter((link) => link !== this.current);

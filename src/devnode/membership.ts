@@ -61,10 +61,11 @@ export interface MembershipDeps<Link extends MasterLink = MasterLink> {
 }
 
 /**
- * Registers a reference node and sends heartbeats until the signal is aborted.
+ * Registers a reference node and sends heartbeats until the signal is aborted. Retries after all
+ * failures that can be temporary.
  *
  * @throws FatalError if the node was never registered, and no configured address belongs to a
- *   master. All other failures can be temporary, so the node tries again.
+ *   master.
  */
 export async function keepMembership(deps: MembershipDeps, signal: AbortSignal): Promise<void> {
   const logged = new Set<string>();
@@ -78,7 +79,7 @@ export async function keepMembership(deps: MembershipDeps, signal: AbortSignal):
       logged.clear();
       await heartbeatUntilLost(deps, signal);
     } catch (error) {
-      if (isOver(signal)) return;
+      if (isAborted(signal)) return;
       const why = textOf(error);
       if (!logged.has(why)) deps.logger.warn({ event: "register-failed", why }, retryText);
       logged.add(why);
@@ -90,7 +91,7 @@ export async function keepMembership(deps: MembershipDeps, signal: AbortSignal):
       }
       await pause(deps.clock, deps.times.registerRetryMs, signal);
     }
-    if (isOver(signal)) return;
+    if (isAborted(signal)) return;
   }
 }
 
@@ -115,15 +116,15 @@ async function heartbeatUntilLost(deps: MembershipDeps, signal: AbortSignal): Pr
   const { clock, masters } = deps;
   const sender = senderOf(deps.request());
   const limits = { deadlineMs: heartbeatDeadlineMs, signal };
-  let otherAtMs = clock.monotonicMs() + otherMasterIntervalMs;
+  let otherMasterDueMs = clock.monotonicMs() + otherMasterIntervalMs;
   for (;;) {
     await pause(clock, deps.times.heartbeatIntervalMs, signal);
     if (signal.aborted) return;
     const stats = await deps.stats();
     if (stats === undefined) continue;
     const heartbeat = { ...sender, stats };
-    if (clock.monotonicMs() >= otherAtMs) {
-      otherAtMs = clock.monotonicMs() + otherMasterIntervalMs;
+    if (clock.monotonicMs() >= otherMasterDueMs) {
+      otherMasterDueMs = clock.monotonicMs() + otherMasterIntervalMs;
       masters.checkOther(heartbeat, limits).catch(() => undefined);
     }
     try {
@@ -192,7 +193,7 @@ export async function unregister(
 }
 
 /** TypeScript assumes that `aborted` does not change during an await. A function avoids that. */
-function isOver(signal: AbortSignal): boolean {
+function isAborted(signal: AbortSignal): boolean {
   return signal.aborted;
 }
 

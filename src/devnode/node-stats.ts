@@ -1,6 +1,6 @@
 /**
  * Creates the statistics that a reference node reports: documents, sizes, rates and load. Tests can
- * replace some values with faults.
+ * override some values through FaultService.
  */
 import { statfs } from "node:fs/promises";
 import { availableParallelism, freemem, totalmem } from "node:os";
@@ -34,7 +34,7 @@ export interface StatsDeps {
   readonly problems: Pick<ConnectionProblems, "all">;
 }
 
-interface Figures {
+interface Totals {
   readonly docsCount: number;
   readonly sizeBytes: number;
   readonly cpuPercent: number;
@@ -83,7 +83,7 @@ export class StatsCollector {
 
   load(): LoadReport {
     const nowMs = this.#deps.clock.monotonicMs();
-    const loads = this.#shown().flatMap((copy) => {
+    const loads = this.#visibleCopies().flatMap((copy) => {
       const times = this.#times.get(copy);
       const search = times?.searches.msPerSec(nowMs) ?? 0;
       const write = times?.writes.msPerSec(nowMs) ?? 0;
@@ -101,39 +101,39 @@ export class StatsCollector {
   }
 
   async heartbeat(): Promise<NodeStats> {
-    const figures = await this.#figures();
+    const totals = await this.#totals();
     return {
       total_shards: this.#deps.registry.size,
-      docs_count: figures.docsCount,
-      store_size_bytes: figures.sizeBytes,
-      cpu_usage_percent: figures.cpuPercent,
-      memory_usage_percent: figures.memoryPercent,
-      disk_usage_percent: diskPercent(figures),
-      search_queries_per_sec: Math.round(figures.searchPerSec),
-      indexing_rate_per_sec: Math.round(figures.indexingPerSec),
-      disk_total_bytes: figures.diskTotalBytes,
-      disk_used_bytes: figures.diskUsedBytes,
+      docs_count: totals.docsCount,
+      store_size_bytes: totals.sizeBytes,
+      cpu_usage_percent: totals.cpuPercent,
+      memory_usage_percent: totals.memoryPercent,
+      disk_usage_percent: diskPercent(totals),
+      search_queries_per_sec: Math.round(totals.searchPerSec),
+      indexing_rate_per_sec: Math.round(totals.indexingPerSec),
+      disk_total_bytes: totals.diskTotalBytes,
+      disk_used_bytes: totals.diskUsedBytes,
     };
   }
 
   async nodeStats(includeShards: boolean, fence: FenceRecord): Promise<DataNodeStats> {
     const { reporter, registry, clock } = this.#deps;
-    const figures = await this.#figures();
+    const totals = await this.#totals();
     return {
       node_id: reporter.nodeId,
       process_uuid: reporter.processUuid,
       total_shards: registry.size,
-      total_docs: figures.docsCount,
-      total_size_bytes: figures.sizeBytes,
-      cpu_usage_percent: figures.cpuPercent,
-      memory_usage_percent: figures.memoryPercent,
-      disk_usage_percent: diskPercent(figures),
-      disk_total_bytes: figures.diskTotalBytes,
-      disk_used_bytes: figures.diskUsedBytes,
-      search_queries_per_sec: figures.searchPerSec,
-      indexing_rate_per_sec: figures.indexingPerSec,
+      total_docs: totals.docsCount,
+      total_size_bytes: totals.sizeBytes,
+      cpu_usage_percent: totals.cpuPercent,
+      memory_usage_percent: totals.memoryPercent,
+      disk_usage_percent: diskPercent(totals),
+      disk_total_bytes: totals.diskTotalBytes,
+      disk_used_bytes: totals.diskUsedBytes,
+      search_queries_per_sec: totals.searchPerSec,
+      indexing_rate_per_sec: totals.indexingPerSec,
       uptime_seconds: Math.floor((clock.monotonicMs() - this.#startedMs) / 1000),
-      shards: includeShards ? this.#shown().map((copy) => this.shardStats(copy)) : [],
+      shards: includeShards ? this.#visibleCopies().map((copy) => this.shardStats(copy)) : [],
       cluster_uuid: fence.clusterUuid,
       epoch: fence.epoch,
       connection_problems: this.#deps.problems.all.map((problem) => ({
@@ -147,7 +147,7 @@ export class StatsCollector {
   }
 
   shardInfo(copy: ShardCopy): ShardInfo {
-    const { record } = this.#mustBeShown(copy);
+    const { record } = this.#requireVisible(copy);
     return {
       index_name: record.indexName,
       shard_id: record.shard,
@@ -164,7 +164,7 @@ export class StatsCollector {
 
   /** Response to GetShardStats, and the entry of a shard in GetNodeStats. */
   shardStats(copy: ShardCopy): ShardStats {
-    const { record } = this.#mustBeShown(copy);
+    const { record } = this.#requireVisible(copy);
     const times = this.#times.get(copy);
     return {
       index_name: record.indexName,
@@ -186,21 +186,23 @@ export class StatsCollector {
     };
   }
 
-  async #figures(): Promise<Figures> {
+  async #totals(): Promise<Totals> {
     const { registry, disk, gate, clock, hostLoad } = this.#deps;
     const { faults } = gate;
     const load = await hostLoad();
     const nowMs = clock.monotonicMs();
     const readable = registry.all().filter((copy) => copy.readable);
-    const hasOwnDisk = disk.totalBytes > 0;
+    const isDiskSimulated = disk.totalBytes > 0;
     // The simulated files can exceed the size of the disk.
-    const usedBytes = hasOwnDisk ? Math.min(disk.usedBytes, disk.totalBytes) : load.diskUsedBytes;
+    const usedBytes = isDiskSimulated
+      ? Math.min(disk.usedBytes, disk.totalBytes)
+      : load.diskUsedBytes;
     return {
       docsCount: readable.reduce((sum, copy) => sum + copy.documents.count, 0),
       sizeBytes: readable.reduce((sum, copy) => sum + disk.bytesOf(copy), 0),
       cpuPercent: faults.cpuPercent ?? load.cpuPercent,
       memoryPercent: load.memoryPercent,
-      diskTotalBytes: hasOwnDisk ? disk.totalBytes : load.diskTotalBytes,
+      diskTotalBytes: isDiskSimulated ? disk.totalBytes : load.diskTotalBytes,
       diskUsedBytes: usedBytes,
       searchPerSec: faults.searchPerSec ?? this.#searches.perSecond(nowMs),
       indexingPerSec: faults.indexingPerSec ?? this.#writes.perSecond(nowMs),
@@ -216,19 +218,19 @@ export class StatsCollector {
     return times;
   }
 
-  #shown(): ShardCopy[] {
+  #visibleCopies(): ShardCopy[] {
     const { registry, gate } = this.#deps;
     return registry.all().filter((copy) => !gate.omits(copy.record));
   }
 
-  #mustBeShown(copy: ShardCopy): ShardCopy {
+  #requireVisible(copy: ShardCopy): ShardCopy {
     if (!this.#deps.gate.omits(copy.record)) return copy;
     throw new CallError(status.NOT_FOUND, `shard ${copy.key} not found`);
   }
 }
 
-function diskPercent(figures: Figures): number {
-  const { diskTotalBytes, diskUsedBytes } = figures;
+function diskPercent(totals: Totals): number {
+  const { diskTotalBytes, diskUsedBytes } = totals;
   return diskTotalBytes === 0 ? 0 : (diskUsedBytes / diskTotalBytes) * 100;
 }
 
@@ -248,15 +250,15 @@ export class RateMeter {
   #atMs = 0;
 
   note(nowMs: number): void {
-    this.#weight = this.#faded(nowMs) + 1;
+    this.#weight = this.#decayed(nowMs) + 1;
     this.#atMs = nowMs;
   }
 
   perSecond(nowMs: number): number {
-    return (this.#faded(nowMs) * 1000) / rateFadeMs;
+    return (this.#decayed(nowMs) * 1000) / rateFadeMs;
   }
 
-  #faded(nowMs: number): number {
+  #decayed(nowMs: number): number {
     return this.#weight * Math.exp(-Math.max(0, nowMs - this.#atMs) / rateFadeMs);
   }
 }
@@ -280,17 +282,17 @@ export class TimeMeter {
     this.#firstMs ??= startMs;
     const busyMs = endMs - Math.max(startMs, this.#endMs);
     this.totalMs += busyMs;
-    this.#weightMs = this.#faded(endMs) + busyMs;
+    this.#weightMs = this.#decayed(endMs) + busyMs;
     this.#endMs = endMs;
   }
 
   msPerSec(nowMs: number): number {
     const ageMs = Math.max(loadSpanMinMs, nowMs - (this.#firstMs ?? nowMs));
     const spanMs = loadFadeMs * (1 - Math.exp(-ageMs / loadFadeMs));
-    return (this.#faded(nowMs) * 1000) / spanMs;
+    return (this.#decayed(nowMs) * 1000) / spanMs;
   }
 
-  #faded(nowMs: number): number {
+  #decayed(nowMs: number): number {
     return this.#weightMs * Math.exp(-(nowMs - this.#endMs) / loadFadeMs);
   }
 }

@@ -26,7 +26,7 @@ export interface OwnSecurity {
 
 /**
  * Decides whether a node with TLS also accepts plain text, and connects in plain text to nodes that
- * have no TLS. While data nodes switch to TLS one at a time, they could not copy shards otherwise.
+ * have no TLS. Data nodes need this to copy shards while they switch to TLS one at a time.
  */
 export class PlainTextRule {
   readonly #connections = new Set<Duplex>();
@@ -36,7 +36,10 @@ export class PlainTextRule {
     return this.#isAllowed;
   }
 
-  /** Returns true if this changed the rule. If plain text is no longer allowed, ends its use. */
+  /**
+   * Returns true if this changed the rule. Forbidding plain text closes the connections that use
+   * it.
+   */
   set(isAllowed: boolean): boolean {
     if (isAllowed === this.#isAllowed) return false;
     this.#isAllowed = isAllowed;

@@ -1,4 +1,4 @@
-/** Options of a data node, and its command line. */
+/** Options of a data node, and the parser for the command line of quidditch-devnode. */
 import { parseArgs } from "node:util";
 
 import { FatalError, exitCode } from "../base/errors.js";
@@ -110,7 +110,7 @@ const flags = {
   help: { type: "boolean", short: "h", default: false },
 } as const;
 
-const notForGo = [
+const flagsUnsupportedByGo = [
   "ca",
   "advertise-addr",
   "label",
@@ -140,15 +140,21 @@ export function parseCommandLine(args: readonly string[]): Invocation {
   if (options.grpcPort + fleet.count - 1 <= portMax) {
     return { kind: "fleet", options, fleet, logLevel };
   }
-  throw wrong("--count", String(fleet.count), `the last node would have a port above ${portMax}`);
+  throw invalidFlag(
+    "--count",
+    String(fleet.count),
+    `the last node would have a port above ${portMax}`,
+  );
 }
 
 function optionsIn(values: Values): DevNodeOptions {
   const mode = oneOf("--mode", values.mode, ["reference", "go"]);
   const advertiseAddr = values["advertise-addr"];
-  const asked = notForGo.find((flag) => values[flag] !== undefined && values[flag].length > 0);
-  if (mode === "go" && asked !== undefined) {
-    const text = `--mode go does not take --${asked}: the Go data node does not support it`;
+  const unsupported = flagsUnsupportedByGo.find(
+    (flag) => values[flag] !== undefined && values[flag].length > 0,
+  );
+  if (mode === "go" && unsupported !== undefined) {
+    const text = `--mode go does not take --${unsupported}: the Go data node does not support it`;
     throw new FatalError(exitCode.usage, text);
   }
   const zone = values.zone === undefined ? {} : { zone: values.zone };
@@ -190,7 +196,7 @@ function fleetIn(values: Values): FleetPlan | undefined {
     throw new FatalError(exitCode.usage, "--zones requires --count");
   }
   const count = integerIn("--count", values.count, fleetCountMax);
-  if (count === 0) throw wrong("--count", values.count, "must be at least 1");
+  if (count === 0) throw invalidFlag("--count", values.count, "must be at least 1");
   const zones = values.zones === undefined ? [] : values.zones.split(",");
   return { count, zones };
 }
@@ -209,29 +215,29 @@ function required(flag: string, value: string | undefined): string {
   return value;
 }
 
-function wrong(flag: string, value: string, wanted: string): FatalError {
-  return new FatalError(exitCode.config, `${flag} '${value}': ${wanted}`);
+function invalidFlag(flag: string, value: string, expected: string): FatalError {
+  return new FatalError(exitCode.config, `${flag} '${value}': ${expected}`);
 }
 
 function oneOf<T extends string>(flag: string, value: string, allowed: readonly T[]): T {
   const found = allowed.find((one) => one === value);
-  if (found === undefined) throw wrong(flag, value, `must be one of ${allowed.join(", ")}`);
+  if (found === undefined) throw invalidFlag(flag, value, `must be one of ${allowed.join(", ")}`);
   return found;
 }
 
 function nameIn(flag: string, value: string): string {
   if (/^[\w.-]{1,255}$/.test(value)) return value;
-  throw wrong(flag, value, "must be letters, digits, '.', '_' and '-', at most 255 of them");
+  throw invalidFlag(flag, value, "must be letters, digits, '.', '_' and '-', at most 255 of them");
 }
 
 function hostIn(flag: string, value: string): string {
   if (/^[\w.:-]+$/.test(value)) return value;
-  throw wrong(flag, value, "must be a host name or an address without brackets and port");
+  throw invalidFlag(flag, value, "must be a host name or an address without brackets and port");
 }
 
 function integerIn(flag: string, value: string, max: number): number {
   if (/^\d{1,10}$/.test(value) && Number(value) <= max) return Number(value);
-  throw wrong(flag, value, `must be a whole number from 0 to ${max}`);
+  throw invalidFlag(flag, value, `must be a whole number from 0 to ${max}`);
 }
 
 const unitBytes: Readonly<Record<string, number>> = {
@@ -249,7 +255,7 @@ function bytesIn(flag: SizeFlag, values: Values): number {
   const match = /^(\d{1,15})(|kb|mb|gb|tb)$/.exec(value);
   const bytes = Number(match?.[1]) * (unitBytes[match?.[2] ?? ""] ?? NaN);
   if (Number.isSafeInteger(bytes)) return bytes;
-  throw wrong(`--${flag}`, value, "must be a number of bytes, or of kb, mb, gb or tb");
+  throw invalidFlag(`--${flag}`, value, "must be a number of bytes, or of kb, mb, gb or tb");
 }
 
 function mastersIn(values: readonly string[]): readonly string[] {
@@ -257,7 +263,8 @@ function mastersIn(values: readonly string[]): readonly string[] {
   if (addresses.length === 0) throw new FatalError(exitCode.usage, "--master is missing");
   for (const address of addresses) {
     const port = Number(/^(?:[\w.-]+|\[[\da-fA-F:.]+\]):(\d{1,5})$/.exec(address)?.[1]);
-    if (!(port >= 1 && port <= portMax)) throw wrong("--master", address, "must be host:port");
+    if (!(port >= 1 && port <= portMax))
+      throw invalidFlag("--master", address, "must be host:port");
   }
   return addresses;
 }
@@ -265,7 +272,7 @@ function mastersIn(values: readonly string[]): readonly string[] {
 function labelIn(value: string): [string, string] {
   const match = /^([^=]+)=(.*)$/.exec(value);
   if (match?.[1] === undefined || match[2] === undefined) {
-    throw wrong("--label", value, "must be KEY=VALUE");
+    throw invalidFlag("--label", value, "must be KEY=VALUE");
   }
   return [match[1], match[2]];
 }

@@ -1,6 +1,6 @@
 /**
- * Reports the state of copies to the masters. Each report is repeated until a master accepts or
- * rejects it.
+ * Reports the started and failed copies of a reference node to the masters. Each report is repeated
+ * until a master accepts or rejects it.
  */
 import { status } from "@grpc/grpc-js";
 
@@ -15,7 +15,7 @@ export interface Reporter {
   readonly processUuid: string;
 }
 
-/** All methods throw the rejection of a master. */
+/** All methods throw if a master rejects the report. */
 export class Reports {
   readonly #reporter: Reporter;
   readonly #masters: Masters;
@@ -29,7 +29,7 @@ export class Reports {
 
   /** Reports that the copy has all documents that its primary had in `term`. */
   async started(copy: ShardCopy, term: number, signal: AbortSignal): Promise<void> {
-    const request = { ...this.#subject(copy), primary_term: term };
+    const request = { ...this.#copyFields(copy), primary_term: term };
     const answer = await this.#masters.callUntilDecided("ReportShardStarted", request, {
       budgetMs: Infinity,
       signal: AbortSignal.any([signal, this.#stopping]),
@@ -38,7 +38,7 @@ export class Reports {
   }
 
   async failed(copy: ShardCopy, detail: string): Promise<void> {
-    await this.#fail({ ...this.#subject(copy), detail }, Infinity);
+    await this.#reportFailure({ ...this.#copyFields(copy), detail }, Infinity);
   }
 
   /**
@@ -47,16 +47,16 @@ export class Reports {
    */
   async replicaFailed(copy: ShardCopy, term: number, replica: Peer, detail: string): Promise<void> {
     const request: ReportShardFailedRequest = {
-      ...this.#subject(copy),
+      ...this.#copyFields(copy),
       allocation_id: replica.allocationId,
       detail,
       primary_allocation_id: copy.record.allocationId,
       primary_term: term,
     };
-    await this.#fail(request, failReplicaBudgetMs);
+    await this.#reportFailure(request, failReplicaBudgetMs);
   }
 
-  async #fail(request: ReportShardFailedRequest, budgetMs: number): Promise<void> {
+  async #reportFailure(request: ReportShardFailedRequest, budgetMs: number): Promise<void> {
     const answer = await this.#masters.callUntilDecided("ReportShardFailed", request, {
       budgetMs,
       signal: this.#stopping,
@@ -64,7 +64,7 @@ export class Reports {
     mustBeAcknowledged(answer);
   }
 
-  #subject(copy: ShardCopy): {
+  #copyFields(copy: ShardCopy): {
     node_id: string;
     process_uuid: string;
     index_name: string;

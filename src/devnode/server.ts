@@ -83,9 +83,9 @@ export async function openPort(
   try {
     const bounds = { countMax: connectionsMax, perHostCountMax: connectionsMax };
     const listener = new BoundedListener(server, bounds, { clock: nodeClock, log, security });
-    const taken = await listener.listen(host, port);
+    const boundPort = await listener.listen(host, port);
     return {
-      port: taken,
+      port: boundPort,
       close: (graceMs) => {
         listener.stop(graceMs);
       },
@@ -114,11 +114,14 @@ export function addNodeServices(
 ): void {
   const { data, documents } = node;
   const logged =
-    <Req extends ShardName, Res>(event: string, answer: UnaryCall<Req, Res>): UnaryCall<Req, Res> =>
+    <Req extends ShardName, Res>(
+      event: string,
+      handler: UnaryCall<Req, Res>,
+    ): UnaryCall<Req, Res> =>
     (request) => {
       const { index_name: index, shard_id: shard } = request;
       logger.info({ event, index, shard }, "received an order from a master");
-      return answer(request);
+      return handler(request);
     };
   const dataHandlers: DataServiceHandlers = {
     CreateShard: unaryHandler(gate, logged("create-shard", data.CreateShard)),
@@ -144,12 +147,12 @@ export function addNodeServices(
 
 function unaryHandler<Req, Res>(
   gate: Gate,
-  answer: UnaryCall<Req, Res>,
+  handler: UnaryCall<Req, Res>,
 ): handleUnaryCall<Req, Res> {
   return (call, reply: sendUnaryData<Res>) => {
     gate
       .pass()
-      .then(() => answer(call.request))
+      .then(() => handler(call.request))
       .then(
         (value) => {
           reply(null, value);
@@ -163,12 +166,12 @@ function unaryHandler<Req, Res>(
 
 function streamHandler<Req, Res>(
   gate: Gate,
-  answer: StreamCall<Req, Res>,
+  handler: StreamCall<Req, Res>,
 ): handleServerStreamingCall<Req, Res> {
   return (call) => {
     gate
       .pass()
-      .then(() => send(call, answer(call.request)))
+      .then(() => send(call, handler(call.request)))
       .then(
         () => {
           call.end();
