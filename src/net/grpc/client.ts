@@ -1,14 +1,14 @@
 /**
- * Makes unary calls to a gRPC server, with much less processor time than the client of grpc-js.
- * Errors have the same status codes.
+ * Makes the leader's unary gRPC calls to a data node, with much less processor time than the client
+ * of grpc-js. Errors have the same status codes.
  *
  * - The connection opens with the first call.
  * - A request is repeated once if the server has certainly not processed it, and never otherwise.
  * - After a call without any response, the next call uses a new connection. After a network
- *   failure, TCP repeats lost data with increasing pauses, up to minutes, while a new connection
- *   works immediately.
- * - If a new connection is silent as well, it is kept for {@link firstSignMsMax}, because then
- *   the server hangs.
+ *   failure, TCP retransmits with increasing pauses, up to minutes, while a new connection works
+ *   immediately.
+ * - If a new connection is silent as well, the server itself hangs. That connection is kept for
+ *   {@link firstSignMsMax}.
  */
 import type { Duplex } from "node:stream";
 
@@ -35,7 +35,7 @@ export interface UnaryClientOptions<Failure> {
   readonly authority: string;
   readonly scheme: "http" | "https";
   readonly dial: (dialling: ConnectCallbacks) => Duplex;
-  /** Use a SharedTimer for many calls. */
+  /** With many calls, this should be a SharedTimer. */
   readonly clock: Clock;
   readonly answerBytesMax: number;
   /** Called when the server closes an idle connection. */
@@ -53,7 +53,7 @@ export type UnaryResult<Response, Failure> =
   | { readonly ok: true; readonly value: Response }
   | { readonly ok: false; readonly failure: Failure };
 
-interface Line {
+interface DialledConnection {
   readonly connection: ClientConnection;
   readonly dialledAtMs: number;
 }
@@ -62,7 +62,7 @@ export class UnaryClient<Failure> implements ClientConnectionOwner, CallOwner {
   readonly #options: UnaryClientOptions<Failure>;
   readonly #heads: CallHeads;
   readonly #waiting = new Set<ClientCall>();
-  #line: Line | undefined;
+  #current: DialledConnection | undefined;
   #isClosed = false;
 
   constructor(options: UnaryClientOptions<Failure>) {
@@ -77,7 +77,7 @@ export class UnaryClient<Failure> implements ClientConnectionOwner, CallOwner {
     { deadlineMs, signal }: { readonly deadlineMs: number; readonly signal: AbortSignal },
   ): Promise<UnaryResult<Response, Failure>> {
     return new Promise((resolve) => {
-      const settle = (end: CallEnd): void => {
+      const settle = (end: CallResult): void => {
         resolve(this.#resultOf(responseDeserialize, end));
       };
       const message = this.#refusalOf(signal) ?? encoded(requestSerialize, request);
@@ -97,11 +97,11 @@ export class UnaryClient<Failure> implements ClientConnectionOwner, CallOwner {
   close(): void {
     this.#isClosed = true;
     for (const call of [...this.#waiting]) call.end(closed);
-    this.#line?.connection.leave();
+    this.#current?.connection.leave();
   }
 
   onRoom(connection: ClientConnection): void {
-    if (connection !== this.#line?.connection) return;
+    if (connection !== this.#current?.connection) return;
     for (const call of this.#waiting) {
       if (!connection.hasRoom) return;
       this.#waiting.delete(call);
@@ -110,18 +110,18 @@ export class UnaryClient<Failure> implements ClientConnectionOwner, CallOwner {
   }
 
   onGone(connection: ClientConnection, problem: string | undefined): void {
-    if (connection !== this.#line?.connection) return;
-    this.#line = undefined;
+    if (connection !== this.#current?.connection) return;
+    this.#current = undefined;
     const isIdle = connection.streams.size + this.#waiting.size === 0;
     if (isIdle && problem === undefined && !this.#isClosed) this.#options.onDisconnect?.();
     for (const call of [...this.#waiting]) {
-      if (problem === undefined) this.#again(call, "the connection was closed");
+      if (problem === undefined) this.#retryOnce(call, "the connection was closed");
       else call.end({ code: grpcCodes.UNAVAILABLE, details: problem });
     }
   }
 
-  onUnserved(call: ClientCall, breach: RequestFailure): void {
-    this.#again(call, breach.kind === "reset" ? "refused" : breach.text);
+  onUnserved(call: ClientCall, failure: RequestFailure): void {
+    this.#retryOnce(call, failure.kind === "reset" ? "refused" : failure.text);
   }
 
   onOver(call: ClientCall): void {
@@ -130,7 +130,7 @@ export class UnaryClient<Failure> implements ClientConnectionOwner, CallOwner {
 
   #resultOf<Response>(
     decode: (bytes: Buffer) => Response,
-    end: CallEnd,
+    end: CallResult,
   ): UnaryResult<Response, Failure> {
     if (!Buffer.isBuffer(end)) return { ok: false, failure: this.#options.failureOf(end) };
     try {
@@ -148,20 +148,20 @@ export class UnaryClient<Failure> implements ClientConnectionOwner, CallOwner {
   }
 
   #begin(call: ClientCall, deadlineMs: number): void {
-    const before = this.#line?.connection;
+    const before = this.#current?.connection;
     const heardCount = before?.heardCount;
     call.timer = this.#options.clock.after(deadlineMs, () => {
       const details = `no answer within ${String(Math.round(deadlineMs))} ms`;
       call.end({ code: grpcCodes.DEADLINE_EXCEEDED, details });
-      const now = this.#line?.connection;
-      const hasHeard = now?.heardCount !== (now === before ? heardCount : 0);
-      if (!hasHeard) this.#leaveSilent();
+      const now = this.#current?.connection;
+      const hasReceivedData = now?.heardCount !== (now === before ? heardCount : 0);
+      if (!hasReceivedData) this.#replaceSilentConnection();
     });
-    this.#place(call);
+    this.#sendOrQueue(call);
   }
 
-  #place(call: ClientCall): void {
-    const connection = this.#line?.connection;
+  #sendOrQueue(call: ClientCall): void {
+    const connection = this.#current?.connection;
     if (connection?.hasRoom === true && this.#waiting.size === 0) {
       this.#send(call, connection);
       return;
@@ -170,20 +170,20 @@ export class UnaryClient<Failure> implements ClientConnectionOwner, CallOwner {
     if (connection === undefined) this.#dial();
   }
 
-  #again(call: ClientCall, details: string): void {
+  #retryOnce(call: ClientCall, details: string): void {
     if (call.hasGoneAgain || this.#isClosed) {
       call.end({ code: grpcCodes.UNAVAILABLE, details });
       return;
     }
     call.hasGoneAgain = true;
-    this.#place(call);
+    this.#sendOrQueue(call);
   }
 
   #dial(): void {
     const { dial, clock } = this.#options;
     try {
       const connection = new ClientConnection(dial, this);
-      this.#line = { connection, dialledAtMs: clock.monotonicMs() };
+      this.#current = { connection, dialledAtMs: clock.monotonicMs() };
     } catch (thrown) {
       // The address or a certificate is invalid.
       const failure = { code: grpcCodes.UNAVAILABLE, details: String(thrown) };
@@ -198,14 +198,16 @@ export class UnaryClient<Failure> implements ClientConnectionOwner, CallOwner {
     call.stream = connection.request({ head, body: [prefixOf(message), message] }, call);
   }
 
-  /** After a call without any response, uses a new connection, unless this one is new. */
-  #leaveSilent(): void {
-    if (this.#line === undefined) return;
-    const { connection, dialledAtMs } = this.#line;
+  /**
+   * Replaces the connection after a call without any response, unless it was opened only recently.
+   */
+  #replaceSilentConnection(): void {
+    if (this.#current === undefined) return;
+    const { connection, dialledAtMs } = this.#current;
     const ageMs = this.#options.clock.monotonicMs() - dialledAtMs;
-    const patienceMs = connection.isConnecting ? connectMsMax : firstSignMsMax;
-    if (connection.heardCount === 0 && ageMs < patienceMs) return;
-    this.#line = undefined;
+    const timeoutMs = connection.isConnecting ? connectMsMax : firstSignMsMax;
+    if (connection.heardCount === 0 && ageMs < timeoutMs) return;
+    this.#current = undefined;
     connection.leave();
     if (this.#waiting.size > 0) this.#dial();
   }
@@ -231,10 +233,10 @@ function encoded<Request>(
   }
 }
 
-type CallEnd = Buffer | CallStatus;
+type CallResult = Buffer | CallStatus;
 
 interface CallOwner {
-  onUnserved(call: ClientCall, breach: RequestFailure): void;
+  onUnserved(call: ClientCall, failure: RequestFailure): void;
   onOver(call: ClientCall): void;
 }
 
@@ -244,7 +246,7 @@ interface CallParts {
   readonly answerBytesMax: number;
   readonly deadlineAtMs: number;
   readonly group: CancelGroup;
-  readonly settle: (end: CallEnd) => void;
+  readonly settle: (end: CallResult) => void;
 }
 
 const okCode: number = grpcCodes.OK;
@@ -253,7 +255,7 @@ const okCode: number = grpcCodes.OK;
 class ClientCall implements AnswerListener {
   readonly parts: CallParts;
   readonly #owner: CallOwner;
-  /** Only the client changes the following members. */
+  /** Only {@link UnaryClient} changes the following members. */
   timer: TimerHandle | undefined;
   connection: ClientConnection | undefined;
   stream: ClientStream | undefined;
@@ -274,7 +276,7 @@ class ClientCall implements AnswerListener {
   }
 
   /** Later calls have no effect. */
-  end(end: CallEnd): void {
+  end(end: CallResult): void {
     if (this.isOver) return;
     this.isOver = true;
     this.timer?.cancel();
@@ -312,10 +314,10 @@ class ClientCall implements AnswerListener {
     this.#finish(statusIn(fields) ?? noStatus);
   }
 
-  onBreach(breach: RequestFailure): void {
+  onBreach(failure: RequestFailure): void {
     this.stream = undefined;
-    if (breach.kind === "unserved") this.#owner.onUnserved(this, breach);
-    else this.end(statusOfBreach(breach));
+    if (failure.kind === "unserved") this.#owner.onUnserved(this, failure);
+    else this.end(statusOfBreach(failure));
   }
 
   #finish(status: CallStatus): void {
@@ -453,7 +455,7 @@ function cancelGroupOf(signal: AbortSignal): CancelGroup {
   if (known !== undefined) return known;
   // There is a new signal for each leadership. Empty groups of old signals are removed here.
   for (const group of [...groups.values()]) if (group.isEmpty) group.close();
-  const made = new CancelGroup(signal);
-  groups.set(signal, made);
-  return made;
+  const created = new CancelGroup(signal);
+  groups.set(signal, created);
+  return created;
 }

@@ -1,10 +1,10 @@
 /**
- * Processes equal calls of a connection together: the handler runs once, and all callers receive
- * its response.
+ * Coalesces identical unary calls on one connection of the gRPC server: the handler runs once, and
+ * all callers receive its response.
  *
- * A call can only join while the data with the first call is being read. The handler has not
- * awaited anything at that time. So its response is as current as that of a separate call. Each
- * call keeps its deadline, and can be cancelled separately.
+ * A call can only join if it arrives in the same read from the socket as the first call. The
+ * handler has not awaited anything by then, so its response is as current as that of a separate
+ * call. Each call keeps its deadline, and can be cancelled separately.
  */
 import type { Metadata } from "@grpc/grpc-js";
 
@@ -36,7 +36,7 @@ export interface ServedCall {
   apart(): readonly ServedCall[];
 }
 
-interface Member extends ServedCall {
+interface JoinableCall extends ServedCall {
   readonly head: RequestHead;
   readonly cancelled: boolean;
   outcomeOf(result: HandlerResult): Outcome;
@@ -44,31 +44,31 @@ interface Member extends ServedCall {
 }
 
 export class EqualCallFinder {
-  #open: EqualCalls | undefined;
+  #joinable: EqualCalls | undefined;
   readonly #close = (): void => {
-    this.#open = undefined;
+    this.#joinable = undefined;
   };
 
   /** Undefined if no equal call has just started. */
-  join(call: Member, body: Buffer): EqualCalls | undefined {
-    return this.#open?.add(call, body) === true ? this.#open : undefined;
+  join(call: JoinableCall, body: Buffer): EqualCalls | undefined {
+    return this.#joinable?.add(call, body) === true ? this.#joinable : undefined;
   }
 
-  begin(call: Member, body: Buffer): EqualCalls {
-    if (this.#open === undefined) process.nextTick(this.#close);
-    this.#open = new EqualCalls(call, body);
-    return this.#open;
+  begin(call: JoinableCall, body: Buffer): EqualCalls {
+    if (this.#joinable === undefined) process.nextTick(this.#close);
+    this.#joinable = new EqualCalls(call, body);
+    return this.#joinable;
   }
 }
 
 export class EqualCalls implements ServedCall {
-  readonly #first: Member;
+  readonly #first: JoinableCall;
   readonly #body: Buffer;
-  readonly #calls: Member[];
+  readonly #calls: JoinableCall[];
   #openCount = 1;
   #listeners: (() => void)[] = [];
 
-  constructor(first: Member, body: Buffer) {
+  constructor(first: JoinableCall, body: Buffer) {
     this.#first = first;
     this.#body = body;
     this.#calls = [first];
@@ -113,7 +113,7 @@ export class EqualCalls implements ServedCall {
     return this;
   }
 
-  add(call: Member, body: Buffer): boolean {
+  add(call: JoinableCall, body: Buffer): boolean {
     const first = this.#first;
     const isEqual =
       this.#openCount > 0 &&

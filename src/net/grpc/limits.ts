@@ -1,11 +1,11 @@
-/** Limits of gRPC calls. */
+/** Limits of the gRPC client and server in this folder. */
 
-/** Maximum difference between the deadlines of equal calls. */
+/** Maximum difference between the deadlines of calls that are coalesced (see equal-calls.ts). */
 export const sharedDeadlineMs = 10;
 /** Larger requests are not compared with others, because that takes too long. */
 export const sharedRequestBytesMax = 1024;
 
-/** TCP repeats a lost packet after a second. */
+/** Time after which a connection attempt can be replaced. TCP retransmits only after a second. */
 export const connectMsMax = 1_000;
 /** Maximum time for which a new connection may be silent before it is replaced. */
 export const firstSignMsMax = 5_000;

@@ -1,4 +1,4 @@
-/** Splits the body of a gRPC request or response into messages. */
+/** Splits the body of a gRPC request or response into its length-prefixed messages. */
 import { gunzipSync, inflateSync } from "node:zlib";
 
 import { Metadata, status as grpcCodes } from "@grpc/grpc-js";
@@ -27,7 +27,7 @@ export interface MessageRules {
 export class MessageReader {
   readonly #rules: MessageRules;
   /** An incomplete message. The buffer may be larger. */
-  #part: Buffer = nothing;
+  #part: Buffer = emptyBuffer;
   #partBytes = 0;
 
   constructor(rules: MessageRules) {
@@ -73,9 +73,9 @@ export class MessageReader {
     return this.#part.subarray(0, size);
   }
 
-  /** A copy, because the buffer also contains the previous messages. */
+  /** Copies the incomplete rest, because its buffer also contains the previous messages. */
   #keep(rest: Buffer): void {
-    this.#part = rest.length === 0 ? nothing : Buffer.from(rest);
+    this.#part = rest.length === 0 ? emptyBuffer : Buffer.from(rest);
     this.#partBytes = rest.length;
   }
 }
@@ -92,12 +92,12 @@ function tooLarge(
   { name, bytesMax }: Pick<MessageRules, "name" | "bytesMax">,
   length: number | undefined,
 ): MessageError {
-  const is = length === undefined ? "inflated" : String(length);
-  const text = `the ${name} message is larger than max (${is} vs ${String(bytesMax)})`;
+  const sizeText = length === undefined ? "inflated" : String(length);
+  const text = `the ${name} message is larger than max (${sizeText} vs ${String(bytesMax)})`;
   return new MessageError(grpcCodes.RESOURCE_EXHAUSTED, text);
 }
 
-const nothing = Buffer.alloc(0);
+const emptyBuffer = Buffer.alloc(0);
 
 /** @throws MessageError */
 export function inflate(message: Buffer, encoding: string, bytesMax: number): Buffer {

@@ -1,4 +1,4 @@
-/** Reads the headers of a gRPC request: its deadline and its metadata. */
+/** Reads the deadline and the metadata of a request from its headers, for the gRPC server. */
 import { Metadata } from "@grpc/grpc-js";
 
 import type { RequestHead } from "../http2/headers.js";

@@ -1,5 +1,6 @@
 /**
- * A gRPC call on the server.
+ * One call on the gRPC server of server.ts: decodes its requests, enforces its deadline, and sends
+ * its responses and status.
  *
  * The handler of a unary call receives this object instead of one from grpc-js. Metadata and other
  * parts are only created when the handler reads them.
@@ -29,6 +30,7 @@ export interface Method {
   readonly encode: (message: unknown) => Buffer;
   /** True if the client sends one message. Then `begin` is called after it. */
   readonly hasOneRequest: boolean;
+  /** True if identical calls may share one run of the handler (see equal-calls.ts). */
   readonly isShared: boolean;
   readonly begin: (call: Call, served: ServedCall) => void;
 }
@@ -64,10 +66,11 @@ export class Call implements StreamListener, ServedCall {
   request: unknown;
   /** True if the call has ended. grpc-js uses the same name. */
   cancelled = false;
+  /** The stream that the handler of a streaming call uses. */
   surface: CallListener | undefined;
   /** The encoded request, if equal calls may join. */
   #body: Buffer | undefined;
-  #equals: EqualCalls | undefined;
+  #equalCalls: EqualCalls | undefined;
   #reader: MessageReader | undefined;
   #metadata: Metadata | undefined;
   #timer: TimerHandle | undefined;
@@ -164,7 +167,7 @@ export class Call implements StreamListener, ServedCall {
     this.#stream.sendHeaders(tailOf(status, !this.#hasHead), true);
   }
 
-  /** The function is only created for calls that reach a handler. */
+  /** A getter, so that the closure is only created for calls that reach a handler. */
   get respond(): ServedCall["respond"] {
     return (error, message, trailer) => {
       if (!this.#hasStatus) this.end(this.outcomeOf({ error, message, trailer }));
@@ -212,8 +215,8 @@ export class Call implements StreamListener, ServedCall {
   onData(bytes: Buffer, isLast: boolean): void {
     if (this.#hasStatus) return;
     if (isLast && this.#reader === undefined && this.#method.isShared) {
-      this.#equals = this.#server.gathering.join(this, bytes);
-      if (this.#equals !== undefined) return;
+      this.#equalCalls = this.#server.gathering.join(this, bytes);
+      if (this.#equalCalls !== undefined) return;
       this.#body = bytes;
     }
     this.#read(bytes, isLast);
@@ -246,9 +249,9 @@ export class Call implements StreamListener, ServedCall {
     this.#hasStatus = true;
     this.cancelled = true;
     this.#timer?.cancel();
-    this.#equals?.onCallOver();
+    this.#equalCalls?.onCallOver();
     if (this.#listeners === undefined && this.surface === undefined) return;
-    // Asynchronous, because the caller that has ended the call may not expect these calls.
+    // Deferred, because the code that has ended the call may not expect callbacks.
     process.nextTick(() => {
       for (const listener of this.#listeners ?? []) listener();
       this.surface?.onOver();
@@ -277,8 +280,8 @@ export class Call implements StreamListener, ServedCall {
   }
 
   #begin(): void {
-    if (this.#body !== undefined) this.#equals = this.#server.gathering.begin(this, this.#body);
-    const served = this.#equals ?? this;
+    if (this.#body !== undefined) this.#equalCalls = this.#server.gathering.begin(this, this.#body);
+    const served = this.#equalCalls ?? this;
     try {
       this.#method.begin(this, served);
     } catch (thrown) {

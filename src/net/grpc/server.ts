@@ -1,7 +1,7 @@
 /**
- * A gRPC server that needs a fraction of the processor time of grpc-js. It supports the same
- * service definitions and handlers, and the methods of the `Server` class of grpc-js that this
- * program uses.
+ * The gRPC server for the API of a master and for the reference data node. It needs a fraction of
+ * the processor time of grpc-js. It supports the same service definitions and handlers, and the
+ * methods of the `Server` class of grpc-js that this program uses.
  */
 import { Duplex } from "node:stream";
 
@@ -87,8 +87,8 @@ export class NativeServer {
     for (const [name, method] of Object.entries(definition)) {
       const { path, requestStream, responseStream, originalName = name } = method;
       const { isShared = false }: SharedAnswers = method as SharedAnswers;
-      const own = implementation[name] ?? implementation[originalName];
-      if (own === undefined) continue;
+      const handler = implementation[name] ?? implementation[originalName];
+      if (handler === undefined) continue;
       if (requestStream && !responseStream) {
         throw new TypeError(
           `${path} has a stream of requests and a single response, which this server does not support`,
@@ -100,7 +100,7 @@ export class NativeServer {
         encode: method.responseSerialize,
         hasOneRequest: !requestStream,
         isShared: isShared && !requestStream && !responseStream,
-        begin: beginner((own as Handler).bind(implementation), requestStream, responseStream),
+        begin: starterOf((handler as Handler).bind(implementation), requestStream, responseStream),
       });
     }
   }
@@ -129,7 +129,7 @@ export class NativeServer {
 
   #onRequest(stream: Http2Stream, head: RequestHead): StreamListener {
     if (!(fieldOf(head, "content-type") ?? "").startsWith("application/grpc")) {
-      return refuseOther(stream, head);
+      return rejectNonGrpc(stream, head);
     }
     const method = this.#methods.get(head.path);
     if (method !== undefined) return this.#begin(stream, head, method);
@@ -160,8 +160,8 @@ export class NativeServer {
   }
 }
 
-/** Answers other HTTP requests when they are complete. */
-function refuseOther(stream: Http2Stream, { method }: RequestHead): StreamListener {
+/** Responds to a request that is not gRPC with status 415, after the request is complete. */
+function rejectNonGrpc(stream: Http2Stream, { method }: RequestHead): StreamListener {
   return {
     onData: (_bytes, isLast) => {
       if (!isLast) return;
@@ -175,7 +175,7 @@ function refuseOther(stream: Http2Stream, { method }: RequestHead): StreamListen
 
 const ignored: StreamListener = { onData: () => undefined, onClosed: () => undefined };
 
-function beginner(
+function starterOf(
   handler: Handler,
   requestStream: boolean,
   responseStream: boolean,
@@ -193,8 +193,8 @@ function beginner(
 const ok: CallStatus = { code: grpcCodes.OK, details: "" };
 
 /**
- * A streaming call, as a stream of Node with its flow control. If the client sends one message, it
- * is in `request`, and the stream is not readable.
+ * A streaming call, as a Node.js stream with backpressure. If the client sends one message, it is
+ * in `request`, and the stream is not readable.
  */
 class StreamingCall extends Duplex implements CallListener {
   readonly request: unknown;

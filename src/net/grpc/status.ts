@@ -1,4 +1,4 @@
-/** The status that ends a gRPC call, and its header fields. */
+/** Converts the status of a gRPC call to and from HTTP/2 headers (`head`) and trailers (`tail`). */
 import { Metadata, status as grpcCodes } from "@grpc/grpc-js";
 
 import { statusText } from "../../base/status-text.js";
@@ -28,10 +28,10 @@ export function headWith(metadata: Metadata): Buffer {
   return headers.length === 0 ? answerHead : encodeHeaders([...head, ...headers]);
 }
 
-/** `isWhole` is true if no headers were sent. */
-export function tailOf(status: CallStatus, isWhole: boolean): Buffer {
+/** Encodes the trailers. `isTrailersOnly` must be true if no headers were sent. */
+export function tailOf(status: CallStatus, isTrailersOnly: boolean): Buffer {
   const { code, details, metadata } = status;
-  const headers: Header[] = isWhole ? [...head] : [];
+  const headers: Header[] = isTrailersOnly ? [...head] : [];
   headers.push(["grpc-status", String(code)]);
   if (code !== okCode) headers.push(["grpc-message", percentEncode(statusText(details))]);
   if (metadata !== undefined) headers.push(...headersOf(metadata));
@@ -42,12 +42,12 @@ export function statusOf(error: unknown, trailer?: Metadata): CallStatus {
   const given = typeof error === "object" && error !== null ? error : {};
   const { code, details, metadata, message } = given as Readonly<Record<string, unknown>>;
   const text = typeof message === "string" ? message : "unknown error";
-  const own = metadata instanceof Metadata ? metadata : undefined;
+  const errorMetadata = metadata instanceof Metadata ? metadata : undefined;
   const hasCode = typeof code === "number" && Number.isInteger(code);
   return {
     code: hasCode ? code : grpcCodes.UNKNOWN,
     details: hasCode && typeof details === "string" ? details : text,
-    metadata: trailer ?? own,
+    metadata: trailer ?? errorMetadata,
   };
 }
 
@@ -126,13 +126,13 @@ export function statusIn(fields: readonly HeaderField[]): CallStatus | undefined
   return { code: grpcCodes.UNKNOWN, details: `unknown grpc-status ${text}: ${details}` };
 }
 
-export function statusOfBreach(breach: RequestFailure): CallStatus {
-  if (breach.kind === "reset") {
-    const details = `Received RST_STREAM with code ${String(breach.code)}`;
-    return statusesOfReset.get(breach.code) ?? { code: grpcCodes.INTERNAL, details };
+export function statusOfBreach(failure: RequestFailure): CallStatus {
+  if (failure.kind === "reset") {
+    const details = `Received RST_STREAM with code ${String(failure.code)}`;
+    return statusesOfReset.get(failure.code) ?? { code: grpcCodes.INTERNAL, details };
   }
-  const code = breach.kind === "broken" ? grpcCodes.INTERNAL : grpcCodes.UNAVAILABLE;
-  return { code, details: breach.text };
+  const code = failure.kind === "broken" ? grpcCodes.INTERNAL : grpcCodes.UNAVAILABLE;
+  return { code, details: failure.text };
 }
 
 function decoded(text: string): string {

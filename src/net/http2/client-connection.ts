@@ -1,6 +1,6 @@
 /**
- * The client side of an HTTP/2 connection (RFC 9113). If a request fails, it reports whether the
- * server may have processed it.
+ * The client side of an HTTP/2 connection (RFC 9113), for the gRPC client. If a request fails, it
+ * reports whether the server may have processed it.
  */
 import type { Duplex } from "node:stream";
 
@@ -40,13 +40,15 @@ export type RequestFailure =
   | { readonly kind: "unserved" | "broken" | "lost"; readonly text: string }
   | { readonly kind: "reset"; readonly code: number };
 
-/** No call follows after `isLast`, trailers or a breach. */
+/**
+ * No callback follows after `isLast`, `onTrailers` or `onBreach`, which reports a failed request.
+ */
 export interface AnswerListener {
   onHead(status: number, fields: readonly HeaderField[], isLast: boolean): void;
   /** A part of the body. The next read overwrites it. */
   onData(bytes: Buffer, isLast: boolean): void;
   onTrailers(fields: readonly HeaderField[]): void;
-  onBreach(breach: RequestFailure): void;
+  onBreach(failure: RequestFailure): void;
 }
 
 /** Callbacks for a new connection. `connect` of node:net accepts this object as options. */
@@ -77,7 +79,7 @@ export class ClientStream implements SendingStream {
   /** Value of {@link Output.roundsCount} before the request was written. */
   readonly roundsCount: number;
 
-  constructor(id: number, listener: AnswerListener, { sendWindow, roundsCount }: StreamBeginning) {
+  constructor(id: number, listener: AnswerListener, { sendWindow, roundsCount }: StreamInit) {
     this.id = id;
     this.listener = listener;
     this.sendWindow = sendWindow;
@@ -89,10 +91,13 @@ export class ClientStream implements SendingStream {
   }
 }
 
-/** Connections never read at the same time. They copy data that they need later. */
+/**
+ * Shared by all connections, which never read at the same time. They copy data that they need
+ * later.
+ */
 const readBuffer = Buffer.allocUnsafeSlow(readBytesMax);
 
-interface StreamBeginning {
+interface StreamInit {
   readonly sendWindow: number;
   readonly roundsCount: number;
 }
@@ -106,13 +111,13 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
   /** Undefined until the settings of the server arrive. */
   #streamsCountMax: number | undefined;
   #nextStreamId = 1;
-  #heardCount = 0;
+  #readsCount = 0;
   #isOpen = false;
   #isGone = false;
   #isClosed = false;
   #problem = "the connection was closed";
 
-  constructor(dial: (dialling: ConnectCallbacks) => Duplex, owner: ClientConnectionOwner) {
+  constructor(dial: (callbacks: ConnectCallbacks) => Duplex, owner: ClientConnectionOwner) {
     this.#owner = owner;
     const socket = dial({
       onOpen: () => {
@@ -158,17 +163,17 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
 
   /** Increases with each read. */
   get heardCount(): number {
-    return this.#heardCount;
+    return this.#readsCount;
   }
 
   /** {@link hasRoom} must be true. */
   request(message: HttpMessage, listener: AnswerListener): ClientStream {
     assert(this.hasRoom, "a request has a place");
     const { sender, output, counts } = this.#endpoint;
-    // Each request permits more frames from the server.
+    // The client has no timer for the frame limits, so each request refills them.
     counts.forgive();
-    const beginning = { sendWindow: sender.streamWindow, roundsCount: output.roundsCount };
-    const stream = new ClientStream(this.#nextStreamId, listener, beginning);
+    const init = { sendWindow: sender.streamWindow, roundsCount: output.roundsCount };
+    const stream = new ClientStream(this.#nextStreamId, listener, init);
     this.#nextStreamId += 2;
     this.streams.add(stream);
     // With one stream, no other data can share the write, so it is flushed immediately.
@@ -181,7 +186,7 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
     return stream;
   }
 
-  /** The listener of the request receives no more calls. */
+  /** Resets the stream. Its listener is not called again. */
   cancel(stream: ClientStream): void {
     if (this.streams.get(stream.id) !== stream) return;
     this.#endpoint.output.write(resetFrame(stream.id, errorCode.cancel));
@@ -198,7 +203,7 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
 
   reset(stream: ClientStream, code: ErrorCode, text = "the response violates HTTP/2"): void {
     this.#endpoint.control(resetFrame(stream.id, code));
-    this.#breach(stream, { kind: "broken", text });
+    this.#failStream(stream, { kind: "broken", text });
   }
 
   onData(frame: Frame): void {
@@ -216,8 +221,8 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
       this.reset(stream, stream.hasHead ? errorCode.flowControl : errorCode.protocol);
       return;
     }
-    if (isLast) this.#answered(stream);
-    else this.#widen(stream);
+    if (isLast) this.#onResponseEnd(stream);
+    else this.#replenishWindow(stream);
     stream.listener.onData(bytes.subarray(start, end), isLast);
   }
 
@@ -241,14 +246,14 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
     if (stream === undefined) return;
     const isRefused = code === errorCode.refusedStream;
     const text = "Stream refused by server";
-    this.#breach(stream, isRefused ? { kind: "unserved", text } : { kind: "reset", code });
+    this.#failStream(stream, isRefused ? { kind: "unserved", text } : { kind: "reset", code });
   }
 
   onGoAway(lastStreamId: number): void {
     this.leave();
     for (const stream of this.streams.all()) {
       if (stream.id <= lastStreamId) continue;
-      this.#breach(stream, { kind: "unserved", text: "the server has closed the connection" });
+      this.#failStream(stream, { kind: "unserved", text: "the server has closed the connection" });
     }
   }
 
@@ -262,7 +267,10 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
     return streamId >= this.#nextStreamId;
   }
 
-  /** The requests fail when the connection has closed, and not while one is being sent. */
+  /**
+   * The requests fail later, in the `close` event, because this can be called while one is being
+   * sent.
+   */
   onUnread({ message }: ConnectionError): void {
     this.#problem = message;
     this.#socket.destroy();
@@ -281,7 +289,7 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
 
   #onChunk(chunk: Buffer): void {
     if (this.#isClosed) return;
-    this.#heardCount += 1;
+    this.#readsCount += 1;
     // The preface must come before any other frame.
     this.#onOpen();
     try {
@@ -300,7 +308,7 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
       this.#endpoint.counts.add("other");
     } else {
       stream.hasHead = true;
-      if (isLast) this.#answered(stream);
+      if (isLast) this.#onResponseEnd(stream);
       stream.listener.onHead(status, fields, isLast);
     }
   }
@@ -311,11 +319,11 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
       this.reset(stream, errorCode.protocol);
       return;
     }
-    this.#answered(stream);
+    this.#onResponseEnd(stream);
     stream.listener.onTrailers(fields);
   }
 
-  /** A frame of a request that has ended. It was sent before the server knew that. */
+  /** Handles a frame that the server sent before it knew that the request had ended. */
   #onLateFrame(streamId: number): void {
     if (streamId === 0 || this.isIdle(streamId)) {
       throw new ConnectionError(errorCode.protocol, "a frame on a stream that is not open");
@@ -324,14 +332,14 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
   }
 
   /** Enlarges the window when the server has used half of it. */
-  #widen(stream: ClientStream): void {
+  #replenishWindow(stream: ClientStream): void {
     const missing = answerWindowBytes - stream.receiveWindow;
     if (missing * 2 < answerWindowBytes) return;
     stream.receiveWindow += missing;
     this.#endpoint.control(windowUpdateFrame(stream.id, missing));
   }
 
-  #answered(stream: ClientStream): void {
+  #onResponseEnd(stream: ClientStream): void {
     // The server has responded before it received the complete request.
     if (!stream.isSent) {
       this.#endpoint.output.write(resetFrame(stream.id, errorCode.cancel));
@@ -339,9 +347,9 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
     this.#end(stream);
   }
 
-  #breach(stream: ClientStream, breach: RequestFailure): void {
+  #failStream(stream: ClientStream, failure: RequestFailure): void {
     this.#end(stream);
-    stream.listener.onBreach(breach);
+    stream.listener.onBreach(failure);
   }
 
   #end(stream: ClientStream): void {
@@ -381,7 +389,7 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
     const text = this.#problem;
     for (const stream of this.streams.all()) {
       const isUnsent = stream.roundsCount === roundsCount;
-      this.#breach(stream, { kind: isUnsent ? "unserved" : "lost", text });
+      this.#failStream(stream, { kind: isUnsent ? "unserved" : "lost", text });
     }
   }
 }
@@ -389,6 +397,6 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
 /** If several addresses were tried, the text contains the error of each. */
 function textOf(error: Error): string {
   if (error instanceof AggregateError) return error.errors.map(String).join(", ");
-  const isOfName = "syscall" in error && error.syscall === "getaddrinfo";
-  return isOfName ? `Name resolution failed: ${error.message}` : error.message;
+  const isDnsError = "syscall" in error && error.syscall === "getaddrinfo";
+  return isDnsError ? `Name resolution failed: ${error.message}` : error.message;
 }

@@ -53,7 +53,7 @@ export class Endpoint<Stream extends SendingStream> {
   #block: OpenHeaderBlock | undefined;
   #hasSettings = false;
   #onRoundTrip: (() => void) | undefined;
-  #greetingMs = 0;
+  #settingsWaitMs = 0;
   #receivedBytes = 0;
 
   /** `unsentBytesMax` limits the data that waits for a window of the other side. */
@@ -82,7 +82,10 @@ export class Endpoint<Stream extends SendingStream> {
     this.#reader.stop();
   }
 
-  /** Fails if the other side requests responses without reading them. */
+  /**
+   * Sends a control frame. Fails the connection if the other side provokes such frames but does not
+   * read them.
+   */
   control(frame: Buffer): void {
     const { output } = this;
     output.write(frame);
@@ -103,8 +106,8 @@ export class Endpoint<Stream extends SendingStream> {
   /** Call it every `ms` milliseconds. Returns a description if something takes too long. */
   findLate(ms: number): string | undefined {
     if (!this.#hasSettings) {
-      this.#greetingMs += ms;
-      if (this.#greetingMs > limits.greetingMsMax) return "no SETTINGS frame was received";
+      this.#settingsWaitMs += ms;
+      if (this.#settingsWaitMs > limits.greetingMsMax) return "no SETTINGS frame was received";
     }
     if (this.#block === undefined) return undefined;
     this.#block.openMs += ms;
@@ -129,7 +132,7 @@ export class Endpoint<Stream extends SendingStream> {
   #dispatch(frame: Frame): void {
     switch (frame.type) {
       case frameType.data:
-        this.#countBack(frame.end - frame.start);
+        this.#consumeWindow(frame.end - frame.start);
         this.#owner.onData(frame);
         return;
       case frameType.headers:
@@ -154,15 +157,15 @@ export class Endpoint<Stream extends SendingStream> {
         this.#onWindowUpdate(frame);
         return;
       case frameType.pushPromise:
-        throw misplaced("PUSH_PROMISE");
+        throw unexpectedFrame("PUSH_PROMISE");
       case frameType.continuation:
-        throw misplaced("CONTINUATION");
+        throw unexpectedFrame("CONTINUATION");
       default:
         this.counts.add("other");
     }
   }
 
-  #countBack(bytes: number): void {
+  #consumeWindow(bytes: number): void {
     this.#receivedBytes += bytes;
     if (this.#receivedBytes > limits.connectionWindowBytes) {
       throw new ConnectionError(errorCode.flowControl, "data exceeds the window of the connection");
@@ -175,7 +178,7 @@ export class Endpoint<Stream extends SendingStream> {
   #onHeaders(frame: Frame): void {
     const { streamId, flags, bytes } = frame;
     // Clients use odd IDs. Server push is disabled.
-    if (streamId % 2 === 0) throw misplaced("HEADERS");
+    if (streamId % 2 === 0) throw unexpectedFrame("HEADERS");
     const { start: from, end } = withoutPadding(frame);
     const hasPriority = (flags & frameFlag.priority) !== 0;
     const start = hasPriority ? from + 5 : from;
@@ -189,7 +192,7 @@ export class Endpoint<Stream extends SendingStream> {
 
   #onPriority(frame: Frame): void {
     const { streamId, start, end } = frame;
-    if (streamId === 0) throw misplaced("PRIORITY");
+    if (streamId === 0) throw unexpectedFrame("PRIORITY");
     this.counts.add("other");
     if (end - start !== 5) throw new ConnectionError(errorCode.frameSize, "PRIORITY");
     checkPriority(frame, start);
@@ -197,7 +200,7 @@ export class Endpoint<Stream extends SendingStream> {
 
   #onReset({ streamId, bytes, start, end }: Frame): void {
     if (end - start !== 4) throw new ConnectionError(errorCode.frameSize, "RST_STREAM");
-    if (streamId === 0 || this.#owner.isIdle(streamId)) throw misplaced("RST_STREAM");
+    if (streamId === 0 || this.#owner.isIdle(streamId)) throw unexpectedFrame("RST_STREAM");
     this.counts.add("reset");
     this.#owner.onReset(streamId, bytes.readUInt32BE(start));
   }
@@ -217,7 +220,7 @@ export class Endpoint<Stream extends SendingStream> {
   }
 
   #onPing({ streamId, flags, bytes, start, end }: Frame): void {
-    if (streamId !== 0) throw misplaced("PING");
+    if (streamId !== 0) throw unexpectedFrame("PING");
     if (end - start !== 8) throw new ConnectionError(errorCode.frameSize, "PING");
     this.counts.add("ping");
     const payload = bytes.subarray(start, end);
@@ -232,7 +235,7 @@ export class Endpoint<Stream extends SendingStream> {
   }
 
   #onGoAway({ streamId, bytes, start, end }: Frame): void {
-    if (streamId !== 0) throw misplaced("GOAWAY");
+    if (streamId !== 0) throw unexpectedFrame("GOAWAY");
     this.counts.add("other");
     if (end - start < 8) throw new ConnectionError(errorCode.frameSize, "GOAWAY");
     this.#owner.onGoAway(uint31(bytes, start));
@@ -241,18 +244,18 @@ export class Endpoint<Stream extends SendingStream> {
   #onWindowUpdate({ streamId, bytes, start, end }: Frame): void {
     if (end - start !== 4) throw new ConnectionError(errorCode.frameSize, "WINDOW_UPDATE");
     this.counts.add("windowUpdate");
-    const more = uint31(bytes, start);
+    const increment = uint31(bytes, start);
     if (streamId === 0) {
-      if (more === 0) throw new ConnectionError(errorCode.protocol, "a window update is 0");
-      this.sender.widen(more);
+      if (increment === 0) throw new ConnectionError(errorCode.protocol, "a window update is 0");
+      this.sender.widen(increment);
       return;
     }
     const stream = this.#owner.streams.get(streamId);
     if (stream === undefined) {
-      if (this.#owner.isIdle(streamId)) throw misplaced("WINDOW_UPDATE");
-    } else if (more === 0) {
+      if (this.#owner.isIdle(streamId)) throw unexpectedFrame("WINDOW_UPDATE");
+    } else if (increment === 0) {
       this.#owner.reset(stream, errorCode.protocol);
-    } else if (!this.sender.widenStream(stream, more)) {
+    } else if (!this.sender.widenStream(stream, increment)) {
       this.#owner.reset(stream, errorCode.flowControl);
     }
   }
@@ -261,7 +264,7 @@ export class Endpoint<Stream extends SendingStream> {
 /** Differs from the payload of PINGs that only test the connection. */
 const roundTripPayload = Buffer.alloc(8, 1);
 
-function misplaced(name: string): ConnectionError {
+function unexpectedFrame(name: string): ConnectionError {
   return new ConnectionError(errorCode.protocol, `unexpected ${name}`);
 }
 
@@ -274,8 +277,8 @@ function checkPriority({ streamId, bytes }: Frame, at: number): void {
 const kinds = Object.keys(frameAllowances) as readonly LimitedFrame[];
 
 /**
- * Limits frames that cost more work here than on the other side. It has no clock: the server calls
- * `forgive` every second.
+ * Rate limits for frames that cost the receiver more work than the sender. Each kind has a leaky
+ * bucket, which {@link forgive} drains.
  */
 export class FrameCounts {
   readonly #counts: Record<LimitedFrame, number> = {
@@ -311,7 +314,7 @@ export class FrameCounts {
     }
   }
 
-  /** Call it every second. */
+  /** Subtracts one second's allowance from each count. */
   forgive(): void {
     if (this.#isClear) return;
     const counts = this.#counts;
@@ -325,8 +328,9 @@ export class FrameCounts {
 }
 
 /**
- * IDs only increase, and few streams are open, so a sorted array is sufficient. A Map would
- * allocate a new table whenever it becomes empty, which is after every request on most connections.
+ * The open streams of a connection, in a sorted array: IDs only increase, and few streams are open.
+ * A Map would allocate a new table whenever it becomes empty, which is after every request on most
+ * connections.
  */
 export class OpenStreams<Stream extends { readonly id: number }> {
   readonly #streams: Stream[] = [];

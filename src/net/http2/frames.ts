@@ -161,14 +161,14 @@ export interface Frame {
   readonly end: number;
 }
 
-/** The first bit is reserved or has another meaning. */
+/** Reads 32 bits without the first one, which is reserved or a flag. */
 export function uint31(bytes: Buffer, at: number): number {
   return bytes.readUInt32BE(at) & 0x7fff_ffff;
 }
 
-const nothing = Buffer.alloc(0);
+const emptyBuffer = Buffer.alloc(0);
 
-/** Only copies frames that arrive in several reads. */
+/** Splits received bytes into frames. Copies only the frames that span several reads. */
 export class FrameReader {
   readonly #onFrame: (frame: Frame) => void;
   readonly #frame: { -readonly [K in keyof Frame]: Frame[K] };
@@ -179,7 +179,7 @@ export class FrameReader {
 
   constructor(onFrame: (frame: Frame) => void) {
     this.#onFrame = onFrame;
-    this.#frame = { type: 0, flags: 0, streamId: 0, bytes: nothing, start: 0, end: 0 };
+    this.#frame = { type: 0, flags: 0, streamId: 0, bytes: emptyBuffer, start: 0, end: 0 };
   }
 
   /** Returns no more frames, not even from the current read. */
@@ -190,19 +190,19 @@ export class FrameReader {
 
   /** @throws ConnectionError if a frame is too large. */
   read(chunk: Buffer, start: number): void {
-    let at = this.#part === undefined ? start : this.#finish(this.#part, chunk, start);
+    let at = this.#part === undefined ? start : this.#continuePartial(this.#part, chunk, start);
     while (!this.#stopped && chunk.length - at >= frameHeadBytes) {
       const end = at + frameHeadBytes + payloadLength(chunk, at);
       if (end > chunk.length) break;
       this.#emit(chunk, at, end);
       at = end;
     }
-    if (!this.#stopped && at < chunk.length) this.#keep(chunk, at);
+    if (!this.#stopped && at < chunk.length) this.#keepPartial(chunk, at);
     // Most of thousands of connections are idle. They must not keep a buffer.
-    this.#frame.bytes = nothing;
+    this.#frame.bytes = emptyBuffer;
   }
 
-  #finish(part: Buffer, chunk: Buffer, start: number): number {
+  #continuePartial(part: Buffer, chunk: Buffer, start: number): number {
     const taken = chunk.copy(part, this.#partBytes, start);
     this.#partBytes += taken;
     if (this.#partBytes < part.length) return chunk.length;
@@ -215,10 +215,10 @@ export class FrameReader {
     const whole = Buffer.allocUnsafe(size);
     this.#partBytes = part.copy(whole);
     this.#part = whole;
-    return this.#finish(whole, chunk, start + taken);
+    return this.#continuePartial(whole, chunk, start + taken);
   }
 
-  #keep(chunk: Buffer, at: number): void {
+  #keepPartial(chunk: Buffer, at: number): void {
     const hasHead = chunk.length - at >= frameHeadBytes;
     const size = hasHead ? frameHeadBytes + payloadLength(chunk, at) : frameHeadBytes;
     this.#part = Buffer.allocUnsafe(size);
@@ -312,9 +312,10 @@ export interface PeerSettings {
   readonly streamsCountMax: number | undefined;
 }
 
-export function greeting(own: readonly (readonly [number, number])[]): Buffer {
+/** Returns the first frames of a connection: SETTINGS, and an update of the connection window. */
+export function greeting(settings: readonly (readonly [number, number])[]): Buffer {
   return Buffer.concat([
-    settingsFrame([...own, [settingId.headerListBytesMax, headerListBytesMax]]),
+    settingsFrame([...settings, [settingId.headerListBytesMax, headerListBytesMax]]),
     windowUpdateFrame(0, connectionWindowBytes - windowBytesDefault),
   ]);
 }
@@ -339,21 +340,22 @@ export function readSettings(frame: Frame): PeerSettings | undefined {
     const id = bytes.readUInt16BE(at);
     const value = bytes.readUInt32BE(at + 2);
     if (id === settingId.initialWindowBytes) {
-      if (value > windowBytesMax) throw wrong(errorCode.flowControl, "window", value);
+      if (value > windowBytesMax) throw invalidSetting(errorCode.flowControl, "window", value);
       windowBytes = value;
     } else if (id === settingId.frameBytesMax) {
-      if (value < 2 ** 14 || value >= 2 ** 24) throw wrong(errorCode.protocol, "frame", value);
+      if (value < 2 ** 14 || value >= 2 ** 24)
+        throw invalidSetting(errorCode.protocol, "frame", value);
       frameBytesMax = value;
     } else if (id === settingId.streamsCountMax) {
       streamsCountMax = value;
     } else if (id === settingId.enablePush && value > 1) {
-      throw wrong(errorCode.protocol, "push", value);
+      throw invalidSetting(errorCode.protocol, "push", value);
     }
   }
   return { windowBytes, frameBytesMax, streamsCountMax };
 }
 
-function wrong(
+function invalidSetting(
   code: typeof errorCode.protocol | typeof errorCode.flowControl,
   name: string,
   value: number,

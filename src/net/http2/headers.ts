@@ -5,7 +5,7 @@
 import { HeaderDecoder, type HeaderField, valueIn } from "./hpack.js";
 import { repeatedBlockBytesMax, repeatedBlocksCount } from "./limits.js";
 
-/** A request without its body. Repeated headers have the same object. */
+/** A request without its body. Identical header blocks can share one object. */
 export interface RequestHead {
   readonly method: string;
   readonly path: string;
@@ -32,16 +32,16 @@ interface CheckedHead {
 
 export class RequestHeads {
   readonly #decoder = new HeaderDecoder();
-  readonly #repeated = new RepeatedBlocks<RequestHead>(this.#decoder);
+  readonly #cache = new BlockCache<RequestHead>(this.#decoder);
   #last: CheckedHead | undefined;
 
   /** @throws ConnectionError if the block cannot be decoded. */
   read(bytes: Buffer, start: number, end: number): RequestHead | HeadProblem {
-    const known = this.#repeated.find(bytes, start, end);
+    const known = this.#cache.find(bytes, start, end);
     if (known !== undefined) return known;
     const fields = this.#decoder.decode(bytes, start, end);
     const head = fields === undefined ? "too-large" : this.#headOf(fields);
-    if (typeof head === "object") this.#repeated.keep(bytes, start, end, head);
+    if (typeof head === "object") this.#cache.keep(bytes, start, end, head);
     return head;
   }
 
@@ -56,7 +56,7 @@ export class RequestHeads {
   }
 
   #headOf(all: readonly HeaderField[]): RequestHead | HeadProblem {
-    const head = this.#last === undefined ? undefined : headLike(this.#last, all);
+    const head = this.#last === undefined ? undefined : headFromPrevious(this.#last, all);
     const checked = head ?? headOf(all);
     if (typeof checked === "object") this.#last = { all, head: checked };
     return checked;
@@ -70,10 +70,10 @@ function isRegular({ name, value, isLegal }: HeaderField): boolean {
 }
 
 /**
- * Clients usually repeat all fields except `grpc-timeout`. Then only the changed values need a
- * check.
+ * Derives the head from the previous one, and checks only the changed values. Clients usually
+ * repeat all fields except `grpc-timeout`.
  */
-function headLike(
+function headFromPrevious(
   { all: known, head }: CheckedHead,
   all: readonly HeaderField[],
 ): RequestHead | undefined {
@@ -82,8 +82,9 @@ function headLike(
   for (const [at, field] of all.entries()) {
     const before = known[at];
     if (field === before) continue;
-    const isValueAlone = at >= pseudoCount && field.name === before?.name;
-    if (!isValueAlone || field.name === "content-length" || !isRegular(field)) return undefined;
+    const isOnlyValueChanged = at >= pseudoCount && field.name === before?.name;
+    if (!isOnlyValueChanged || field.name === "content-length" || !isRegular(field))
+      return undefined;
   }
   return { ...head, fields: all.slice(pseudoCount) };
 }
@@ -97,9 +98,9 @@ function headOf(all: readonly HeaderField[]): RequestHead | HeadProblem {
   }
   const method = pseudo.get(":method");
   const path = pseudo.get(":path");
-  const isWhole = method !== undefined && pseudo.has(":scheme") && path !== undefined;
+  const hasRequiredFields = method !== undefined && pseudo.has(":scheme") && path !== undefined;
   const fields = all.slice(pseudo.size);
-  if (!isWhole || path === "" || !fields.every(isRegular)) return "malformed";
+  if (!hasRequiredFields || path === "" || !fields.every(isRegular)) return "malformed";
   const contentLength = contentLengthOf(fields);
   if (Number.isNaN(contentLength)) return "malformed";
   return { method, path, fields, contentLength };
@@ -123,7 +124,7 @@ export interface AnswerBlock {
 
 export class AnswerBlocks {
   readonly #decoder = new HeaderDecoder();
-  readonly #repeated = new RepeatedBlocks<AnswerBlock>(this.#decoder);
+  readonly #cache = new BlockCache<AnswerBlock>(this.#decoder);
 
   /**
    * Returns undefined if the block has too many fields.
@@ -131,7 +132,7 @@ export class AnswerBlocks {
    * @throws ConnectionError if it cannot be decoded.
    */
   read(bytes: Buffer, start: number, end: number): AnswerBlock | undefined {
-    const known = this.#repeated.find(bytes, start, end);
+    const known = this.#cache.find(bytes, start, end);
     if (known !== undefined) return known;
     const all = this.#decoder.decode(bytes, start, end);
     if (all === undefined) return undefined;
@@ -140,20 +141,23 @@ export class AnswerBlocks {
     const fields = isHead ? all.slice(1) : all;
     const status = isHead ? Number(first.value) : undefined;
     const block = { status, fields, isLegal: fields.every(isRegular) };
-    this.#repeated.keep(bytes, start, end, block);
+    this.#cache.keep(bytes, start, end, block);
     return block;
   }
 }
 
-interface RepeatedBlock<T> {
+interface CachedBlock<T> {
   readonly bytes: Buffer;
   readonly meaning: T;
 }
 
-/** A repeated block has the same meaning only while the table of the decoder is unchanged. */
-class RepeatedBlocks<T> {
+/**
+ * Caches decoded header blocks. An entry is valid only while the decoder's dynamic table is
+ * unchanged.
+ */
+class BlockCache<T> {
   readonly #decoder: HeaderDecoder;
-  #blocks: RepeatedBlock<T>[] = [];
+  #blocks: CachedBlock<T>[] = [];
   #at = 0;
   /** State of the decoder for which `#blocks` are valid. */
   #changesCount = 0;

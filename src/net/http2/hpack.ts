@@ -67,7 +67,7 @@ const staticTable: readonly (readonly [name: string, value: string])[] = [
   ["www-authenticate", ""],
 ];
 
-/** Repeated fields can be the same object. */
+/** Repeated fields can share one object. */
 export interface HeaderField {
   readonly name: string;
   readonly value: string;
@@ -94,7 +94,7 @@ const staticFields: readonly HeaderField[] = staticTable.map(([name, value]) => 
 /** Blocks can refer to earlier ones, so each block must be decoded, in order. */
 export class HeaderDecoder {
   /** Newest last. */
-  readonly #table: HeaderField[] = [];
+  readonly #dynamicTable: HeaderField[] = [];
   #tableBytes = 0;
   #tableBytesMax = headerTableBytesMax;
   #changesCount = 0;
@@ -102,7 +102,7 @@ export class HeaderDecoder {
   #at = 0;
   #end = 0;
 
-  /** Increases when a block changes the meaning of later ones. */
+  /** Increases with each change of the dynamic table. */
   get changesCount(): number {
     return this.#changesCount;
   }
@@ -121,7 +121,7 @@ export class HeaderDecoder {
     while (this.#at < end) {
       const first = bytes[this.#at] ?? 0;
       if (first >= 0x20 && first < 0x40) {
-        if (listBytes > 0) throw broken("a table size update after fields");
+        if (listBytes > 0) throw compressionError("a table size update after fields");
         this.#resize(this.#integer(0x1f));
         continue;
       }
@@ -136,13 +136,13 @@ export class HeaderDecoder {
 
   #field(first: number): HeaderField {
     if (first >= 0x80) return this.#indexed(this.#integer(0x7f));
-    const isRemembered = first >= 0x40;
-    const index = this.#integer(isRemembered ? 0x3f : 0x0f);
+    const addsToTable = first >= 0x40;
+    const index = this.#integer(addsToTable ? 0x3f : 0x0f);
     const name = index === 0 ? this.#text() : this.#indexed(index).name;
     const value = this.#text();
     const isLegal = legalName.test(name) && !illegalValue.test(value);
     const field = { name, value, isLegal };
-    if (isRemembered) this.#remember(field);
+    if (addsToTable) this.#addToTable(field);
     return field;
   }
 
@@ -151,34 +151,35 @@ export class HeaderDecoder {
     const field =
       index <= length
         ? staticFields[index - 1]
-        : this.#table[this.#table.length - (index - length)];
-    if (field === undefined) throw broken(`field ${String(index)} does not exist`);
+        : this.#dynamicTable[this.#dynamicTable.length - (index - length)];
+    if (field === undefined) throw compressionError(`field ${String(index)} does not exist`);
     return field;
   }
 
-  #remember(field: HeaderField): void {
+  #addToTable(field: HeaderField): void {
     this.#changesCount += 1;
-    this.#table.push(field);
+    this.#dynamicTable.push(field);
     this.#tableBytes += sizeOf(field);
-    this.#forget();
+    this.#evict();
   }
 
   #resize(bytesMax: number): void {
-    if (bytesMax > headerTableBytesMax) throw broken(`a table has ${String(bytesMax)} bytes`);
+    if (bytesMax > headerTableBytesMax)
+      throw compressionError(`a table has ${String(bytesMax)} bytes`);
     this.#changesCount += 1;
     this.#tableBytesMax = bytesMax;
-    this.#forget();
+    this.#evict();
   }
 
-  #forget(): void {
+  #evict(): void {
     let count = 0;
     while (this.#tableBytes > this.#tableBytesMax) {
-      const oldest = this.#table[count];
+      const oldest = this.#dynamicTable[count];
       if (oldest === undefined) break;
       this.#tableBytes -= sizeOf(oldest);
       count += 1;
     }
-    if (count > 0) this.#table.splice(0, count);
+    if (count > 0) this.#dynamicTable.splice(0, count);
   }
 
   #integer(mask: number): number {
@@ -189,7 +190,7 @@ export class HeaderDecoder {
       value += (byte & 0x7f) * factor;
       if (byte < 0x80) return value;
     }
-    throw broken("a number is too long");
+    throw compressionError("a number is too long");
   }
 
   #text(): string {
@@ -197,16 +198,16 @@ export class HeaderDecoder {
     const length = this.#integer(0x7f);
     const start = this.#at;
     const end = start + length;
-    if (end > this.#end) throw broken("a text is incomplete");
+    if (end > this.#end) throw compressionError("a text is incomplete");
     this.#at = end;
     if (!isHuffman) return this.#bytes.toString("latin1", start, end);
     const text = decodeHuffman(this.#bytes, start, end);
-    if (text === undefined) throw broken("invalid Huffman code");
+    if (text === undefined) throw compressionError("invalid Huffman code");
     return text;
   }
 
   #byte(): number {
-    if (this.#at >= this.#end) throw broken("the block is incomplete");
+    if (this.#at >= this.#end) throw compressionError("the block is incomplete");
     const byte = this.#bytes[this.#at] ?? 0;
     this.#at += 1;
     return byte;
@@ -217,7 +218,7 @@ function sizeOf({ name, value }: HeaderField): number {
   return name.length + value.length + fieldOverheadBytes;
 }
 
-function broken(text: string): ConnectionError {
+function compressionError(text: string): ConnectionError {
   return new ConnectionError(errorCode.compression, `header block: ${text}`);
 }
 
@@ -287,15 +288,15 @@ const endOfText = 256;
 /** The last byte is padded with the beginning of the longest code, which consists of ones. */
 const paddingBitsMax = 7;
 
-interface Place {
+interface TreeNode {
   readonly id: number;
-  readonly next: [Place | number | undefined, Place | number | undefined];
+  readonly next: [TreeNode | number | undefined, TreeNode | number | undefined];
   readonly mayEnd: boolean;
 }
 
 /**
- * Decodes four bits per step: `steps[place * 16 + bits]` is the next place, with the decoded symbol
- * + 1 in the upper 16 bits.
+ * Decodes four bits per step. `steps[node * 16 + bits]` is the ID of the next tree node, with the
+ * decoded symbol + 1 in the upper 16 bits.
  */
 interface Automaton {
   readonly steps: Int32Array;
@@ -312,51 +313,51 @@ function decodeHuffman(bytes: Buffer, start: number, end: number): string | unde
   const lengthMax = Math.ceil(((end - start) * 8) / 5);
   if (decodedText.length < lengthMax) decodedText = Buffer.allocUnsafe(lengthMax);
   const out = decodedText;
-  let place = 0;
+  let node = 0;
   let length = 0;
   for (let at = start; at < end; at += 1) {
     const byte = bytes[at] ?? 0;
-    const first = steps[place * 16 + (byte >>> 4)] ?? invalidCode;
+    const first = steps[node * 16 + (byte >>> 4)] ?? invalidCode;
     if (first === invalidCode) return undefined;
     if (first > 0xffff) out[length++] = (first >>> 16) - 1;
     const second = steps[(first & 0xffff) * 16 + (byte & 15)] ?? invalidCode;
     if (second === invalidCode) return undefined;
     if (second > 0xffff) out[length++] = (second >>> 16) - 1;
-    place = second & 0xffff;
+    node = second & 0xffff;
   }
-  return mayEnd[place] === true ? out.toString("latin1", 0, length) : undefined;
+  return mayEnd[node] === true ? out.toString("latin1", 0, length) : undefined;
 }
 
 function makeAutomaton(): Automaton {
-  const places = makeTree();
-  const table = new Int32Array(places.length * 16);
-  for (const from of places) {
-    for (let bits = 0; bits < 16; bits += 1) table[from.id * 16 + bits] = step(from, bits, places);
+  const nodes = makeTree();
+  const table = new Int32Array(nodes.length * 16);
+  for (const from of nodes) {
+    for (let bits = 0; bits < 16; bits += 1) table[from.id * 16 + bits] = step(from, bits, nodes);
   }
-  return { steps: table, mayEnd: places.map((place) => place.mayEnd) };
+  return { steps: table, mayEnd: nodes.map((node) => node.mayEnd) };
 }
 
 /** Four bits contain at most one end of a code, because each code has at least five bits. */
-function step(from: Place, bits: number, places: readonly Place[]): number {
-  let place = from;
+function step(from: TreeNode, bits: number, nodes: readonly TreeNode[]): number {
+  let node = from;
   let symbol = 0;
   for (let bit = 3; bit >= 0; bit -= 1) {
-    const next = place.next[((bits >>> bit) & 1) as 0 | 1];
+    const next = node.next[((bits >>> bit) & 1) as 0 | 1];
     if (next === undefined || next === endOfText) return invalidCode;
     if (typeof next === "number") {
       symbol = next + 1;
-      place = places[0] ?? place;
+      node = nodes[0] ?? node;
     } else {
-      place = next;
+      node = next;
     }
   }
-  return (symbol << 16) | place.id;
+  return (symbol << 16) | node.id;
 }
 
-/** The first element is the root. */
-function makeTree(): readonly Place[] {
-  const root: Place = { id: 0, next: [undefined, undefined], mayEnd: true };
-  const places = [root];
+/** Returns the inner nodes of the Huffman tree, the root first. */
+function makeTree(): readonly TreeNode[] {
+  const root: TreeNode = { id: 0, next: [undefined, undefined], mayEnd: true };
+  const nodes = [root];
   const bySize = codeLengths.map((length, symbol) => ({ length, symbol }));
   bySize.sort((a, b) => a.length - b.length || a.symbol - b.symbol);
   let code = 0;
@@ -364,20 +365,20 @@ function makeTree(): readonly Place[] {
   for (const { length, symbol } of bySize) {
     code *= 2 ** (length - codeLength);
     codeLength = length;
-    let place = root;
+    let node = root;
     for (let bit = length - 1; bit > 0; bit -= 1) {
       const side = ((code >>> bit) & 1) as 0 | 1;
-      let next = place.next[side];
+      let next = node.next[side];
       if (typeof next !== "object") {
-        const isPadding = place.mayEnd && side === 1 && length - bit <= paddingBitsMax;
-        next = { id: places.length, next: [undefined, undefined], mayEnd: isPadding };
-        places.push(next);
-        place.next[side] = next;
+        const isPadding = node.mayEnd && side === 1 && length - bit <= paddingBitsMax;
+        next = { id: nodes.length, next: [undefined, undefined], mayEnd: isPadding };
+        nodes.push(next);
+        node.next[side] = next;
       }
-      place = next;
+      node = next;
     }
-    place.next[(code & 1) as 0 | 1] = symbol;
+    node.next[(code & 1) as 0 | 1] = symbol;
     code += 1;
   }
-  return places;
+  return nodes;
 }

@@ -5,7 +5,7 @@ import { assert } from "../../base/assert.js";
 
 /** Maximum size of a received frame: the default, and the minimum that the protocol allows. */
 export const frameBytesMax: number = 16 * 1024;
-/** Enlarged again when half of it is used. */
+/** Receive window of a connection. It is replenished when half of it is used. */
 export const connectionWindowBytes: number = 4 * 1024 * 1024;
 /** Window of the other side before its first update. */
 export const windowBytesDefault = 65_535;
@@ -19,7 +19,7 @@ export const headerListBytesMax: number = 64 * 1024;
 export const headersCountMax = 128;
 /** Maximum, and default, size of the table for decoding headers. */
 export const headerTableBytesMax = 4096;
-/** Number of header blocks that are remembered for each connection. */
+/** Number of decoded header blocks that each connection caches. */
 export const repeatedBlocksCount = 4;
 export const repeatedBlockBytesMax = 1024;
 
@@ -36,7 +36,7 @@ export const streamIdMax: number = 2 ** 31 - 1;
  * streams.
  */
 export const resetStreamsMax = 1024;
-/** Number of ended streams that are distinguished from streams that were never opened. */
+/** Number of recently ended streams that are remembered, to choose the error for a late frame. */
 export const endedStreamsMax = 64;
 
 /** Number of bytes after which the sender checks whether the socket accepts more. */
@@ -67,8 +67,8 @@ export const closeMsMax = 2000;
 export const ageSpreadPercent = 10;
 
 /**
- * `burst` is the number of frames that a client may send at once. Each second, `perSecond` frames
- * are added.
+ * `burst` is the number of frames that a client may send at once. The allowance refills by
+ * `perSecond` frames each second.
  */
 export interface FrameAllowance {
   readonly name: string;

@@ -1,6 +1,7 @@
 /**
- * Sends HTTP messages within the windows of the other side and the capacity of the socket. Data
- * that must wait is stored with its stream. Waiting streams take turns.
+ * Sends the messages of an HTTP/2 connection within the flow-control windows of the other side and
+ * the capacity of the socket. Data that must wait is stored with its stream. Waiting streams take
+ * turns.
  */
 import type { Duplex } from "node:stream";
 
@@ -23,7 +24,7 @@ import {
   writeRoundBytesMax,
 } from "./limits.js";
 
-interface Waiting {
+interface PendingWrite {
   readonly isData: boolean;
   readonly isLast: boolean;
   readonly bytes: Buffer;
@@ -35,8 +36,8 @@ export interface SendingStream {
   readonly id: number;
   /** Negative if the other side has reduced its window. */
   sendWindow: number;
-  /** In order. Undefined if nothing waits. */
-  waiting: Waiting[] | undefined;
+  /** Frames and data that could not be sent yet, in order. Undefined if there are none. */
+  waiting: PendingWrite[] | undefined;
   /** Time for which the other side has accepted nothing of a complete response. */
   unreadMs: number;
   /** Called after the last frame of the message. */
@@ -46,7 +47,7 @@ export interface SendingStream {
 export interface HttpMessage {
   readonly head: Buffer;
   readonly body: readonly Buffer[];
-  /** If omitted, the body must not be empty. */
+  /** Encoded trailers. If omitted, the body must not be empty. */
   readonly tail?: Buffer;
 }
 
@@ -54,7 +55,7 @@ interface SentCounts {
   sentData(framesCount: number): void;
 }
 
-interface SenderBounds {
+interface SenderLimits {
   readonly unsentBytesMax: number;
   /** Called if more than `unsentBytesMax` waits. Nothing is sent afterwards. */
   readonly onUnread: () => void;
@@ -63,7 +64,7 @@ interface SenderBounds {
 export class Sender {
   readonly #output: Output;
   readonly #counts: SentCounts;
-  readonly #bounds: SenderBounds;
+  readonly #limits: SenderLimits;
   readonly #waiting = new Set<SendingStream>();
   #waitingBytes = 0;
   #window = windowBytesDefault;
@@ -71,10 +72,10 @@ export class Sender {
   #frameBytesMax = 16 * 1024;
   #isFirstBlock = true;
 
-  constructor(output: Output, counts: SentCounts, bounds: SenderBounds) {
+  constructor(output: Output, counts: SentCounts, limits: SenderLimits) {
     this.#output = output;
     this.#counts = counts;
-    this.#bounds = bounds;
+    this.#limits = limits;
   }
 
   get streamWindow(): number {
@@ -94,7 +95,7 @@ export class Sender {
       this.#messageInParts(stream, message);
       return;
     }
-    const first = this.#firstBytes();
+    const first = this.#blockPrefix();
     const dataFramesCount = Math.ceil(bytes / this.#frameBytesMax);
     const blocksCount = tail === undefined ? 1 : 2;
     const blocksBytes = first.length + head.length + (tail?.length ?? 0);
@@ -123,7 +124,7 @@ export class Sender {
   }
 
   headers(stream: SendingStream, block: Buffer, isLast: boolean): void {
-    const first = this.#firstBytes();
+    const first = this.#blockPrefix();
     const whole = first.length === 0 ? block : Buffer.concat([first, block]);
     const bytes = this.#headerFrames(stream.id, whole, isLast);
     this.#add(stream, { isData: false, isLast, bytes, at: 0, onSent: undefined });
@@ -184,6 +185,7 @@ export class Sender {
     return unread;
   }
 
+  /** Sends waiting data, one frame per stream in turn, until windows or socket are full. */
   pump(): void {
     // This loop also visits streams that are moved to the end.
     for (const stream of this.#waiting) {
@@ -203,28 +205,28 @@ export class Sender {
   #writeBody(writer: FrameWriter, streamId: number, message: HttpMessage, bytes: number): void {
     const { body, tail } = message;
     let left = bytes;
-    let room = 0;
+    let frameLeftBytes = 0;
     for (const part of body) {
       for (let at = 0; at < part.length;) {
-        if (room === 0) {
-          room = Math.min(left, this.#frameBytesMax);
-          left -= room;
+        if (frameLeftBytes === 0) {
+          frameLeftBytes = Math.min(left, this.#frameBytesMax);
+          left -= frameLeftBytes;
           const isLast = tail === undefined && left === 0;
           const flags = isLast ? frameFlag.endStream : frameFlag.none;
-          writer.head(room, frameType.data, flags, streamId);
+          writer.head(frameLeftBytes, frameType.data, flags, streamId);
         }
-        const count = Math.min(room, part.length - at);
+        const count = Math.min(frameLeftBytes, part.length - at);
         writer.bytes(count === part.length ? part : part.subarray(at, at + count));
         at += count;
-        room -= count;
+        frameLeftBytes -= count;
       }
     }
   }
 
-  #add(stream: SendingStream, waiting: Waiting): void {
+  #add(stream: SendingStream, waiting: PendingWrite): void {
     this.#waitingBytes += waiting.bytes.length;
-    if (this.#waitingBytes > this.#bounds.unsentBytesMax) {
-      this.#bounds.onUnread();
+    if (this.#waitingBytes > this.#limits.unsentBytesMax) {
+      this.#limits.onUnread();
       return;
     }
     if (stream.waiting === undefined) {
@@ -257,7 +259,7 @@ export class Sender {
     return true;
   }
 
-  #sendData(stream: SendingStream, waiting: Waiting, count: number): void {
+  #sendData(stream: SendingStream, waiting: PendingWrite, count: number): void {
     const end = waiting.at + count;
     const bytes = waiting.bytes.subarray(waiting.at, end);
     const isLast = waiting.isLast && end === waiting.bytes.length;
@@ -288,14 +290,14 @@ export class Sender {
     return writer.done();
   }
 
-  #firstBytes(): Buffer {
-    if (!this.#isFirstBlock) return nothing;
+  #blockPrefix(): Buffer {
+    if (!this.#isFirstBlock) return emptyBuffer;
     this.#isFirstBlock = false;
     return tableGivenUp;
   }
 }
 
-const nothing = Buffer.alloc(0);
+const emptyBuffer = Buffer.alloc(0);
 
 function overflow(): ConnectionError {
   return new ConnectionError(errorCode.flowControl, "a window exceeds the maximum");
@@ -330,7 +332,10 @@ export class Output {
     return !this.#isFull && this.#bytes < writeRoundBytesMax;
   }
 
-  /** Increases when all previous data was passed to the system. */
+  /**
+   * Number of successful flushes. Data that was written since the last one has not left this
+   * process.
+   */
   get roundsCount(): number {
     return this.#roundsCount;
   }

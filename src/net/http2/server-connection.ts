@@ -1,6 +1,6 @@
 /**
- * The server side of an HTTP/2 connection (RFC 9113). A client that violates a limit receives the
- * reason before the connection ends.
+ * The server side of an HTTP/2 connection (RFC 9113), for the gRPC server. A client that violates a
+ * limit receives the reason in a GOAWAY frame before the connection ends.
  */
 import type { Duplex } from "node:stream";
 
@@ -66,10 +66,10 @@ export class Connection implements EndpointOwner<Http2Stream> {
   /** Remaining time for requests. Undefined if the connection does not have to close. */
   #drainMs: number | undefined;
   /** Time since the first of two GOAWAY frames. */
-  #noticeMs = 0;
+  #sinceGoAwayMs = 0;
   /** True after the second GOAWAY frame. Requests with an ID above `#lastStreamId` are ignored. */
   #refusesRequests = false;
-  /** Time since the last frame. Undefined while the connection is open. */
+  /** Time since this side sent its last frame. Undefined while the connection is open. */
   #closingMs: number | undefined;
 
   constructor(socket: Duplex, connectionLimits: ConnectionLimits, owner: ConnectionOwner) {
@@ -143,8 +143,8 @@ export class Connection implements EndpointOwner<Http2Stream> {
     }
     if (this.#drainMs !== undefined) {
       this.#drainMs -= ms;
-      this.#noticeMs += ms;
-      if (this.#noticeMs >= this.#limits.keepaliveTimeoutMs) this.#refuseRequests();
+      this.#sinceGoAwayMs += ms;
+      if (this.#sinceGoAwayMs >= this.#limits.keepaliveTimeoutMs) this.#refuseRequests();
       if (this.#drainMs <= 0) this.destroy();
     }
     const late = this.#findLate(ms);
@@ -152,10 +152,10 @@ export class Connection implements EndpointOwner<Http2Stream> {
       this.#fail(new ConnectionError(errorCode.enhanceYourCalm, late));
       return;
     }
-    const verdict = this.#age.pass(ms, this.streams.size > 0);
-    if (verdict === "ping") this.#output.write(pingFrame(Buffer.alloc(8), false));
-    else if (verdict === "expired") this.drain(this.#limits.ageGraceMs);
-    else if (verdict === "dead") this.socket.destroy();
+    const action = this.#age.pass(ms, this.streams.size > 0);
+    if (action === "ping") this.#output.write(pingFrame(Buffer.alloc(8), false));
+    else if (action === "expired") this.drain(this.#limits.ageGraceMs);
+    else if (action === "dead") this.socket.destroy();
   }
 
   reset(stream: Http2Stream, code: ErrorCode): void {
@@ -220,9 +220,9 @@ export class Connection implements EndpointOwner<Http2Stream> {
 
   #fail(thrown: unknown): void {
     if (this.#closingMs !== undefined) return;
-    const isTheirs = thrown instanceof ConnectionError;
-    const code = isTheirs ? thrown.code : errorCode.internal;
-    const text = isTheirs ? thrown.message : "internal error";
+    const isClientFault = thrown instanceof ConnectionError;
+    const code = isClientFault ? thrown.code : errorCode.internal;
+    const text = isClientFault ? thrown.message : "internal error";
     this.#output.write(goAwayFrame(this.#lastStreamId, code, text));
     this.#close();
     this.#owner.onFailure(this.peer, thrown);
@@ -240,7 +240,8 @@ export class Connection implements EndpointOwner<Http2Stream> {
   }
 
   /**
-   * Drains the input instead of closing the socket: a TCP reset could overtake the GOAWAY frame.
+   * Ends only the output and discards further input, because a TCP reset could overtake the GOAWAY
+   * frame.
    */
   #close(): void {
     if (this.#closingMs !== undefined) return;
@@ -284,17 +285,18 @@ export class Connection implements EndpointOwner<Http2Stream> {
     const { start, end } = withoutPadding(frame);
     const isLast = (flags & frameFlag.endStream) !== 0;
     if (end === start && !isLast) this.#endpoint.counts.add("emptyData");
-    const problem = this.#hold(stream, frameBytes) ?? checkLength(stream, end - start, isLast);
+    const problem =
+      this.#countBuffered(stream, frameBytes) ?? checkLength(stream, end - start, isLast);
     if (problem !== undefined) {
       this.reset(stream, problem);
       return;
     }
     if (frameBytes > end - start) this.consumed(stream, frameBytes - (end - start));
-    if (isLast) this.#wholeRequest(stream);
+    if (isLast) this.#onRequestEnd(stream);
     stream.listener?.onData(frame.bytes.subarray(start, end), isLast);
   }
 
-  #hold(stream: Http2Stream, bytes: number): ErrorCode | undefined {
+  #countBuffered(stream: Http2Stream, bytes: number): ErrorCode | undefined {
     stream.receiveWindow -= bytes;
     if (stream.receiveWindow < 0) return errorCode.flowControl;
     stream.heldBytes += bytes;
@@ -302,8 +304,10 @@ export class Connection implements EndpointOwner<Http2Stream> {
     return this.#heldBytes > this.#limits.heldBytesMax ? errorCode.enhanceYourCalm : undefined;
   }
 
-  /** The listener processes a complete request immediately. */
-  #wholeRequest(stream: Http2Stream): void {
+  /**
+   * A complete request no longer counts as buffered, because the listener processes it immediately.
+   */
+  #onRequestEnd(stream: Http2Stream): void {
     stream.isRequestWhole = true;
     this.#heldBytes -= stream.heldBytes;
     stream.heldBytes = 0;
@@ -345,8 +349,8 @@ export class Connection implements EndpointOwner<Http2Stream> {
     } else if (!isLegal || checkLength(stream, 0, true) !== undefined) {
       this.reset(stream, errorCode.protocol);
     } else {
-      this.#wholeRequest(stream);
-      stream.listener?.onData(nothing, true);
+      this.#onRequestEnd(stream);
+      stream.listener?.onData(emptyBuffer, true);
     }
   }
 
@@ -371,7 +375,7 @@ export class Connection implements EndpointOwner<Http2Stream> {
     stream.isRequestWhole = isLast;
     stream.listener = this.#owner.onRequest(stream, head);
     if (stream.isClosed) stream.listener.onClosed();
-    else if (isLast) stream.listener.onData(nothing, true);
+    else if (isLast) stream.listener.onData(emptyBuffer, true);
   }
 
   onReset(streamId: number): void {
@@ -392,7 +396,7 @@ export class Connection implements EndpointOwner<Http2Stream> {
   }
 }
 
-const nothing = Buffer.alloc(0);
+const emptyBuffer = Buffer.alloc(0);
 
 function checkLength(stream: Http2Stream, bytes: number, isLast: boolean): ErrorCode | undefined {
   if (stream.missingBytes === undefined) return undefined;
@@ -417,7 +421,7 @@ interface StreamOwner {
   consumed(stream: Http2Stream, bytes: number): void;
 }
 
-interface StreamBeginning {
+interface StreamInit {
   readonly id: number;
   readonly contentLength: number | undefined;
   readonly receiveWindow: number;
@@ -441,7 +445,7 @@ export class Http2Stream implements SendingStream {
   /** Set by the listener if the request has no time limit. */
   isOpenEnded = false;
 
-  constructor(owner: StreamOwner, { id, contentLength, receiveWindow }: StreamBeginning) {
+  constructor(owner: StreamOwner, { id, contentLength, receiveWindow }: StreamInit) {
     this.#owner = owner;
     this.id = id;
     this.missingBytes = contentLength;
@@ -498,15 +502,15 @@ interface AgeLimits {
  * `ping`: send a PING. `dead`: there was no response. `expired`: close the connection after its
  * calls.
  */
-type AgeVerdict = "ping" | "dead" | "expired" | undefined;
+type AgeAction = "ping" | "dead" | "expired" | undefined;
 
-/** It has no clock: the connection passes the elapsed time. */
+/** Decides about keepalive PINGs and the expiry of a connection, from the time given to `pass`. */
 export class ConnectionAge {
   readonly #limits: AgeLimits;
   #silentMs = 0;
   #idleMs = 0;
   #ageMs = 0;
-  #isAsked = false;
+  #isPingPending = false;
 
   constructor(limits: AgeLimits) {
     this.#limits = limits;
@@ -515,18 +519,19 @@ export class ConnectionAge {
   /** Call it for each received piece of data. */
   heard(): void {
     this.#silentMs = 0;
-    this.#isAsked = false;
+    this.#isPingPending = false;
   }
 
-  pass(ms: number, isBusy: boolean): AgeVerdict {
+  pass(ms: number, isBusy: boolean): AgeAction {
     const { keepaliveIntervalMs, keepaliveTimeoutMs, idleMsMax, ageMsMax } = this.#limits;
     this.#silentMs += ms;
     this.#ageMs += ms;
     this.#idleMs = isBusy ? 0 : this.#idleMs + ms;
-    if (this.#silentMs >= keepaliveIntervalMs + keepaliveTimeoutMs && this.#isAsked) return "dead";
+    if (this.#silentMs >= keepaliveIntervalMs + keepaliveTimeoutMs && this.#isPingPending)
+      return "dead";
     if (this.#ageMs >= ageMsMax || this.#idleMs >= idleMsMax) return "expired";
-    if (this.#silentMs < keepaliveIntervalMs || this.#isAsked) return undefined;
-    this.#isAsked = true;
+    if (this.#silentMs < keepaliveIntervalMs || this.#isPingPending) return undefined;
+    this.#isPingPending = true;
     return "ping";
   }
 }

@@ -15,8 +15,8 @@ export class Http2Server {
   readonly #limits: ConnectionLimits;
   readonly #handler: Http2Handler;
   readonly #connections = new Set<Connection>();
-  #sweeper: TimerHandle | undefined;
-  #cutter: TimerHandle | undefined;
+  #sweepTimer: TimerHandle | undefined;
+  #graceTimer: TimerHandle | undefined;
   #connectionsCount = 0;
   /** Undefined until {@link drain} is called. */
   #graceMs: number | undefined;
@@ -39,7 +39,7 @@ export class Http2Server {
       },
     };
     this.#connectionsCount += 1;
-    const ageMsMax = spread(this.#limits.ageMsMax, this.#connectionsCount);
+    const ageMsMax = withJitter(this.#limits.ageMsMax, this.#connectionsCount);
     const connection = new Connection(socket, { ...this.#limits, ageMsMax }, owner);
     this.#connections.add(connection);
     this.#sweepLater();
@@ -50,12 +50,12 @@ export class Http2Server {
   drain(graceMs: number): void {
     this.#graceMs = graceMs;
     for (const connection of [...this.#connections]) connection.drain(graceMs);
-    const cut = (): void => {
+    const destroyAll = (): void => {
       for (const connection of [...this.#connections]) connection.destroy();
     };
-    this.#cutter?.cancel();
-    if (graceMs <= 0) cut();
-    else if (this.#connections.size > 0) this.#cutter = this.#clock.after(graceMs, cut);
+    this.#graceTimer?.cancel();
+    if (graceMs <= 0) destroyAll();
+    else if (this.#connections.size > 0) this.#graceTimer = this.#clock.after(graceMs, destroyAll);
   }
 
   whenClosed(callback: () => void): void {
@@ -66,26 +66,26 @@ export class Http2Server {
   #forget(connection: Connection): void {
     this.#connections.delete(connection);
     if (this.#connections.size > 0) return;
-    this.#sweeper?.cancel();
-    this.#sweeper = undefined;
-    this.#cutter?.cancel();
+    this.#sweepTimer?.cancel();
+    this.#sweepTimer = undefined;
+    this.#graceTimer?.cancel();
     const waiting = this.#waitingForClose;
     this.#waitingForClose = [];
     for (const callback of waiting) callback();
   }
 
   #sweepLater(): void {
-    this.#sweeper ??= this.#clock.after(sweepMs, () => {
-      this.#sweeper = undefined;
+    this.#sweepTimer ??= this.#clock.after(sweepMs, () => {
+      this.#sweepTimer = undefined;
       for (const connection of [...this.#connections]) connection.sweep();
       if (this.#connections.size > 0) this.#sweepLater();
     });
   }
 }
 
-/** See {@link ageSpreadPercent}. */
-function spread(ms: number, n: number): number {
+/** Varies `ms` by up to {@link ageSpreadPercent}, differently for each connection number. */
+function withJitter(ms: number, connectionNumber: number): number {
   const goldenRatio = 0.618_034;
-  const share = ((n * goldenRatio) % 1) - 0.5;
+  const share = ((connectionNumber * goldenRatio) % 1) - 0.5;
   return ms * (1 + (2 * share * ageSpreadPercent) / 100);
 }

@@ -1,11 +1,11 @@
-/** Limits of the communication between members. */
+/** Limits of the communication between members. For "plain" connections, see plain/link.ts. */
 import type { ChannelOptions } from "@grpc/grpc-js";
 
 import { assert } from "../../base/assert.js";
 
 /** An append of the maximum size must fit. */
 export const peerMessageBytesMax: number = 16 * 1024 * 1024;
-/** Limit for one peer. Further messages are dropped. */
+/** Maximum size of the unsent messages for one peer. Further messages are dropped. */
 export const outboxBytesMax: number = 64 * 1024 * 1024;
 export const reconnectBackoffMaxMs: number = 1000;
 export const reconnectBackoffMinMs = 50;
@@ -16,7 +16,7 @@ export const removedCountMax = 65_536;
 export const guestsCountMax = 9;
 /** Each connection to port 9300 needs a file descriptor. */
 export const peerConnectionsMax = 1_024;
-/** Several members can share a host, but another program must not block them. */
+/** Allows several members on one host, but keeps one host from using all connections. */
 export const peerConnectionsPerHostMax = 256;
 export const peerAddressesMax = 6;
 export const memberTextCharsMax = 1024;
@@ -29,7 +29,7 @@ export const frameFullBytes: number = 1024 * 1024;
 /** Time for a connection attempt. It doubles after each attempt without any response. */
 export const openingPatienceMinMs: number = 2000;
 export const openingPatienceMaxMs: number = 60_000;
-/** If a peer sends a message while an attempt is older than this, a new attempt starts. */
+/** A hello from the peer restarts a connection attempt that is older than this. */
 export const openingStaleMs: number = 1000;
 /** Time without a response to a PING after which a connection is closed. */
 export const peerKeepaliveTimeoutMs = 2000;
@@ -46,7 +46,8 @@ export const plainOpeningTimeoutMs = 2000;
 /** Number of failures in a row after which plain connections to a peer pause. */
 export const plainFailuresMax = 3;
 /**
- * During the pause, all messages use gRPC. A connection that lasts this long counts as successful.
+ * Length of that pause, in which all messages use gRPC. A connection that lasts this long resets
+ * the count of failures.
  */
 export const plainPauseMs = 60_000;
 /** Time for which responses to accepted proposals are collected. */

@@ -1,6 +1,6 @@
 /**
- * Converts messages between members to and from protobuf. The decoders reject the whole message if
- * any value is invalid.
+ * Converts Raft messages and forwarded proposals to and from protobuf. The decoders reject the
+ * whole message if any value is invalid.
  */
 import { assertNever } from "../../base/assert.js";
 import { MasterError } from "../../base/errors.js";
@@ -160,16 +160,16 @@ function decodeMessage(wire: RaftMessage__Output): Message {
         transfer: wire.transfer,
       };
     case "KIND_VOTE_RESPONSE":
-      return { ...base, kind: "voteResponse", ...decodeRefusal(wire) };
+      return { ...base, kind: "voteResponse", ...decodeVoteResult(wire) };
     case "KIND_PRE_VOTE_RESPONSE":
-      return { ...base, kind: "preVoteResponse", ...decodeRefusal(wire) };
+      return { ...base, kind: "preVoteResponse", ...decodeVoteResult(wire) };
     default:
       return decodeOther(base, wire);
   }
 }
 
 /** A rejection can contain the commit position of the voter. */
-function decodeRefusal(
+function decodeVoteResult(
   wire: RaftMessage__Output,
 ): { reject: false } | { reject: true; commit?: number; commitTerm?: number } {
   if (!wire.reject) return { reject: false };
@@ -178,13 +178,13 @@ function decodeRefusal(
   return commit > 0 ? { reject: true, commit, commitTerm } : { reject: true };
 }
 
-interface Base {
+interface MessageHeader {
   readonly from: MemberId;
   readonly to: MemberId;
   readonly term: number;
 }
 
-function decodeOther(base: Base, wire: RaftMessage__Output): Message {
+function decodeOther(base: MessageHeader, wire: RaftMessage__Output): Message {
   switch (wire.kind) {
     case "KIND_HEARTBEAT":
       return {

@@ -1,6 +1,7 @@
 /**
- * The outgoing connection to a peer. It has a gRPC stream and, if the peer supports it, a plain
- * connection for frequent messages.
+ * The outgoing connection to a peer. It has a gRPC stream, which starts with a hello that
+ * identifies both members. If the peer supports it, frequent messages use a faster connection
+ * without gRPC (see plain/link.ts).
  *
  * Messages that cannot be sent immediately are dropped. If the stream breaks, it is opened again
  * immediately. The peer is only reported as lost if that fails.
@@ -102,9 +103,9 @@ export class PeerLink {
   #client: PeerServiceClient;
   #state: LinkState = { kind: "closed" };
   #backoffMs = reconnectBackoffMinMs;
-  #patienceMs = openingPatienceMinMs;
+  #openTimeoutMs = openingPatienceMinMs;
   /** True after the stream has broken, until it is open again or the peer is reported as lost. */
-  #retriedAtOnce = false;
+  #isLostOnFailure = false;
   #dropped = 0;
 
   constructor(peer: PeerAddress, self: SelfFacts, deps: LinkDeps) {
@@ -136,29 +137,30 @@ export class PeerLink {
   }
 
   /**
-   * Call it when the peer has sent a hello. Then it is reachable, so a restarted member is
-   * connected immediately. The usual pause could outlast the next election. The peer may have moved
-   * to one of `addresses`. The last one is the most likely.
+   * Reconnects at once after the peer has sent a hello, because the usual backoff could outlast the
+   * next election. The peer may have moved to one of `addresses`, most likely to the last one.
    */
   onPeerAlive(addresses: readonly string[]): void {
     const state = this.#state;
     for (const address of addresses) this.#addresses.add(address);
     this.#backoffMs = reconnectBackoffMinMs;
-    this.#patienceMs = openingPatienceMinMs;
+    this.#openTimeoutMs = openingPatienceMinMs;
     if (state.kind === "waiting") this.#openNext(state.timer);
     if (state.kind !== "opening") return;
     // The attempt may wait for a machine that has restarted in the meantime.
     if (this.#clock.monotonicMs() - state.sinceMs <= openingStaleMs) return;
-    this.#retriedAtOnce = false;
-    this.#giveUp(state.stream, state.timer);
+    this.#isLostOnFailure = false;
+    this.#abortAttempt(state.stream, state.timer);
   }
 
+  /** Called with the peer's address in the applied membership. */
   onRecorded(address: string): void {
     if (address === this.#addresses.recorded) return;
     this.#addresses.record(address);
     this.#redirect(address);
   }
 
+  /** Called with an address at which the peer has responded to a probe. */
   onFound(address: string): void {
     this.#redirect(address);
   }
@@ -169,7 +171,7 @@ export class PeerLink {
    */
   onPeerBroke(): void {
     if (this.#state.kind === "closed" || this.#state.kind === "up") return;
-    this.#retriedAtOnce = true;
+    this.#isLostOnFailure = true;
     if (this.#state.kind === "waiting") this.#openNext(this.#state.timer);
   }
 
@@ -177,9 +179,9 @@ export class PeerLink {
     const stream = this.#client.Stream((error) => {
       this.#onStreamEnd(stream, error);
     });
-    const timer = this.#clock.after(this.#patienceMs, () => {
-      this.#patienceMs = Math.min(2 * this.#patienceMs, openingPatienceMaxMs);
-      this.#giveUp(stream, timer);
+    const timer = this.#clock.after(this.#openTimeoutMs, () => {
+      this.#openTimeoutMs = Math.min(2 * this.#openTimeoutMs, openingPatienceMaxMs);
+      this.#abortAttempt(stream, timer);
     });
     this.#state = { kind: "opening", stream, timer, sinceMs: this.#clock.monotonicMs() };
     // The callback receives the same error. Without a listener, Node would throw it.
@@ -190,13 +192,13 @@ export class PeerLink {
       const reachedAt = stream.getPeer();
       const isSecured = stream.getAuthContext()?.transportSecurityType !== undefined;
       const plain = this.#openPlain(reachedAt, metadata, isSecured);
-      // This address also works without a DNS server.
+      // Remembers the IP address, which also works if DNS fails.
       if (/:\d+$/.test(reachedAt)) this.#addresses.add(hostPortText(splitAddress(reachedAt)));
       this.#state = { kind: "up", stream, plain, outstandingBytes: 0 };
       this.#backoffMs = reconnectBackoffMinMs;
-      this.#patienceMs = openingPatienceMinMs;
-      this.#retriedAtOnce = false;
-      this.#log.info({ event: "peer-connected", ...this.#place() }, "connected to a peer");
+      this.#openTimeoutMs = openingPatienceMinMs;
+      this.#isLostOnFailure = false;
+      this.#log.info({ event: "peer-connected", ...this.#logFields() }, "connected to a peer");
     });
     const self = this.#self;
     stream.write({
@@ -326,24 +328,24 @@ export class PeerLink {
       // The event handler may have closed this link.
       if (this.#state !== state) return;
     } else if (state.kind === "up") {
-      this.#tellBreak(error?.code ?? status.OK);
-      this.#retriedAtOnce = true;
+      this.#logDisconnect(error?.code ?? status.OK);
+      this.#isLostOnFailure = true;
       this.open();
       return;
-    } else if (this.#retriedAtOnce) {
-      this.#retriedAtOnce = false;
+    } else if (this.#isLostOnFailure) {
+      this.#isLostOnFailure = false;
       this.#events.onLost();
     }
-    if (state.kind === "opening") this.#openElsewhere(state.timer);
+    if (state.kind === "opening") this.#tryNextAddress(state.timer);
     else this.#openLater();
   }
 
-  #openElsewhere(timer: TimerHandle): void {
+  #tryNextAddress(timer: TimerHandle): void {
     if (this.#addresses.isLast) this.#openLater();
     else this.#openNext(timer);
   }
 
-  #tellBreak(code: status): void {
+  #logDisconnect(code: status): void {
     const fields = { event: "peer-disconnected", code };
     // A member that stops ends its streams. If it crashes, they break.
     if (code === status.OK || code === status.CANCELLED) {
@@ -353,7 +355,7 @@ export class PeerLink {
 
   #onRefused(error: ServiceError): void {
     const code = refusalOf(error);
-    const fields = { event: "peer-refused-hello", reason: error.details, ...this.#place() };
+    const fields = { event: "peer-refused-hello", reason: error.details, ...this.#logFields() };
     // Members that start at the same time can meet before they have formed their cluster.
     if (code === "noCluster") this.#log.debug(fields, "a peer is still starting");
     // If a member is silent, its previous addresses are tried repeatedly. Other members may be
@@ -364,12 +366,12 @@ export class PeerLink {
     if (code !== undefined) this.#events.onRefused(code);
   }
 
-  #giveUp(stream: ClientWritableStream<PeerFrame>, timer: TimerHandle): void {
+  #abortAttempt(stream: ClientWritableStream<PeerFrame>, timer: TimerHandle): void {
     if (this.#state.kind !== "opening" || this.#state.stream !== stream) return;
     timer.cancel();
-    this.#log.warn({ event: "peer-silent", ...this.#place() }, "a peer did not answer in time");
-    if (this.#retriedAtOnce) {
-      this.#retriedAtOnce = false;
+    this.#log.warn({ event: "peer-silent", ...this.#logFields() }, "a peer did not answer in time");
+    if (this.#isLostOnFailure) {
+      this.#isLostOnFailure = false;
       this.#events.onLost();
     }
     this.#openLater();
@@ -377,7 +379,7 @@ export class PeerLink {
   }
 
   /**
-   * Tries an address immediately. A connection to another address may lead to a machine that no
+   * Switches to `address` at once, because the current connection may lead to a machine that no
    * longer exists.
    */
   #redirect(address: string): void {
@@ -385,18 +387,18 @@ export class PeerLink {
     if (state.kind === "closed") return;
     if (state.kind !== "waiting" && this.#addresses.current === address) return;
     this.#backoffMs = reconnectBackoffMinMs;
-    this.#patienceMs = openingPatienceMinMs;
+    this.#openTimeoutMs = openingPatienceMinMs;
     this.#addresses.turnTo(address);
     if (state.kind === "up") {
       state.plain?.close();
       state.stream.end();
     } else state.timer.cancel();
-    this.#openAnew();
+    this.#openOnNewClient();
     if (state.kind === "opening") state.stream.cancel();
   }
 
-  /** Opens the stream on a new client, because the previous one may pause before it connects. */
-  #openAnew(): void {
+  /** Opens the stream on a new client, because the previous client may be in its backoff. */
+  #openOnNewClient(): void {
     this.#client.close();
     this.#client = this.#dial();
     this.open();
@@ -405,7 +407,7 @@ export class PeerLink {
   #openNext(timer: TimerHandle): void {
     timer.cancel();
     this.#addresses.turn();
-    this.#openAnew();
+    this.#openOnNewClient();
   }
 
   #dial(): PeerServiceClient {
@@ -413,7 +415,7 @@ export class PeerLink {
     return new wire.PeerService(current, credentialsOf(this.#security), peerClientOptions);
   }
 
-  #place(): { readonly peerAddress: string } {
+  #logFields(): { readonly peerAddress: string } {
     return { peerAddress: this.#addresses.current };
   }
 
@@ -449,7 +451,7 @@ function* framesOf(
     let to = from;
     let bytes = 0;
     for (const message of messages.slice(from, from + frameMessagesMax)) {
-      bytes += weightOf(message);
+      bytes += estimatedBytes(message);
       to += 1;
       if (bytes >= frameFullBytes) break;
     }
@@ -459,14 +461,14 @@ function* framesOf(
   return undefined;
 }
 
-function weightOf(message: Message): number {
+function estimatedBytes(message: Message): number {
   if (message.kind !== "append") return 64;
   return message.entries.reduce((sum, entry) => sum + entry.data.length + 32, 64);
 }
 
 /**
- * Possible addresses of a peer: the applied one, and others where it was found or that it has sent.
- * They are tried in turn. The hello then shows whether the peer is really there.
+ * Possible addresses of a peer: the one in the applied membership, and others from probes and from
+ * its hellos. The link tries them in turn. A member rejects a hello that is meant for another one.
  */
 class PeerAddresses {
   /** The applied address first, then the others, newest first. */
@@ -491,8 +493,8 @@ class PeerAddresses {
   }
 
   record(address: string): void {
-    const heard = this.#all.slice(1).filter((other) => other !== address);
-    this.#all = [address, ...heard];
+    const others = this.#all.slice(1).filter((other) => other !== address);
+    this.#all = [address, ...others];
   }
 
   add(address: string): void {

@@ -1,6 +1,7 @@
 /**
- * The listener for connections from other members on port 9300. It checks the hello of each stream
- * before it reads any message.
+ * The listener for connections from other members on port 9300. Each stream starts with a hello,
+ * which identifies the sender and its cluster. The server checks the hello before it reads any
+ * message.
  */
 import { isIP } from "node:net";
 
@@ -63,7 +64,7 @@ export interface PeerServerContext {
   readonly security: IncomingSecurity | undefined;
 }
 
-interface Refused {
+interface Refusal {
   readonly code: RefusalCode;
   readonly text: string;
 }
@@ -72,9 +73,9 @@ export class PeerServer {
   readonly #context: PeerServerContext;
   readonly #server: SharedPortServer;
   readonly #plain: PlainAcceptor;
-  readonly #open = new Map<MemberId, Set<(refused: Refused) => void>>();
+  readonly #refusersByMember = new Map<MemberId, Set<(refused: Refusal) => void>>();
   /** Functions that end the open streams without an error. */
-  readonly #endings = new Set<() => void>();
+  readonly #streamClosers = new Set<() => void>();
   readonly #listener: BoundedListener;
 
   constructor(context: PeerServerContext) {
@@ -140,12 +141,12 @@ export class PeerServer {
 
   refuse(member: MemberId, code: RefusalCode): void {
     const text = `member ${String(member)} can no longer connect: ${code}`;
-    for (const refuse of [...(this.#open.get(member) ?? [])]) refuse({ code, text });
+    for (const refuse of [...(this.#refusersByMember.get(member) ?? [])]) refuse({ code, text });
   }
 
   async close(): Promise<void> {
-    // Peers report a broken stream as a lost connection. So the streams must end regularly first.
-    for (const end of this.#endings) end();
+    // Peers report a broken stream as a lost connection. So the streams must end cleanly first.
+    for (const end of this.#streamClosers) end();
     await new Promise((resolve) => {
       setImmediate(resolve);
     });
@@ -159,24 +160,24 @@ export class PeerServer {
     call: ServerReadableStream<PeerFrame__Output, StreamEnd>,
     callback: sendUnaryData<StreamEnd>,
   ): void {
-    let greeted: MemberId | undefined;
+    let sender: MemberId | undefined;
     let token: string | undefined;
     let ended = false;
     const finish = (how: "broke" | "ended"): boolean => {
       if (ended) return false;
       ended = true;
-      this.#endings.delete(end);
+      this.#streamClosers.delete(end);
       if (token !== undefined) this.#plain.revoke(token);
-      if (greeted === undefined) return true;
+      if (sender === undefined) return true;
       // The end of an old stream can be detected after the member has opened a new one.
-      if (this.#forgetStream(greeted, refuse)) this.#context.onEnded(greeted, how);
+      if (this.#forgetStream(sender, refuse)) this.#context.onEnded(sender, how);
       return true;
     };
     const end = (): void => {
       if (finish("ended")) callback(null, {});
     };
-    this.#endings.add(end);
-    const refuse = ({ code, text }: Refused): void => {
+    this.#streamClosers.add(end);
+    const refuse = ({ code, text }: Refusal): void => {
       if (!finish("ended")) return;
       const metadata = new Metadata();
       metadata.set(refusalKey, code);
@@ -185,20 +186,20 @@ export class PeerServer {
     call.on("data", (frame: PeerFrame__Output) => {
       if (ended) return;
       try {
-        if (greeted === undefined) {
-          const hello = this.#greet(frame.hello, call.getPeer());
+        if (sender === undefined) {
+          const hello = this.#checkHello(frame.hello, call.getPeer());
           if ("code" in hello) {
             refuse(hello);
             return;
           }
-          greeted = hello.memberId;
-          this.#rememberStream(greeted, refuse);
+          sender = hello.memberId;
+          this.#rememberStream(sender, refuse);
           if (this.#context.takesPlain && (frame.hello?.plain_version ?? 0) > 0) {
-            token = this.#plain.invite({ from: greeted, to: this.#context.selfId() });
+            token = this.#plain.invite({ from: sender, to: this.#context.selfId() });
           }
-          call.sendMetadata(invitation(token));
+          call.sendMetadata(plainTokenMetadata(token));
         }
-        this.#onFrame(greeted, frame);
+        this.#onFrame(sender, frame);
       } catch (thrown) {
         const error = MasterError.from(thrown);
         if (error.code === "internal") throw thrown;
@@ -218,21 +219,21 @@ export class PeerServer {
     if (frame.report !== null) handlers.onReport(from, decodeReport(frame.report));
   }
 
-  #rememberStream(member: MemberId, refuse: (refused: Refused) => void): void {
-    const streams = this.#open.get(member) ?? new Set();
+  #rememberStream(member: MemberId, refuse: (refused: Refusal) => void): void {
+    const streams = this.#refusersByMember.get(member) ?? new Set();
     streams.add(refuse);
-    this.#open.set(member, streams);
+    this.#refusersByMember.set(member, streams);
   }
 
-  #forgetStream(member: MemberId, refuse: (refused: Refused) => void): boolean {
-    const streams = this.#open.get(member);
+  #forgetStream(member: MemberId, refuse: (refused: Refusal) => void): boolean {
+    const streams = this.#refusersByMember.get(member);
     streams?.delete(refuse);
     if (streams !== undefined && streams.size > 0) return false;
-    this.#open.delete(member);
+    this.#refusersByMember.delete(member);
     return true;
   }
 
-  #greet(wireHello: Hello__Output | null, seenAt: string): PeerHello | Refused {
+  #checkHello(wireHello: Hello__Output | null, sourceAddress: string): PeerHello | Refusal {
     const cluster = this.#context.cluster();
     if (wireHello === null) return { code: "malformed", text: "the first frame must be a hello" };
     if (cluster === undefined) {
@@ -247,7 +248,7 @@ export class PeerServer {
       const text = `member id mismatch: caller expects ${String(wireHello.to)}, here is ${String(selfId)}`;
       return { code: "wrongReceiver", text };
     }
-    const hello = decodeHello(wireHello, seenAt);
+    const hello = decodeHello(wireHello, sourceAddress);
     if (cluster.removed.includes(hello.memberId)) {
       return { code: "removed", text: `member ${String(hello.memberId)} was removed` };
     }
@@ -299,8 +300,8 @@ export class PeerServer {
   ): Promise<void> {
     const { request } = call;
     const id = { logIndex: request.log_index, term: request.term };
-    const known = this.#context.cluster()?.clusterUuid === request.cluster_uuid;
-    const chunks = known ? this.#context.handlers.openSnapshot(id) : undefined;
+    const isSameCluster = this.#context.cluster()?.clusterUuid === request.cluster_uuid;
+    const chunks = isSameCluster ? this.#context.handlers.openSnapshot(id) : undefined;
     if (chunks === undefined) {
       call.emit("error", { code: status.NOT_FOUND, details: "no such snapshot here" });
       return;
@@ -318,7 +319,7 @@ export class PeerServer {
 const outdatedText =
   "runs a release that is too old for this cluster: start it with the release of the other members";
 
-function invitation(token: string | undefined): Metadata {
+function plainTokenMetadata(token: string | undefined): Metadata {
   const metadata = new Metadata();
   if (token === undefined) return metadata;
   metadata.set(plainTokenKey, token);
@@ -326,13 +327,13 @@ function invitation(token: string | undefined): Metadata {
   return metadata;
 }
 
-function decodeHello(hello: Hello__Output, seenAt: string): PeerHello {
+function decodeHello(hello: Hello__Output, sourceAddress: string): PeerHello {
   return {
     memberId: memberId(hello.from, "from"),
     nodeId: hello.node_id,
     grpcAddress: hello.grpc_address,
     peerAddress: hello.peer_address,
-    seenAddress: seenAddress(seenAt, hello.peer_address),
+    seenAddress: seenAddress(sourceAddress, hello.peer_address),
     boot: {
       count: position(hello.boot_count, "boot_count"),
       nonces: hello.boot_nonces.map((nonce) => position(nonce, "boot_nonces")),
@@ -347,8 +348,8 @@ function decodeHello(hello: Hello__Output, seenAt: string): PeerHello {
  * Returns the address from which the hello came, with the port from the hello. The host name in the
  * hello may not be valid here.
  */
-function seenAddress(seenAt: string, peerAddress: string): string {
-  const { host } = splitAddress(seenAt);
+function seenAddress(sourceAddress: string, peerAddress: string): string {
+  const { host } = splitAddress(sourceAddress);
   const { port } = splitAddress(peerAddress);
   return isIP(host) === 0 || port === 0 ? "" : hostPortText({ host, port });
 }

@@ -1,10 +1,10 @@
 /**
  * Connects this member with the others over port 9300. `security` decides who can connect. The
- * hello of a connection contains the member IDs.
+ * first message of a connection, the hello, contains the IDs of both members.
  *
- * The peers are the members that this member has applied. It also accepts messages from unknown
- * members of the same cluster, called guests, and responds to them. After a long absence, even the
- * leader can be unknown here. Removed members are rejected.
+ * The peers are the members in the applied membership. The transport also exchanges messages with
+ * unknown members of the same cluster, called guests: after a long absence, this member may not
+ * even know the leader. Removed members are rejected.
  */
 import { status, type ServiceError } from "@grpc/grpc-js";
 
@@ -56,10 +56,9 @@ export interface GrpcTransportOptions {
   readonly boot: PeerBoot;
   /** Highest feature version that this program supports. */
   readonly featureVersion: number;
-  /** Software version. */
   readonly release?: string | undefined;
   readonly zone?: string | undefined;
-  /** False disables plain connections, as in releases before they existed. The default is true. */
+  /** False disables plain connections (see plain/link.ts). The default is true. */
   readonly plain?: boolean;
 }
 

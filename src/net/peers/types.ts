@@ -11,6 +11,7 @@ export interface PeerAddress {
   readonly address: string;
 }
 
+/** The cluster as its founders, the first members, have created it. */
 export interface FormationRecord {
   readonly clusterUuid: string;
   readonly members: readonly PeerAddress[];
@@ -34,6 +35,7 @@ export interface CurrentMember extends PeerAddress {
   readonly suffrage: Suffrage;
 }
 
+/** Response to a probe, which masters use to find each other and to form or join a cluster. */
 export interface ProbeAnswer {
   /** Random for each process. */
   readonly nonce: number;
@@ -46,7 +48,7 @@ export interface ProbeAnswer {
   /** True if the member waits to be added to an existing cluster. */
   readonly joining: boolean;
   readonly replaces: Replacement | undefined;
-  /** The applied members. Empty until the member takes part in the cluster. */
+  /** Members in the applied membership. Empty until the member takes part in the cluster. */
   readonly members: readonly CurrentMember[];
   /** IDs of removed members, as applied. */
   readonly removed: readonly MemberId[];
@@ -57,13 +59,14 @@ export interface ProbeAnswer {
   /** Highest feature version that the member supports. The default is 1. */
   readonly featureVersion?: number;
   /**
-   * True if the member has founded an empty cluster alone, and leaves it to join other founders.
+   * True if the member has founded an empty cluster alone, and would leave it to join other
+   * founders.
    */
   readonly givesWay: boolean;
-  /** UUID of an existing cluster that has recently probed this member, while it has none itself. */
+  /** UUID of a cluster that has recently probed this member while this member had no cluster. */
   readonly probedBy?: string | undefined;
   readonly zone?: string | undefined;
-  /** True if a member with an empty disk can take the place of its previous identity. */
+  /** True if a member with an empty disk can replace its previous identity. */
   readonly takesEmptyDisks?: boolean;
 }
 
@@ -134,7 +137,7 @@ type MemberChangeRequest =
       readonly kind: "add";
       readonly peerAddress: string;
       readonly suffrage: Suffrage;
-      /** True for a learner that takes the vote of a lost member. */
+      /** True for a learner that automatically replaces a lost voter. */
       readonly spare?: boolean;
     }
   | { readonly kind: "promote"; readonly memberId: MemberId }
@@ -144,8 +147,8 @@ type MemberChangeRequest =
   /** 0 stands for any voter that is up to date. */
   | { readonly kind: "transfer"; readonly memberId: MemberId }
   /**
-   * Replaces `memberId` by the new member that its process has become, because its data directory is
-   * not trusted.
+   * Replaces `memberId` with `newMemberId`, the identity that the same master has taken because its
+   * data directory is not trusted.
    */
   | {
       readonly kind: "rejoin";
@@ -171,7 +174,6 @@ export interface MemberDescription {
   readonly isLeader: boolean;
   readonly promotes: boolean;
   readonly replaces: MemberId;
-  /** Absent = false. */
   readonly spare?: boolean;
   readonly zone?: string | undefined;
   readonly term: number;
@@ -210,6 +212,7 @@ export type AdministerResult =
     }
   | { readonly accepted: false; readonly code: string; readonly message: string };
 
+/** Identifies a proposal, so that its sender recognizes the entry when it is applied. */
 export interface ProposalTag {
   readonly member: MemberId;
   readonly boot: number;
@@ -265,7 +268,7 @@ export interface PeerHandlers {
   onForward(request: ForwardRequest): Promise<ForwardResult>;
   describe(): ProbeAnswer;
   /**
-   * Called by founders whose configuration contains this member, if it has founded a cluster alone.
+   * Called when founders that list this member as a peer invite it to leave its one-member cluster.
    */
   onCalled(founders: readonly string[]): void;
   onProbedBy(cluster: KnownCluster): void;

@@ -1,4 +1,7 @@
-/** Calls gRPC servers with the client of grpc-js. */
+/**
+ * Helpers for the client of grpc-js: unary calls as promises, and the replacement of dead
+ * connections.
+ */
 import { connect } from "node:net";
 
 import { type Client, Metadata, type ServiceError, status } from "@grpc/grpc-js";
@@ -60,13 +63,13 @@ export class SilentPeerError extends Error implements ServiceError {
 }
 
 /** Maximum time for a test connection. It needs one round trip. */
-const knockMsMax = 1_000;
+const connectTestMsMax = 1_000;
 
 /**
  * A client that opens a new connection after a call without any response. After a network failure,
- * TCP repeats lost data with increasing pauses, up to minutes, while a new connection works
- * immediately. PINGs would detect the failure as well, but Go servers close connections with
- * frequent PINGs. No call is repeated.
+ * TCP retransmits with increasing pauses, up to minutes, while a new connection works immediately.
+ * PINGs would detect the failure as well, but Go servers close connections with frequent PINGs. No
+ * call is repeated.
  */
 export class FreshConnection<Client extends { close(): void }> {
   readonly #address: string;
@@ -75,9 +78,12 @@ export class FreshConnection<Client extends { close(): void }> {
   #answersCount = 0;
   /** True if the last call had no response, and no call in progress has had one since. */
   #isSilent = false;
-  /** True if the connection has worked, or if it could not be opened. Then a new one can help. */
-  #isWorn = false;
-  #knocking: Promise<boolean> | undefined;
+  /**
+   * True if a new connection may help: the current one has worked before, or the server was
+   * unreachable.
+   */
+  #mayReconnectHelp = false;
+  #connectTest: Promise<boolean> | undefined;
   #isClosed = false;
 
   constructor(address: string, dial: () => Client) {
@@ -86,15 +92,15 @@ export class FreshConnection<Client extends { close(): void }> {
   }
 
   /**
-   * Returns the client. After a call without any response, first tests if the server accepts a TCP
-   * connection, for at most `waitMs` and one second.
+   * Returns the client. After a call without any response, it first tests whether the server's host
+   * responds to a TCP connection attempt. The test takes at most `waitMs`, and at most one second.
    *
-   * @throws SilentPeerError if it does not.
+   * @throws SilentPeerError if the host does not respond.
    */
   async ready(waitMs: number): Promise<Client> {
     if (this.#isSilent) {
-      this.#knocking ??= this.#knock(Math.min(waitMs, knockMsMax));
-      if (!(await this.#knocking)) throw new SilentPeerError(this.#address);
+      this.#connectTest ??= this.#testConnect(Math.min(waitMs, connectTestMsMax));
+      if (!(await this.#connectTest)) throw new SilentPeerError(this.#address);
     }
     return (this.#client ??= this.#dial());
   }
@@ -121,7 +127,7 @@ export class FreshConnection<Client extends { close(): void }> {
   #noteAnswer(): void {
     this.#answersCount += 1;
     this.#isSilent = false;
-    this.#isWorn = true;
+    this.#mayReconnectHelp = true;
   }
 
   #noteFailure(code: unknown, answersCount: number): void {
@@ -131,18 +137,18 @@ export class FreshConnection<Client extends { close(): void }> {
     else this.#noteAnswer();
   }
 
-  async #knock(waitMs: number): Promise<boolean> {
-    const isThere = await takesConnections(this.#address, waitMs);
-    this.#knocking = undefined;
+  async #testConnect(waitMs: number): Promise<boolean> {
+    const isReachable = await respondsToConnect(this.#address, waitMs);
+    this.#connectTest = undefined;
     if (this.#isClosed) return false;
-    if (!isThere) {
-      this.#isWorn = true;
+    if (!isReachable) {
+      this.#mayReconnectHelp = true;
       return false;
     }
     this.#isSilent = false;
     // If a new connection is silent as well, another one does not help.
-    if (!this.#isWorn) return true;
-    this.#isWorn = false;
+    if (!this.#mayReconnectHelp) return true;
+    this.#mayReconnectHelp = false;
     this.#client?.close();
     this.#client = undefined;
     return true;
@@ -153,13 +159,13 @@ function codeOf(thrown: unknown): unknown {
   return thrown instanceof Error && "code" in thrown ? thrown.code : undefined;
 }
 
-function takesConnections(address: string, waitMs: number): Promise<boolean> {
+function respondsToConnect(address: string, waitMs: number): Promise<boolean> {
   const [, host = "", port = ""] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? [];
   return new Promise((resolve) => {
     const socket = connect({ host, port: Number(port) });
-    const settle = (isThere: boolean): void => {
+    const settle = (isReachable: boolean): void => {
       socket.destroy();
-      resolve(isThere);
+      resolve(isReachable);
     };
     socket.setTimeout(waitMs, () => {
       settle(false);

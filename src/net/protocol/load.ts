@@ -1,6 +1,7 @@
 /**
- * The gRPC services in proto/. Field names are the same as in the .proto files, int64 is a number,
- * and enums are strings. `npm run gen:wire` generates the types in gen/.
+ * Loads the gRPC services in proto/ for all clients and servers. Field names are the same as in the
+ * .proto files, int64 is a number, and enums are strings. `npm run gen:wire` generates the types in
+ * gen/.
  */
 import { fileURLToPath } from "node:url";
 

@@ -64,7 +64,7 @@ export class ProtoBytes {
     const end = this.end();
     const from = this.#at;
     this.#at = end;
-    return this.#says(guess, from, end) ? guess : this.#bytes.toString("utf8", from, end);
+    return this.#equalsAscii(guess, from, end) ? guess : this.#bytes.toString("utf8", from, end);
   }
 
   skip(tag: number): void {
@@ -77,8 +77,8 @@ export class ProtoBytes {
   }
 
   /**
-   * Reads up to `countMax` bytes with seven bits each. If more follow, the result exceeds the
-   * maximum of these bits.
+   * Reads up to `countMax` bytes of a varint. If the varint continues, sets the bit above the bits
+   * that were read.
    */
   #bits(countMax: number): number {
     let value = 0;
@@ -99,7 +99,7 @@ export class ProtoBytes {
     return byte;
   }
 
-  #says(text: string, from: number, end: number): boolean {
+  #equalsAscii(text: string, from: number, end: number): boolean {
     if (text.length !== end - from) return false;
     for (let at = from; at < end; at += 1) {
       const byte = this.#bytes[at] ?? 0;

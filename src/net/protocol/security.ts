@@ -1,9 +1,10 @@
-/** Interfaces for the security of connections. If they are omitted, connections use plain text. */
+/** Interfaces through which listeners and clients use TLS. Without them, they use plain text. */
 import type { Socket, TcpNetConnectOpts } from "node:net";
 import type { Duplex } from "node:stream";
 
 import { credentials, type ChannelCredentials } from "@grpc/grpc-js";
 
+/** Performs the TLS handshake on accepted sockets, and passes the connections to `serve`. */
 export interface Gate {
   take(socket: Socket): void;
   /** Closes connections whose handshake is not complete. */

@@ -1,30 +1,31 @@
 /**
- * Resolves host names like the system, but only once at a time for each name. If no DNS server
- * responds, each lookup blocks one of a few threads for a long time. Repeated connection attempts
- * would fill the queue and delay all connections, even after the DNS server has recovered.
+ * Resolves host names with the system's resolver. Concurrent lookups of a name share one query. If
+ * no DNS server responds, each lookup blocks one of a few threads for a long time. Repeated
+ * connection attempts would fill the queue and delay all connections, even after the DNS server has
+ * recovered.
  */
 import { lookup, type LookupAddress } from "node:dns";
 import type { LookupFunction } from "node:net";
 
-type Answer = (error: NodeJS.ErrnoException | null, addresses: LookupAddress[]) => void;
+type LookupCallback = (error: NodeJS.ErrnoException | null, addresses: LookupAddress[]) => void;
 
-const waiting = new Map<string, Answer[]>();
+const waiting = new Map<string, LookupCallback[]>();
 
 export const sharedLookup: LookupFunction = (name, { all }, callback) => {
-  const answer: Answer = (error, addresses) => {
+  const onResult: LookupCallback = (error, addresses) => {
     const [first] = addresses;
     if (all === true || first === undefined) callback(error, addresses);
     else callback(error, first.address, first.family);
   };
   const others = waiting.get(name);
   if (others !== undefined) {
-    others.push(answer);
+    others.push(onResult);
     return;
   }
-  const answers = [answer];
-  waiting.set(name, answers);
+  const callbacks = [onResult];
+  waiting.set(name, callbacks);
   lookup(name, { all: true }, (error, addresses) => {
     waiting.delete(name);
-    for (const one of answers) one(error, error === null ? addresses : []);
+    for (const one of callbacks) one(error, error === null ? addresses : []);
   });
 };

@@ -1,6 +1,6 @@
 /**
- * One side of a plain connection. Records are collected for a common write. Invalid data closes the
- * connection.
+ * One side of a plain connection (see link.ts). It batches outgoing records into frames and decodes
+ * incoming ones. Invalid data closes the connection.
  */
 import type { Duplex } from "node:stream";
 import { crc32 } from "node:zlib";
@@ -42,16 +42,16 @@ export class PlainConnection {
   #records: PlainRecord[] = [];
   #recordsBytes = 0;
   #isFlushDue = false;
-  #isTurnFlushDue = false;
-  #isOver = false;
+  #isIterationFlushDue = false;
+  #isClosed = false;
 
   /** `ends` contains the sender and the receiver of incoming messages. */
   constructor(socket: Duplex, ends: Ends, events: ConnectionEvents) {
     this.#socket = socket;
     this.#ends = ends;
     this.#events = events;
-    socket.on("data", (piece: Buffer) => {
-      this.#onData(piece);
+    socket.on("data", (chunk: Buffer) => {
+      this.#onData(chunk);
     });
     socket.on("error", (error) => {
       this.#end(error.message, false);
@@ -62,7 +62,7 @@ export class PlainConnection {
   }
 
   get isOver(): boolean {
-    return this.#isOver;
+    return this.#isClosed;
   }
 
   get isFull(): boolean {
@@ -77,7 +77,7 @@ export class PlainConnection {
     process.nextTick(this.#onCallbackEnd);
   }
 
-  /** Sends records immediately, because more work follows in the current callback. */
+  /** Sends records immediately, so that they do not wait for the rest of the current callback. */
   sendNow(records: readonly PlainRecord[]): void {
     for (const record of records) this.#add(record);
     this.#flush();
@@ -89,16 +89,16 @@ export class PlainConnection {
    */
   sendWithOthers(record: PlainRecord): void {
     this.#add(record);
-    if (this.#isTurnFlushDue) return;
-    this.#isTurnFlushDue = true;
-    setImmediate(this.#onTurnEnd);
+    if (this.#isIterationFlushDue) return;
+    this.#isIterationFlushDue = true;
+    setImmediate(this.#onIterationEnd);
   }
 
   /** Does not call `onEnd`. */
   close(): void {
-    if (this.#isOver) return;
+    if (this.#isClosed) return;
     this.#flush();
-    this.#isOver = true;
+    this.#isClosed = true;
     this.#socket.destroy();
   }
 
@@ -111,13 +111,13 @@ export class PlainConnection {
     this.#flush();
   };
 
-  readonly #onTurnEnd = (): void => {
-    this.#isTurnFlushDue = false;
+  readonly #onIterationEnd = (): void => {
+    this.#isIterationFlushDue = false;
     this.#flush();
   };
 
   #add(record: PlainRecord): void {
-    if (this.#isOver) return;
+    if (this.#isClosed) return;
     this.#records.push(record);
     this.#recordsBytes += bytesOf(record);
     if (this.#recordsBytes >= frameFullBytes || this.#records.length >= frameMessagesMax) {
@@ -126,19 +126,19 @@ export class PlainConnection {
   }
 
   #flush(): void {
-    if (this.#isOver || this.#records.length === 0) return;
+    if (this.#isClosed || this.#records.length === 0) return;
     const frame = encodeFrame(this.#records, this.#recordsBytes);
     this.#records = [];
     this.#recordsBytes = 0;
     this.#socket.write(frame);
   }
 
-  #onData(piece: Buffer): void {
-    if (this.#isOver) return;
+  #onData(chunk: Buffer): void {
+    if (this.#isClosed) return;
     try {
       const messages: Message[] = [];
-      for (const body of this.#cutter.push(piece)) {
-        for (const record of decodeBody(body, this.#ends)) this.#sort(record, messages);
+      for (const body of this.#cutter.push(chunk)) {
+        for (const record of decodeBody(body, this.#ends)) this.#dispatch(record, messages);
       }
       if (messages.length > 0) this.#events.onMessages(messages);
     } catch (thrown) {
@@ -148,7 +148,7 @@ export class PlainConnection {
     }
   }
 
-  #sort(record: PlainRecord, messages: Message[]): void {
+  #dispatch(record: PlainRecord, messages: Message[]): void {
     switch (record.kind) {
       case "alive":
         this.#events.onAlive();
@@ -163,15 +163,15 @@ export class PlainConnection {
   }
 
   #end(reason: string, isFault: boolean): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
+    if (this.#isClosed) return;
+    this.#isClosed = true;
     this.#records = [];
     this.#socket.destroy();
     this.#events.onEnd(reason, isFault);
   }
 }
 
-/** Only copies frames that arrive in several reads. */
+/** Splits received bytes into frames. Copies only the frames that span several reads. */
 export class FrameCutter {
   readonly #head = Buffer.alloc(frameHeadBytes);
   #headFilled = 0;
@@ -183,23 +183,23 @@ export class FrameCutter {
    *
    * @throws MasterError `invalid_argument` if a frame is too long, empty or damaged.
    */
-  push(piece: Buffer): Buffer[] {
+  push(chunk: Buffer): Buffer[] {
     const bodies: Buffer[] = [];
-    for (let at = 0; at < piece.length;) {
+    for (let at = 0; at < chunk.length;) {
       if (this.#body === undefined && this.#headFilled < frameHeadBytes) {
-        const taken = piece.copy(this.#head, this.#headFilled, at);
+        const taken = chunk.copy(this.#head, this.#headFilled, at);
         this.#headFilled += taken;
         at += taken;
         continue;
       }
       const length = this.#length();
-      if (this.#body === undefined && piece.length - at >= length) {
-        bodies.push(this.#checked(piece.subarray(at, at + length)));
+      if (this.#body === undefined && chunk.length - at >= length) {
+        bodies.push(this.#checked(chunk.subarray(at, at + length)));
         at += length;
         continue;
       }
       this.#body ??= Buffer.allocUnsafeSlow(length);
-      const taken = piece.copy(this.#body, this.#bodyFilled, at);
+      const taken = chunk.copy(this.#body, this.#bodyFilled, at);
       this.#bodyFilled += taken;
       at += taken;
       if (this.#bodyFilled === length) bodies.push(this.#checked(this.#body));
@@ -217,8 +217,8 @@ export class FrameCutter {
     this.#headFilled = 0;
     this.#body = undefined;
     this.#bodyFilled = 0;
-    const sum = crc32(body);
-    if (sum !== this.#head.readUInt32LE(4)) throw malformed("frame checksum", sum);
+    const checksum = crc32(body);
+    if (checksum !== this.#head.readUInt32LE(4)) throw malformed("frame checksum", checksum);
     return body;
   }
 }

@@ -1,7 +1,9 @@
 /**
- * The plain connection to a peer. It belongs to a gRPC stream whose hello was accepted. If the
- * plain connection fails, messages use gRPC until it is open again. Only the gRPC stream shows
- * whether the peer is lost.
+ * The sending side of a plain connection: a TCP or TLS connection that carries Raft messages and
+ * proposals to a peer in a compact binary format, without gRPC.
+ *
+ * It belongs to a gRPC stream that the peer has accepted. If the plain connection fails, messages
+ * use gRPC until it is open again. Only the gRPC stream shows whether the peer is lost.
  */
 import { connect } from "node:net";
 
@@ -75,8 +77,8 @@ export class PlainLink {
 
   open(): void {
     const { address, token, ends } = this.#invitation;
-    const place = splitAddress(address);
-    const socket = this.#security?.connect(place) ?? connect({ ...place, noDelay: true });
+    const target = splitAddress(address);
+    const socket = this.#security?.connect(target) ?? connect({ ...target, noDelay: true });
     socket.write(encodeOpening(token));
     const connection = new PlainConnection(
       socket,
@@ -97,7 +99,7 @@ export class PlainLink {
       },
     );
     this.#state = { kind: "opening", connection };
-    this.#arm(plainOpeningTimeoutMs, () => {
+    this.#setTimer(plainOpeningTimeoutMs, () => {
       connection.abort("it was not accepted in time");
     });
   }
@@ -135,10 +137,10 @@ export class PlainLink {
     });
   }
 
-  /** No other attempt follows. */
+  /** Closes the connection and does not reopen it. */
   close(): void {
     const state = this.#state;
-    this.#leave("it was closed");
+    this.#markDown("it was closed");
     if (state.kind !== "down") state.connection.close();
   }
 
@@ -147,7 +149,7 @@ export class PlainLink {
       this.#state = { kind: "up", connection, sinceMs: this.#clock.monotonicMs() };
       this.#log.debug({ event: "peer-plain-connected" }, "opened a plain connection to a peer");
     }
-    this.#arm(peerKeepaliveIntervalMs + peerKeepaliveTimeoutMs, () => {
+    this.#setTimer(peerKeepaliveIntervalMs + peerKeepaliveTimeoutMs, () => {
       connection.abort("no data was received");
     });
   }
@@ -165,19 +167,19 @@ export class PlainLink {
     const state = this.#state;
     const upMs = state.kind === "up" ? this.#clock.monotonicMs() - state.sinceMs : 0;
     this.#failuresCount = upMs >= plainPauseMs ? 1 : this.#failuresCount + 1;
-    this.#leave(reason);
+    this.#markDown(reason);
     const fields = { event: "peer-plain-lost", reason, failuresCount: this.#failuresCount };
     if (isFault || this.#failuresCount === plainFailuresMax) {
       this.#log.warn(fields, "lost the plain connection to a peer; messages go over gRPC");
     } else this.#log.debug(fields, "lost the plain connection to a peer");
     const isPaused = this.#failuresCount >= plainFailuresMax;
     const delayMs = isPaused ? plainPauseMs : reconnectBackoffMinMs * 2 ** this.#failuresCount;
-    this.#arm(delayMs, () => {
+    this.#setTimer(delayMs, () => {
       this.open();
     });
   }
 
-  #leave(reason: string): void {
+  #markDown(reason: string): void {
     this.#timer?.cancel();
     this.#state = { kind: "down" };
     const waiting = [...this.#forwards.values()];
@@ -188,7 +190,7 @@ export class PlainLink {
     }
   }
 
-  #arm(delayMs: number, callback: () => void): void {
+  #setTimer(delayMs: number, callback: () => void): void {
     this.#timer?.cancel();
     this.#timer = this.#clock.after(delayMs, callback);
   }

@@ -1,8 +1,8 @@
 /**
- * Encodes frequent messages between members. A frame has the length and the CRC-32 of its body,
- * then the body with one or more records. A record has its kind, a flag and four numbers, then
- * parts of variable length. All numbers are little-endian. Records do not contain the sender and
- * the receiver, because the connection belongs to both.
+ * The binary format of plain connections between members (see link.ts). A frame has the length and
+ * the CRC-32 of its body, then the body with one or more records. A record has its kind, a flag and
+ * four numbers, then parts of variable length. All numbers are little-endian. Records do not
+ * contain the sender and the receiver, because the connection identifies both.
  */
 import { crc32 } from "node:zlib";
 
@@ -12,7 +12,7 @@ import { appendEntriesMax, frameMessagesMax } from "../limits.js";
 import { malformed, memberId } from "../message-codec.js";
 import type { ForwardRequest, ForwardResult } from "../types.js";
 
-/** The other messages are rare and use gRPC. */
+/** Snapshot messages are rare and use gRPC. */
 export type PlainMessage = Exclude<Message, { kind: "snapshot" }>;
 
 export type PlainRecord =
@@ -57,7 +57,7 @@ const entryHeadBytes = 8 + 1 + 4;
 const wordRange = 2 ** 32;
 const highWordMax = 2 ** 21;
 
-/** `self` is this member. */
+/** True if `message` can use a plain connection of the member `self`. */
 export function isPlain(message: Message, self: MemberId): message is PlainMessage {
   if (message.kind === "snapshot") return false;
   if (message.from !== self) return false;
@@ -256,7 +256,7 @@ function writeShortMessage(writer: Writer, message: ShortMessage): void {
   }
 }
 
-/** The fields contain the beginning of the current record. */
+/** After `head`, the public fields hold the kind, flag and four numbers of the current record. */
 class Reader {
   readonly #bytes: Buffer;
   readonly #view: DataView;

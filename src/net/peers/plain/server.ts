@@ -1,4 +1,4 @@
-/** The receiving side of plain connections. They share port 9300 with gRPC. */
+/** The receiving side of plain connections (see link.ts). They share port 9300 with gRPC. */
 import { randomBytes } from "node:crypto";
 import type { Duplex } from "node:stream";
 
@@ -19,7 +19,7 @@ type Injector = ReturnType<Server["createConnectionInjector"]>;
 export class SharedPortServer extends Server {
   readonly #clock: Clock;
   readonly #onPlain: (socket: Duplex, token: string) => void;
-  readonly #undecided = new Set<Duplex>();
+  readonly #unrouted = new Set<Duplex>();
 
   constructor(
     options: ChannelOptions,
@@ -35,33 +35,33 @@ export class SharedPortServer extends Server {
     const injector = super.createConnectionInjector(credentials);
     return {
       injectConnection: (socket) => {
-        this.#decide(socket, injector);
+        this.#routeByFirstByte(socket, injector);
       },
       drain: (graceMs) => {
-        for (const socket of this.#undecided) socket.destroy();
+        for (const socket of this.#unrouted) socket.destroy();
         injector.drain(graceMs);
       },
       destroy: () => {
-        for (const socket of this.#undecided) socket.destroy();
+        for (const socket of this.#unrouted) socket.destroy();
         injector.destroy();
       },
     };
   }
 
-  #decide(socket: Duplex, injector: Injector): void {
+  #routeByFirstByte(socket: Duplex, injector: Injector): void {
     let opening: Buffer = Buffer.alloc(0);
     const onError = (): void => undefined;
     const settle = (): void => {
       timer.cancel();
-      this.#undecided.delete(socket);
+      this.#unrouted.delete(socket);
       socket.off("readable", onReadable);
       socket.off("close", settle);
       socket.off("error", onError);
     };
     const onReadable = (): void => {
-      const piece = socket.read() as Buffer | null;
-      if (piece === null) return;
-      opening = Buffer.concat([opening, piece]);
+      const chunk = socket.read() as Buffer | null;
+      if (chunk === null) return;
+      opening = Buffer.concat([opening, chunk]);
       if (opening[0] === plainFirstByte && opening.length < openingBytes) return;
       settle();
       if (opening[0] !== plainFirstByte) {
@@ -78,14 +78,14 @@ export class SharedPortServer extends Server {
       this.#onPlain(socket, token);
     };
     const timer = this.#clock.after(openingBytesTimeoutMs, () => socket.destroy());
-    this.#undecided.add(socket);
+    this.#unrouted.add(socket);
     socket.on("readable", onReadable);
     socket.on("close", settle);
     socket.on("error", onError);
   }
 }
 
-interface Invited {
+interface Invitation {
   readonly ends: Ends;
   connection: ServedConnection | undefined;
 }
@@ -96,7 +96,7 @@ interface Invited {
  */
 export class PlainAcceptor {
   readonly #deps: ServedDeps;
-  readonly #invited = new Map<string, Invited>();
+  readonly #invitations = new Map<string, Invitation>();
 
   constructor(deps: ServedDeps) {
     this.#deps = deps;
@@ -104,31 +104,31 @@ export class PlainAcceptor {
 
   invite(ends: Ends): string {
     const token = randomBytes(tokenBytes).toString("hex");
-    this.#invited.set(token, { ends, connection: undefined });
+    this.#invitations.set(token, { ends, connection: undefined });
     return token;
   }
 
   revoke(token: string): void {
-    const invited = this.#invited.get(token);
-    this.#invited.delete(token);
-    invited?.connection?.close();
+    const invitation = this.#invitations.get(token);
+    this.#invitations.delete(token);
+    invitation?.connection?.close();
   }
 
   accept(socket: Duplex, token: string): void {
-    const invited = this.#invited.get(token);
-    if (invited === undefined) {
+    const invitation = this.#invitations.get(token);
+    if (invitation === undefined) {
       const fields = { event: "peer-plain-refused" };
       this.#deps.log.info(fields, "refused a plain connection: its token is invalid");
       socket.destroy();
       return;
     }
     // The peer only opens another connection after the previous one has failed.
-    invited.connection?.close();
-    invited.connection = new ServedConnection(socket, invited.ends, this.#deps);
+    invitation.connection?.close();
+    invitation.connection = new ServedConnection(socket, invitation.ends, this.#deps);
   }
 
   close(): void {
-    for (const token of [...this.#invited.keys()]) this.revoke(token);
+    for (const token of [...this.#invitations.keys()]) this.revoke(token);
   }
 }
 
