@@ -25,12 +25,18 @@ import { optionsOf } from "../../../src/state/commands/aliases.js";
 import { indexNamesOfAlias } from "../../../src/state/health.js";
 import { outlineOf, templateKey } from "../../../src/state/template.js";
 
-/** Everything that does not hold in a state; empty when all is well. */
-export function checkState(state: ClusterState): string[] {
+/**
+ * Returns the violated invariants of a state. `valid` is an earlier state without violations.
+ * Records are immutable, so those that both states share need no second check.
+ */
+export function checkState(state: ClusterState, valid?: ClusterState): string[] {
   const problems: string[] = [];
-  for (const [key, node] of state.nodes.entries()) problems.push(...checkNode(key, node));
+  const earlier = valid !== undefined && valid.version <= state.version ? valid : undefined;
+  if (state.nodes !== earlier?.nodes) {
+    for (const [key, node] of state.nodes.entries()) problems.push(...checkNode(key, node));
+  }
   for (const [name, index] of state.indices.entries()) {
-    problems.push(...checkIndex(state, name, index));
+    problems.push(...checkIndex(state, name, index, earlier));
   }
   for (const [uuid, tombstone] of state.tombstones.entries()) {
     const where = `tombstone ${uuid}`;
@@ -44,7 +50,18 @@ export function checkState(state: ClusterState): string[] {
   problems.push(...unless(tombstones.size <= limits.tombstonesCountMax, "tombstones", "exceed"));
   for (const [key, intent] of state.intents.entries()) problems.push(...checkIntent(key, intent));
   problems.push(...unless(state.intents.size <= limits.intentsCountMax, "intents", "exceed"));
-  return [...problems, ...checkBackups(state), ...checkMoves(state), ...checkCatalogue(state)];
+  problems.push(...checkBackups(state), ...checkMoves(state, earlier), ...checkCatalogue(state));
+  return problems;
+}
+
+/** Returns the shards of the same index in another state. */
+export function shardsIn(
+  state: ClusterState | undefined,
+  { name, uuid, settings }: IndexRecord,
+): readonly ShardRecord[] {
+  const other = state?.indices.get(name);
+  const isSame = other?.uuid === uuid && other.settings === settings;
+  return isSame ? other.shards : [];
 }
 
 function checkBackups({ backups, version }: ClusterState): string[] {
@@ -102,7 +119,12 @@ function checkNode(key: string, node: NodeRecord): string[] {
   ];
 }
 
-function checkIndex(state: ClusterState, name: string, index: IndexRecord): string[] {
+function checkIndex(
+  state: ClusterState,
+  name: string,
+  index: IndexRecord,
+  valid: ClusterState | undefined,
+): string[] {
   const where = `index ${name}`;
   const problems = [
     ...unless(index.name === name, where, "is under another name"),
@@ -111,8 +133,13 @@ function checkIndex(state: ClusterState, name: string, index: IndexRecord): stri
     ...unless(!state.tombstones.has(index.uuid), where, "is deleted too"),
   ];
   const expected = 1 + index.settings.numberOfReplicas;
+  const validShards = shardsIn(valid, index);
   for (const [number, shard] of index.shards.entries()) {
+    const isValid = shard === validShards[number];
+    if (isValid && state.nodes === valid?.nodes) continue;
     const at = `shard ${name}/${String(number)}`;
+    for (const copy of shard.copies) problems.push(...checkPlace(at, copy, state));
+    if (isValid) continue;
     const copies = shard.copies.filter((copy) => !isRelocationTarget(copy));
     problems.push(
       ...unless(shard.number === number, at, "has another number"),
@@ -120,7 +147,6 @@ function checkIndex(state: ClusterState, name: string, index: IndexRecord): stri
       ...unless(copies.length === expected, at, "has a wrong number of copies"),
       ...checkCopies(at, shard),
       ...checkInSync(at, shard),
-      ...shard.copies.flatMap((copy) => checkPlace(at, copy, state)),
     );
   }
   return problems;
@@ -247,13 +273,18 @@ function checkIntent(key: string, intent: NodeIntent): string[] {
 }
 
 /** The ring holds the newest records, and each shard's chain goes back in it as far as it can. */
-function checkMoves(state: ClusterState): string[] {
+function checkMoves(state: ClusterState, valid: ClusterState | undefined): string[] {
   const { moves, lastMoveSeq } = state;
   const size = Math.min(lastMoveSeq, limits.moveRecordsCountMax);
   const problems = unless(moves.size === size, "the ring of moves", "has a wrong size");
-  for (const [key, move] of moves.entries()) {
-    const where = `move ${key}`;
+  // If the ring has only got newer records, the chains of unchanged shards are still valid.
+  let isAppended = valid !== undefined && valid.lastMoveSeq <= lastMoveSeq;
+  const isSame = moves === valid?.moves && lastMoveSeq === valid.lastMoveSeq;
+  for (const [key, move] of isSame ? [] : moves.entries()) {
     const isNewest = move.seq > lastMoveSeq - size && move.seq <= lastMoveSeq;
+    if (isNewest && move === valid?.moves.get(key)) continue;
+    if (move.seq <= (valid?.lastMoveSeq ?? 0)) isAppended = false;
+    const where = `move ${key}`;
     problems.push(
       ...unless(key === moveKey(move.seq), where, "is under another key"),
       ...unless(isNewest, where, "is not among the newest"),
@@ -262,8 +293,16 @@ function checkMoves(state: ClusterState): string[] {
       ...unless(move.reason.length <= limits.moveReasonLengthMax, where, "says too much"),
     );
   }
+  return [...problems, ...checkChains(state, isAppended ? valid : undefined)];
+}
+
+function checkChains(state: ClusterState, valid: ClusterState | undefined): string[] {
+  const problems: string[] = [];
   for (const index of state.indices.values()) {
-    for (const shard of index.shards) problems.push(...checkChain(state, index, shard));
+    const validShards = shardsIn(valid, index);
+    for (const [number, shard] of index.shards.entries()) {
+      if (shard !== validShards[number]) problems.push(...checkChain(state, index, shard));
+    }
   }
   return problems;
 }

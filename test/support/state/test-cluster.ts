@@ -25,7 +25,7 @@ import {
 } from "../../../src/state/model.js";
 import { hashState, type StateHash, updateHash } from "../../../src/state/hash.js";
 import { heldIn, type HeldShard, Holdings } from "../../../src/state/holdings.js";
-import { checkDelta, checkState } from "./invariants.js";
+import { checkDelta, checkState, shardsIn } from "./invariants.js";
 import { itemDelta } from "../../../src/state/items.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { indexCreate, nodeRegister } from "./commands.js";
@@ -47,6 +47,8 @@ export class TestCluster {
   #hash: StateHash = hashState(initialState(), textHash);
   #holdings = Holdings.of(initialState());
   #ids = 0;
+  /** The last state that has passed the checks. */
+  #valid: ClusterState | undefined;
   /** Allocation id of the active primary by index uuid, shard and term, over all history. */
   readonly #primaries = new Map<string, string>();
 
@@ -82,10 +84,12 @@ export class TestCluster {
     this.#holdings.follow(applied.changes);
     const delta = { before, after: applied.state, changes: applied.changes };
     if (this.isThorough) this.#checkFollowers(command, { applied, delta, context });
-    expect([...checkState(applied.state), ...checkDelta(delta)]).toEqual([]);
+    const valid = this.isThorough ? undefined : this.#valid;
+    expect([...checkState(applied.state, valid), ...checkDelta(delta)]).toEqual([]);
     if (!applied.result.ok) expect(applied.state).toBe(before);
     this.state = applied.state;
-    this.#checkPrimaries();
+    this.#checkPrimaries(valid);
+    this.#valid = applied.state;
     return applied;
   }
 
@@ -224,9 +228,11 @@ export class TestCluster {
   }
 
   /** No term of a shard ever sees two primaries. */
-  #checkPrimaries(): void {
+  #checkPrimaries(valid: ClusterState | undefined): void {
     for (const index of this.state.indices.values()) {
+      const validShards = shardsIn(valid, index);
       for (const shard of index.shards) {
+        if (shard === validShards[shard.number]) continue;
         const primary = primaryOf(shard);
         if (primary === undefined || !isActive(primary)) continue;
         const key = `${index.uuid}/${String(shard.number)}/${String(shard.primaryTerm)}`;
