@@ -60,8 +60,8 @@ async function check(checked: Checked): Promise<number> {
     complain(all.join("\n"));
     return exitCode.config;
   }
-  const { chooseHere } = await import("./daemon/mode.js");
-  const { mode, why, warning } = await chooseHere(checked);
+  const { detectMode } = await import("./daemon/mode.js");
+  const { mode, why, warning } = await detectMode(checked);
   if (mode !== "refused") {
     if (warning !== undefined) complain(`warning: ${warning}`);
     say(`# control plane: ${mode}, because ${why}\n`);

@@ -22,7 +22,7 @@ import { TokenBuckets } from "../base/token-buckets.js";
 import { changesPerCaller } from "./limits.js";
 
 /** The parts of a request that are known before its body is read. */
-export interface Asked {
+export interface AdmissionRequest {
   readonly socket: Duplex;
   /** Returns a header. */
   readonly field: (name: string) => string | undefined;
@@ -67,7 +67,7 @@ export class Admission {
   }
 
   /** @throws MasterError if the request is not allowed. */
-  admit(request: Asked): Caller {
+  admit(request: AdmissionRequest): Caller {
     const { socket, name, permission } = request;
     const connected = connectionCaller(socket) ?? this.#plainCaller;
     if (permission === "open") return connected;
@@ -89,7 +89,11 @@ export class Admission {
     return secret === undefined || this.#deps.tokenOf?.(secret).kind === "caller";
   }
 
-  #deny({ name, socket, requestId }: Asked, caller: Caller, error: MasterError): MasterError {
+  #deny(
+    { name, socket, requestId }: AdmissionRequest,
+    caller: Caller,
+    error: MasterError,
+  ): MasterError {
     const peer = peerNameOf(socket);
     this.#deps.onDenied?.({ name, caller, peer, requestId: requestId?.() ?? "", error });
     return error;
@@ -99,7 +103,7 @@ export class Admission {
    * A valid token has priority over the connection's certificate. Other credentials are ignored,
    * because OpenSearch clients and scrapers send them to every server.
    */
-  #tokenCaller(request: Asked): Caller | undefined {
+  #tokenCaller(request: AdmissionRequest): Caller | undefined {
     const [, secret] = /^Bearer +(qm_\S*) *$/i.exec(request.field("authorization") ?? "") ?? [];
     const { tokenOf } = this.#deps;
     if (secret === undefined || tokenOf === undefined) return undefined;
@@ -120,7 +124,7 @@ export class Admission {
     throw this.#deny(request, caller, new MasterError("unauthenticated", text));
   }
 
-  #isForwardedWithoutTls(caller: Caller, { socket, field }: Asked): boolean {
+  #isForwardedWithoutTls(caller: Caller, { socket, field }: AdmissionRequest): boolean {
     const { isUnsecuredMember } = this.#deps;
     const { remoteAddress } = socket as { remoteAddress?: string };
     return (

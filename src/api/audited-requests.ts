@@ -9,7 +9,7 @@ import {
 import { grpcPermissions } from "../security/access/permissions.js";
 import type { Caller, Permission } from "../security/access/callers.js";
 import type { ServerDeps } from "./deps.js";
-import { believedMarker, forwardedMarker } from "./request-origin.js";
+import { trustedOriginalClient, forwardedMarker } from "./request-origin.js";
 
 const changePermissions: readonly (Permission | undefined)[] = ["index", "operate", "administer"];
 const permissions = new Map(
@@ -64,7 +64,7 @@ export function auditedHandler<Request, C extends AuditedCall, Response>(
     const { caller, peerHost, peer: from = peerHost, metadata, requestId } = context;
     const { changeFacts: facts = {} } = context;
     const marker = metadata.get(forwardedMarker)[0]?.toString();
-    const onBehalfOf = believedMarker(caller, marker);
+    const onBehalfOf = trustedOriginalClient(caller, marker);
     const change = { ...rule, caller, from, onBehalfOf, requestId, call: method, request, facts };
     return audited(change, () => handler(request, context), audit);
   };

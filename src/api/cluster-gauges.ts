@@ -10,7 +10,7 @@ import { clusterHealth, indexHealth, type ShardTotals } from "../state/health.js
 import type { ClusterState, IndexRecord } from "../state/model.js";
 import type { ShardFigures } from "../placement/view/leader-stats.js";
 import type { LossRisk } from "../placement/explain/loss-check.js";
-import type { CareFigures } from "../cluster/member.js";
+import type { SelfCheckFigures } from "../cluster/member.js";
 import type { KubernetesFigures, ServerDeps, WalFigures } from "./deps.js";
 import { Slicer } from "./grpc/slicer.js";
 import { metricIndicesMax, metricShardsMax, metricVersionsMax } from "./limits.js";
@@ -19,7 +19,7 @@ import { compareNumbers, compareStrings } from "../base/sorted.js";
 
 const otherLabel = "_other";
 
-type MemberLag = CareFigures["lags"][number];
+type MemberLag = SelfCheckFigures["lags"][number];
 
 type Deps = Pick<
   ServerDeps,
@@ -323,7 +323,7 @@ function exposeRaft({ controlPlane, raftStatus, metrics }: RaftDeps): void {
  */
 function exposeMemberChecks({ raftStatus, metrics }: RaftDeps): void {
   const registers = [metrics.registry];
-  const of = (name: string, help: string, value: (care: CareFigures) => number): void => {
+  const of = (name: string, help: string, value: (care: SelfCheckFigures) => number): void => {
     gauge({ name: `quidditch_${name}`, help, registers }, () => {
       const { care } = raftStatus();
       return care === undefined ? 0 : value(care);

@@ -11,7 +11,7 @@ import type { Finding } from "../base/finding.js";
 import type { Logger } from "../base/log.js";
 import type {
   BackupAdmin,
-  CareFigures,
+  SelfCheckFigures,
   LogAdmin,
   MemberAdmin,
   MoveAdmin,
@@ -80,7 +80,7 @@ export interface MemberStatus {
   /** Reason why this member cannot serve a cluster. Undefined if it can, or is starting. */
   readonly waitsBecause: string | undefined;
   /** Health checks of a Raft member. Undefined on Kubernetes, and before the member has joined. */
-  readonly care: CareFigures | undefined;
+  readonly care: SelfCheckFigures | undefined;
 }
 
 export interface RaftStatus extends MemberStatus {

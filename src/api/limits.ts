@@ -40,12 +40,12 @@ export const slicesWithRestCount = 200;
 /** Minimum length of the first slice of a task, even if other tasks have used up the time. */
 export const firstSliceMs: number = 0.3;
 /** Extra time in which new tasks can still start after an iteration has used up its time. */
-export const beginnersMs: number = 1;
+export const taskStartGraceMs: number = 1;
 /** Precision of `last_seen`. A cached response stays valid for this time. */
 export const lastSeenStepMs = 10_000;
 
 /** Interval between two checks of the token of a long call. */
-export const rightsLookMs = 500;
+export const tokenCheckIntervalMs = 500;
 /** Time for a call without a deadline. */
 export const callBudgetDefaultMs: number = 8_000;
 /**
@@ -95,9 +95,9 @@ export const explainedRowsMax = 2_000;
 export const plansKeptCountMax = 16;
 export const planKeptMs = 1_800_000;
 /** Further rejected commands in the response of ApplyPlan are only counted. */
-export const lateOrdersListedMax = 20;
+export const rejectedCommandsListedMax = 20;
 /** Maximum number of assumptions of each kind in a plan. */
-export const suppositionsMax = 1_000;
+export const planAssumptionsMax = 1_000;
 export const entriesPerPageCountMax: number = 1_000;
 export const movesPerPageCount: number = 200;
 export const dataNodesPerPageCount: number = 500;
@@ -111,7 +111,7 @@ export const figuresKeptMs: number = 5_000;
 /** Time after which an HTTP list is sent without the statistics from the leader. */
 export const figuresWaitMs: number = 2_000;
 /** Page size with which HTTP routes list data nodes. Larger pages take too long to decode. */
-export const nodesPerQuestionCount = 100;
+export const nodesPerStatsPageCount = 100;
 /** Each backup that is being sent keeps a version of the state in memory. */
 export const backupsMax = 4;
 /** Maximum time without progress of a client that reads a backup. */
@@ -204,7 +204,7 @@ export const yamlBodyBytesMax: number = 64 * 1024;
 /** Maximum number of indices that one request changes at the same time. */
 export const indexChangesCountMax = 32;
 /** A voting exclusion counts a master as running if its last contact is at most this old. */
-export const exclusionHeardMs = 2_000;
+export const exclusionContactAgeMaxMs = 2_000;
 export const httpConnectionsMax = 1_024;
 export const httpConnectionsPerHostMax = 512;
 /** Time in which requests can still arrive on idle HTTP connections when the server stops. */

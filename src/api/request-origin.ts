@@ -10,7 +10,7 @@ export const forwardedMarker = "quidditch-forwarded";
 /** Names the client for logs and histories. `peer` is the host:port of the connection. */
 export function originOf(caller: Caller, peer: string, marker: string | undefined): string {
   const { via, name } = caller;
-  const originalClient = believedMarker(caller, marker);
+  const originalClient = trustedOriginalClient(caller, marker);
   if (originalClient !== undefined) return `${originalClient} by ${peer}`;
   return via === "plain" || via === "nobody" ? peer : `${name} at ${peer}`;
 }
@@ -19,7 +19,7 @@ export function originOf(caller: Caller, peer: string, marker: string | undefine
  * Returns the original client of a forwarded call, if the caller is trusted to name it. Members are
  * trusted, and so are plain-text callers if they have the role `admin`.
  */
-export function believedMarker(
+export function trustedOriginalClient(
   { via, roles, isMember }: Caller,
   marker: string | undefined,
 ): string | undefined {
@@ -50,7 +50,7 @@ export function givenRequestId(field: (name: string) => string | undefined): str
 }
 
 /** Message for clients about an internal error. The log has the details. */
-export function hiddenText(requestId: string): string {
+export function internalErrorText(requestId: string): string {
   const place = requestId === "" ? "" : ` under requestId ${requestId}`;
   return `internal error: see the log of this master${place}`;
 }

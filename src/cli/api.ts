@@ -35,7 +35,9 @@ async function withHttpPorts(connection: Connection, clock: Clock): Promise<Conn
   const client = new MasterClient(apis, clock, security);
   try {
     const ports = new Map<string, number>();
-    for (const { endpoint, answer } of await client.askEach(Math.min(timeoutMs / 2, ownViewMs))) {
+    for (const { endpoint, answer } of await client.listLocalViews(
+      Math.min(timeoutMs / 2, ownViewMs),
+    )) {
       const address = answer?.http_address;
       if (address !== undefined) ports.set(endpoint, splitAddress(address).port);
     }

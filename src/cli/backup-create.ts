@@ -10,7 +10,7 @@ import { exitCode, FatalError, MasterError, refusedExit } from "../base/errors.j
 import {
   BackupFile,
   backupName,
-  freePlace,
+  unusedBackupPath,
   removeOldBackups,
   type WritingProcess,
 } from "../cluster/backup/backup-file.js";
@@ -66,7 +66,7 @@ export async function createBackup(
     await verifyWritten(file, disk);
     const target =
       destination.name === undefined
-        ? freePlace(disk, destination.folder, backupName(namePartsOf(summary)))
+        ? unusedBackupPath(disk, destination.folder, backupName(namePartsOf(summary)))
         : join(destination.folder, destination.name);
     refuseExisting(target, disk);
     await file.publish(target);

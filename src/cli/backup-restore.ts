@@ -20,12 +20,12 @@ import type { OpenKeyValue } from "../storage/key-value.js";
 import { isFromMember, reasonOf } from "./call-failures.js";
 import { type CommandContext, type RunContext, toJson } from "./context.js";
 import type { Connection } from "./connection.js";
-import { restoreLookMs } from "./limits.js";
+import { restoreProbeMs } from "./limits.js";
 import { MasterClient } from "./master-client.js";
 import { lockStopped, newMemberId, otherOwner } from "./data-directory.js";
 import { span, timeText } from "./table.js";
 import { openLevel } from "../storage/level-key-value.js";
-import { daemonHere, localSockets } from "../config/process.js";
+import { localMasterConfig, localSockets } from "../config/process.js";
 import { randomUUID } from "node:crypto";
 import { withFileErrors } from "./backup.js";
 
@@ -68,7 +68,7 @@ export async function restoreHere(options: RestoreOptions, context: CommandConte
     disk: createDisk(),
     openKeyValue: openLevel,
     socketName: basename(localSockets()[0] ?? ""),
-    master: daemonHere(),
+    master: localMasterConfig(),
     askMasters: (addresses, security, budgetMs) =>
       askMasters(addresses, { ...(security && { security }), budgetMs }, clock),
     otherOwner,
@@ -155,7 +155,7 @@ function requireEmpty(directory: string, { disk, socketName }: RestoreDeps): voi
 /** Fails if a master of the cluster responds, because it can have newer data than the backup. */
 async function requireNoLiveMaster(
   { clusterUuid, masters }: BackupHead,
-  { endpoints, isLocal = false, security, timeoutMs = restoreLookMs }: Connection,
+  { endpoints, isLocal = false, security, timeoutMs = restoreProbeMs }: Connection,
   { askMasters }: RestoreDeps,
 ): Promise<void> {
   const named = isLocal ? [] : endpoints;
@@ -167,10 +167,10 @@ async function requireNoLiveMaster(
         "Nothing was changed. To continue without its data, stop it permanently";
       throw new FatalError(refusedExit, text);
     }
-    if (error?.code === status.DEADLINE_EXCEEDED && timeoutMs < restoreLookMs) {
+    if (error?.code === status.DEADLINE_EXCEEDED && timeoutMs < restoreProbeMs) {
       const text =
         `${endpoint} did not respond within ${span(timeoutMs)}. This is too short to know that no ` +
-        `master runs there. Nothing was changed. Use --timeout ${durationText(restoreLookMs)} or more`;
+        `master runs there. Nothing was changed. Use --timeout ${durationText(restoreProbeMs)} or more`;
       throw new FatalError(exitCode.temporary, text);
     }
     if (error === undefined || isAbsent(error)) continue;
@@ -187,7 +187,7 @@ export async function askMasters(
   clock: Clock,
 ): Promise<MasterOutcome[]> {
   const client = new MasterClient(addresses, clock, security);
-  return client.askEach(budgetMs).finally(() => {
+  return client.listLocalViews(budgetMs).finally(() => {
     client.close();
   });
 }

@@ -28,7 +28,7 @@ export async function openConnection(
   try {
     const security = await openCredentials(connection, clock);
     if (security === undefined) return { ...connection, endpoints };
-    const trouble = socket ? undefined : await certificateTrouble(connection, clock);
+    const trouble = socket ? undefined : await clientCertificateWarning(connection, clock);
     if (trouble !== undefined) terminal.err(`warning: ${trouble}`);
     return { ...connection, endpoints, security };
   } catch (thrown) {
@@ -93,7 +93,7 @@ export async function openCredentials(
 }
 
 /** Returns a warning if masters will reject the client certificate, since they send no reason. */
-export async function certificateTrouble(
+export async function clientCertificateWarning(
   { tls }: Pick<Connection, "tls">,
   clock: Pick<Clock, "wallMs">,
 ): Promise<string | undefined> {
@@ -108,7 +108,7 @@ export async function certificateTrouble(
  * Returns a warning if the CA in `--ca` did not issue the client certificate. This is not always an
  * error, because the masters may trust other CAs.
  */
-export async function certificateDoubt(
+export async function unknownCaWarning(
   { tls }: Pick<Connection, "tls">,
   clock: Pick<Clock, "wallMs">,
 ): Promise<string | undefined> {

@@ -37,10 +37,10 @@ export async function writeDebugBundle(
   };
   // Leaves most of the time for collecting the parts.
   const viewMs = Math.min(ownViewMs, timeoutMs / 4);
-  const firstViews = await client.lookAtEach("ListMembers", { local: true }, viewMs);
+  const firstViews = await client.readFromEach("ListMembers", { local: true }, viewMs);
   const members = firstViews.flatMap((answer) => answer.members?.members ?? []);
   client.learn(members.map((one) => one.grpc_address).filter((address) => address !== ""));
-  const views = await client.lookAtEach("ListMembers", { local: true }, viewMs);
+  const views = await client.readFromEach("ListMembers", { local: true }, viewMs);
   const moves = { page_size: bundleMovesCount };
   const budgetMs = leftMs();
   const http = { ...connection, timeoutMs: Math.ceil(budgetMs) };

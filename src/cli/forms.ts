@@ -11,7 +11,7 @@ import type { Terminal } from "./terminal.js";
 const nameFields = ["index_name", "node_id", "name", "id", "member_id", "file"];
 
 /** Returns a terminal that converts each JSON document before it prints it. */
-export function inForm(terminal: Terminal, form: OutputForm): Terminal {
+export function withOutputFormat(terminal: Terminal, form: OutputForm): Terminal {
   if (form === "table" || form === "json") return terminal;
   const out = (text: string): void => {
     for (const line of linesOf(parseJson(text), form)) terminal.out(line);

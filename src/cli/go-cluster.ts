@@ -103,7 +103,7 @@ function isWildcard(host: string): boolean {
   return host === "" || host === "0.0.0.0" || host === "*" || /^\[?[0:]*:[0:]*\]?$/.test(host);
 }
 
-export interface ShownNode {
+export interface GoNodeReport {
   readonly nodeId: string;
   /** Number of documents written since the node started, by shard name such as `books/0`. */
   readonly shards: ReadonlyMap<string, number>;
@@ -128,7 +128,7 @@ export class GoDataNodes {
   }
 
   /** Returns the ID and shards of the node at an address, or undefined if it does not respond. */
-  async show(at: HostPort): Promise<ShownNode | undefined> {
+  async show(at: HostPort): Promise<GoNodeReport | undefined> {
     const answer = await this.#call<DataNodeStats__Output>((options, reply) =>
       this.#client(at).GetNodeStats({ include_shards: true }, options, reply),
     );

@@ -10,7 +10,7 @@ import {
   type GoIndex,
   type GoNode,
   shardName,
-  type ShownNode,
+  type GoNodeReport,
 } from "./go-cluster.js";
 import { hostPortText } from "../base/host-port.js";
 import type { HostPort } from "../config/model.js";
@@ -159,7 +159,7 @@ export interface PlannedNode {
   /** Address of the node, if it is known. */
   readonly at: HostPort | undefined;
   /** The ID and shards that the node reports, or undefined if it does not respond. */
-  readonly shown: ShownNode | undefined;
+  readonly shown: GoNodeReport | undefined;
   readonly action: "register" | "here" | "refused";
   /** Reason and remedy if `action` is `refused`. */
   readonly problem: string;
@@ -206,7 +206,7 @@ async function planNode(node: GoNode, sources: NodeSources): Promise<PlannedNode
 
 async function compareRegistered(
   known: NodeInfo__Output,
-  { at, shown }: { readonly at: HostPort; readonly shown: ShownNode | undefined },
+  { at, shown }: { readonly at: HostPort; readonly shown: GoNodeReport | undefined },
   { dataNodes }: NodeSources,
 ): Promise<Pick<PlannedNode, "action" | "problem">> {
   const registeredAddress = { host: known.bind_addr, port: known.grpc_port };
@@ -222,7 +222,7 @@ async function compareRegistered(
 }
 
 /** Compares the shards too, because two nodes can have the same ID by mistake. */
-function isSame(one: ShownNode, other: ShownNode): boolean {
+function isSame(one: GoNodeReport, other: GoNodeReport): boolean {
   return (
     one.nodeId === other.nodeId &&
     one.shards.size === other.shards.size &&

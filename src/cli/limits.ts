@@ -17,7 +17,7 @@ export const memberSilentMs: number = 3_000;
 export const masterSilentMs: number = 25_000;
 /** Time that `upgrade check` gives masters to send a heartbeat and to catch up. */
 export const catchUpMs: number = 1_000;
-export const catchUpLookMs = 50;
+export const catchUpPollMs = 50;
 /** Lag that `upgrade check` tolerates if a master does not report its position directly. */
 export const catchUpEntriesCountMax = 1_000;
 /** Computing a plan takes seconds in a large cluster. */
@@ -49,7 +49,7 @@ export const backupTimeoutDefaultMs: number = 900_000;
 /** Maximum time between two parts of a backup. */
 export const backupSilenceMs: number = 30_000;
 /** Time that `backup restore` waits for a master before it treats that master as absent. */
-export const restoreLookMs: number = 3_000;
+export const restoreProbeMs: number = 3_000;
 export const backupsKeptCountMax: number = 10_000;
 /** Pause before a command that follows a drain connects to the next master. */
 export const drainRetryMs: number = 500;

@@ -160,7 +160,7 @@ export class MasterClient {
   }
 
   /** Calls all masters at once, and returns the successful responses. It needs no leader. */
-  async lookAtEach<M extends IdempotentMethod>(
+  async readFromEach<M extends IdempotentMethod>(
     method: M,
     request: RequestOf<M>,
     budgetMs: number,
@@ -172,7 +172,7 @@ export class MasterClient {
   }
 
   /** Returns each master's local view of the members, or its error. */
-  async askEach(budgetMs: number): Promise<
+  async listLocalViews(budgetMs: number): Promise<
     {
       readonly endpoint: string;
       readonly answer?: ResponseOf<"ListMembers">;

@@ -82,7 +82,7 @@ export async function listMembers(context: CommandContext): Promise<void> {
     if (!json) for (const line of upgradeLines(upgrade)) terminal.out(line);
   } catch (thrown) {
     if (!(thrown instanceof FatalError) || thrown.exit !== exitCode.temporary) throw thrown;
-    const responses = await client.lookAtEach("ListMembers", { local: true }, ownMs);
+    const responses = await client.readFromEach("ListMembers", { local: true }, ownMs);
     const views = responses.flatMap(({ members }) => members ?? []);
     if (json && views.length > 0) terminal.out(toJson({ own_views: views }));
     if (!json)

@@ -12,7 +12,7 @@ import { toWireSetting } from "./settings.js";
 import { renderTable, sizeText, type Column } from "./table.js";
 
 /** The hypothetical change that `plan` previews. */
-export interface Supposition {
+export interface HypotheticalChange {
   readonly drain: readonly string[];
   readonly addNodes: readonly {
     readonly count: number;
@@ -27,7 +27,7 @@ export interface Supposition {
 }
 
 export async function showPlan(
-  { supposition, limit }: { readonly supposition: Supposition; readonly limit: number },
+  { supposition, limit }: { readonly supposition: HypotheticalChange; readonly limit: number },
   context: CommandContext,
 ): Promise<void> {
   const request = { hypothetical: toHypothetical(supposition) };
@@ -55,7 +55,7 @@ export async function applyPlan(
   show(response, () => [head, ...renderChanges(response.changes, title)], context);
 }
 
-function toHypothetical(supposition: Supposition): object {
+function toHypothetical(supposition: HypotheticalChange): object {
   const { removeZone } = supposition;
   return {
     drain: supposition.drain,

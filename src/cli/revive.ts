@@ -15,7 +15,12 @@ import { createDisk, systemCode, type Disk } from "../storage/disk.js";
 import { dataPaths, readIdentity } from "../storage/data-directory.js";
 import { verifyWal, type WalVerdict } from "../storage/inspect.js";
 import type { OpenKeyValue } from "../storage/key-value.js";
-import { finishRebirth, planRevival, readRemains, type Remains } from "../storage/set-aside.js";
+import {
+  finishIdentityReplacement,
+  planRevival,
+  readOfflineMemberData,
+  type OfflineMemberData,
+} from "../storage/set-aside.js";
 import { confirm, type RunContext } from "./context.js";
 import { lockStopped, newMemberId, noFilesHint, otherOwner } from "./data-directory.js";
 import type { Terminal } from "./terminal.js";
@@ -78,12 +83,12 @@ export async function revive(
   }
   const lock = await lockStopped(directory, deps.openKeyValue);
   try {
-    finishRebirth(disk, directory);
+    finishIdentityReplacement(disk, directory);
     if (readIdentity(disk, directory)?.revives !== undefined) {
       terminal.out(`${directory} is already prepared. Start the member.`);
       return exitCode.clean;
     }
-    const remains = readRemains(disk, directory);
+    const remains = readOfflineMemberData(disk, directory);
     for (const line of await describe(directory, remains, deps)) terminal.out(line);
     if (!command.acceptDataLoss) {
       terminal.out(
@@ -106,7 +111,7 @@ export async function revive(
 /** Reads the data in the same way as the next start of the member. */
 async function describe(
   directory: string,
-  { identity, formation }: Remains,
+  { identity, formation }: OfflineMemberData,
   { disk, openKeyValue, terminal }: ReviveDeps,
 ): Promise<string[]> {
   const { memberId, nodeId } = identity;

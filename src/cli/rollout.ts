@@ -57,7 +57,7 @@ const scriptPrefix = "rollout, script ";
 export async function rollOut(options: RolloutOptions, context: CommandContext): Promise<ExitCode> {
   const { client } = context;
   // Finds the other masters, because the one at the given endpoint may fail during the rollout.
-  const views = await client.lookAtEach(
+  const views = await client.readFromEach(
     "ListMembers",
     { local: true },
     Math.min(ownViewMs, callBudgetMs(context) / 2),

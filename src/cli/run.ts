@@ -36,7 +36,9 @@ export async function runCommand(
   const { clock, terminal: screen, userName } = deps;
   const { form, json, isConfirmed, connection } = invocation;
   const isConverted = form !== "table" && form !== "json";
-  const terminal = isConverted ? (await import("./forms.js")).inForm(screen, form) : screen;
+  const terminal = isConverted
+    ? (await import("./forms.js")).withOutputFormat(screen, form)
+    : screen;
   const context = { clock, terminal, json, isConfirmed, endMs: undefined };
   if (!invocation.isOnline) return invocation.run({ ...context, scriptOf });
   const { openConnection } = await import("./connect.js");
@@ -77,8 +79,8 @@ async function certificateDoubtOf(
 ): Promise<string | undefined> {
   const isUnanswered = thrown instanceof FatalError && thrown.exit === exitCode.temporary;
   if (!isUnanswered || connection.security === undefined) return undefined;
-  const { certificateDoubt } = await import("./connect.js");
-  return certificateDoubt(connection, clock);
+  const { unknownCaWarning } = await import("./connect.js");
+  return unknownCaWarning(connection, clock);
 }
 
 async function scriptOf(name: Shell | "man"): Promise<string> {

@@ -9,9 +9,9 @@ import {
   listedRowsDefault,
   listedRowsMax,
 } from "./limits.js";
-import type { Supposition } from "./plan.js";
+import type { HypotheticalChange } from "./plan.js";
 import { settingOf } from "./setting-arguments.js";
-import type { CopyOrder, NamedShard, NamedShards } from "./shards.js";
+import type { RerouteOptions, NamedShard, NamedShards } from "./shards.js";
 
 const primaryTexts = {
   "allocate-stale-primary": {
@@ -183,7 +183,7 @@ export const shardCommands: readonly Command[] = [
   }),
 ];
 
-function orderOf(line: CommandLine, verb: CopyOrder["verb"]): CopyOrder {
+function orderOf(line: CommandLine, verb: RerouteOptions["verb"]): RerouteOptions {
   return {
     verb,
     ...shardOf(line),
@@ -216,7 +216,7 @@ function limitOf(line: CommandLine): number {
   return line.count("limit", listedRowsMax) ?? listedRowsDefault;
 }
 
-function suppositionOf(line: CommandLine): Supposition {
+function suppositionOf(line: CommandLine): HypotheticalChange {
   const zone = line.text("remove-zone");
   return {
     drain: line.texts("drain"),
@@ -234,7 +234,7 @@ function suppositionOf(line: CommandLine): Supposition {
 }
 
 /** Reads a value such as `3,tier=hot,disk=4TB,zone=c`. */
-function addedNodes(line: CommandLine, text: string): Supposition["addNodes"][number] {
+function addedNodes(line: CommandLine, text: string): HypotheticalChange["addNodes"][number] {
   const [count = "", ...rest] = text.split(",");
   const pairs = rest.map((pair): [string, string] => {
     const { key, value } = settingOf(line, "--add-nodes", pair);
@@ -253,7 +253,7 @@ function addedNodes(line: CommandLine, text: string): Supposition["addNodes"][nu
   };
 }
 
-function zoneOf(text: string): Supposition["removeZone"] {
+function zoneOf(text: string): HypotheticalChange["removeZone"] {
   const at = text.indexOf("=");
   if (at < 0) return { attribute: "zone", value: text };
   return { attribute: text.slice(0, at), value: text.slice(at + 1) };

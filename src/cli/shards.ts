@@ -25,7 +25,7 @@ export interface NamedShards {
 }
 
 /** A manual allocation command, such as `shard move`. */
-export interface CopyOrder extends NamedShard {
+export interface RerouteOptions extends NamedShard {
   readonly verb:
     | "move"
     | "cancel"
@@ -219,7 +219,7 @@ function percentText(done: number, total: number): string {
 }
 
 /** @throws FatalError with the exit code 1 if the leader rejects the change. */
-export async function rerouteCopy(order: CopyOrder, given: CommandContext): Promise<void> {
+export async function rerouteCopy(order: RerouteOptions, given: CommandContext): Promise<void> {
   const { isDryRun, acceptDataLoss } = order;
   const request = {
     commands: [toCommand(order)],
@@ -240,13 +240,13 @@ export async function rerouteCopy(order: CopyOrder, given: CommandContext): Prom
   throw new FatalError(refusedExit, `refused: ${answer?.text ?? "the master gave no reason"}`);
 }
 
-function checkCommandOf({ indexName, shard }: CopyOrder): string {
+function checkCommandOf({ indexName, shard }: RerouteOptions): string {
   return `shard explain ${indexName} ${String(shard)}`;
 }
 
 /** Asks for confirmation, and names the nodes that can still return with a complete copy. */
 async function lossConfirmed(
-  order: CopyOrder,
+  order: RerouteOptions,
   request: RerouteRequest,
   context: CommandContext,
 ): Promise<CommandContext> {
@@ -264,7 +264,7 @@ async function lossConfirmed(
   return confirmed(only.text === "" ? lost : `${only.text}\n${lost}`, context);
 }
 
-function toCommand(order: CopyOrder): RerouteCommand {
+function toCommand(order: RerouteOptions): RerouteCommand {
   const { indexName, shard, nodeId, toNode } = order;
   const copy = { index_name: indexName, shard_id: shard, node_id: nodeId };
   const { acceptDataLoss: accept_data_loss, replacesActive: replaces_active } = order;

@@ -200,7 +200,7 @@ async function readFindings(context: CommandContext): Promise<Report> {
   const { client, clock } = context;
   const endMs = clock.monotonicMs() + Math.min(callBudgetMs(context), leaderWaitMs);
   for (;;) {
-    const reports = await client.lookAtEach("ListFindings", {}, callBudgetMs(context));
+    const reports = await client.readFromEach("ListFindings", {}, callBudgetMs(context));
     const withLeader = reports.find((report) => !isLeaderless(report));
     const report = withLeader ?? reports[0];
     if (report === undefined) return olderReleaseReport(context);
@@ -220,7 +220,7 @@ function isLeaderless({ findings }: Report): boolean {
 async function olderReleaseReport(context: CommandContext): Promise<Report> {
   const { client, clock } = context;
   const findings: Finding__Output[] = [];
-  const answers = await client.lookAtEach("ListMembers", { local: true }, ownViewMs);
+  const answers = await client.readFromEach("ListMembers", { local: true }, ownViewMs);
   const sentences = answers.flatMap(({ members, troubles, warnings }) =>
     [...troubles, ...warnings].map((text) => `Master ${members?.seen_by ?? ""}: ${text}`),
   );
@@ -265,7 +265,7 @@ async function memberViews(
   client: MasterClient,
   budgetMs: number,
 ): Promise<readonly Members__Output[]> {
-  const outcomes = await client.askEach(budgetMs);
+  const outcomes = await client.listLocalViews(budgetMs);
   const views = outcomes.flatMap(({ answer }) => answer?.members ?? []);
   const addresses = views.flatMap(({ members }) => members.map((member) => member.grpc_address));
   client.learn(addresses.filter((address) => address !== ""));

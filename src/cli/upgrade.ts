@@ -19,7 +19,7 @@ import {
 } from "./context.js";
 import {
   catchUpEntriesCountMax,
-  catchUpLookMs,
+  catchUpPollMs,
   catchUpMs,
   followIntervalMs,
   masterSilentMs,
@@ -168,7 +168,7 @@ async function check(named: string | undefined, context: CommandContext): Promis
     if (isCaughtUp || clock.monotonicMs() - startMs >= Math.min(catchUpMs, partMs)) {
       return resultOf(facts, named === undefined ? undefined : nodeIdOf(view.members, named));
     }
-    await pause(clock, catchUpLookMs);
+    await pause(clock, catchUpPollMs);
   }
 }
 
@@ -187,7 +187,7 @@ async function leaderView(
     return response.members === null ? undefined : { ...response, members: response.members };
   } catch (thrown) {
     const failure = temporaryOnly(thrown);
-    const responses = await client.lookAtEach("ListMembers", { local: true }, ownMs);
+    const responses = await client.readFromEach("ListMembers", { local: true }, ownMs);
     const { said, isLeaderless } = failure.details;
     if (isLeaderless === true) return undefined;
     const hasLeader = responses.some(({ members }) =>
@@ -232,7 +232,7 @@ async function factsOf(
   const view = leader.members;
   const addresses = view.members.map((one) => one.grpc_address);
   client.learn(addresses.filter((address) => address !== ""));
-  const outcomes = await client.askEach(ownMs);
+  const outcomes = await client.listLocalViews(ownMs);
   const responses = outcomes.flatMap(({ answer }) => answer ?? []);
   const own = new Map(responses.map((response) => [response.members?.seen_by ?? "", response]));
   const onKubernetes = isOnKubernetes(view);
@@ -300,7 +300,7 @@ function changesIn(
  */
 function uncheckedText(
   unchecked: readonly Member__Output[],
-  outcomes: Awaited<ReturnType<MasterClient["askEach"]>>,
+  outcomes: Awaited<ReturnType<MasterClient["listLocalViews"]>>,
 ): string | undefined {
   const errors = new Map(outcomes.map(({ endpoint, error }) => [endpoint, error]));
   const silent = unchecked.filter(({ grpc_address: address }) => {

@@ -60,7 +60,7 @@ export const formationProbeTimeoutMs = 1000;
  * Time that the founders (initial members) wait before they create a cluster. If one exists
  * already, its members probe each founder at least twice in this time.
  */
-export const foundingPatienceMs: number = 1000;
+export const foundingDelayMs: number = 1000;
 /** Time for which a member without a cluster remembers a probe from an existing cluster. */
 export const clusterProbeFreshMs = 5000;
 /** Maximum time that a stopping leader waits for its successor. */
@@ -150,7 +150,7 @@ export const historyVersionsMax = 20_000;
 /** Estimated size of the history kept for watchers that resume. */
 export const historyBytesMax: number = 64 * 1024 * 1024;
 /** Number of changed records that are hashed and stored as one batch. This takes a few ms. */
-export const unfoldedChangesMax = 500;
+export const unhashedChangesMax = 500;
 /** Number of stored items that are decoded before other work continues. */
 export const collectedItemsPerIterationCount = 500;
 /** Target size of a snapshot chunk. Encoding one takes about 2 ms. */
@@ -171,4 +171,4 @@ assert(syncWatchGapMs < syncStalledMs, "a paused process is not reported as a sl
 assert(diskCriticalPercent < 100, "critical is less than low");
 assert(diskEnoughPercent > 100, "the upper mark is above the lower one");
 assert(steadyChecksMin < steadyChecksMax, "interruptions prolong the time to a vote");
-assert(2 * memberSearchIntervalMs <= foundingPatienceMs, "founders notice an existing cluster");
+assert(2 * memberSearchIntervalMs <= foundingDelayMs, "founders notice an existing cluster");

@@ -9,8 +9,8 @@ import type { CallOptions, ControlPlane } from "./control-plane.js";
 
 export type Suffrage = "voter" | "learner";
 
-/** Lowest ID of a placeholder (see {@link isKeptPlace}). Real members have lower, random IDs. */
-export const keptPlaceIdMin: number = 2 ** 48;
+/** Lowest ID of a placeholder (see {@link isPlaceholderId}). Real members have lower, random IDs. */
+export const placeholderIdMin: number = 2 ** 48;
 
 /** Prefix of `waitsBecause` while a master has no cluster. */
 export const noClusterYetPrefix = "this member is in no cluster yet: ";
@@ -19,8 +19,8 @@ export const noClusterYetPrefix = "this member is in no cluster yet: ";
  * True for the placeholder that a restored cluster keeps for a former member. A process with the
  * same name and an empty disk replaces it.
  */
-export function isKeptPlace(memberId: number): boolean {
-  return memberId >= keptPlaceIdMin;
+export function isPlaceholderId(memberId: number): boolean {
+  return memberId >= placeholderIdMin;
 }
 
 /** Reason for replacing a member that starts with an empty disk under its old name and address. */
@@ -282,7 +282,7 @@ export interface MemberLag {
 /**
  * Results of the checks that a member of a Raft cluster runs on its disk, its state and its peers.
  */
-export interface CareFigures {
+export interface SelfCheckFigures {
   /** Free space of the data directory, or undefined if unknown. */
   readonly diskFreeBytes: number | undefined;
   readonly diskLow: boolean;

@@ -6,7 +6,7 @@ import { exitCode, FatalError } from "../base/errors.js";
 import { hostPortText, isLoopback } from "../base/host-port.js";
 import { missingFile, readFailure } from "../base/files.js";
 import { type CommandLine, type FlagValues, parseArgs, usageText } from "./args.js";
-import { openDoorWarnings, pickAudit, Picker, pickPlainTextRoles, pickTls } from "./picker.js";
+import { unsecuredBindWarnings, pickAudit, Picker, pickPlainTextRoles, pickTls } from "./picker.js";
 import { parseFile, type KeyTable } from "./file.js";
 import {
   httpSettings,
@@ -181,7 +181,7 @@ function checkCombinations(config: MasterConfig, picker: Picker, warnings: Confi
     const text = "grpc_server has no effect: there is only one gRPC server now. Remove the setting";
     warnings.push({ event: "config-key-without-effect", origin, text });
   }
-  warnings.push(...openDoorWarnings(config, picker));
+  warnings.push(...unsecuredBindWarnings(config, picker));
   const { electionTimeoutMs, heartbeatIntervalMs } = config.raft;
   const hasInvalidTiming = [raftSettings.electionTimeoutMs, raftSettings.heartbeatIntervalMs].some(
     (setting) => picker.isWrong(setting),

@@ -232,13 +232,17 @@ export function pickPlainTextRoles(
   return rolesDefault.off;
 }
 
-export function openDoorWarnings(config: MasterConfig, picker: Picker): ConfigWarning[] {
-  const text = openDoor(config);
+export function unsecuredBindWarnings(config: MasterConfig, picker: Picker): ConfigWarning[] {
+  const text = unsecuredBindText(config);
   if (text === undefined) return [];
   return [{ event: "config-doubtful", origin: picker.originOf(settings.bindAddr), text }];
 }
 
-export function openDoor({ bindAddr, bindAddrExplicit, tls }: MasterConfig): string | undefined {
+export function unsecuredBindText({
+  bindAddr,
+  bindAddrExplicit,
+  tls,
+}: MasterConfig): string | undefined {
   if (!bindAddrExplicit || tls.grpc.mode !== "off") return undefined;
   if (isLoopback(hostPortText({ host: bindAddr, port: 0 }))) return undefined;
   return (

@@ -24,7 +24,7 @@ export function loadProcessConfig(argv: readonly string[] = process.argv.slice(2
 }
 
 /** Reads the configuration of the master on this machine. `dataDir` is empty if that fails. */
-export function daemonHere(): { readonly dataDir: string; readonly nodeId: string } {
+export function localMasterConfig(): { readonly dataDir: string; readonly nodeId: string } {
   try {
     const read = loadProcessConfig(["config", "check"]);
     if (read.kind === "check") return read.config;
@@ -37,7 +37,7 @@ export function daemonHere(): { readonly dataDir: string; readonly nodeId: strin
 
 /** Returns possible paths of the local socket of a master on this machine. */
 export function localSockets(): readonly string[] {
-  const paths = localSocketPaths(daemonHere().dataDir, runtimeDirectory());
+  const paths = localSocketPaths(localMasterConfig().dataDir, runtimeDirectory());
   return paths.filter((candidate) => candidate.startsWith("/"));
 }
 

@@ -15,7 +15,13 @@ import { KubeClient } from "../kubernetes/client/client.js";
 import { randomClusterUuid, randomId, randomShortUuid } from "../host/entropy.js";
 import { systemClock } from "../host/system-clock.js";
 import type { MemberStatus } from "../api/deps.js";
-import { type KubernetesPlace, type ModeDeps, type OpenedMember, ownPod, placeOf } from "./mode.js";
+import {
+  type KubernetesLocation,
+  type ModeDeps,
+  type OpenedMember,
+  ownPod,
+  placeOf,
+} from "./mode.js";
 import type { Audit } from "../security/audit/audit-log.js";
 import type { Controller } from "../data-nodes/controller.js";
 import type { ControlPlane } from "../cluster/control-plane.js";
@@ -44,7 +50,7 @@ export function openKubernetesMember(config: MasterConfig, deps: ModeDeps): Open
 
 function optionsOf(
   config: MasterConfig,
-  { namespace, cluster }: KubernetesPlace,
+  { namespace, cluster }: KubernetesLocation,
   { advertiseHost: host }: ModeDeps,
 ): KubernetesMemberOptions {
   const { nodeId, grpcPort, httpPort, clusterUuid } = config;
@@ -60,7 +66,7 @@ function optionsOf(
 }
 
 function depsOf(
-  { access }: KubernetesPlace,
+  { access }: KubernetesLocation,
   { log, random, soon, onFatal }: ModeDeps,
 ): KubernetesMemberDeps {
   return {

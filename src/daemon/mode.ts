@@ -115,7 +115,7 @@ function refused(why: string): ModeChoice {
 /** The default namespace of kubectl. */
 const namespaceDefault = "default";
 
-export interface KubernetesPlace {
+export interface KubernetesLocation {
   readonly access: KubeAccess;
   readonly namespace: string;
   /** Prefix of the names of the cluster's Kubernetes objects. */
@@ -133,7 +133,7 @@ export function ownPod(): Pod {
 }
 
 /** @throws FatalError 78 if the data directory is unreadable. */
-export async function chooseHere(
+export async function detectMode(
   { config, settings }: { config: MasterConfig; settings: readonly EffectiveSetting[] },
   pod: Pod = ownPod(),
 ): Promise<ModeChoice> {
@@ -164,7 +164,10 @@ export function refuseUnnamedPeers({ config, settings, configFile }: ServeInvoca
 }
 
 /** Checks access to the Kubernetes API. No response is not a problem: the member waits for it. */
-async function accessProblem(kube: KubeApi, place: KubernetesPlace): Promise<string | undefined> {
+async function accessProblem(
+  kube: KubeApi,
+  place: KubernetesLocation,
+): Promise<string | undefined> {
   try {
     await checkAccess(kube, place);
   } catch (thrown) {
@@ -181,7 +184,7 @@ type PlaceSettings = Pick<MasterConfig, "kubernetes" | "clusterName">;
  * Combines the settings with the defaults of the pod. The token of the pod is never sent to a
  * configured server.
  */
-export function placeOf(config: PlaceSettings, { service, folder }: Pod): KubernetesPlace {
+export function placeOf(config: PlaceSettings, { service, folder }: Pod): KubernetesLocation {
   const { kubernetes: settings, clusterName } = config;
   const isPod = service.host !== "";
   const own = isPod && settings.server === undefined ? podAccess({ ...service, folder }) : noAccess;
@@ -252,12 +255,12 @@ export interface OpenedMember {
   /** A leader that was paused for longer than this may have lost its leadership. */
   readonly electionTimeoutMs: number;
   /** Joins the cluster after the servers listen. Called once. */
-  readonly takePart: (listening: Promise<unknown>) => TakingPart;
+  readonly takePart: (listening: Promise<unknown>) => JoinProgress;
   /** Stops the background tasks of the member, before it transfers its leadership. */
   readonly endCare: () => void;
 }
 
-export interface TakingPart {
+export interface JoinProgress {
   /** Resolves after existing data was recovered. */
   readonly ready: Promise<void>;
   readonly joined: Promise<void>;

@@ -10,7 +10,7 @@ import { systemClock, systemClock as clock } from "../host/system-clock.js";
 import type { RaftStatus } from "../api/deps.js";
 import { createDisk } from "../storage/disk.js";
 import type { DaemonTls } from "./daemon-tls.js";
-import { type ModeDeps, type OpenedMember, ownPod, placeOf, type TakingPart } from "./mode.js";
+import { type ModeDeps, type OpenedMember, ownPod, placeOf, type JoinProgress } from "./mode.js";
 import { exitCode, FatalError, MasterError } from "../base/errors.js";
 import type { MasterConfig } from "../config/model.js";
 import { programVersion } from "../config/environment.js";
@@ -61,7 +61,7 @@ export async function openRaftMember(
   };
 }
 
-function takePart(member: RaftMember, listening: Promise<unknown>): TakingPart {
+function takePart(member: RaftMember, listening: Promise<unknown>): JoinProgress {
   const joined = member.join(listening);
   const restored = Promise.race([joined, member.leftOwnCluster]);
   return { ready: member.clusterUuid === "" ? Promise.resolve() : restored, joined };

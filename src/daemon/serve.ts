@@ -8,7 +8,7 @@ import type { AuditLog } from "../security/audit/audit-log.js";
 import { TokenReader } from "../security/access/tokens.js";
 import { createController, type Controller } from "../data-nodes/controller.js";
 import { createDataNodeClient } from "../data-nodes/data-node-client.js";
-import { Arrivals, settleCluster } from "../data-nodes/restored-cluster.js";
+import { PendingRegistrations, reconcileRestoredCluster } from "../data-nodes/restored-cluster.js";
 import { exitCode, FatalError, MasterError } from "../base/errors.js";
 import { hostPortText } from "../base/host-port.js";
 import type { Random } from "../base/random.js";
@@ -22,17 +22,17 @@ import {
   runtimeDirectory,
   watchdogMs,
 } from "../config/environment.js";
-import { openDoor } from "../config/picker.js";
+import { unsecuredBindText } from "../config/picker.js";
 import { RunningConfig, type ServeInvocation } from "../config/running.js";
 import { nameCluster } from "../cluster/name-cluster.js";
 import { denialRecorder, misuseRecorder, openAudit } from "./audit.js";
 import { openKubectl, openKubernetesMember } from "./kubernetes-mode.js";
 import {
-  chooseHere,
+  detectMode,
   type ModeDeps,
   type OpenedMember,
   refuseUnnamedPeers,
-  type TakingPart,
+  type JoinProgress,
 } from "./mode.js";
 import { openRaftMember, type RaftModeDeps } from "./raft-mode.js";
 import { WhatIfThreads } from "../placement/threads/what-if-threads.js";
@@ -133,7 +133,7 @@ export async function serve(invocation: ServeInvocation): Promise<void> {
 
 /** @throws FatalError 78 if neither mode is possible. */
 async function chosenMode(invocation: ServeInvocation, log: ProcessLogger): Promise<Mode> {
-  const { mode, why, warning } = await chooseHere(invocation);
+  const { mode, why, warning } = await detectMode(invocation);
   if (mode === "refused") throw new FatalError(exitCode.config, why);
   if (mode === "raft" && arePeersRequired()) refuseUnnamedPeers(invocation);
   if (warning !== undefined) log.warn({ event: "config-doubtful" }, warning);
@@ -209,7 +209,7 @@ function reload(running: RunningConfig, log: ProcessLogger): void {
   }
 }
 
-interface Daemon extends TakingPart {
+interface Daemon extends JoinProgress {
   readonly audit: AuditLog | undefined;
   readonly opened: OpenedMember;
   readonly grpc: GrpcServer;
@@ -233,7 +233,7 @@ async function startDaemon(
   const clock = systemClock;
   const servers: { grpc?: GrpcServer; http?: HttpServer } = {};
   const metrics = createMetrics(() => log.droppedCount);
-  const arrivals = new Arrivals();
+  const arrivals = new PendingRegistrations();
   const modeDeps: ModeDeps = {
     ...{ log, random, soon, advertiseHost },
     onFatal: (error) => {
@@ -245,7 +245,7 @@ async function startDaemon(
     },
     onWriteStage: metrics.writeStage,
     takeStock: (cluster, leader, waiting) =>
-      settleCluster(cluster, leader, waiting, {
+      reconcileRestoredCluster(cluster, leader, waiting, {
         ...{ clock, log, arrivals },
         dialDataNode: (address, name) => createDataNodeClient(address, options.tls.toNode(name)),
       }),
@@ -297,27 +297,20 @@ function localSocketPath({ dataDir }: MasterConfig, mode: Mode): string | undefi
   return mode === "raft" || folder !== undefined ? localSocketOf(dataDir, folder) : undefined;
 }
 
+interface DaemonParts {
+  readonly self: SelfView;
+  readonly running: RunningConfig;
+  readonly tls: DaemonTls;
+  readonly controller: Controller;
+  readonly metrics: ClusterMetrics;
+  readonly audit: AuditLog | undefined;
+  readonly log: ProcessLogger;
+  readonly arrivals: PendingRegistrations;
+}
+
 function depsOfServers(
   { member, figures, moveAdmin }: OpenedMember,
-  {
-    self,
-    running,
-    tls,
-    controller,
-    metrics,
-    audit,
-    log,
-    arrivals,
-  }: {
-    readonly self: SelfView;
-    readonly running: RunningConfig;
-    readonly tls: DaemonTls;
-    readonly controller: Controller;
-    readonly metrics: ClusterMetrics;
-    readonly audit: AuditLog | undefined;
-    readonly log: ProcessLogger;
-    readonly arrivals: Arrivals;
-  },
+  { self, running, tls, controller, metrics, audit, log, arrivals }: DaemonParts,
 ): ServerDeps & { readonly reader: Reader; readonly admission: Admission } {
   const { controlPlane } = member;
   const { config } = running;
@@ -326,7 +319,9 @@ function depsOfServers(
   const wallMs = (): number => Math.min(clock.wallMs(), controlPlane.nowMs());
   const tokens = new TokenReader({ ...clock, wallMs });
   const warnings = (): string[] =>
-    [openDoor(config), audit?.trouble, ...tls.distrustedPeers].filter((text) => text !== undefined);
+    [unsecuredBindText(config), audit?.trouble, ...tls.distrustedPeers].filter(
+      (text) => text !== undefined,
+    );
   exposeWarnings(metrics.registry, warnings);
   const refusals = refusalsOf({ clock, controlPlane, tls }, audit && denialRecorder(audit));
   return {

@@ -453,7 +453,7 @@ interface PendingCreation {
  * Chooses the nodes for the copies of a new index, and adds them to its `index.create` command.
  * Copies in earlier commands that are not applied yet count as assigned.
  */
-export class CreationPlaces {
+export class NewIndexPlacer {
   readonly #session: Session;
   readonly #pendingCreations = new Map<string, PendingCreation>();
 

@@ -12,7 +12,7 @@ import type {
   RecoveringCopy,
   ReportedStats,
   ShardFigures,
-  ShownShard,
+  NodeReportedCopy,
 } from "../placement/view/leader-stats.js";
 import type { UpcomingMoves } from "../placement/explain/explain.js";
 import type { NodeAnswer } from "./data-node.js";
@@ -47,7 +47,7 @@ export interface LeaderQueries {
   /** Bytes of a copy that a recovering node has reported, or undefined if it has reported none. */
   recoveredBytes(nodeId: string, copy: RecoveringCopy): number | undefined;
   /** Copies of a shard that the node reports, or undefined while the node does not respond. */
-  shownShards(nodeId: string, key: string): readonly ShownShard[] | undefined;
+  shownShards(nodeId: string, key: string): readonly NodeReportedCopy[] | undefined;
   versionCounts(): ReadonlyMap<string, number>;
 }
 

@@ -9,7 +9,7 @@ import type {
   RecoveringCopy,
   ReportedStats,
   ShardFigures,
-  ShownShard,
+  NodeReportedCopy,
 } from "../placement/view/leader-stats.js";
 import type { DesiredMoves } from "../placement/placing/moves.js";
 import type { TimerHandle } from "../base/clock.js";
@@ -17,13 +17,13 @@ import type { Subscription, WatchSink } from "../cluster/control-plane.js";
 import type { StateDelta } from "../state/changes.js";
 import { hasCapability, primaryOf } from "../state/model.js";
 import { NodeAgenda, type NodeTracker, Readiness } from "./node-tracker.js";
-import { Allocator, CreationPlaces } from "./allocator.js";
+import { Allocator, NewIndexPlacer } from "./allocator.js";
 import type { ControllerDeps, ControllerOptions, Session } from "./session.js";
 import { ChangedStats, leaderStatsOf, ShardSizes } from "./leader-stats.js";
 import { LeadershipFence, Proposer } from "./leadership.js";
 import { limits } from "./limits.js";
 import { observe, silenceLimits } from "./liveness.js";
-import { countVersions, NodeChecks, NodeJudge } from "./node-checks.js";
+import { countVersions, NodeChecks, NodeStatusProposer } from "./node-checks.js";
 import { NodeRoster } from "./node-roster.js";
 import { OrderDriver } from "./order-driver.js";
 import { Prober } from "./prober.js";
@@ -54,10 +54,10 @@ export class LeaderSession {
   readonly #driver: OrderDriver;
   readonly #prober: Prober;
   readonly #allocator: Allocator;
-  readonly #judge: NodeJudge;
+  readonly #judge: NodeStatusProposer;
   readonly #checks: NodeChecks;
   readonly #roster: NodeRoster;
-  readonly #creationPlaces: CreationPlaces;
+  readonly #creationPlaces: NewIndexPlacer;
   #watch: Subscription | undefined;
   #commandHook: Subscription | undefined;
   #tick: TimerHandle | undefined;
@@ -86,9 +86,9 @@ export class LeaderSession {
       },
     });
     this.#driver = new OrderDriver(this.#session, this.#events, scanned.maybeOrdered, options);
-    this.#creationPlaces = new CreationPlaces(this.#session);
+    this.#creationPlaces = new NewIndexPlacer(this.#session);
     this.#allocator = new Allocator(this.#session, deps.startPlanner());
-    this.#judge = new NodeJudge(this.#session);
+    this.#judge = new NodeStatusProposer(this.#session);
     const hasStuckMoves = (): boolean => this.#allocator.moves.isStuck;
     this.#checks = new NodeChecks({ ...this.#session, hasStuckMoves }, (nowMs) => {
       this.#allocator.noteChange(nowMs);
@@ -166,7 +166,7 @@ export class LeaderSession {
     return copy?.phase === "initializing" ? copy.sizeBytes : undefined;
   }
 
-  shownShards(nodeId: string, key: string): readonly ShownShard[] | undefined {
+  shownShards(nodeId: string, key: string): readonly NodeReportedCopy[] | undefined {
     const tracker = this.#session.trackers.get(nodeId);
     return tracker?.liveness.reachable === true ? tracker.held?.of(key) : undefined;
   }

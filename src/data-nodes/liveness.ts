@@ -1,6 +1,6 @@
 /**
  * Pure functions that determine the status of a data node from its heartbeats, its responses to
- * probes, and its silence. The prober records the signs, and `NodeJudge` proposes the status.
+ * probes, and its silence. The prober records the signs, and `NodeStatusProposer` proposes the status.
  */
 import type { NodeStatus } from "../state/model.js";
 import { limits } from "./limits.js";

@@ -146,7 +146,7 @@ export class NodeChecks {
  * the silence during this time. Otherwise, an overloaded leader would mark healthy nodes as
  * offline, and get even more work from reassigning their copies.
  */
-export class NodeJudge {
+export class NodeStatusProposer {
   readonly #session: Session;
   #tickAtMs: number;
 

@@ -66,7 +66,7 @@ export class NodeTracker {
   connectionProblems: readonly NodeConnectionProblem[] = [];
   /** Disk usage in the last answer, or undefined if it is unknown. */
   disk: DiskFigures | undefined;
-  readonly #heat = new MeanHeat();
+  readonly #heat = new MeanNodeLoad();
   plannedFigures: PlannedFigures = { disk: undefined, heat: undefined, stage: undefined };
 
   probing = false;
@@ -357,7 +357,7 @@ function isSameDisk(one: DiskFigures | undefined, other: DiskFigures | undefined
  * Mean load over some minutes, so that copies do not move after each short peak. Unknown for the
  * first minute, so that a new leader does not start with such moves.
  */
-export class MeanHeat {
+export class MeanNodeLoad {
   /** Changed in place to save memory. */
   #mean: { -readonly [K in keyof NodeHeat]: NodeHeat[K] } | undefined;
   #sinceMs = 0;

@@ -25,12 +25,12 @@ import type { ReportingProcess, ShardStartedItem } from "../state/commands/shard
 import { limits as stateLimits } from "../state/limits.js";
 import { hasCapability, type DanglingShard } from "../state/model.js";
 import type { ControllerOptions, Session } from "./session.js";
-import { type CleanedItems, FirstStarts, type ShardEvents } from "./shard-events.js";
+import { type CleanedItems, NewShardStartGate, type ShardEvents } from "./shard-events.js";
 import type { HeldShards } from "./held-shards.js";
 import { limits } from "./limits.js";
 import { NodeContexts, OrderSender } from "./order-sender.js";
 import type { NodeTracker } from "./node-tracker.js";
-import type { Noted } from "./shard-marks.js";
+import type { ShardCheckResult } from "./shard-marks.js";
 import { danglingOf, isTombstoneDone, type NodeContext } from "./shard-fate.js";
 import { isOpen, reconcileShard, type Reconciled } from "./shard-reconciler.js";
 
@@ -39,7 +39,7 @@ export class OrderDriver {
   readonly #events: ShardEvents;
   readonly #contexts: NodeContexts;
   readonly #sender: OrderSender;
-  readonly #firstStarts: FirstStarts;
+  readonly #firstStarts: NewShardStartGate;
 
   constructor(
     session: Session,
@@ -55,7 +55,7 @@ export class OrderDriver {
     const onReady = (items: readonly ShardStartedItem[]): void => {
       for (const item of items) events.started(item);
     };
-    this.#firstStarts = new FirstStarts({ view, clock, onReady, onLate, wake });
+    this.#firstStarts = new NewShardStartGate({ view, clock, onReady, onLate, wake });
   }
 
   get running(): number {
@@ -155,7 +155,7 @@ export class OrderDriver {
   #reconcile(
     context: NodeContext,
     key: string,
-  ): { readonly found: Reconciled; readonly noted: Noted } {
+  ): { readonly found: Reconciled; readonly noted: ShardCheckResult } {
     const reconciled = reconcileShard(context, key);
     const shard = this.#session.view.place(key)?.shard;
     const dangling = danglingOf(context, context.held.of(key));

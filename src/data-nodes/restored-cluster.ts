@@ -73,7 +73,7 @@ interface NodeCopy extends ReportedShard {
  * Returns the corrected state. `isComplete` is true if all expected nodes have answered, and
  * `nowMs` is only for display. Yields the number of checked shards, so that other work can run.
  */
-export function* settleRestored(
+export function* reconcileRestoredState(
   cluster: ClusterState,
   reports: ReportsByNode,
   { nowMs, isComplete }: { readonly nowMs: number; readonly isComplete: boolean },
@@ -293,7 +293,7 @@ export type ArrivedNode = Pick<
 >;
 
 /** Nodes that tried to register with this member since its start, with their latest addresses. */
-export class Arrivals {
+export class PendingRegistrations {
   readonly #nodes = new Map<string, ArrivedNode>();
 
   note({ nodeId, nodeType, bindAddr, grpcPort, capabilities }: ArrivedNode): void {
@@ -310,7 +310,7 @@ export class Arrivals {
 interface SettleDeps {
   readonly clock: Clock;
   readonly log: Logger;
-  readonly arrivals: Pick<Arrivals, "all">;
+  readonly arrivals: Pick<PendingRegistrations, "all">;
   readonly dialDataNode: (address: string, tlsName: string | undefined) => DataNodeClient;
 }
 
@@ -336,7 +336,7 @@ interface SettledCluster {
  *
  * @throws MasterError `stopping` if the signal is aborted.
  */
-export async function settleCluster(
+export async function reconcileRestoredCluster(
   cluster: ClusterState,
   leader: Leadership,
   { onWait, signal }: WaitOptions,
@@ -371,7 +371,7 @@ export async function settleCluster(
     await pause(clock, limits.restoreIntervalMs);
   }
   const version = cluster.version + epoch - leader.epoch;
-  const steps = settleRestored({ ...cluster, version }, reports, {
+  const steps = reconcileRestoredState({ ...cluster, version }, reports, {
     nowMs: Math.round(clock.wallMs()),
     isComplete: silent.length === 0,
   });

@@ -163,7 +163,7 @@ interface PendingStart {
  * starts the primary can start them without a recovery. The delay is short and fixed. The same
  * event may arrive more than once.
  */
-export class FirstStarts {
+export class NewShardStartGate {
   readonly #deps: FirstStartsDeps;
   readonly #waiting = new Map<string, PendingStart>();
 

@@ -2,7 +2,7 @@
  * Decides for the reconciler whether a data node keeps or deletes a shard that it reports. Shards
  * that the state does not explain are dangling: they are neither deleted nor used.
  */
-import { shardKey, type ShardPlace } from "../placement/view/cluster-view.js";
+import { shardKey, type IndexAndShard } from "../placement/view/cluster-view.js";
 import { ownValue } from "../base/own-value.js";
 import { limits } from "../state/limits.js";
 import {
@@ -43,7 +43,7 @@ export interface NodeContext {
   readonly isFullOfDeleted: () => boolean;
 }
 
-export type Fate =
+export type ShardDisposition =
   /** The shard is an assigned copy, or one that was last on this node. */
   | { readonly kind: "copy"; readonly copy: ShardCopy }
   /** The shard can be deleted. The IDs are those in the state. */
@@ -54,7 +54,7 @@ export type Fate =
   | { readonly kind: "restorable"; readonly index: IndexRecord }
   | { readonly kind: "dangling" };
 
-export function fateOf(context: NodeContext, entry: ReportedShard): Fate {
+export function shardDispositionOf(context: NodeContext, entry: ReportedShard): ShardDisposition {
   const { state, node } = context;
   const index = state.indices.get(entry.indexName);
   const isSameIndex = index !== undefined && fits(entry.indexUuid, index.uuid);
@@ -93,7 +93,7 @@ export function danglingOf(
 ): DanglingShard[] {
   const dangling: DanglingShard[] = [];
   for (const entry of entries) {
-    if (fateOf(context, entry).kind !== "dangling") continue;
+    if (shardDispositionOf(context, entry).kind !== "dangling") continue;
     const { indexName, indexUuid, shard } = entry;
     dangling.push({ indexName, indexUuid, shard });
   }
@@ -156,7 +156,11 @@ function isFormerPrimary({ node }: NodeContext, entry: ReportedShard, shard: Sha
 }
 
 /** A superseded (replaced) copy is deleted after another in-sync copy has started. */
-function supersededFate(context: NodeContext, place: ShardPlace, old: SupersededCopy): Fate {
+function supersededFate(
+  context: NodeContext,
+  place: IndexAndShard,
+  old: SupersededCopy,
+): ShardDisposition {
   const { shard } = place;
   const assignedHere = shard.copies.find(
     (copy) => copy.nodeId === context.node.nodeId && copy.state !== "UNASSIGNED",

@@ -20,7 +20,7 @@
  */
 import type { DanglingShard } from "../state/model.js";
 
-export interface Noted {
+export interface ShardCheckResult {
   /** True if another check can have another result without a mark. */
   readonly isOpen: boolean;
   readonly dangling: readonly DanglingShard[];
@@ -102,7 +102,7 @@ export class ShardMarks {
   }
 
   /** Returns true if the dangling copies have changed. */
-  note(key: string, { isOpen, dangling }: Noted): boolean {
+  note(key: string, { isOpen, dangling }: ShardCheckResult): boolean {
     if (isOpen) this.#open.add(key);
     else this.#open.delete(key);
     if (this.#hasSameDangling(key, dangling)) return false;
@@ -117,7 +117,7 @@ export class ShardMarks {
   }
 
   /** Returns true if a shard with this result needed no mark. */
-  wasRight(key: string, { isOpen, dangling }: Noted): boolean {
+  wasRight(key: string, { isOpen, dangling }: ShardCheckResult): boolean {
     return this.#open.has(key) || (!isOpen && this.#hasSameDangling(key, dangling));
   }
 

@@ -5,7 +5,7 @@
  * reported as missing, and never created again. A shard is deleted only if the state confirms it;
  * see shard-fate.ts.
  */
-import { placeIn, shardKey, type ShardPlace } from "../placement/view/cluster-view.js";
+import { findShardByKey, shardKey, type IndexAndShard } from "../placement/view/cluster-view.js";
 import {
   type ClusterState,
   hasCapability,
@@ -28,8 +28,8 @@ import type {
 } from "./data-node.js";
 import { limits } from "./limits.js";
 import {
-  type Fate,
-  fateOf,
+  type ShardDisposition,
+  shardDispositionOf,
   fits,
   isNameListed,
   mayBeForeign,
@@ -52,11 +52,11 @@ export interface Reconciled {
 
 export function reconcileShard(context: NodeContext, key: string): Reconciled {
   const entries = context.held.of(key);
-  const place = placeIn(context.state, key);
+  const place = findShardByKey(context.state, key);
   const ownEntries: ReportedShard[] = [];
   let cleanupOrder: DeleteOrder | UpdateOrder | undefined;
   for (const entry of entries) {
-    const fate = fateOf(context, entry);
+    const fate = shardDispositionOf(context, entry);
     if (fate.kind === "copy") ownEntries.push(entry);
     if (fate.kind === "delete") cleanupOrder = deleteOrder(context, entry, fate);
     if (fate.kind === "restorable") cleanupOrder ??= writeBlockOrder(context, entry, fate.index);
@@ -104,7 +104,7 @@ interface CopyOnNode {
   readonly entry: ReportedShard | undefined;
 }
 
-function reconcileCopy(context: NodeContext, place: ShardPlace, onNode: CopyOnNode): Reconciled {
+function reconcileCopy(context: NodeContext, place: IndexAndShard, onNode: CopyOnNode): Reconciled {
   const { copy, entry } = onNode;
   switch (copy.state) {
     case "UNASSIGNED":
@@ -120,7 +120,7 @@ function reconcileCopy(context: NodeContext, place: ShardPlace, onNode: CopyOnNo
 /** Checks whether a node that has returned still has the in-sync copy that waits for it. */
 function reconcileReturned(
   context: NodeContext,
-  place: ShardPlace,
+  place: IndexAndShard,
   onNode: CopyOnNode,
 ): Reconciled {
   const { copy, entry } = onNode;
@@ -138,7 +138,7 @@ function reconcileReturned(
 
 function reconcileInitializing(
   context: NodeContext,
-  place: ShardPlace,
+  place: IndexAndShard,
   onNode: { readonly copy: InitializingCopy; readonly entry: ReportedShard | undefined },
 ): Reconciled {
   const { copy, entry } = onNode;
@@ -182,7 +182,11 @@ function reconcileInitializing(
   return order === undefined ? { recovering: true } : { order, recovering: true };
 }
 
-function reconcileActive(context: NodeContext, place: ShardPlace, onNode: CopyOnNode): Reconciled {
+function reconcileActive(
+  context: NodeContext,
+  place: IndexAndShard,
+  onNode: CopyOnNode,
+): Reconciled {
   const { copy, entry } = onNode;
   const isFresh = context.held.requestedAtVersion >= place.shard.version;
   if (entry === undefined) {
@@ -201,7 +205,10 @@ function reconcileActive(context: NodeContext, place: ShardPlace, onNode: CopyOn
  * A node without `peer_recovery` would open existing files with this name instead of creating a
  * copy. Files of a shard that never started are empty and can be used.
  */
-function hasConflictingFiles({ node, held }: NodeContext, { index, shard }: ShardPlace): boolean {
+function hasConflictingFiles(
+  { node, held }: NodeContext,
+  { index, shard }: IndexAndShard,
+): boolean {
   if (hasCapability(node, "peer_recovery")) return false;
   const entries = held.of(shardKey(index.name, shard.number));
   const wasTried = !shard.everStarted && shard.superseded.some((old) => old.nodeId === node.nodeId);
@@ -210,7 +217,7 @@ function hasConflictingFiles({ node, held }: NodeContext, { index, shard }: Shar
 
 function createIfPossible(
   context: NodeContext,
-  { index, shard }: ShardPlace,
+  { index, shard }: IndexAndShard,
   copy: InitializingCopy,
 ): Reconciled {
   const primary = primaryOf(shard);
@@ -242,7 +249,7 @@ function createIfPossible(
 
 function updateIfNeeded(
   context: NodeContext,
-  { index, shard }: ShardPlace,
+  { index, shard }: IndexAndShard,
   onNode: { readonly copy: ShardCopy; readonly entry: ReportedShard },
 ): UpdateOrder | undefined {
   const { copy, entry } = onNode;
@@ -303,7 +310,7 @@ function writeBlockOrder(
 function deleteOrder(
   context: NodeContext,
   entry: ReportedShard,
-  fate: Extract<Fate, { kind: "delete" }>,
+  fate: Extract<ShardDisposition, { kind: "delete" }>,
 ): DeleteOrder {
   return {
     kind: "delete",
@@ -319,7 +326,7 @@ function deleteOrder(
 /** Returns the superseded copies that the node has deleted, or empty for nodes that keep files. */
 function cleanedCopies(
   { node, held }: NodeContext,
-  { index, shard }: ShardPlace,
+  { index, shard }: IndexAndShard,
 ): Pick<Reconciled, "cleaned" | "stale"> {
   const ofNode = shard.superseded.filter((old) => old.nodeId === node.nodeId);
   if (ofNode.length === 0 || !hasCapability(node, "peer_recovery")) return {};
@@ -330,7 +337,11 @@ function cleanedCopies(
   return held.isSince(shard.version, key) ? { cleaned: gone } : { stale: true };
 }
 
-function missingCopyFailure(place: ShardPlace, copy: ShardCopy, detail: string): ShardFailedItem {
+function missingCopyFailure(
+  place: IndexAndShard,
+  copy: ShardCopy,
+  detail: string,
+): ShardFailedItem {
   return {
     indexName: place.index.name,
     indexUuid: place.index.uuid,

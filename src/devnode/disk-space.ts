@@ -6,7 +6,7 @@ import { status } from "@grpc/grpc-js";
 
 import { ownValue } from "../base/own-value.js";
 import { CallError } from "./call-error.js";
-import type { Equipment, PaceRules } from "./equipment.js";
+import type { SimulatedHardware, PaceRules } from "./equipment.js";
 import type { FaultGate } from "./faults.js";
 import type { ShardCopy, ShardRecord } from "./shard-copy.js";
 import type { ShardRegistry } from "./shard-registry.js";
@@ -20,11 +20,11 @@ export class DiskFullError extends CallError {
 }
 
 export class DiskSpace {
-  readonly #equipment: Equipment;
+  readonly #equipment: SimulatedHardware;
   readonly #gate: FaultGate;
   readonly #registry: ShardRegistry;
 
-  constructor(equipment: Equipment, gate: FaultGate, registry: ShardRegistry) {
+  constructor(equipment: SimulatedHardware, gate: FaultGate, registry: ShardRegistry) {
     this.#equipment = equipment;
     this.#gate = gate;
     this.#registry = registry;

@@ -9,7 +9,7 @@ import { pause } from "../host/pause.js";
 import { CallError } from "./call-error.js";
 
 /** A value of 0 turns that part of the simulation off. */
-export interface Equipment {
+export interface SimulatedHardware {
   /** 0 means the size of the disk with the data directory. */
   readonly diskBytes: number;
   /** Space that other files use. */
@@ -22,7 +22,7 @@ export interface Equipment {
   readonly recoveryBytesPerSec: number;
 }
 
-export const plainEquipment: Equipment = {
+export const plainEquipment: SimulatedHardware = {
   diskBytes: 0,
   ballastBytes: 0,
   copyBytes: 0,

@@ -3,7 +3,7 @@ import { parseArgs } from "node:util";
 
 import { FatalError, exitCode } from "../base/errors.js";
 import type { TlsPaths } from "../security/tls/material.js";
-import type { Equipment } from "./equipment.js";
+import type { SimulatedHardware } from "./equipment.js";
 import { fleetCountMax } from "./limits.js";
 
 export type NodeMode = "reference" | "go";
@@ -25,7 +25,7 @@ export interface DevNodeOptions {
   readonly maxShards: number;
   readonly labels: Readonly<Record<string, string>>;
   readonly version: string;
-  readonly equipment: Equipment;
+  readonly equipment: SimulatedHardware;
   readonly mode: NodeMode;
 }
 

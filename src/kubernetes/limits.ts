@@ -6,7 +6,7 @@
 import { assert } from "../base/assert.js";
 
 /** Number of objects in the log. It is part of the format, so it must never change. */
-export const ringPlacesCount = 8192;
+export const ringObjectsCount = 8192;
 /** Maximum text in one object. etcd rejects requests over 1.5 MiB. */
 export const objectTextLengthMax = 1_000_000;
 export const commandBytesMax: number = 1024 * 1024;
@@ -38,13 +38,13 @@ export const waitingReadsMax = 50_000;
 export const requestTimeoutMs = 2000;
 export const retryMs = 100;
 /** Longest delay between retries, and the polling interval while there is no watch. */
-export const patientRetryMs = 1000;
+export const slowRetryMs = 1000;
 /** Time without an event after which the log is read, because a watch can fail silently. */
 export const idleReadMs = 5000;
 /** Time after which failing requests are reported. */
 export const troubleMs = 3000;
 /** Time for which other masters wait for the first snapshot of a rewritten log. */
-export const snapshotPatienceMs = 120_000;
+export const rewriteSnapshotWaitMs = 120_000;
 /** Maximum number of positions that a slow member reads at the same time. */
 export const positionsFetchedMax = 16;
 
@@ -115,7 +115,7 @@ export const takeoverMs = 10_000;
 export const cancelledMoveMs = 5000;
 
 /** Time limit for reading the whole log on the Kubernetes API during a move. */
-export const surveyMs = 60_000;
+export const logReadTimeoutMs = 60_000;
 /** Delay after a failed write to that log, doubled with each consecutive failure. */
 export const logRetryMs = 50;
 export const logRetryMaxMs = 1000;

@@ -44,7 +44,7 @@ import {
   type ProposeResult,
   type RaftConfig,
   type RaftNodeApi,
-  type RaftStanding,
+  type RaftPosition,
   type RaftView,
   type Ready,
   type Refusal,
@@ -177,7 +177,7 @@ export class RaftNode implements RaftNodeApi {
     };
   }
 
-  standing(): RaftStanding {
+  standing(): RaftPosition {
     const { memberId, role, term, log } = this.#core;
     return { memberId, role, term, commit: log.commit, lastLogIndex: log.lastLogIndex };
   }

@@ -289,7 +289,7 @@ export interface ProgressView {
 }
 
 /** The part of {@link RaftView} that is fast to read. */
-export interface RaftStanding {
+export interface RaftPosition {
   readonly memberId: MemberId;
   readonly role: Role;
   readonly term: number;
@@ -297,7 +297,7 @@ export interface RaftStanding {
   readonly lastLogIndex: number;
 }
 
-export interface RaftView extends RaftStanding {
+export interface RaftView extends RaftPosition {
   readonly vote: MemberId;
   readonly leader: MemberId;
   readonly applied: number;
@@ -341,7 +341,7 @@ export interface RaftNodeApi {
    */
   compact(snapshot: SnapshotMeta, compactTo: number): void;
   inspect(): RaftView;
-  standing(): RaftStanding;
+  standing(): RaftPosition;
   /** Returns undefined if the entry is not in memory. */
   termAt(logIndex: number): number | undefined;
 }

@@ -18,7 +18,7 @@ import {
   moveKey,
   type Capability,
   type ClusterState,
-  type Housed,
+  type WithHome,
   type IndexRecord,
   type MoveRecord,
   type NodeIntent,
@@ -44,7 +44,7 @@ import type { Template } from "./template.js";
 import { isEnabled } from "./versions.js";
 
 /** Metadata of a log entry. The leader sets it, except for `home` and `epoch`. */
-export interface ApplyContext extends Housed {
+export interface ApplyContext extends WithHome {
   /** Clock of the leader. It never goes back between entries. */
   readonly nowMs: number;
   /** Random UUID for the index that the entry creates: 22 characters of base64url. */
@@ -433,7 +433,10 @@ export function shardBefore(draft: Draft, ref: ShardRef): ShardRecord | undefine
 }
 
 /** Finds a node that can hold copies: a data node that is not offline. */
-export function findHolder(draft: Draft, nodeId: string): Found<{ readonly node: NodeRecord }> {
+export function findLiveDataNode(
+  draft: Draft,
+  nodeId: string,
+): Found<{ readonly node: NodeRecord }> {
   const node = draft.node(nodeId);
   if (node === undefined) return { found: false, why: nodeNotFound(nodeId) };
   if (node.status === "offline") {

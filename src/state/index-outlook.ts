@@ -23,7 +23,7 @@ const namedNodesMax = 5;
  *
  * @throws MasterError `wrong_state`
  */
-export function requireTaker(state: ClusterState, index: NewIndex): void {
+export function requireNodeWithoutOldFiles(state: ClusterState, index: NewIndex): void {
   const { nodes } = nodesOfDefaultTier(state, index);
   const blockedNodes = nodesWithOldFiles(state, index);
   if (nodes.length === 0 || blockedNodes.length < nodes.length) return;
@@ -33,7 +33,7 @@ export function requireTaker(state: ClusterState, index: NewIndex): void {
   throw new MasterError("wrong_state", text, { index: index.name });
 }
 
-export function outlookOf(state: ClusterState, index: NewIndex): string[] {
+export function newIndexWarnings(state: ClusterState, index: NewIndex): string[] {
   const { nodes, withoutRecovery } = nodesOfDefaultTier(state, index);
   const blockedNodes = nodesWithOldFiles(state, index);
   const warnings: string[] = [];
@@ -52,7 +52,7 @@ export function outlookOf(state: ClusterState, index: NewIndex): string[] {
     );
     return warnings;
   }
-  return [...warnings, ...replicaOutlook(state, index)];
+  return [...warnings, ...replicaWarnings(state, index)];
 }
 
 function canCopyShards(nodes: ClusterState["nodes"], tier: string): boolean {
@@ -64,7 +64,7 @@ function canCopyShards(nodes: ClusterState["nodes"], tier: string): boolean {
  * True if a healthy node could have shards of the index. Limits on the number of copies are
  * ignored.
  */
-export function hasTaker(state: ClusterState, index: NewIndex): boolean {
+export function hasEligibleNode(state: ClusterState, index: NewIndex): boolean {
   const blockedNodes = new Set(nodesWithOldFiles(state, index));
   const { nodes } = nodesOfDefaultTier(state, index);
   return nodes.some((node) => node.status === "healthy" && !blockedNodes.has(node));
@@ -151,7 +151,7 @@ interface CopiesBound {
 /**
  * Returns warnings about copies that cannot be allocated, but none in a cluster without data nodes.
  */
-export function replicaOutlook(
+export function replicaWarnings(
   state: ClusterState,
   { name, settings }: { readonly name: string; readonly settings: IndexSettings },
 ): string[] {

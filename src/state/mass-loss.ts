@@ -39,7 +39,7 @@ export function zoneLabels(settings: ClusterState["settings"]): readonly string[
   return awarenessAttributes.length > 0 ? awarenessAttributes : ["zone"];
 }
 
-export function isLeftBehind(copy: ShardCopy): copy is UnassignedCopy {
+export function isUnassignedByNodeLoss(copy: ShardCopy): copy is UnassignedCopy {
   return copy.state === "UNASSIGNED" && copy.reason === "node_left" && copy.nodeId !== "";
 }
 
@@ -54,7 +54,11 @@ export function canWaitLonger({ settings }: IndexRecord, { copies }: ShardRecord
 }
 
 /** Returns true if an operator removed the node after its loss, so it is not expected back. */
-export function isGivenUp({ nodes }: ClusterState, nodeId: string, loss: NodeLoss): boolean {
+export function isRemovedAfterLoss(
+  { nodes }: ClusterState,
+  nodeId: string,
+  loss: NodeLoss,
+): boolean {
   return !nodes.has(nodeId) && loss.detail !== unregisteredDetail;
 }
 
@@ -67,7 +71,7 @@ export function findMassLoss(
   losses: ReadonlyMap<string, NodeLoss>,
 ): ReadonlySet<string> {
   const lost = [...losses]
-    .filter(([nodeId, loss]) => isAway(state, nodeId) && !isGivenUp(state, nodeId, loss))
+    .filter(([nodeId, loss]) => isAway(state, nodeId) && !isRemovedAfterLoss(state, nodeId, loss))
     .map(([nodeId, { sinceMs }]) => ({ nodeId, sinceMs }))
     .sort((a, b) => a.sinceMs - b.sinceMs);
   if (lost.length < lostCountMin) return new Set();
@@ -133,14 +137,16 @@ export function* scanMassLoss(
   for (const index of state.indices.values()) {
     yield;
     if (indexHealth(index).unassignedShards === 0) continue;
-    for (const copy of index.shards.flatMap(({ copies }) => copies.filter(isLeftBehind))) {
+    for (const copy of index.shards.flatMap(({ copies }) =>
+      copies.filter(isUnassignedByNodeLoss),
+    )) {
       if (copy.sinceMs > (losses.get(copy.nodeId)?.sinceMs ?? -1)) losses.set(copy.nodeId, copy);
     }
   }
   const lost = findMassLoss(state, losses);
   const oldestMs = nowMs - massLossDelayMs(state.settings);
   return (index, shard, copy) =>
-    isLeftBehind(copy) &&
+    isUnassignedByNodeLoss(copy) &&
     lost.has(copy.nodeId) &&
     (losses.get(copy.nodeId)?.sinceMs ?? oldestMs) > oldestMs &&
     canWaitLonger(index, shard);

@@ -66,7 +66,7 @@ export function nodeNotFound(nodeId: string): Rejection {
   return rejection("node_not_found", text, { nodeId });
 }
 
-export function livesElsewhere(home: Home): Rejection {
+export function clusterMovedRejection(home: Home): Rejection {
   const where = home === "raft" ? "masters in Raft mode" : "masters in Kubernetes mode";
   return rejection("wrong_state", `the cluster has moved to ${where}: ask one of those`, { home });
 }

@@ -351,7 +351,7 @@ export function changedIndexSettings(
  *
  * @throws MasterError for the first setting that is invalid or does not affect allocation.
  */
-export function checkSupposedSettings(
+export function checkWhatIfSettings(
   changes: Changes,
   current: IndexSettings,
   state: IndexBasis,

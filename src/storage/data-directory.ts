@@ -31,7 +31,7 @@ export interface Identity {
   /** In milliseconds since the Unix epoch. Only for display. */
   readonly createdMs: number;
   /** The previous identity that this member replaces, if any. */
-  readonly replaces?: FormerSelf | undefined;
+  readonly replaces?: PreviousIdentity | undefined;
   /**
    * Name of the directory below `set-aside/` from whose data this member must restart its cluster.
    * Until that is done, everything else in the data directory is ignored.
@@ -49,7 +49,7 @@ export interface Identity {
   readonly arrives?: boolean | undefined;
 }
 
-export interface FormerSelf {
+export interface PreviousIdentity {
   readonly memberId: number;
   /** Reason for the replacement, such as a `SuspicionReason` from set-aside.ts. */
   readonly reason: string;
@@ -191,7 +191,7 @@ export function forgetRevival(disk: Disk, directory: string, nodeId: string): vo
 }
 
 /** Records that the data written from now on is a copy of a cluster on the Kubernetes API. */
-export function markArriving(disk: Disk, directory: string): void {
+export function markTakeoverStarted(disk: Disk, directory: string): void {
   assert(!isFormed(disk, directory), "a member of a cluster does not take over another one");
   const identity = assertDefined(readIdentity(disk, directory), "it is formatted");
   if (identity.arrives === true) return;
@@ -362,15 +362,16 @@ export function isIdentity(value: unknown): value is Identity {
   const { revives, founders, arrives } = value;
   if (arrives !== undefined && typeof arrives !== "boolean") return false;
   if (founders !== undefined && !isStringList(founders)) return false;
-  if (revives !== undefined && !(typeof revives === "string" && isPlaceName(revives))) return false;
+  if (revives !== undefined && !(typeof revives === "string" && isSetAsideName(revives)))
+    return false;
   return typeof value["nodeId"] === "string" && value["nodeId"] !== "";
 }
 
-export function isPlaceName(name: string): boolean {
+export function isSetAsideName(name: string): boolean {
   return /^[A-Za-z0-9-]+$/.test(name);
 }
 
-function isFormerSelf(value: unknown): value is FormerSelf {
+function isFormerSelf(value: unknown): value is PreviousIdentity {
   if (!isRecord(value) || !isMemberId(value["memberId"])) return false;
   const { reason, clusterUuid, addresses } = value;
   if (typeof reason !== "string" || typeof clusterUuid !== "string" || clusterUuid === "")

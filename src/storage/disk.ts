@@ -136,7 +136,7 @@ export function writeFailure(what: string, path: string, thrown: unknown): unkno
 }
 
 /** True if the error is from {@link writeFailure}, and the only reason is a full disk. */
-export function isOutOfRoom(thrown: unknown): thrown is FatalError {
+export function isDiskFullError(thrown: unknown): thrown is FatalError {
   if (!(thrown instanceof FatalError)) return false;
   const { code } = thrown.details;
   if (code !== "ENOSPC" && code !== "EDQUOT") return false;

@@ -22,7 +22,7 @@ export const appliedKey = "applied";
 const crcDigits = 8;
 
 /** The contents cannot be trusted. The message is the reason to rebuild the store. */
-export class Doubt extends Error {
+export class UntrustedStoreError extends Error {
   override readonly name = "Doubt";
 }
 
@@ -87,7 +87,7 @@ export class ItemReading implements ItemPass {
     const items: KeyValuePair[] = [];
     for (const [key, stored] of page) {
       if (key === appliedKey) this.#record = parseApplied(unsealed(appliedKey, stored));
-      else if (!key.startsWith(itemPrefix)) throw new Doubt(`unknown key ${key}`);
+      else if (!key.startsWith(itemPrefix)) throw new UntrustedStoreError(`unknown key ${key}`);
       else {
         const name = key.slice(itemPrefix.length);
         items.push([name, this.#isHashed ? stored.slice(crcDigits) : unsealed(name, stored)]);
@@ -100,10 +100,11 @@ export class ItemReading implements ItemPass {
 
   #end(): void {
     assert(!this.#isComplete, "a reading ends once");
-    if (this.#record === undefined) throw new Doubt("the applied position is missing");
+    if (this.#record === undefined)
+      throw new UntrustedStoreError("the applied position is missing");
     const { count } = this.#record;
     if (count !== this.#count) {
-      throw new Doubt(`${count} items were recorded, ${this.#count} are there`);
+      throw new UntrustedStoreError(`${count} items were recorded, ${this.#count} are there`);
     }
     this.#isComplete = true;
   }
@@ -123,7 +124,7 @@ function sealed(key: string, value: string): string {
 function unsealed(key: string, stored: string): string {
   const value = stored.slice(crcDigits);
   if (stored.slice(0, crcDigits) !== checksumText(key, value)) {
-    throw new Doubt(`the checksum of ${key} is wrong`);
+    throw new UntrustedStoreError(`the checksum of ${key} is wrong`);
   }
   return value;
 }

@@ -19,7 +19,7 @@ import {
   type Formation,
   type Identity,
   isIdentity,
-  isPlaceName,
+  isSetAsideName,
   readFormation,
   readIdentity,
   writeIdentity,
@@ -42,7 +42,7 @@ export const restoreReason = "restore";
 /** Reason for a new identity: the member leaves an empty cluster that it founded alone. */
 const foundedAloneReason = "founded-alone";
 
-export interface RebirthPlan {
+export interface IdentityReplacementPlan {
   /** Part of the name of the directory below `set-aside/`. */
   readonly reason: SuspicionReason | typeof revivalReason | typeof foundedAloneReason;
   /** In milliseconds since the Unix epoch. Part of the same name. */
@@ -67,7 +67,11 @@ const rebirthKind: SmallFileKind = {
  * @throws FatalError 79 if there are too many previous identities; 75 if the disk fails. The next
  * start then completes the replacement.
  */
-export function replaceIdentity(disk: Disk, directory: string, plan: RebirthPlan): string {
+export function replaceIdentity(
+  disk: Disk,
+  directory: string,
+  plan: IdentityReplacementPlan,
+): string {
   const paths = dataPaths(directory);
   assert(disk.stat(paths.rebirth) === undefined, "an earlier plan was carried out");
   const old = assertDefined(readIdentity(disk, directory), "only a formatted directory is reborn");
@@ -82,7 +86,7 @@ export function replaceIdentity(disk: Disk, directory: string, plan: RebirthPlan
   const name = chooseName(disk, paths, plan);
   const identity = { ...plan.identity, ...(plan.reason === revivalReason && { revives: name }) };
   writeSmallFile(disk, paths.rebirth, rebirthKind, { name, identity });
-  finishRebirth(disk, directory);
+  finishIdentityReplacement(disk, directory);
   return join(paths.setAside, name);
 }
 
@@ -92,7 +96,7 @@ export function replaceIdentity(disk: Disk, directory: string, plan: RebirthPlan
  *
  * @throws FatalError 79 if the plan is damaged; 75 if a file cannot be moved.
  */
-export function finishRebirth(disk: Disk, directory: string): void {
+export function finishIdentityReplacement(disk: Disk, directory: string): void {
   const paths = dataPaths(directory);
   const rebirth = readPlan(disk, paths);
   if (rebirth === undefined) return;
@@ -136,7 +140,7 @@ function moveInto(disk: Disk, path: string, target: string): void {
   }
 }
 
-function chooseName(disk: Disk, paths: DataPaths, plan: RebirthPlan): string {
+function chooseName(disk: Disk, paths: DataPaths, plan: IdentityReplacementPlan): string {
   const taken = disk.stat(paths.setAside) === undefined ? [] : disk.list(paths.setAside);
   if (taken.length >= setAsideCountMax) {
     const text = `this member's data was set aside ${counted(taken.length, "time")} already, now again for ${plan.reason}: check disk and memory of this machine, then remove what you do not need below ${paths.setAside} and start again`;
@@ -157,7 +161,7 @@ function readPlan(disk: Disk, paths: DataPaths): StoredPlan | undefined {
     throw damaged(paths.rebirth, rebirthKind, 24, "a field is wrong");
   }
   const { name, identity } = value;
-  if (typeof name !== "string" || !isPlaceName(name)) {
+  if (typeof name !== "string" || !isSetAsideName(name)) {
     throw damaged(paths.rebirth, rebirthKind, 24, "it names no place");
   }
   assert(identity.memberId > 0, "a member id is positive");
@@ -225,7 +229,7 @@ function isSuspicion(value: unknown): value is Suspicion {
   return suspicionReasons.some((reason) => reason === value["reason"]);
 }
 
-export interface Remains {
+export interface OfflineMemberData {
   readonly identity: Identity;
   readonly formation: Formation;
 }
@@ -235,7 +239,7 @@ export interface Remains {
  *
  * @throws FatalError 79 if it does not contain a member of a cluster.
  */
-export function readRemains(disk: Disk, directory: string): Remains {
+export function readOfflineMemberData(disk: Disk, directory: string): OfflineMemberData {
   const identity = readIdentity(disk, directory);
   const formation = identity === undefined ? undefined : readFormation(disk, directory);
   if (identity === undefined || formation === undefined || identity.revives !== undefined) {
@@ -255,7 +259,7 @@ export function readRemains(disk: Disk, directory: string): Remains {
 export function planRevival(
   disk: Disk,
   directory: string,
-  from: Remains & { readonly newMemberId: number; readonly nowMs: number },
+  from: OfflineMemberData & { readonly newMemberId: number; readonly nowMs: number },
 ): string {
   const { identity, formation, newMemberId, nowMs } = from;
   const { clusterUuid, hints, members } = formation;

@@ -22,7 +22,7 @@ import {
 import {
   appliedKey,
   type AppliedState,
-  Doubt,
+  UntrustedStoreError,
   type ItemPass,
   itemPrefix,
   ItemReading,
@@ -485,7 +485,7 @@ function generationOf(name: string): number {
 }
 
 function storeFailure(directory: string, error: unknown): FatalError {
-  assert(!(error instanceof Doubt), "a doubt is no failure of the disk");
+  assert(!(error instanceof UntrustedStoreError), "a doubt is no failure of the disk");
   if (error instanceof FatalError) return error;
   const { exit, remedy } = systemFailure(systemCode(error)) ?? diskFailure;
   const text = `the state store ${directory} cannot be written (${reasonOf(error)}): ${remedy}`;

@@ -6,7 +6,7 @@ import { hashOfSecret, newSecret } from "../../src/security/access/tokens.js";
 import { tokenAt } from "../support/security/access/token-at.js";
 import { Admission } from "../../src/api/admission.js";
 import { createHttpServer } from "../../src/api/http/server.js";
-import { rightsLookMs } from "../../src/api/limits.js";
+import { tokenCheckIntervalMs } from "../../src/api/limits.js";
 import type { TokenSet } from "../../src/state/commands/tokens.js";
 import { featureVersionMax } from "../../src/state/versions.js";
 import { GrpcHarness } from "../support/api/grpc-harness.js";
@@ -81,9 +81,9 @@ describe("over gRPC", () => {
     await new Promise((resolve) => {
       watch.once("metadata", resolve);
     });
-    harness.clock.advance(rightsLookMs);
+    harness.clock.advance(tokenCheckIntervalMs);
     harness.controlPlane.accept({ kind: "token.delete", name: "grafana" });
-    harness.clock.advance(rightsLookMs);
+    harness.clock.advance(tokenCheckIntervalMs);
     expect(await ended).toMatchObject({
       code: status.UNAUTHENTICATED,
       details: "the token grafana has expired or was revoked",

@@ -6,7 +6,7 @@ import { connect as connectSecured, type TLSSocket } from "node:tls";
 import { afterAll, afterEach, describe, expect, it } from "vitest";
 
 import { systemClock } from "../../src/host/system-clock.js";
-import { halfOpenPerHostCountMax, openingMsMax } from "../../src/security/tls/limits.js";
+import { halfOpenPerHostCountMax, tlsHandshakeMsMax } from "../../src/security/tls/limits.js";
 import { settingsFrame } from "../../src/net/http2/frames.js";
 import { preface } from "../support/net/http2/raw-client.js";
 import { eventually } from "../support/processes.js";
@@ -85,7 +85,7 @@ describe.each(kinds)("the listener %s", (kind) => {
       "the oldest have made room",
       () => silent.filter(isOpen).length <= halfOpenPerHostCountMax || undefined,
     );
-    clock.advance(openingMsMax);
+    clock.advance(tlsHandshakeMsMax);
     await eventually("all are over", () => !silent.some(isOpen) || undefined);
   });
 

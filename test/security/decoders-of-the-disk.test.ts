@@ -17,7 +17,12 @@ import { pagesOf, textsOf } from "../../src/kubernetes/log/snapshots.js";
 import { encodeMembershipChange } from "../../src/raft/membership.js";
 import { encodeCommand } from "../../src/state/commands.js";
 import { hashState } from "../../src/state/hash.js";
-import { Doubt, ItemReading, sealedApplied, sealedItem } from "../../src/storage/sealed-items.js";
+import {
+  UntrustedStoreError,
+  ItemReading,
+  sealedApplied,
+  sealedItem,
+} from "../../src/storage/sealed-items.js";
 import { readSmallFile, writeSmallFile } from "../../src/storage/small-file.js";
 import { SnapshotStore, snapshotId } from "../../src/storage/snapshot/snapshot-store.js";
 import { openLog } from "../../src/storage/wal/recovery.js";
@@ -169,7 +174,7 @@ describe("files", () => {
         const reading = new ItemReading(store, { isHashed: false });
         for await (const page of reading.pages()) expect(page).toBeDefined();
       },
-      isRefusal: (thrown) => thrown instanceof Doubt,
+      isRefusal: (thrown) => thrown instanceof UntrustedStoreError,
     });
   });
 });
@@ -233,9 +238,10 @@ describe("entries of the log", () => {
     await judge({
       inputs: disordered(fc.constant(batch)),
       read: (bytes) => {
-        if (decodeBatch(bytes.toString("latin1")) === undefined) throw new Doubt("no batch");
+        if (decodeBatch(bytes.toString("latin1")) === undefined)
+          throw new UntrustedStoreError("no batch");
       },
-      isRefusal: (thrown) => thrown instanceof Doubt,
+      isRefusal: (thrown) => thrown instanceof UntrustedStoreError,
     });
   });
 });

@@ -28,7 +28,7 @@ import {
   decodeReport,
   encodeAdminister,
 } from "../../src/net/peers/member-codec.js";
-import { FrameCutter } from "../../src/net/peers/plain/connection.js";
+import { PlainFrameSplitter } from "../../src/net/peers/plain/connection.js";
 import {
   bytesOf,
   decodeBody,
@@ -289,7 +289,7 @@ describe("members", () => {
           bytes.writeUInt32LE(bytes.length - frameHeadBytes, 0);
           bytes.writeUInt32LE(crc32(bytes.subarray(frameHeadBytes)), 4);
         }
-        const cutter = new FrameCutter();
+        const cutter = new PlainFrameSplitter();
         const pieces = [bytes.subarray(0, cut), bytes.subarray(cut)];
         return pieces.flatMap((piece) => cutter.push(piece)).map((body) => decodeBody(body, ends));
       },

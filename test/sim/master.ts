@@ -12,7 +12,7 @@ import type { DataNodeClient } from "../../src/data-nodes/data-node-calls.js";
 import { handOverWaitMs } from "../../src/cluster/limits.js";
 import type {
   MemberOptions,
-  MemberStanding,
+  MemberPosition,
   MemberStatus,
 } from "../../src/cluster/raft/member-options.js";
 import { nameCluster } from "../../src/cluster/name-cluster.js";
@@ -166,7 +166,7 @@ export class SimMaster {
     return this.#process?.member?.status();
   }
 
-  standing(): MemberStanding | undefined {
+  standing(): MemberPosition | undefined {
     return this.#process?.member?.standing();
   }
 

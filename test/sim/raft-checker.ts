@@ -7,7 +7,7 @@
  * verdict.
  */
 import { assertDefined } from "../../src/base/assert.js";
-import type { MemberStanding } from "../../src/cluster/raft/member-options.js";
+import type { MemberPosition } from "../../src/cluster/raft/member-options.js";
 import type { Entry, HardState, MemberId, Message } from "../../src/raft/types.js";
 import type { RecoveredLog } from "../../src/storage/wal/types.js";
 import { LogMirror } from "./log-mirror.js";
@@ -201,7 +201,7 @@ export class RaftChecker {
   }
 
   /** Looks at a member after something happened in its process. */
-  look(place: number, status: MemberStanding): void {
+  look(place: number, status: MemberPosition): void {
     const watched = this.#watched.get(place);
     if (watched === undefined) return;
     if (status.role === "leader") {
@@ -337,7 +337,7 @@ export class RaftChecker {
     });
   }
 
-  #checkCommit(place: number, watched: Watched, status: MemberStanding): void {
+  #checkCommit(place: number, watched: Watched, status: MemberPosition): void {
     const commit = status.commitLogIndex;
     for (let logIndex = watched.checkedCommit + 1; logIndex <= commit; logIndex += 1) {
       const term = watched.log.termAt(logIndex);
@@ -380,7 +380,7 @@ export class RaftChecker {
     });
   }
 
-  #checkApplied(place: number, watched: Watched, status: MemberStanding): void {
+  #checkApplied(place: number, watched: Watched, status: MemberPosition): void {
     const { appliedLogIndex, stateHash, commitLogIndex } = status;
     if (appliedLogIndex === watched.appliedSeen) return;
     this.#findings.expect(appliedLogIndex > watched.appliedSeen, "applied only grows", () => {

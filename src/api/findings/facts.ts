@@ -24,7 +24,7 @@ export interface MasterFacts {
   /** True if the master is in contact with the other masters, but its gRPC API does not respond. */
   readonly hasSilentApi: boolean;
   /** True for a placeholder that a restored backup reserves for a former member. */
-  readonly isKeptPlace: boolean;
+  readonly isPlaceholder: boolean;
   /** Number of log entries by which this master is behind the leader. */
   readonly lagEntriesCount: number;
   readonly disk: "unknown" | "ok" | "low" | "full";

@@ -117,16 +117,16 @@ function lostMasterFindings(facts: ClusterFacts): Finding[] {
   const consequence = `The cluster stops if one more master is lost: ${votesText(votes)}`;
   const silent = facts.masters.filter((master) => !master.isAnswering);
   const findings = silent.map((master): Finding => {
-    const { nodeId, isKeptPlace, isSpare } = master;
+    const { nodeId, isPlaceholder, isSpare } = master;
     return {
-      kind: isKeptPlace ? "master_not_restored" : "master_lost",
+      kind: isPlaceholder ? "master_not_restored" : "master_lost",
       subjects: [nodeId],
       severity: isSpare ? "info" : "warning",
-      text: isKeptPlace
+      text: isPlaceholder
         ? `Master ${nodeId} has not joined since the cluster was restored from a backup`
         : silenceText(master),
       consequences: cannotLoseVoter && !isSpare ? [consequence] : [],
-      advice: isKeptPlace
+      advice: isPlaceholder
         ? "Start it with an empty data directory"
         : lostMasterAdvice(facts, master),
       commands:
@@ -183,8 +183,8 @@ function replacementFindings({
   return [...(waitsForUpgrade ? [blocked] : []), ...changes];
 }
 
-function isReplaceable({ home }: ClusterFacts, { silence, isKeptPlace }: MasterFacts): boolean {
-  return home === "raft" && !isKeptPlace && !isCertificateProblem(silence);
+function isReplaceable({ home }: ClusterFacts, { silence, isPlaceholder }: MasterFacts): boolean {
+  return home === "raft" && !isPlaceholder && !isCertificateProblem(silence);
 }
 
 /** True if the vote of a lost master moves to a spare automatically. */

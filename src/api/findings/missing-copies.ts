@@ -8,7 +8,7 @@ import {
   type AllocationSettings,
 } from "../../state/allocation-settings.js";
 import { clusterHealth, indexHealth, shardHealth } from "../../state/health.js";
-import { canWaitLonger, isLeftBehind } from "../../state/mass-loss.js";
+import { canWaitLonger, isUnassignedByNodeLoss } from "../../state/mass-loss.js";
 import {
   isActive,
   isRelocationTarget,
@@ -170,7 +170,7 @@ function addShard(
 }
 
 function canWait(index: IndexRecord, shard: ShardRecord, copy: ShardCopy): boolean {
-  return isLeftBehind(copy) && canWaitLonger(index, shard);
+  return isUnassignedByNodeLoss(copy) && canWaitLonger(index, shard);
 }
 
 function groupOf({ groups }: Context, cause: Cause, nodeId: string): CauseGroup {

@@ -6,10 +6,10 @@
 import { Cache } from "../../base/cache.js";
 import type { TimerHandle } from "../../base/clock.js";
 import type { Finding } from "../../base/finding.js";
-import { isKeptPlace, type MembersView, type MemberView } from "../../cluster/member.js";
+import { isPlaceholderId, type MembersView, type MemberView } from "../../cluster/member.js";
 import type { LeaderView, Subscription } from "../../cluster/control-plane.js";
 import { type ClusterState, homeOf } from "../../state/model.js";
-import { livesElsewhere } from "../../state/outcome.js";
+import { clusterMovedRejection } from "../../state/outcome.js";
 import type { ServerDeps } from "../deps.js";
 import { Slicer } from "../grpc/slicer.js";
 import { canFinish } from "../upgrade.js";
@@ -152,7 +152,7 @@ export class FindingsMonitor {
       leaderId: hasLeader ? leader.nodeId : "",
       leaderLostMs: this.#leaderLostMs,
       home: homeOf(state),
-      movedTo: movedTo && livesElsewhere(movedTo).message,
+      movedTo: movedTo && clusterMovedRejection(movedTo).message,
       waitsBecause: memberStatus().waitsBecause,
       dataNodes: this.#dataNodes(state),
       massLossEndsMs: this.#massLossEnds(),
@@ -252,7 +252,7 @@ export class FindingsMonitor {
       isVoter: suffrage === "voter",
       isSpare: spare && !promotes,
       silence: isReporting ? "" : report.silence,
-      isKeptPlace: isKeptPlace(memberId),
+      isPlaceholder: isPlaceholderId(memberId),
       hasSilentApi: this.#hasSilentApi(nodeId, isAnswering && !isReporting),
       disk: diskOf(member),
       own: isReporting ? report.findings : undefined,

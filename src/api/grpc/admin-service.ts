@@ -14,7 +14,7 @@ import type {
   MoveView,
 } from "../../cluster/member.js";
 import type { CallOptions } from "../../cluster/control-plane.js";
-import { livesElsewhere } from "../../state/outcome.js";
+import { clusterMovedRejection } from "../../state/outcome.js";
 import type { AddMemberRequest__Output } from "../../net/protocol/gen/quidditch/master/AddMemberRequest.js";
 import type { AddMemberResponse } from "../../net/protocol/gen/quidditch/master/AddMemberResponse.js";
 import type { FinishUpgradeRequest__Output } from "../../net/protocol/gen/quidditch/master/FinishUpgradeRequest.js";
@@ -144,7 +144,7 @@ function listMembers(
       const answer = {
         members: toMembers(view),
         ...selfReport(deps),
-        ...(movedTo !== undefined && { moved: livesElsewhere(movedTo).message }),
+        ...(movedTo !== undefined && { moved: clusterMovedRejection(movedTo).message }),
       };
       return {
         message: upgrade === undefined ? answer : { ...answer, upgrade: toUpgrade(upgrade) },

@@ -16,7 +16,7 @@ import {
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
 
-import { type Caller, nobody, speaksFor } from "../../security/access/callers.js";
+import { type Caller, nobody, mayActAsNode } from "../../security/access/callers.js";
 import { AssertionError } from "../../base/assert.js";
 import { Cancellation, type CancelSignal } from "../../base/cancel-signal.js";
 import { type ErrorCode, type ErrorDetails, errorTable, MasterError } from "../../base/errors.js";
@@ -27,14 +27,14 @@ import {
   callBudgetMaxMs,
   errorDetailsBytesMax,
   metadataBytesMax,
-  rightsLookMs,
+  tokenCheckIntervalMs,
 } from "../limits.js";
 import { auditedHandler, auditRule } from "../audited-requests.js";
 import type { ChangeFacts } from "../../security/audit/audited-change.js";
 import {
   forwardedMarker,
   givenRequestId,
-  hiddenText,
+  internalErrorText,
   originOf,
   requestIdField,
 } from "../request-origin.js";
@@ -366,7 +366,7 @@ async function runHandler<Request, Response>(
 /** @throws MasterError if a data node calls in the name of another one. */
 function requireOwnNode(request: unknown, caller: Caller): void {
   const { node_id: nodeId = "" } = request as { readonly node_id?: string };
-  if (nodeId === "" || speaksFor(caller, nodeId)) return;
+  if (nodeId === "" || mayActAsNode(caller, nodeId)) return;
   const text = `${caller.name} speaks for the data node ${String(caller.nodeId)} alone, not for ${nodeId}`;
   throw new MasterError("permission_denied", text);
 }
@@ -404,7 +404,7 @@ type WatchOver = (
  * Ends long calls when the token of the client expires or is revoked. Calls with a certificate end
  * with their connection.
  */
-export function watchingOver(
+export function tokenExpiryGuard(
   admission: Pick<Admission, "isValid">,
   clock: Pick<Clock, "after">,
 ): WatchOver {
@@ -413,7 +413,7 @@ export function watchingOver(
     if (caller.via !== "token") return;
     let timer: TimerHandle;
     const scheduleCheck = (): void => {
-      timer = clock.after(rightsLookMs, () => {
+      timer = clock.after(tokenCheckIntervalMs, () => {
         if (admission.isValid(caller)) {
           scheduleCheck();
           return;
@@ -472,7 +472,7 @@ export function toStatus(
   if (!hidden && details !== "{}" && details.length <= errorDetailsBytesMax) {
     metadata.set(errorDetailsTrailer, details);
   }
-  const text = hidden ? hiddenText(requestId) : error.message;
+  const text = hidden ? internalErrorText(requestId) : error.message;
   return {
     name: "MasterError",
     message: text,

@@ -72,7 +72,7 @@ export function toNodeStatus(status: NodeStatus): NodeStatus__Output {
   return nodeStatusMessages[status];
 }
 
-export function publishedOf(shard: ShardRecord): Published {
+export function primaryLocationOf(shard: ShardRecord): Published {
   const primary = primaryOf(shard);
   if (primary === undefined || primary.state === "UNASSIGNED") {
     return { nodeId: "", state: "UNASSIGNED" };
@@ -118,7 +118,7 @@ export function toIndexRouting(record: IndexRecord): IndexRoutingTable {
 
 /** `allocation` must always be present: existing clients fail without it. */
 export function toShardRouting(shard: ShardRecord): ShardRouting {
-  const { nodeId, state } = publishedOf(shard);
+  const { nodeId, state } = primaryLocationOf(shard);
   return {
     shard_id: shard.number,
     is_primary: true,
@@ -238,7 +238,7 @@ export function pageSizeOf(requested: number, defaultCount: number): number {
 }
 
 /** Clients send 0 shards if the number is not set. A new index then has 1, as in OpenSearch. */
-export function toAskedSettings(settings: IndexSettings__Output): RequestedSettings {
+export function toRequestedSettings(settings: IndexSettings__Output): RequestedSettings {
   const { number_of_replicas: replicas, node_left_delayed_timeout_ms: delayMs } = settings;
   const shards = requireCount(settings.number_of_shards, "settings.number_of_shards");
   const compression = toCompression(settings);

@@ -25,10 +25,10 @@ import type { AllocationDeps } from "./allocation-deps.js";
 import type { CallContext } from "./call.js";
 import { writeOptions } from "./indices.js";
 import type { AtLeader } from "./leader-calls.js";
-import { requireCount, requireText, toAskedSettings, toMappings } from "./convert.js";
+import { requireCount, requireText, toRequestedSettings, toMappings } from "./convert.js";
 import { pause } from "../../host/pause.js";
 import { shardKey } from "../../placement/view/cluster-view.js";
-import type { ShownShard } from "../../placement/view/leader-stats.js";
+import type { NodeReportedCopy } from "../../placement/view/leader-stats.js";
 import { counted } from "../../base/counted.js";
 import { compareStrings } from "../../base/sorted.js";
 import { limits } from "../../state/limits.js";
@@ -50,7 +50,7 @@ export async function adoptIndex(
   if (rejection !== undefined)
     throw new MasterError(rejection.code, rejection.message, rejection.details);
   const name = requireText(request.index_name, "index_name");
-  const given = request.settings === null ? undefined : toAskedSettings(request.settings);
+  const given = request.settings === null ? undefined : toRequestedSettings(request.settings);
   const { settings } = newIndexSettings(given ?? { fields: {}, named: {} }, view.state);
   await waitForFirstReports(request.node_ids, context, deps);
   const shownShards = deps.leaderQueries.shownShards.bind(deps.leaderQueries);
@@ -148,7 +148,7 @@ interface Sources extends Pick<LeaderQueries, "shownShards"> {
 
 interface ReportedCopy {
   readonly node: NodeRecord;
-  readonly copy: ShownShard;
+  readonly copy: NodeReportedCopy;
 }
 
 /**
@@ -324,7 +324,10 @@ function toFoundShard({ node, copy }: ReportedCopy, newId: () => string): FoundS
   return { nodeId, allocationId: allocationId || newId(), primaryTerm, isAway: false };
 }
 
-function isUsableCopyOf({ indexUuid, failure }: ShownShard, { uuid }: RequestedIndex): boolean {
+function isUsableCopyOf(
+  { indexUuid, failure }: NodeReportedCopy,
+  { uuid }: RequestedIndex,
+): boolean {
   return failure === "" && (indexUuid === "" || uuid === "" || indexUuid === uuid);
 }
 

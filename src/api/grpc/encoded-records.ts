@@ -5,7 +5,7 @@
 import type { IndexRecord, NodeRecord } from "../../state/model.js";
 import { messages } from "../../net/protocol/load.js";
 import {
-  publishedOf,
+  primaryLocationOf,
   type RoutingState,
   toIndexMetadata,
   toIndexRouting,
@@ -134,7 +134,7 @@ export function fieldHead(fieldTag: number, length: number): Buffer {
  */
 export function routingEntryBytes(record: IndexRecord): Buffer {
   const shardTails = record.shards.map((shard) => {
-    const { nodeId, state } = publishedOf(shard);
+    const { nodeId, state } = primaryLocationOf(shard);
     return tailOf(nodeId, state);
   });
   let shardsBytes = 0;

@@ -3,15 +3,15 @@
  * SafeToRestart, which lists the nodes that can be stopped. Both run the placement rules on the
  * leader and change nothing.
  */
-import { surveyAdvice } from "../../placement/explain/advice.js";
+import { adviseInSteps } from "../../placement/explain/advice.js";
 import {
   type CopyExplanation,
   type NextStep,
   type NodeExplanation,
   type ShardExplanation,
-  surveyShard,
+  explainShardInSteps,
 } from "../../placement/explain/explain.js";
-import { type ShardAtRisk, surveyRestart } from "../../placement/explain/safe-to-restart.js";
+import { type ShardAtRisk, checkRestartInSteps } from "../../placement/explain/safe-to-restart.js";
 import { type ClusterView, shardKey } from "../../placement/view/cluster-view.js";
 import { counted } from "../../base/counted.js";
 import { MasterError } from "../../base/errors.js";
@@ -57,12 +57,12 @@ export async function explainShard(
   const nodesMax = nodesMaxOf(request.nodes_max, slot === undefined ? copies.length : 1);
   const slicer = new Slicer(clock);
   const options = { plan: moves, nodesMax };
-  const explanation = await slicer.runAll(surveyShard(view, leaderStats, ref, options));
+  const explanation = await slicer.runAll(explainShardInSteps(view, leaderStats, ref, options));
   if (explanation === undefined) {
     const shard = `shard [${named.indexName}][${String(named.shard)}]`;
     throw new MasterError("shard_not_found", `${shard} has no copy in slot ${String(slot)}`);
   }
-  const advice = await slicer.runAll(surveyAdvice(view, leaderStats, ref));
+  const advice = await slicer.runAll(adviseInSteps(view, leaderStats, ref));
   const { shard } = explanation;
   return {
     index_name: explanation.indexName,
@@ -95,7 +95,7 @@ export async function safeToRestart(
     throw new MasterError("node_not_found", `node not found: ${nodeId}`, { nodeId });
   }
   const candidates = names.length === 0 ? undefined : sortedStrings(new Set(names));
-  const advice = await new Slicer(clock).runAll(surveyRestart(view, leaderStats, candidates));
+  const advice = await new Slicer(clock).runAll(checkRestartInSteps(view, leaderStats, candidates));
   return {
     together: [...advice.together],
     is_largest: advice.isLargest,

@@ -37,12 +37,17 @@ import { type Command, requireValid } from "../../state/commands.js";
 import type { IndexSettingsPatch } from "../../state/commands/indices.js";
 import type { Rollover } from "../../state/commands/rollover.js";
 import type { ItemResult, Rejection } from "../../state/outcome.js";
-import { hasTaker, outlookOf, replicaOutlook, requireTaker } from "../../state/index-outlook.js";
+import {
+  hasEligibleNode,
+  newIndexWarnings,
+  replicaWarnings,
+  requireNodeWithoutOldFiles,
+} from "../../state/index-outlook.js";
 import { type RequestedIndex, withTemplates } from "../../state/apply-templates.js";
 import {
   requireCount,
   requireText,
-  toAskedSettings,
+  toRequestedSettings,
   toMappings,
   toPrecondition,
 } from "./convert.js";
@@ -87,7 +92,7 @@ export async function createIndex(
   deps: WriteDeps,
 ): Promise<Answer<CreateIndexResponse>> {
   const name = requireText(request.index_name, "index_name");
-  const { fields, named } = toAskedSettings(requireSettings(request.settings));
+  const { fields, named } = toRequestedSettings(requireSettings(request.settings));
   const { numberOfReplicas, ...others } = fields;
   const isDefault = request.default_replicas === true;
   const requested = {
@@ -156,10 +161,10 @@ export async function makeIndex(
     ...(rollover && { rollover }),
   } as const;
   const check = (state: ClusterState): void => {
-    requireTaker(state, command);
+    requireNodeWithoutOldFiles(state, command);
   };
   const { version, indexUuid } = await deps.writer.write(command, writeOptions(context), check);
-  const outlook = outlookOf(deps.controlPlane.local().state, command);
+  const outlook = newIndexWarnings(deps.controlPlane.local().state, command);
   for (const text of outlook) deps.log.warn({ event: "index-warning", index: name }, text);
   const waitMs = Math.min(waitMaxMs, activeShardsWaitMaxMs);
   const deadlineMs = Math.min(deps.clock.monotonicMs() + waitMs, context.deadlineMs);
@@ -195,7 +200,7 @@ export async function updateIndexSettings(
   deps: WriteDeps,
 ): Promise<Answer<UpdateIndexSettingsResponse>> {
   const name = requireText(request.index_name, "index_name");
-  const requested = toAskedSettings(requireSettings(request.settings));
+  const requested = toRequestedSettings(requireSettings(request.settings));
   const { state } = deps.controlPlane.local();
   const stored = state.indices.get(name)?.settings;
   const { patch, shardCounts, warnings } = changedIndexSettings(requested, stored, state);
@@ -225,7 +230,7 @@ function unassignableWarnings(
     numberOfReplicas !== undefined ||
     tiering !== undefined ||
     Object.keys(custom).some((key) => key.startsWith("index.routing.allocation."));
-  return index === undefined || !affectsPlacement ? [] : replicaOutlook(state, index);
+  return index === undefined || !affectsPlacement ? [] : replicaWarnings(state, index);
 }
 
 export function writeOptions(context: CallContext): WriteOptions & { readonly deadlineMs: number } {
@@ -366,7 +371,7 @@ function waitOutcome(state: ClusterState, awaited: AwaitedShards): "started" | "
   if (hasActiveCopies(index, awaited.copiesMin)) return "started";
   const isHopeless =
     hasUnplaceablePrimary(index) || !isAllocationEnabled(state, index, awaited.copiesMin);
-  return isHopeless || !hasTaker(state, index) ? "never" : undefined;
+  return isHopeless || !hasEligibleNode(state, index) ? "never" : undefined;
 }
 
 export function hasActiveCopies(index: IndexRecord, copiesMin: number): boolean {

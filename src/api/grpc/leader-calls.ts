@@ -11,7 +11,7 @@ import type { Clock } from "../../base/clock.js";
 import { type ErrorCode, MasterError } from "../../base/errors.js";
 import { pause } from "../../host/pause.js";
 import type { ControlPlane } from "../../cluster/control-plane.js";
-import { livesElsewhere } from "../../state/outcome.js";
+import { clusterMovedRejection } from "../../state/outcome.js";
 import type { NodeHeartbeatRequest__Output } from "../../net/protocol/gen/quidditch/master/NodeHeartbeatRequest.js";
 import { FreshConnection, SilentPeerError, unaryCall } from "../../net/protocol/grpc-client.js";
 import { wire } from "../../net/protocol/load.js";
@@ -46,7 +46,7 @@ export type LeaderMethod = Exclude<
   "WatchClusterState" | "WatchDrain" | number
 >;
 
-export interface LeaderQuestion<Request, Response> {
+export interface ForwardedCall<Request, Response> {
   readonly method: LeaderMethod;
   readonly request: Request;
   readonly context: CallContext;
@@ -54,7 +54,7 @@ export interface LeaderQuestion<Request, Response> {
   readonly decode?: (bytes: Buffer) => Response;
 }
 
-export interface LeaderCall<Request, Response> extends LeaderQuestion<Request, Response> {
+export interface LeaderCall<Request, Response> extends ForwardedCall<Request, Response> {
   /** True if the call can be repeated when its outcome is unknown. */
   readonly isRepeatable: boolean;
   readonly serve: (leader: LeaderContext) => Promise<Response>;
@@ -65,7 +65,7 @@ export interface LeaderLink {
   /** Waits until the deadline of the call at most. Rejects with the error of the gRPC client. */
   ask<Request, Response>(
     address: string,
-    question: LeaderQuestion<Request, Response>,
+    question: ForwardedCall<Request, Response>,
   ): Promise<Response>;
   close(): void;
 }
@@ -111,7 +111,7 @@ export class LeaderCalls {
       }
       const leader = this.#deps.controlPlane.leader();
       if (leader.movedTo !== undefined) {
-        const { code, message, details } = livesElsewhere(leader.movedTo);
+        const { code, message, details } = clusterMovedRejection(leader.movedTo);
         throw new MasterError(code, message, details);
       }
       if (leader.isSelf) {
@@ -252,7 +252,7 @@ export class GrpcLeaderLink implements LeaderLink {
 
   async ask<Request, Response>(
     address: string,
-    { method, request, context, decode }: LeaderQuestion<Request, Response>,
+    { method, request, context, decode }: ForwardedCall<Request, Response>,
   ): Promise<Response> {
     const definition = methods[method] as unknown as MethodDefinition<Request, Response>;
     const metadata = new Metadata();

@@ -8,7 +8,7 @@ import { isEmptying } from "../../placement/rules/node-selection.js";
 import {
   type DrainRate,
   type LeavingCopy,
-  surveyDrain,
+  checkDrainInSteps,
 } from "../../placement/explain/drain-progress.js";
 import { type ErrorCode, errorTable, MasterError } from "../../base/errors.js";
 import { sortedBy } from "../../base/sorted.js";
@@ -193,7 +193,7 @@ async function progressOf(
 ): Promise<DrainProgress> {
   const { view, leaderStats } = leader;
   const rate = rateOf(intent, leader, controlPlane.nowMs());
-  const steps = surveyDrain(view, leaderStats, intent, rate);
+  const steps = checkDrainInSteps(view, leaderStats, intent, rate);
   const progress = await new Slicer(clock).runAll(steps);
   return {
     copies_left: progress.copiesLeft,

@@ -19,14 +19,14 @@ import type { Hypothetical__Output } from "../../net/protocol/gen/quidditch/mast
 import type { PlanAllocationRequest__Output } from "../../net/protocol/gen/quidditch/master/PlanAllocationRequest.js";
 import type { PlanAllocationResponse } from "../../net/protocol/gen/quidditch/master/PlanAllocationResponse.js";
 import type { RerouteAnswer } from "../../net/protocol/gen/quidditch/master/RerouteAnswer.js";
-import { lateOrdersListedMax, suppositionsMax } from "../limits.js";
+import { rejectedCommandsListedMax, planAssumptionsMax } from "../limits.js";
 import { requireShard, toDecision } from "./allocation-convert.js";
 import { isEnabled } from "../../state/versions.js";
 import { authorOf } from "./cluster-settings.js";
 import type { AllocationDeps } from "./allocation-deps.js";
 import { originOf } from "./reroute.js";
 import type { CallContext } from "./call.js";
-import { checkClusterSettings, checkSupposedSettings } from "../../state/requested-settings.js";
+import { checkClusterSettings, checkWhatIfSettings } from "../../state/requested-settings.js";
 import { writeOptions } from "./indices.js";
 import type { AtLeader, LeaderContext } from "./leader-calls.js";
 import { requireCount, requireText } from "./convert.js";
@@ -90,7 +90,7 @@ export async function applyPlan(
   return {
     plan_id: planId,
     accepted_count: acceptedCount,
-    refused: answers.slice(0, lateOrdersListedMax),
+    refused: answers.slice(0, rejectedCommandsListedMax),
     refused_count: answers.length,
     cluster_version: version,
     changes,
@@ -207,7 +207,7 @@ function withCheckedSettings(
 ): Hypothetical {
   const indexSettings = Object.entries(given.indexSettings).map(([name, changes]) => {
     const { index } = requireShard(state.indices, { indexName: name, shard: 0 });
-    return [name, checkSupposedSettings(changes, index.settings, state)] as const;
+    return [name, checkWhatIfSettings(changes, index.settings, state)] as const;
   });
   return {
     ...given,
@@ -233,9 +233,9 @@ function requireValidHypothetical(
 }
 
 function bounded<T>(list: readonly T[], field: string): readonly T[] {
-  if (list.length <= suppositionsMax) return list;
+  if (list.length <= planAssumptionsMax) return list;
   const text = `${field} has ${counted(list.length, "entry", "entries")}, the limit is`;
-  throw new MasterError("invalid_argument", `${text} ${String(suppositionsMax)}`, { field });
+  throw new MasterError("invalid_argument", `${text} ${String(planAssumptionsMax)}`, { field });
 }
 
 function toPlan(plan: WhatIfPlan, nowMs: number): AllocationPlan {

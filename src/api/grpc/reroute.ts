@@ -3,7 +3,7 @@
  * copies.
  */
 import {
-  OrderJudge,
+  OperatorOrderChecker,
   type OrderResult,
   type Order,
 } from "../../placement/placing/operator-orders.js";
@@ -42,7 +42,7 @@ export async function reroute(
   deps: AllocationDeps,
 ): Promise<RerouteResponse> {
   const orders = toOrders(request.commands);
-  const judge = new OrderJudge(leader.view, leader.leaderStats, deps.newId);
+  const judge = new OperatorOrderChecker(leader.view, leader.leaderStats, deps.newId);
   const checked = orders.map((order) => judge.judge(order));
   const command = commandOf(checked, request);
   const outcomes = dryRunOutcomes(checked, command, leader.view.state, deps);

@@ -36,7 +36,7 @@ import {
 import { adminService, adminServiceName } from "./admin-service.js";
 import type { AllocationDeps } from "./allocation-deps.js";
 import { allocationService, allocationServiceName } from "./allocation-service.js";
-import { type Gate, statusName, toStatus, watchingOver, withReadyBytes } from "./call.js";
+import { type Gate, statusName, toStatus, tokenExpiryGuard, withReadyBytes } from "./call.js";
 import { Fragments } from "./encoded-records.js";
 import { HeartbeatForwarder } from "./leader-calls.js";
 import { LateCapabilities } from "./node-registration.js";
@@ -98,7 +98,7 @@ export function createGrpcServer(options: GrpcServerOptions, deps: GrpcServerDep
     listener.cut(peer);
     if (local) local.cut(peer);
   });
-  const watchOver = watchingOver(deps.admission, deps.clock);
+  const watchOver = tokenExpiryGuard(deps.admission, deps.clock);
   const gate: Gate = { stopping: false, largeAnswers, watchOver };
   const fragments = new Fragments();
   const forwarder = new HeartbeatForwarder(deps.clock, security);

@@ -3,7 +3,7 @@ import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from "no
 
 import type { Clock } from "../../base/clock.js";
 import {
-  beginnersMs,
+  taskStartGraceMs,
   encodeSliceMs,
   firstSliceMs,
   restBesideCollectionMs,
@@ -82,7 +82,7 @@ export class Slicer {
    */
   async begin(): Promise<void> {
     if (this.#budget !== currentBudget) this.#startSlice();
-    const lastStartMs = (this.#budget?.endMs ?? 0) + beginnersMs;
+    const lastStartMs = (this.#budget?.endMs ?? 0) + taskStartGraceMs;
     if (this.#clock.monotonicMs() >= lastStartMs) await this.pause();
   }
 

@@ -24,7 +24,7 @@ declare module "fastify" {
   }
 }
 
-export interface HttpOpenness {
+export interface HttpAccessOptions {
   /** The setting `http_writes`. */
   readonly takesWrites: boolean;
   /** The setting `http_cors_origins`. */
@@ -32,7 +32,11 @@ export interface HttpOpenness {
   readonly advertiseHost: string;
 }
 
-export const closedPort: HttpOpenness = { takesWrites: false, corsOrigins: [], advertiseHost: "" };
+export const defaultHttpAccess: HttpAccessOptions = {
+  takesWrites: false,
+  corsOrigins: [],
+  advertiseHost: "",
+};
 
 /** Response headers for a CORS preflight request. Browsers cache them for 600 s. */
 const preflightHeaders = {
@@ -42,7 +46,7 @@ const preflightHeaders = {
 };
 
 /** Rejects requests from web pages of other origins (CORS). Call it before adding other checks. */
-export function checkOrigins(app: FastifyInstance, openness: HttpOpenness): void {
+export function checkOrigins(app: FastifyInstance, openness: HttpAccessOptions): void {
   app.addHook("onRequest", (request, reply, done) => {
     const { origin } = request.headers;
     if (origin === undefined) {
@@ -71,7 +75,7 @@ export function checkOrigins(app: FastifyInstance, openness: HttpOpenness): void
  */
 export function checkPermissions(
   app: FastifyInstance,
-  { admission, openness }: { readonly admission: Admission; readonly openness: HttpOpenness },
+  { admission, openness }: { readonly admission: Admission; readonly openness: HttpAccessOptions },
 ): void {
   app.decorateRequest("caller");
   app.decorateRequest("changeFacts");
@@ -184,7 +188,7 @@ export function isFromThisHost({
 export function isOwnPage(
   origin: string,
   hostHeader: string | undefined,
-  { advertiseHost }: Pick<HttpOpenness, "advertiseHost">,
+  { advertiseHost }: Pick<HttpAccessOptions, "advertiseHost">,
 ): boolean {
   if (hostHeader === undefined) return false;
   const [, originHost] = /^https?:\/\/([^/]+)$/.exec(origin.toLowerCase()) ?? [];

@@ -51,7 +51,7 @@ export function shownDeciders(decisions: readonly Decision[], withYes: boolean):
   ];
 }
 
-export function wordOf(decision: Decision | null | undefined): ShownDecision["decision"] {
+export function decisionWordOf(decision: Decision | null | undefined): ShownDecision["decision"] {
   if (decision?.verdict === "ALLOCATION_VERDICT_NO") return "NO";
   return decision?.verdict === "ALLOCATION_VERDICT_THROTTLE" ? "THROTTLE" : "YES";
 }
@@ -59,11 +59,11 @@ export function wordOf(decision: Decision | null | undefined): ShownDecision["de
 function shownAs(name: string, decision: Decision | undefined): ShownDecision {
   const { text = "" } = decision ?? {};
   const explanation = text === "" ? "nothing forbids it" : text;
-  return { decider: name, decision: wordOf(decision), explanation };
+  return { decider: name, decision: decisionWordOf(decision), explanation };
 }
 
 function isObjection(decision: Decision): boolean {
-  return wordOf(decision) !== "YES";
+  return decisionWordOf(decision) !== "YES";
 }
 
 function nameOf({ decider, code }: Decision): string {

@@ -4,7 +4,7 @@ import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from
 import { AssertionError } from "../../base/assert.js";
 import { errorTable, MasterError } from "../../base/errors.js";
 import type { Logger } from "../../base/log.js";
-import { hiddenText } from "../request-origin.js";
+import { internalErrorText } from "../request-origin.js";
 
 /**
  * An error that only the REST API returns. Errors that the gRPC API also returns are
@@ -70,7 +70,7 @@ function errorBody(status: number, error: ErrorText, details: Details = {}): Err
 function masterErrorBody(error: MasterError, requestId: string): ErrorBody {
   const { http, type } = errorTable[error.code];
   if (error.code === "internal") {
-    return errorBody(http, { type, reason: hiddenText(requestId) });
+    return errorBody(http, { type, reason: internalErrorText(requestId) });
   }
   const { index, indexUuid } = error.details;
   const details = {

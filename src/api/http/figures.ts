@@ -13,7 +13,7 @@ import {
   entriesPerPageCountMax,
   figuresKeptMs,
   figuresWaitMs,
-  nodesPerQuestionCount,
+  nodesPerStatsPageCount,
 } from "../limits.js";
 import type { LocalApi } from "../grpc/local-api.js";
 import { Slicer } from "../grpc/slicer.js";
@@ -116,7 +116,7 @@ export async function listNodes(
 ): Promise<NodeFiguresById> {
   const found = new Map<string, DataNode__Output>();
   await eachPage(clock, async (page_token) => {
-    const request = { page_size: nodesPerQuestionCount, page_token };
+    const request = { page_size: nodesPerStatsPageCount, page_token };
     const page = await api.call("ListDataNodes", request, context);
     for (const node of page.nodes) found.set(node.node_id, node);
     return page.next_page_token;

@@ -61,7 +61,10 @@ export async function selectedOpenIndices(
 }
 
 /** Uses `kinds` as the default of the parameter `expand_wildcards`. */
-export function withKinds<R extends Pick<ReadRequest, "query">>(request: R, kinds: string): R {
+export function withDefaultWildcards<R extends Pick<ReadRequest, "query">>(
+  request: R,
+  kinds: string,
+): R {
   return { ...request, query: { expand_wildcards: kinds, ...request.query } };
 }
 
@@ -128,7 +131,7 @@ interface SelectionRules {
 
 function rulesOf(query: Query): Pick<SelectionRules, "kinds" | "skipsMissing" | "allowsNone"> {
   return {
-    kinds: kindsOf(query),
+    kinds: expandWildcardsOf(query),
     skipsMissing: flagOf(query, "ignore_unavailable"),
     allowsNone: query["allow_no_indices"] !== "false",
   };
@@ -260,7 +263,7 @@ export function writeIndexNameOf(name: string, state: ClusterState): string {
 }
 
 /** Rejects patterns and `_all` if `action.destructive_requires_name` is set. @throws MasterError */
-export function requireNamed(expression: string, { settings }: ClusterState): void {
+export function requireExplicitIndexNames(expression: string, { settings }: ClusterState): void {
   if (settings["action.destructive_requires_name"] !== "true") return;
   if (!expression.split(",").includes("_all") && !expression.includes("*")) return;
   const text =
@@ -307,7 +310,7 @@ function missingIndexError(
 }
 
 /** Reads `expand_wildcards`. @throws MasterError `invalid_argument` */
-export function kindsOf(query: Query, fallback: Kinds = notHidden): Kinds {
+export function expandWildcardsOf(query: Query, fallback: Kinds = notHidden): Kinds {
   const given = query["expand_wildcards"];
   if (given === undefined) return fallback.has("all") ? everyKind : fallback;
   const selected = new Set<(typeof kinds)[number]>();

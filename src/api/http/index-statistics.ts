@@ -142,7 +142,7 @@ export class IndexStatistics {
 
   /** Returns the node ID and the statistics of each active copy of a shard. */
   ofShard(shard: ShardRecord, figures: CopyFigures): readonly (readonly [string, LazyJson])[] {
-    return usableCopies(shard).map((copy) => [
+    return activeCopiesByNode(shard).map((copy) => [
       copy.nodeId,
       new LazyJson("{}", [
         ["routing", { ...routingOf(copy), relocating_node: targetOf(copy, shard) }],
@@ -164,7 +164,7 @@ export class IndexStatistics {
 }
 
 /** Returns the active copies, sorted by node as in OpenSearch. */
-export function usableCopies({ copies }: ShardRecord): readonly ShardCopy[] {
+export function activeCopiesByNode({ copies }: ShardRecord): readonly ShardCopy[] {
   return sortedBy(copies.filter(isActive), ({ nodeId }) => nodeId);
 }
 

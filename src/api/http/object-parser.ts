@@ -72,7 +72,7 @@ function causeOf(thrown: unknown): ErrorCause {
 }
 
 /** Returns the reason of the root cause. Rethrows errors that the client did not cause. */
-export function firstReasonOf(thrown: unknown): string {
+export function rootReasonOf(thrown: unknown): string {
   return rootReason(causeOf(thrown));
 }
 

@@ -22,7 +22,7 @@ import type { ShardFiguresByIndex } from "./figures.js";
 import { recoverySources } from "./shard-routing.js";
 
 /** The source node or the target node of a recovery. */
-export interface RecoveryEnd {
+export interface RecoveryNode {
   readonly id: string;
   readonly host: string;
   /** host:port. Empty if the node is not registered. */
@@ -43,8 +43,8 @@ export interface Recovery {
    */
   readonly stopMs: number;
   /** Undefined if no data is copied. */
-  readonly source: RecoveryEnd | undefined;
-  readonly target: RecoveryEnd;
+  readonly source: RecoveryNode | undefined;
+  readonly target: RecoveryNode;
   /** Size of the shard, if it is known. */
   readonly bytes: number | undefined;
 }
@@ -64,7 +64,7 @@ export function* recoveriesOf(
   { name, shards }: IndexRecord,
   { state, figures }: KnownCopies,
 ): Generator<Recovery, undefined> {
-  const nodeOf = (id: string): RecoveryEnd => {
+  const nodeOf = (id: string): RecoveryNode => {
     const node = state.nodes.get(id);
     return { id, host: node?.bindAddr ?? "", address: node === undefined ? "" : addressOf(node) };
   };

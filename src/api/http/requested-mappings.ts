@@ -49,7 +49,7 @@ function requireValidReferences(
     requireDefined(mapping, settings);
   });
   const problem = aliasProblem(mapping, mapping);
-  if (problem !== undefined) throw unreadable(problem);
+  if (problem !== undefined) throw mapperParsingError(problem);
 }
 
 export function withRestErrors<T>(check: () => T): T {
@@ -73,7 +73,7 @@ function withMappingErrorAsCause(parse: () => string): string {
   }
 }
 
-export function unreadable(reason: string): RestError {
+export function mapperParsingError(reason: string): RestError {
   return new RestError(400, "mapper_parsing_exception", reason);
 }
 

@@ -80,7 +80,7 @@ export const acknowledged: ResponseBody = responseBody(
 );
 
 /** The `_nodes` or `_shards` summary of a response. */
-export const participants: Schema = object(all(count, "total successful failed"));
+export const outcomeCountsSchema: Schema = object(all(count, "total successful failed"));
 
 export const healthStatus: Schema = { type: "string", enum: ["green", "yellow", "red"] };
 export const docs: Schema = object(all(count, "count deleted"));

@@ -26,8 +26,8 @@ import {
   auditChanges,
   checkOrigins,
   checkPermissions,
-  closedPort,
-  type HttpOpenness,
+  defaultHttpAccess,
+  type HttpAccessOptions,
 } from "./access.js";
 import { acceptBodies } from "./body.js";
 import { addDashboard } from "./dashboard/routes.js";
@@ -51,7 +51,7 @@ export interface HttpServerOptions {
   /** Undefined: plain text. */
   readonly security?: IncomingSecurity | undefined;
   /** Default: accepts changes only from this host, and no web pages of other origins. */
-  readonly openness?: HttpOpenness;
+  readonly openness?: HttpAccessOptions;
   /** The setting `http.coordination_url`. */
   readonly coordinationUrl?: string | undefined;
 }
@@ -68,7 +68,7 @@ export interface HttpServer {
 type Deps = AllocationDeps & WithFindings & { readonly admission: Admission };
 
 export function createHttpServer(options: HttpServerOptions, deps: Deps): HttpServer {
-  const { openness = closedPort, coordinationUrl } = options;
+  const { openness = defaultHttpAccess, coordinationUrl } = options;
   const app = fastify({
     logger: false,
     bodyLimit: httpBodyBytesMax,

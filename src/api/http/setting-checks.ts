@@ -172,7 +172,7 @@ export function requireOneKindOfWatermark(settings: Readonly<Record<string, stri
 }
 
 /** Returns the names of index settings that can change only while the index is closed, or never. */
-export function fixedNames(given: FlatSettings): readonly string[] {
+export function nonDynamicSettingNames(given: FlatSettings): readonly string[] {
   return [...given.keys()].filter((name) => {
     const known = knownSetting("index", name);
     return isArchived(name) || (known !== undefined && known.changes !== "dynamic");

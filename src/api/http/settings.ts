@@ -62,7 +62,7 @@ export function shownSettings(flat: Texts, query: Query): object {
 const defaultsOfScope = new Map<SettingScope, Texts>();
 
 /** Returns the defaults of all settings that `set` does not contain. */
-export function defaultsBeside(set: Texts, scope: SettingScope): Texts {
+export function unsetDefaults(set: Texts, scope: SettingScope): Texts {
   const defaults = defaultsOfScope.get(scope) ?? allDefaults(scope);
   defaultsOfScope.set(scope, defaults);
   const all = scope === "index" ? { ...defaults, ...dependentDefaults(set) } : defaults;

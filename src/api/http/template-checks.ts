@@ -10,7 +10,7 @@ import { indexSettingsOf } from "../../state/setting-values.js";
 import { outlineOf, type Template, templateKey } from "../../state/template.js";
 import { requireAliasName, requireNewAliases } from "./alias-checks.js";
 import { RestError } from "./errors.js";
-import { failureBecauseOf, firstReasonOf, illegalArgument } from "./object-parser.js";
+import { failureBecauseOf, rootReasonOf, illegalArgument } from "./object-parser.js";
 import { doOverlap } from "./pattern-overlap.js";
 import { mappingOf } from "./requested-mappings.js";
 import { newSettings } from "./setting-checks.js";
@@ -86,9 +86,9 @@ function requireSettings({ kind, name }: Template, settings: unknown): void {
     newSettings(flat);
   } catch (thrown) {
     // OpenSearch checks this setting before the template.
-    const isRefresh = firstReasonOf(thrown).includes("[index.refresh_interval]");
+    const isRefresh = rootReasonOf(thrown).includes("[index.refresh_interval]");
     if (kind !== "index" || isRefresh) throw thrown;
-    throw invalidTemplate(name, `Validation Failed: 1: ${firstReasonOf(thrown)};`);
+    throw invalidTemplate(name, `Validation Failed: 1: ${rootReasonOf(thrown)};`);
   }
 }
 
@@ -133,7 +133,7 @@ function requireValidComposition(template: Template, state: ClusterState): void 
   try {
     newIndexSettings(named, state);
   } catch (thrown) {
-    throw invalidTemplate(name, `Validation Failed: 1: ${firstReasonOf(thrown)};`);
+    throw invalidTemplate(name, `Validation Failed: 1: ${rootReasonOf(thrown)};`);
   }
   withErrorContext(illegalArgumentType, what, () => {
     const { aliases } = parseAliases(composed.aliases);
@@ -154,7 +154,7 @@ function requireMapping(mappings: unknown): void {
     try {
       mappingOf(mappings);
     } catch (thrown) {
-      throw new RestError(400, "mapper_parsing_exception", firstReasonOf(thrown));
+      throw new RestError(400, "mapper_parsing_exception", rootReasonOf(thrown));
     }
   });
 }

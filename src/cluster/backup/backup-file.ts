@@ -122,7 +122,7 @@ export function backupName(of: {
 }
 
 /** Adds a number if the path exists, because two clusters may have the same name. */
-export function freePlace(disk: Disk, folder: string, name: string): string {
+export function unusedBackupPath(disk: Disk, folder: string, name: string): string {
   let path = join(folder, name);
   for (let next = 2; disk.stat(path) !== undefined; next += 1) {
     path = join(folder, name.replace(/\.backup$/, `-${String(next)}.backup`));

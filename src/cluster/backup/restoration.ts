@@ -14,7 +14,7 @@ import { encodeMeta, hashText, itemLines } from "../machine/machine-codec.js";
 import { foundingDirectory } from "../machine/member-directory.js";
 import { hashState } from "../../state/hash.js";
 import { stateFromItems, type Item } from "../../state/items.js";
-import { housed, type ClusterState } from "../../state/model.js";
+import { homeField, type ClusterState } from "../../state/model.js";
 import { dataPaths, writeFormation, writeIdentity } from "../../storage/data-directory.js";
 import type { Disk } from "../../storage/disk.js";
 import { restoreReason } from "../../storage/set-aside.js";
@@ -123,7 +123,7 @@ async function testCopyOf(
     ...state,
     ...withoutNodes,
     clusterUuid,
-    ...housed("raft"),
+    ...homeField("raft"),
     backups: [],
     tombstones: PersistentMap.empty<never>(),
     indices: PersistentMap.from(indices),

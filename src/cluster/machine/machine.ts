@@ -4,14 +4,14 @@
  */
 import { apply, type Command, undecodableReason } from "../../state/commands.js";
 import { type Applied } from "../../state/draft.js";
-import { type CommandResult, livesElsewhere } from "../../state/outcome.js";
+import { type CommandResult, clusterMovedRejection } from "../../state/outcome.js";
 import { assert } from "../../base/assert.js";
 import { exitCode, FatalError, MasterError } from "../../base/errors.js";
 import type { Entry, MemberId } from "../../raft/types.js";
 import { type PastDelta, pastOf, type StateDelta } from "../../state/changes.js";
 import { type StateHash, type TextHash, updateHash } from "../../state/hash.js";
 import { Holdings } from "../../state/holdings.js";
-import { type ClusterState, type Home, homeOf, type Housed } from "../../state/model.js";
+import { type ClusterState, type Home, homeOf, type WithHome } from "../../state/model.js";
 import type { ProposalTag } from "../../net/peers/types.js";
 import {
   CommandBytes,
@@ -21,12 +21,12 @@ import {
   payloadText,
 } from "./log-entry.js";
 import { applyMembershipEntry, type Directory } from "./member-directory.js";
-import { paceAheadPercent, preparedBytesMax, unfoldedChangesMax } from "../limits.js";
+import { paceAheadPercent, preparedBytesMax, unhashedChangesMax } from "../limits.js";
 import { itemDelta, type ItemDelta } from "../../state/items.js";
 import type { Clock } from "../../base/clock.js";
 
 /** Leader of an epoch, from the first entry of that epoch. */
-export interface EpochLeader extends Housed {
+export interface EpochLeader extends WithHome {
   readonly epoch: number;
   readonly memberId: MemberId;
   readonly nodeId: string;
@@ -313,7 +313,7 @@ class RollingHash {
     const { deltas } = this.#segment;
     deltas.push(pastOf(delta, deltas.at(-1)));
     this.#changesCount += delta.changes.length;
-    if (this.#changesCount >= unfoldedChangesMax) this.#fold();
+    if (this.#changesCount >= unhashedChangesMax) this.#fold();
   }
 
   reader(): () => StateHash {
@@ -416,13 +416,13 @@ export function movedTo({ cluster }: Pick<Lived, "cluster">, home: Home): Home |
  * Like {@link movedTo}, but only once the new backend has a leader, so that the move cannot be
  * cancelled.
  */
-export function movedForGood({ cluster, leader }: Lived, home: Home): Home | undefined {
+export function moveFinishedTo({ cluster, leader }: Lived, home: Home): Home | undefined {
   const actual = movedTo({ cluster }, home);
   return homeOf(leader) === actual ? actual : undefined;
 }
 
 export function movedError(home: Home): MasterError {
-  const { code, message, details } = livesElsewhere(home);
+  const { code, message, details } = clusterMovedRejection(home);
   return new MasterError(code, message, details);
 }
 

@@ -18,7 +18,7 @@ import {
   noMember,
 } from "../../raft/types.js";
 import type { CurrentMember, PeerAddress } from "../../net/peers/types.js";
-import { keptPlaceIdMin } from "../member.js";
+import { placeholderIdMin } from "../member.js";
 
 export interface MemberRecord extends PeerAddress {
   /** True for a learner that becomes a voter automatically once it has caught up. */
@@ -136,7 +136,7 @@ function promotesLater({ membership }: Directory, { memberId, promotes }: Member
  */
 export function restoredDirectory(former: Directory, self: PeerAddress): Directory {
   const gone = [...former.removed, ...former.members.map((one) => one.memberId)];
-  const firstId = Math.max(keptPlaceIdMin, ...gone.map((id) => id + 1));
+  const firstId = Math.max(placeholderIdMin, ...gone.map((id) => id + 1));
   const names = new Set([self.nodeId]);
   const others = former.members.filter(({ nodeId, address }) => {
     if (names.has(nodeId) || address === self.address) return false;

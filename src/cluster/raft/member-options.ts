@@ -1,5 +1,5 @@
 /** Options and dependencies of `RaftMember` (raft-member.ts), and the status that it reports. */
-import type { CareFigures } from "../member.js";
+import type { SelfCheckFigures } from "../member.js";
 import type { Clock } from "../../base/clock.js";
 import type { Logger } from "../../base/log.js";
 import type { Random } from "../../base/random.js";
@@ -130,7 +130,7 @@ export interface TakenOver {
 }
 
 /** The part of {@link MemberStatus} that is fast to read. */
-export interface MemberStanding {
+export interface MemberPosition {
   readonly memberId: number;
   readonly role: string;
   readonly term: number;
@@ -140,9 +140,9 @@ export interface MemberStanding {
   readonly stateHash: string;
 }
 
-export interface MemberStatus extends MemberStanding {
+export interface MemberStatus extends MemberPosition {
   readonly votersCount: number;
-  readonly care: CareFigures;
+  readonly care: SelfCheckFigures;
   readonly connectedPeers: number;
   readonly droppedMessages: number;
   readonly wal: WalStats;

@@ -59,7 +59,7 @@ import { RaftMemberAdmin, type AdminParts } from "./membership/member-admin.js";
 import { canStop } from "./membership/membership-rules.js";
 import { takesEmptyDisks } from "./membership/spare-rules.js";
 import { RaftUpgradeAdmin } from "./membership/upgrades.js";
-import type { MemberOptions, MemberStanding, MemberStatus, OpenDeps } from "./member-options.js";
+import type { MemberOptions, MemberPosition, MemberStatus, OpenDeps } from "./member-options.js";
 import { reviveCluster } from "./recovery/revival.js";
 import { RaftControlPlane } from "./replica/raft-control-plane.js";
 import { WatchHub } from "../machine/watch-hub.js";
@@ -322,7 +322,7 @@ export class RaftMember implements ClusterMember {
     return this.#running;
   }
 
-  standing(): MemberStanding | undefined {
+  standing(): MemberPosition | undefined {
     return this.#running?.replica.standing();
   }
 

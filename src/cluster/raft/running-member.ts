@@ -36,7 +36,7 @@ import type { RaftControlPlane } from "./replica/raft-control-plane.js";
 import { Replica, type ReplicaEvents } from "./replica/replica.js";
 import { Persistence } from "./persistence/persistence.js";
 import { openStores, restoreMachine, type Stores } from "./persistence/restore.js";
-import { leadsToNothing } from "./recovery/single-member-cluster.js";
+import { isEmptyAfterReplay } from "./recovery/single-member-cluster.js";
 import type { QuarantinedMember } from "./recovery/data-trust.js";
 import { reportOverwritten } from "./recovery/revival.js";
 import { SelfCheck } from "./recovery/self-check.js";
@@ -183,7 +183,7 @@ async function openInto(
   const empty = emptyMachineState(formation.members);
   const restored = restoreMachine({ saved, recovered, empty });
   const { entries } = restored.raft;
-  const holdsNothing = leadsToNothing(restored.machine, entries, identity.memberId);
+  const holdsNothing = isEmptyAfterReplay(restored.machine, entries, identity.memberId);
   if (!holdsNothing)
     compareWithDirectory(restored.machine.directory, { identity, options, logger });
   const meta = metaOf(restored.machine, formation.clusterUuid);

@@ -12,7 +12,7 @@ import type { MemberId } from "../../raft/types.js";
 import {
   dataPaths,
   isFormed,
-  markArriving,
+  markTakeoverStarted,
   removeUnfinishedCopy,
   type Identity,
 } from "../../storage/data-directory.js";
@@ -54,7 +54,7 @@ export async function takeOverCluster(
   const { disk, clock, logger, signal, onWait } = deps;
   const { nodeId, peerAddress: address, dataDir } = options;
   const self = { memberId: identity.memberId, nodeId, address };
-  markArriving(disk, dataDir);
+  markTakeoverStarted(disk, dataDir);
   const copy = new FollowingCopy(self, options, deps);
   try {
     const { state, sinceMs } = await deps.takeOver(self, { onWait, signal, copy });

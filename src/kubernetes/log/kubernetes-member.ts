@@ -28,7 +28,7 @@ import {
   leaseRenewMs,
   leaseRetryMs,
   requestTimeoutMs,
-  ringPlacesCount,
+  ringObjectsCount,
   stopRequestsMs,
 } from "../limits.js";
 import { LogRewriter } from "./log-rewrite.js";
@@ -57,7 +57,7 @@ export class KubernetesMember implements ClusterMember {
 
   constructor(options: KubernetesMemberOptions, deps: KubernetesMemberDeps) {
     const { namespace, cluster, nodeId, grpcAddress, httpAddress, release } = options;
-    const { ringSize = ringPlacesCount } = options;
+    const { ringSize = ringObjectsCount } = options;
     const { clock, logger } = deps;
     this.#options = options;
     this.#deps = deps;

@@ -17,10 +17,10 @@ import {
 import { decodeBatch, type LogRing, type Slot, type WriteResult } from "./log-ring.js";
 import {
   idleReadMs,
-  patientRetryMs,
+  slowRetryMs,
   positionsFetchedMax,
   retryMs,
-  snapshotPatienceMs,
+  rewriteSnapshotWaitMs,
   troubleMs,
 } from "../limits.js";
 import type { Restored, Snapshots } from "./snapshots.js";
@@ -80,8 +80,8 @@ export class LogFollower {
   #heardMs = 0;
   #checkedMs = 0;
   #isWatching = false;
-  readonly #watchBackoff = new Backoff({ minMs: retryMs, maxMs: patientRetryMs });
-  readonly #readBackoff = new Backoff({ minMs: retryMs, maxMs: patientRetryMs });
+  readonly #watchBackoff = new Backoff({ minMs: retryMs, maxMs: slowRetryMs });
+  readonly #readBackoff = new Backoff({ minMs: retryMs, maxMs: slowRetryMs });
   #stopWatch: () => void = () => undefined;
   #syncing: Promise<void> | undefined;
   #nextSync: Promise<void> | undefined;
@@ -254,11 +254,11 @@ export class LogFollower {
    */
   #syncRegularly(): void {
     const { clock } = this.#deps;
-    this.#timer = clock.after(patientRetryMs, () => {
+    this.#timer = clock.after(slowRetryMs, () => {
       const isPolling = !this.#isWatching && this.#damage === undefined;
       const nowMs = clock.monotonicMs();
       const idleMs = nowMs - Math.max(this.#heardMs, this.#checkedMs);
-      if (idleMs >= (isPolling ? patientRetryMs : idleReadMs)) {
+      if (idleMs >= (isPolling ? slowRetryMs : idleReadMs)) {
         this.#checkedMs = nowMs;
         if (this.#damage === undefined) this.#syncSoon();
         else this.findSnapshot().catch(this.#onFailure);
@@ -398,12 +398,13 @@ export class LogFollower {
     }
     const nowMs = this.#deps.clock.monotonicMs();
     this.#missingSinceMs ??= nowMs;
-    if (nowMs - this.#missingSinceMs >= snapshotPatienceMs) this.#fail(damage.noSnapshot(position));
+    if (nowMs - this.#missingSinceMs >= rewriteSnapshotWaitMs)
+      this.#fail(damage.noSnapshot(position));
     else {
       this.#note(
         `the log continues after position ${String(position)} with a snapshot that does not exist yet`,
       );
-      await pause(this.#deps.clock, patientRetryMs);
+      await pause(this.#deps.clock, slowRetryMs);
     }
   }
 

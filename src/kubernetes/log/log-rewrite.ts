@@ -16,7 +16,7 @@ import type { AdministerOptions, LogAdmin, RewrittenLog } from "../../cluster/me
 import type { Machine, MachineState } from "../../cluster/machine/machine.js";
 import { hashText } from "../../cluster/machine/machine-codec.js";
 import { encodeBatch, type LogRing, type Slot } from "./log-ring.js";
-import { rewriteGapCount, snapshotPatienceMs } from "../limits.js";
+import { rewriteGapCount, rewriteSnapshotWaitMs } from "../limits.js";
 import type { LogFollower } from "./log-follower.js";
 import type { MasterList } from "./master-list.js";
 import type { Restored, Snapshots } from "./snapshots.js";
@@ -122,7 +122,7 @@ export class LogRewriter implements LogAdmin {
     if (this.#otherRewrite.position !== position) this.#otherRewrite = { position, seenMs: nowMs };
     // The other master may have been interrupted, so the wait ends after the time that the largest
     // snapshot needs.
-    if (nowMs - this.#otherRewrite.seenMs >= snapshotPatienceMs) return;
+    if (nowMs - this.#otherRewrite.seenMs >= rewriteSnapshotWaitMs) return;
     const text = "another master is rewriting the log; if it stops, try again in a few minutes";
     throw new MasterError("version_conflict", text);
   }

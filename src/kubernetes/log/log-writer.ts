@@ -10,7 +10,7 @@
  * this member has applied its position or a later one. The error of a call that ends early says if
  * the outcome is unknown.
  */
-import { earlyProblem } from "../../state/commands.js";
+import { featureGateProblem } from "../../state/commands.js";
 import type { WriteFigures } from "../../cluster/member.js";
 import { pause } from "../../host/pause.js";
 import { assert } from "../../base/assert.js";
@@ -26,7 +26,7 @@ import {
   type Machine,
   mayWrite,
   movedError,
-  movedForGood,
+  moveFinishedTo,
 } from "../../cluster/machine/machine.js";
 import type { CallOptions, Proposed } from "../../cluster/control-plane.js";
 import { encodeBatch, type LogRing, type WriteResult } from "./log-ring.js";
@@ -37,7 +37,7 @@ import {
   busyMs,
   deferMs,
   lossesMax,
-  patientRetryMs,
+  slowRetryMs,
   retryMs,
   waitingProposalsMax,
   yieldMs,
@@ -106,7 +106,7 @@ export class LogWriter {
   #isOpen = false;
   #isWriting = false;
   #isStopped = false;
-  readonly #backoff = new Backoff({ minMs: retryMs, maxMs: patientRetryMs });
+  readonly #backoff = new Backoff({ minMs: retryMs, maxMs: slowRetryMs });
   /** Last failed write, and the time at which its position may be tried again. */
   #failed = { position: 0, untilMs: 0 };
   readonly #figures = {
@@ -270,7 +270,7 @@ export class LogWriter {
       }
       if (!mayWrite(machine.state, "kubernetes", one.kind)) {
         // Commands wait for the first leader. They fail if the cluster has moved away permanently.
-        const home = movedForGood(machine.state, "kubernetes");
+        const home = moveFinishedTo(machine.state, "kubernetes");
         if (home !== undefined && !this.#mayTakeEffect(one)) this.#end(one, movedError(home));
         continue;
       }
@@ -295,7 +295,7 @@ export class LogWriter {
     if (one.kind !== "command") return false;
     const { state, commands } = this.#deps.machine;
     const command = commands.decode(one.payload);
-    const early = command && earlyProblem(state.cluster, command);
+    const early = command && featureGateProblem(state.cluster, command);
     if (early === undefined) return false;
     if (early.code !== "no_leader") {
       this.#end(one, new MasterError(early.code, early.message, early.details));

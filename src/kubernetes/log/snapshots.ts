@@ -23,7 +23,7 @@ import {
   logBytesMin,
   objectTextLengthMax,
   partTextChars,
-  patientRetryMs,
+  slowRetryMs,
   retryMs,
   snapshotCheckMs,
   snapshotRetryMs,
@@ -376,7 +376,7 @@ export class SnapshotKeeper {
   #notBeforeMs = Number.NEGATIVE_INFINITY;
   #nextCheckMs = Number.NEGATIVE_INFINITY;
   /** Delay after a failed snapshot while the ring is full. */
-  readonly #urgentBackoff = new Backoff({ minMs: retryMs, maxMs: patientRetryMs });
+  readonly #urgentBackoff = new Backoff({ minMs: retryMs, maxMs: slowRetryMs });
 
   constructor(deps: SnapshotKeeperDeps) {
     this.#deps = deps;

@@ -18,8 +18,8 @@ import {
   logRetryMaxMs,
   logRetryMs,
   requestTimeoutMs,
-  ringPlacesCount,
-  surveyMs,
+  ringObjectsCount,
+  logReadTimeoutMs,
 } from "../limits.js";
 import { LogFollower, type FollowerSink } from "../log/log-follower.js";
 import { MasterList, type MasterIdentity } from "../log/master-list.js";
@@ -36,7 +36,7 @@ import {
 } from "../../cluster/machine/machine.js";
 import { emptyMachineState, hashText, pauseBy } from "../../cluster/machine/machine-codec.js";
 import { featureVersionMax } from "../../state/versions.js";
-import type { Compared } from "./move-steps.js";
+import type { ApiLogSummary } from "./move-steps.js";
 
 export interface ApiLogPlace {
   readonly namespace: string;
@@ -56,7 +56,7 @@ export interface ApiLogDeps {
   readonly onFatal: (error: unknown) => void;
 }
 
-export interface FoundLog extends Compared {
+export interface FoundLog extends ApiLogSummary {
   readonly logIndex: number;
   readonly position: number;
   readonly next: Slot | undefined;
@@ -71,7 +71,7 @@ export class ApiLog {
   readonly #masters: MasterList;
 
   constructor(place: ApiLogPlace, self: Copier, deps: ApiLogDeps) {
-    const { ringSize = ringPlacesCount } = place;
+    const { ringSize = ringObjectsCount } = place;
     const { clock, logger, soon } = deps;
     const time = new ServerTime(clock);
     const kube = new RetryAfterApi(time.following(deps.kube), clock);
@@ -121,7 +121,7 @@ export class ApiLog {
     const machine = new Machine(emptyMachineState([]), hashText);
     const follower = this.follower(machine);
     const { clock, onFatal } = this.#deps;
-    const budget = new Budget({ deadlineMs: clock.monotonicMs() + surveyMs }, clock);
+    const budget = new Budget({ deadlineMs: clock.monotonicMs() + logReadTimeoutMs }, clock);
     const isRead = await budget.wait<true>((resolve) => {
       follower.sync().then(() => {
         resolve(true);

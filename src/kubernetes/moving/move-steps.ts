@@ -55,7 +55,7 @@ export const steps: Readonly<Record<Home, Readonly<Record<LogStatus, Step>>>> = 
   },
 };
 
-export interface Compared extends Pick<MachineState, "cluster" | "leader"> {
+export interface ApiLogSummary extends Pick<MachineState, "cluster" | "leader"> {
   /** Epoch of the Raft leader that has written to the next position, or 0. */
   readonly claimedEpoch: number;
 }
@@ -63,7 +63,7 @@ export interface Compared extends Pick<MachineState, "cluster" | "leader"> {
 export function logStatusOf(
   mine: Pick<MachineState, "cluster">,
   epoch: number,
-  { cluster, leader, claimedEpoch }: Compared,
+  { cluster, leader, claimedEpoch }: ApiLogSummary,
 ): LogStatus {
   const { clusterUuid, version } = mine.cluster;
   const isOwn = cluster.clusterUuid === clusterUuid;

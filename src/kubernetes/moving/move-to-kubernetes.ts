@@ -11,7 +11,7 @@ import type { Logger } from "../../base/log.js";
 import type { Command } from "../../state/commands.js";
 import { updateHash } from "../../state/hash.js";
 import { itemDelta } from "../../state/items.js";
-import { type Home, homeOf, housed } from "../../state/model.js";
+import { type Home, homeOf, homeField } from "../../state/model.js";
 import { upgradeNeeded } from "../../state/versions.js";
 import type { AdministerOptions, MoveAdmin, MoveView } from "../../cluster/member.js";
 import type { MachineState } from "../../cluster/machine/machine.js";
@@ -314,7 +314,7 @@ function foreignText({ cluster }: FoundLog): string {
 
 function withHome(state: MachineState, home: Home): MachineState {
   const before = state.cluster;
-  const cluster = { ...before, ...housed(home) };
+  const cluster = { ...before, ...homeField(home) };
   const hash = updateHash(state.hash, itemDelta({ before, after: cluster, changes: [] }), hashText);
   return { ...state, cluster, hash };
 }

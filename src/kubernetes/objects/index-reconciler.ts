@@ -9,7 +9,7 @@ import type { Clock } from "../../base/clock.js";
 import type { Logger } from "../../base/log.js";
 import type { ControlPlane } from "../../cluster/control-plane.js";
 import type { Command } from "../../state/commands.js";
-import { outlookOf } from "../../state/index-outlook.js";
+import { newIndexWarnings } from "../../state/index-outlook.js";
 import { deleteBlock } from "../../state/draft.js";
 import type { ClusterState, IndexRecord } from "../../state/model.js";
 import {
@@ -161,7 +161,7 @@ export class IndexReconciler {
       const { numberOfShards, numberOfReplicas } = command.settings;
       const message = `created with shards ${numberOfShards}, replicas ${numberOfReplicas}`;
       const isDone = await this.#propose(pair, command, { reason: "Created", message });
-      if (isDone) await this.#warn(object, [...warnings, ...outlookOf(state, command)]);
+      if (isDone) await this.#warn(object, [...warnings, ...newIndexWarnings(state, command)]);
     }
   }
 

@@ -20,7 +20,7 @@ import { withTemplates } from "../../state/apply-templates.js";
 import { requireValid } from "../../state/commands.js";
 import { isJsonObject } from "../../base/canonical-json.js";
 import { MasterError } from "../../base/errors.js";
-import { requireTaker } from "../../state/index-outlook.js";
+import { requireNodeWithoutOldFiles } from "../../state/index-outlook.js";
 import type {
   ClusterState,
   FieldMapping,
@@ -62,7 +62,7 @@ export function creationOf(object: IndexObject, state: ClusterState): IndexCreat
     settings: validated.settings,
   };
   requireValid(command);
-  requireTaker(state, command);
+  requireNodeWithoutOldFiles(state, command);
   return { command, warnings: validated.warnings };
 }
 

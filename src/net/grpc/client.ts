@@ -8,7 +8,7 @@
  *   failure, TCP retransmits with increasing pauses, up to minutes, while a new connection works
  *   immediately.
  * - If a new connection is silent as well, the server itself hangs. That connection is kept for
- *   {@link firstSignMsMax}.
+ *   {@link firstResponseMsMax}.
  */
 import type { Duplex } from "node:stream";
 
@@ -26,9 +26,9 @@ import {
 } from "../http2/client-connection.js";
 import { ownBytes } from "../http2/headers.js";
 import { encodeHeaders, type HeaderField } from "../http2/hpack.js";
-import { connectMsMax, firstSignMsMax } from "./limits.js";
+import { connectMsMax, firstResponseMsMax } from "./limits.js";
 import { MessageError, MessageReader, type MessageRules, prefixOf } from "./messages.js";
-import { type CallStatus, refusalIn, statusIn, statusOfBreach } from "./status.js";
+import { type CallStatus, refusalIn, statusIn, statusOfRequestFailure } from "./status.js";
 
 export interface UnaryClientOptions<Failure> {
   /** Address of the server for requests, as `host:port`. */
@@ -205,7 +205,7 @@ export class UnaryClient<Failure> implements ClientConnectionOwner, CallOwner {
     if (this.#current === undefined) return;
     const { connection, dialledAtMs } = this.#current;
     const ageMs = this.#options.clock.monotonicMs() - dialledAtMs;
-    const timeoutMs = connection.isConnecting ? connectMsMax : firstSignMsMax;
+    const timeoutMs = connection.isConnecting ? connectMsMax : firstResponseMsMax;
     if (connection.heardCount === 0 && ageMs < timeoutMs) return;
     this.#current = undefined;
     connection.leave();
@@ -317,7 +317,7 @@ class ClientCall implements AnswerListener {
   onBreach(failure: RequestFailure): void {
     this.stream = undefined;
     if (failure.kind === "unserved") this.#owner.onUnserved(this, failure);
-    else this.end(statusOfBreach(failure));
+    else this.end(statusOfRequestFailure(failure));
   }
 
   #finish(status: CallStatus): void {

@@ -8,4 +8,4 @@ export const sharedRequestBytesMax = 1024;
 /** Time after which a connection attempt can be replaced. TCP retransmits only after a second. */
 export const connectMsMax = 1_000;
 /** Maximum time for which a new connection may be silent before it is replaced. */
-export const firstSignMsMax = 5_000;
+export const firstResponseMsMax = 5_000;

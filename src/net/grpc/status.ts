@@ -126,7 +126,7 @@ export function statusIn(fields: readonly HeaderField[]): CallStatus | undefined
   return { code: grpcCodes.UNKNOWN, details: `unknown grpc-status ${text}: ${details}` };
 }
 
-export function statusOfBreach(failure: RequestFailure): CallStatus {
+export function statusOfRequestFailure(failure: RequestFailure): CallStatus {
   if (failure.kind === "reset") {
     const details = `Received RST_STREAM with code ${String(failure.code)}`;
     return statusesOfReset.get(failure.code) ?? { code: grpcCodes.INTERNAL, details };

@@ -226,7 +226,7 @@ function compressionError(text: string): ConnectionError {
 export type Header = readonly [name: string, value: string];
 
 /** Must precede the first block of a connection. It sets the size of the dynamic table to 0. */
-export const tableGivenUp: Buffer = Buffer.from([0x20]);
+export const dynamicTableSizeZero: Buffer = Buffer.from([0x20]);
 
 const literal = 0x00;
 const indexed = 0x80;

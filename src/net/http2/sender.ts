@@ -13,7 +13,7 @@ import {
   frameType,
   FrameWriter,
 } from "./frames.js";
-import { tableGivenUp } from "./hpack.js";
+import { dynamicTableSizeZero } from "./hpack.js";
 import {
   answerUnreadMsMax,
   dataCopiedBytesMax,
@@ -293,7 +293,7 @@ export class Sender {
   #blockPrefix(): Buffer {
     if (!this.#isFirstBlock) return emptyBuffer;
     this.#isFirstBlock = false;
-    return tableGivenUp;
+    return dynamicTableSizeZero;
   }
 }
 

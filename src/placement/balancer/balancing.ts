@@ -15,10 +15,10 @@ import {
   cellStates,
   cellWidth,
   flagsAt,
-  homeAt,
+  currentNodeAt,
   int,
   stateOf,
-  wantedAt,
+  plannedNodeAt,
 } from "./cells.js";
 import type { IndexRules } from "./compiled-rules.js";
 import type { IndexColumns } from "./index-columns.js";
@@ -269,7 +269,7 @@ class Balancer {
     draft.spent += cells.length;
     for (let i = 0; i < cells.length; i += 1) {
       const at = cells[i] ?? 0;
-      const from = int(index.cells, at + wantedAt);
+      const from = int(index.cells, at + plannedNodeAt);
       if (from === target || !this.#isSource(from, target, stage)) continue;
       const size = draft.sizeOf(index, index.shardOf(at));
       let gain = draft.gain(from, size) - draft.cost(target, size);
@@ -310,8 +310,8 @@ export function mayMoveRole(rules: IndexRules, { cells }: IndexColumns, at: numb
 }
 
 function isPlacedByPlan(cells: Int32Array, at: number): boolean {
-  const wanted = int(cells, at + wantedAt);
-  if (wanted < 0 || wanted === int(cells, at + homeAt)) return false;
+  const wanted = int(cells, at + plannedNodeAt);
+  if (wanted < 0 || wanted === int(cells, at + currentNodeAt)) return false;
   return stateOf(int(cells, at + flagsAt)) !== cellStates.none;
 }
 

@@ -19,9 +19,9 @@ export const cellWidth = 4;
  * The home of a copy: the number of the node that it is on, is moving to, or will return to. -1
  * means none.
  */
-export const homeAt = 0;
+export const currentNodeAt = 0;
 /** Number of the node on which the current plan puts the copy. -1 means none. */
-export const wantedAt = 1;
+export const plannedNodeAt = 1;
 export const slotAt = 2;
 /** Contains the state and {@link cellBits}. */
 export const flagsAt = 3;
@@ -86,8 +86,8 @@ function writeShard(
     if (copy.state === "UNASSIGNED" && copy.failedAttempts > 0 && copy.nodeId !== "") {
       onExtra({ kind: "failed", shard: shard.number, node: numberOf(copy.nodeId) });
     }
-    cells[at + homeAt] = home;
-    cells[at + wantedAt] = home;
+    cells[at + currentNodeAt] = home;
+    cells[at + plannedNodeAt] = home;
     cells[at + slotAt] = copy.slot;
     cells[at + flagsAt] = flagsOf(shard, copy);
     at += cellWidth;

@@ -9,13 +9,13 @@ import {
   cellWidth,
   type Extra,
   flagsAt,
-  homeAt,
+  currentNodeAt,
   int,
   num,
   type PackedIndex,
   type PackedShard,
   stateOf,
-  wantedAt,
+  plannedNodeAt,
 } from "./cells.js";
 
 type RecentMove = Pick<MoveRecord, "shard" | "toNode" | "atMs">;
@@ -180,10 +180,10 @@ export class IndexColumns {
   /** Resets the planned node of a copy to its current one. */
   resetWanted(at: number): void {
     const cells = this.#cells;
-    const home = int(cells, at + homeAt);
-    const wanted = int(cells, at + wantedAt);
+    const home = int(cells, at + currentNodeAt);
+    const wanted = int(cells, at + plannedNodeAt);
     if (wanted === home) return;
-    cells[at + wantedAt] = home;
+    cells[at + plannedNodeAt] = home;
     const isPrimary = (int(cells, at + flagsAt) & cellBits.primary) !== 0;
     if (wanted >= 0) this.spread?.add(wanted, -1, isPrimary);
     if (home >= 0) this.spread?.add(home, 1, isPrimary);
@@ -282,7 +282,7 @@ export class Spread {
   /** Counts all cells where the plan places them. */
   count(cells: Int32Array): void {
     for (let at = 0; at < cells.length; at += cellWidth) {
-      const wanted = int(cells, at + wantedAt);
+      const wanted = int(cells, at + plannedNodeAt);
       const flags = int(cells, at + flagsAt);
       if (wanted < 0 || stateOf(flags) === cellStates.none) continue;
       this.add(wanted, 1, (flags & cellBits.primary) !== 0);
@@ -293,7 +293,7 @@ export class Spread {
   clear(cells: Int32Array): void {
     const nodes = new Set<number>();
     for (let at = 0; at < cells.length; at += cellWidth) {
-      for (const node of [int(cells, at + wantedAt), int(cells, at + homeAt)]) {
+      for (const node of [int(cells, at + plannedNodeAt), int(cells, at + currentNodeAt)]) {
         if (node >= 0) nodes.add(node);
       }
     }
@@ -309,7 +309,7 @@ interface CellRef {
 
 /**
  * Returns true if no copy of the shard is on the node, or will be. The steps of a plan run in any
- * order, so this, `isFreeOf` and `othersEverWith` count both the current and the future node of a
+ * order, so this, `isFreeOf` and `countOthersWithLabel` count both the current and the future node of a
  * copy.
  */
 export function isFree({ index, at }: CellRef, node: number): boolean {
@@ -319,10 +319,10 @@ export function isFree({ index, at }: CellRef, node: number): boolean {
   for (let other = begin; other < begin + stride; other += cellWidth) {
     const state = stateOf(int(cells, other + flagsAt));
     if (state === cellStates.none) continue;
-    if (int(cells, other + wantedAt) === node) return false;
+    if (int(cells, other + plannedNodeAt) === node) return false;
     // An unassigned copy may return to its node.
     const comesBack = other === at && state === cellStates.unassigned;
-    if (int(cells, other + homeAt) === node && !comesBack) return false;
+    if (int(cells, other + currentNodeAt) === node && !comesBack) return false;
   }
   return !index.extrasOf(shard).some((extra) => extra.kind !== "failed" && extra.node === node);
 }
@@ -339,8 +339,8 @@ export function isFreeOf(cell: CellRef, valueOf: Int32Array, value: number): boo
   const { cells } = cell.index;
   return (
     countOthers(cell, (other) => {
-      const home = int(cells, other + homeAt);
-      const wanted = int(cells, other + wantedAt);
+      const home = int(cells, other + currentNodeAt);
+      const wanted = int(cells, other + plannedNodeAt);
       const isOnCurrentNode = home >= 0 && int(valueOf, home) === value;
       return isOnCurrentNode || (wanted >= 0 && int(valueOf, wanted) === value);
     }) === 0
@@ -348,13 +348,13 @@ export function isFreeOf(cell: CellRef, valueOf: Int32Array, value: number): boo
 }
 
 /** Counts the other copies of the shard that are, or will be, on nodes with this label value. */
-export function othersEverWith(cell: CellRef, valueOf: Int32Array, value: number): number {
+export function countOthersWithLabel(cell: CellRef, valueOf: Int32Array, value: number): number {
   const { cells } = cell.index;
   return countOthers(cell, (other) => {
     const isAssigned = stateOf(int(cells, other + flagsAt)) !== cellStates.unassigned;
-    const home = int(cells, other + homeAt);
+    const home = int(cells, other + currentNodeAt);
     if (isAssigned && home >= 0 && int(valueOf, home) === value) return true;
-    const wanted = int(cells, other + wantedAt);
+    const wanted = int(cells, other + plannedNodeAt);
     return wanted >= 0 && int(valueOf, wanted) === value;
   });
 }
@@ -369,8 +369,8 @@ export function sourceOf(index: IndexColumns, shard: number): number {
   for (let at = begin; at < begin + stride; at += cellWidth) {
     const flags = int(cells, at + flagsAt);
     if (stateOf(flags) === cellStates.none || (flags & cellBits.primary) === 0) continue;
-    const home = int(cells, at + homeAt);
-    return home >= 0 ? home : int(cells, at + wantedAt);
+    const home = int(cells, at + currentNodeAt);
+    return home >= 0 ? home : int(cells, at + plannedNodeAt);
   }
   return -1;
 }

@@ -11,11 +11,11 @@ import {
   cellStates,
   cellWidth,
   flagsAt,
-  homeAt,
+  currentNodeAt,
   int,
   num,
   stateOf,
-  wantedAt,
+  plannedNodeAt,
 } from "./cells.js";
 import type { IndexColumns } from "./index-columns.js";
 import type { PlacementDraft } from "./placement-draft.js";
@@ -71,13 +71,14 @@ function* cellsThatMustLeave(
 function isMovable(cells: Int32Array, at: number): boolean {
   const flags = int(cells, at + flagsAt);
   return (
-    stateOf(flags) === cellStates.started && int(cells, at + homeAt) === int(cells, at + wantedAt)
+    stateOf(flags) === cellStates.started &&
+    int(cells, at + currentNodeAt) === int(cells, at + plannedNodeAt)
   );
 }
 
 function mustLeave(draft: PlacementDraft, index: IndexColumns, at: number): boolean {
   const rules = draft.indexRules;
-  const currentNode = int(index.cells, at + homeAt);
+  const currentNode = int(index.cells, at + currentNodeAt);
   if (bits(rules.mustLeave, currentNode) === 1) return true;
   const { totalShardsPerNode } = draft.rules.settings;
   if (totalShardsPerNode > 0 && int(draft.staying, currentNode) > totalShardsPerNode) return true;
@@ -116,8 +117,8 @@ function othersWith(index: IndexColumns, at: number, valueOf: Int32Array, value:
 function staysOn(cells: Int32Array, at: number): number {
   const state = stateOf(int(cells, at + flagsAt));
   if (state !== cellStates.started && state !== cellStates.underWay) return -1;
-  const currentNode = int(cells, at + homeAt);
-  return int(cells, at + wantedAt) === currentNode ? currentNode : -1;
+  const currentNode = int(cells, at + currentNodeAt);
+  return int(cells, at + plannedNodeAt) === currentNode ? currentNode : -1;
 }
 
 /** Returns false if no node may take the copy, or if no active copy can send the data. */
@@ -160,7 +161,7 @@ function* relieveDisks(draft: PlacementDraft): Generator<undefined, undefined> {
     const { cells } = index;
     draft.spent += cells.length / cellWidth;
     for (let at = 0; at < cells.length; at += cellWidth) {
-      const currentNode = int(cells, at + homeAt);
+      const currentNode = int(cells, at + currentNodeAt);
       if (currentNode < 0 || num(surplus, currentNode) <= 0 || !isMovable(cells, at)) continue;
       candidates.push({ index, at, bytes: index.bytesOf(index.shardOf(at)) });
     }
@@ -168,7 +169,7 @@ function* relieveDisks(draft: PlacementDraft): Generator<undefined, undefined> {
   }
   candidates.sort((a, b) => b.bytes - a.bytes);
   for (const { index, at, bytes } of candidates) {
-    const currentNode = int(index.cells, at + homeAt);
+    const currentNode = int(index.cells, at + currentNodeAt);
     if (num(surplus, currentNode) <= 0 || draft.isSettled(index, index.shardOf(at))) continue;
     draft.enter(index);
     if (moveAway(draft, index, at))

@@ -11,7 +11,7 @@ import {
   cellStates,
   cellWidth,
   flagsAt,
-  homeAt,
+  currentNodeAt,
   int,
   type PackedIndex,
   type PackedItem,
@@ -237,7 +237,7 @@ export class Model {
     const begin = index.begin(shard);
     for (let at = begin; at < begin + stride; at += cellWidth) {
       const flags = int(cells, at + flagsAt);
-      const home = int(cells, at + homeAt);
+      const home = int(cells, at + currentNodeAt);
       if (stateOf(flags) === cellStates.none || home < 0) continue;
       workloads[home] = (workloads[home] ?? 0) + sign * index.workloadOf(shard, flags);
     }
@@ -255,7 +255,7 @@ export class Model {
     for (let at = begin; at < begin + stride; at += cellWidth) {
       const flags = int(cells, at + flagsAt);
       if (stateOf(flags) !== cellStates.none) {
-        this.#countCell(index, { home: int(cells, at + homeAt), flags, bytes }, sign);
+        this.#countCell(index, { home: int(cells, at + currentNodeAt), flags, bytes }, sign);
       }
     }
     index.setUnassigned(shard, index.unassignedCount > unassignedCount);

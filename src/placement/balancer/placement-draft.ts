@@ -13,12 +13,12 @@ import {
   cellStates,
   cellWidth,
   flagsAt,
-  homeAt,
+  currentNodeAt,
   int,
   num,
   slotAt,
   stateOf,
-  wantedAt,
+  plannedNodeAt,
 } from "./cells.js";
 import {
   diskBounds,
@@ -30,7 +30,7 @@ import {
   isFree,
   isFreeOf,
   isNewPrimary,
-  othersEverWith,
+  countOthersWithLabel,
   sourceOf,
   Spread,
   type IndexColumns,
@@ -327,25 +327,25 @@ export class PlacementDraft {
     const { index } = this;
     const { cells } = index;
     const shard = index.shardOf(at);
-    const from = int(cells, at + wantedAt);
+    const from = int(cells, at + plannedNodeAt);
     const size = this.sizeOf(index, shard);
     const isPrimary = (int(cells, at + flagsAt) & cellBits.primary) !== 0;
     if (from >= 0) {
       this.#add(from, -1, size, isPrimary);
       // A copy occupies the node that it is on until it has moved.
-      if (from !== int(cells, at + homeAt)) this.#occupy(from, -1, index.bytesOf(shard));
+      if (from !== int(cells, at + currentNodeAt)) this.#occupy(from, -1, index.bytesOf(shard));
     }
     this.workloads?.move(index, at, node);
-    cells[at + wantedAt] = node;
+    cells[at + plannedNodeAt] = node;
     this.#add(node, 1, size, isPrimary);
-    if (node !== int(cells, at + homeAt)) this.#occupy(node, 1, index.bytesOf(shard));
+    if (node !== int(cells, at + currentNodeAt)) this.#occupy(node, 1, index.bytesOf(shard));
   }
 
   relocate(at: number, to: number, why: Pick<Relocation, "cause" | "rank">): void {
     const { index } = this;
     const { cells } = index;
     const shard = index.shardOf(at);
-    const from = int(cells, at + homeAt);
+    const from = int(cells, at + currentNodeAt);
     const slot = int(cells, at + slotAt);
     this.want(at, to);
     this.staying[from] = int(this.staying, from) - 1;
@@ -358,7 +358,7 @@ export class PlacementDraft {
     const { index } = this;
     const shard = index.shardOf(at);
     assert(!this.isSettled(index, shard), "a shard takes one step");
-    const to = int(index.cells, at + homeAt);
+    const to = int(index.cells, at + currentNodeAt);
     this.movePrimary(giver, to);
     this.workloads?.handOver(index, shard, giver, to);
     this.settle(index, shard);
@@ -425,8 +425,8 @@ export class PlacementDraft {
     for (let at = 0; at < cells.length; at += cellWidth) {
       const state = stateOf(int(cells, at + flagsAt));
       if (state === cellStates.none) continue;
-      const wanted = int(cells, at + wantedAt);
-      const home = int(cells, at + homeAt);
+      const wanted = int(cells, at + plannedNodeAt);
+      const home = int(cells, at + currentNodeAt);
       if (wanted >= 0 && wanted !== home) held[wanted] = int(held, wanted) + 1;
       if (home >= 0 && state !== cellStates.unassigned) held[home] = int(held, home) + 1;
     }
@@ -511,7 +511,7 @@ export class PlacementDraft {
     const { nodes } = this.model;
     const { cells } = this.index;
     const from = {
-      nodeId: nodes.entries[int(cells, at + homeAt)]?.nodeId ?? "",
+      nodeId: nodes.entries[int(cells, at + currentNodeAt)]?.nodeId ?? "",
       isAssigned: stateOf(int(cells, at + flagsAt)) !== cellStates.unassigned,
     };
     const conflict = replaceConflict(
@@ -530,7 +530,7 @@ export class PlacementDraft {
     for (const { valueOf, valuesCount } of this.indexRules.labels) {
       const value = int(valueOf, node);
       if (value < 0) return false;
-      const others = othersEverWith({ index, at }, valueOf, value);
+      const others = countOthersWithLabel({ index, at }, valueOf, value);
       if (others >= copiesPerValueMax(index.settings, valuesCount)) return false;
     }
     return true;

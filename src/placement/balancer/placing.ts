@@ -11,11 +11,11 @@ import {
   cellStates,
   cellWidth,
   flagsAt,
-  homeAt,
+  currentNodeAt,
   int,
   slotAt,
   stateOf,
-  wantedAt,
+  plannedNodeAt,
 } from "./cells.js";
 import type { IndexColumns } from "./index-columns.js";
 import { limits } from "../limits.js";
@@ -98,7 +98,7 @@ function waitsOrReturns(
   awaited: AwaitedNodes,
 ): boolean {
   const { model, nowMs } = draft;
-  const formerNode = int(index.cells, at + homeAt);
+  const formerNode = int(index.cells, at + currentNodeAt);
   if (canReturnNow(draft, index, at)) {
     addWithinLimit(draft.placedReplicas, { index, at });
     return true;
@@ -125,15 +125,15 @@ function canWaitLonger(index: IndexColumns, at: number): boolean {
   for (let other = begin; other < begin + stride; other += cellWidth) {
     const state = stateOf(int(cells, other + flagsAt));
     if (state === cellStates.none) continue;
-    const isPlaced = int(cells, other + wantedAt) !== int(cells, other + homeAt);
+    const isPlaced = int(cells, other + plannedNodeAt) !== int(cells, other + currentNodeAt);
     if (state !== cellStates.unassigned || isPlaced) count += 1;
   }
   return count >= 2 && index.settings.delayedTimeoutMs > 0;
 }
 
 function canReturnNow(draft: PlacementDraft, index: IndexColumns, at: number): boolean {
-  const formerNode = int(index.cells, at + homeAt);
-  if (formerNode < 0 || int(index.cells, at + wantedAt) !== formerNode) return false;
+  const formerNode = int(index.cells, at + currentNodeAt);
+  if (formerNode < 0 || int(index.cells, at + plannedNodeAt) !== formerNode) return false;
   if (bits(draft.indexRules.mayCome, formerNode) === 0) return false;
   return draft.mayReturn(at, formerNode);
 }
@@ -143,14 +143,14 @@ function choosePrimaryNode(draft: PlacementDraft, index: IndexColumns, primary: 
   const { cells, stride } = index;
   const { primaries, primariesHere } = draft;
   // The disk may have space for a new primary, but not for a replica.
-  if (!draft.isBelowLow(int(cells, primary + wantedAt))) return;
+  if (!draft.isBelowLow(int(cells, primary + plannedNodeAt))) return;
   const begin = index.begin(index.shardOf(primary));
   let best = primary;
   for (let at = begin; at < begin + stride; at += cellWidth) {
     const flags = int(cells, at + flagsAt);
-    const wanted = int(cells, at + wantedAt);
+    const wanted = int(cells, at + plannedNodeAt);
     if (stateOf(flags) !== cellStates.unassigned || wanted < 0 || at === primary) continue;
-    const bestNode = int(cells, best + wantedAt);
+    const bestNode = int(cells, best + plannedNodeAt);
     // The counts include the new primary on its current node.
     const counted = best === primary ? 1 : 0;
     const byIndex = int(primariesHere, wanted) - (int(primariesHere, bestNode) - counted);
@@ -158,8 +158,8 @@ function choosePrimaryNode(draft: PlacementDraft, index: IndexColumns, primary: 
     if (byIndex < 0 || (byIndex === 0 && byTotal < 0)) best = at;
   }
   if (best === primary) return;
-  const [from, to] = [int(cells, primary + wantedAt), int(cells, best + wantedAt)];
+  const [from, to] = [int(cells, primary + plannedNodeAt), int(cells, best + plannedNodeAt)];
   draft.movePrimary(from, to);
-  cells[primary + wantedAt] = to;
-  cells[best + wantedAt] = from;
+  cells[primary + plannedNodeAt] = to;
+  cells[best + plannedNodeAt] = from;
 }

@@ -14,7 +14,7 @@ import {
   Packer,
   slotAt,
   stateOf,
-  wantedAt,
+  plannedNodeAt,
 } from "./cells.js";
 import type { DesiredMove, FeedItem, PlanRequest, PlanResult } from "./planner-port.js";
 import type { IndexColumns } from "./index-columns.js";
@@ -214,7 +214,7 @@ function placesOf(draft: PlacementDraft): DesiredMove[] {
     shard: index.shardOf(at),
     slot: int(index.cells, at + slotAt),
     fromNode: "",
-    toNode: idOf(draft, int(index.cells, at + wantedAt)),
+    toNode: idOf(draft, int(index.cells, at + plannedNodeAt)),
     kind: "place",
     cause: "place",
   }));
@@ -236,7 +236,7 @@ function relocationOf(draft: PlacementDraft, move: Relocation): DesiredMove {
 }
 
 function targetOf({ index, at }: Relocation): number {
-  return int(index.cells, at + wantedAt);
+  return int(index.cells, at + plannedNodeAt);
 }
 
 function idOf(draft: PlacementDraft, node: number): string {

@@ -9,7 +9,7 @@ import { createRandom, type Random } from "../../base/random.js";
 import { limits } from "../limits.js";
 import { fairWorkload } from "../rules/workload.js";
 import { mayMoveRole, mayMoveShard } from "./balancing.js";
-import { bits, cellWidth, homeAt, int } from "./cells.js";
+import { bits, cellWidth, currentNodeAt, int } from "./cells.js";
 import type { IndexColumns } from "./index-columns.js";
 import { arrivalRatio, workloadMoveCost } from "./objective.js";
 import type { PlacementDraft } from "./placement-draft.js";
@@ -102,7 +102,7 @@ function* busiestCells(
     draft.spent += index.cells.length / cellWidth;
     const rules = draft.rules.of(index);
     for (let at = 0; at < index.cells.length; at += cellWidth) {
-      const home = int(index.cells, at + homeAt);
+      const home = int(index.cells, at + currentNodeAt);
       const workload = workloadOf(index, at, home);
       if (workload === 0) continue;
       const cells = byNode.get(home) ?? [];

@@ -11,10 +11,10 @@ import {
   cellStates,
   cellWidth,
   flagsAt,
-  homeAt,
+  currentNodeAt,
   int,
   stateOf,
-  wantedAt,
+  plannedNodeAt,
 } from "./cells.js";
 import type { IndexColumns } from "./index-columns.js";
 import { limits } from "../limits.js";
@@ -113,7 +113,7 @@ function fewestIndexPrimaries(draft: PlacementDraft, { cells }: IndexColumns): n
   let fewest = Infinity;
   draft.spent += cells.length / cellWidth;
   for (let at = 0; at < cells.length && fewest > 0; at += cellWidth) {
-    const node = int(cells, at + homeAt);
+    const node = int(cells, at + currentNodeAt);
     if (stateOf(int(cells, at + flagsAt)) !== cellStates.started) continue;
     fewest = Math.min(fewest, int(draft.primariesHere, node));
   }
@@ -176,7 +176,7 @@ function replicaToPromote(
   let found = -1;
   for (let at = begin; at < begin + stride; at += cellWidth) {
     if (!isPromotable(draft, cells, at)) continue;
-    const node = int(cells, at + homeAt);
+    const node = int(cells, at + currentNodeAt);
     const here = int(primariesHere, node);
     if (here >= best) continue;
     const gap = int(primaries, giver) - int(primaries, node);
@@ -191,7 +191,7 @@ function primaryNodeOf(cells: Int32Array, begin: number, end: number): number {
   for (let at = begin; at < end; at += cellWidth) {
     const flags = int(cells, at + flagsAt);
     if (stateOf(flags) === cellStates.none || (flags & cellBits.primary) === 0) continue;
-    return int(cells, at + homeAt);
+    return int(cells, at + currentNodeAt);
   }
   return -1;
 }
@@ -205,7 +205,7 @@ function mayChangeRoles(draft: PlacementDraft, index: IndexColumns, shard: numbe
     const state = stateOf(int(cells, at + flagsAt));
     if (state === cellStates.none) continue;
     if (state !== cellStates.started) return false;
-    if (int(cells, at + wantedAt) !== int(cells, at + homeAt)) return false;
+    if (int(cells, at + plannedNodeAt) !== int(cells, at + currentNodeAt)) return false;
   }
   return true;
 }
@@ -213,7 +213,7 @@ function mayChangeRoles(draft: PlacementDraft, index: IndexColumns, shard: numbe
 function isPromotable(draft: PlacementDraft, cells: Int32Array, at: number): boolean {
   const flags = int(cells, at + flagsAt);
   if ((flags & cellBits.inSync) === 0 || (flags & cellBits.primary) !== 0) return false;
-  const node = int(cells, at + homeAt);
+  const node = int(cells, at + currentNodeAt);
   if (draft.workloads?.roleOverloads(draft.index, draft.index.shardOf(at), node) === true)
     return false;
   return int(draft.rules.tierOf, node) >= 0 && bits(draft.indexRules.mustLeave, node) === 0;
@@ -302,7 +302,7 @@ class RoleGraph {
     const begin = index.begin(shard);
     for (let at = begin; at < begin + stride; at += cellWidth) {
       if (!isPromotable(this.#draft, cells, at)) continue;
-      const to = int(cells, at + homeAt);
+      const to = int(cells, at + currentNodeAt);
       if (int(this.#seenInSearch, to) === this.#searchNo) continue;
       this.#seenInSearch[to] = this.#searchNo;
       this.#reachedBy[to] = at;

@@ -5,7 +5,7 @@
 import { limits } from "../limits.js";
 import { fairWorkload, highWorkload } from "../rules/workload.js";
 import type { WorkloadSummary } from "../view/leader-stats.js";
-import { cellBits, flagsAt, int, num, wantedAt } from "./cells.js";
+import { cellBits, flagsAt, int, num, plannedNodeAt } from "./cells.js";
 import type { CompiledRules } from "./compiled-rules.js";
 import type { IndexColumns } from "./index-columns.js";
 import type { Model } from "./model.js";
@@ -102,7 +102,7 @@ export class WorkloadDraft {
     }
     const isRefill = this.isHigh(node) && copyWorkload(index, at) > 0;
     if (!isRefill && this.excess(node, workload) === 0) return false;
-    if (this.ofNode(node) + workload <= this.#ceilingFor(int(index.cells, at + wantedAt)))
+    if (this.ofNode(node) + workload <= this.#ceilingFor(int(index.cells, at + plannedNodeAt)))
       return false;
     this.postponed.add(index);
     return true;
@@ -128,7 +128,7 @@ export class WorkloadDraft {
 
   /** Must be called before the cell gets its new node. */
   move(index: IndexColumns, at: number, to: number): void {
-    this.#shift(copyWorkload(index, at), int(index.cells, at + wantedAt), to);
+    this.#shift(copyWorkload(index, at), int(index.cells, at + plannedNodeAt), to);
   }
 
   handOver(index: IndexColumns, shard: number, from: number, to: number): void {

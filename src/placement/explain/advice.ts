@@ -14,7 +14,7 @@ import {
   type Trial,
 } from "./fix-search.js";
 import { describeChange, type Change } from "./changes.js";
-import { shardKey, type ClusterView, type ShardPlace } from "../view/cluster-view.js";
+import { shardKey, type ClusterView, type IndexAndShard } from "../view/cluster-view.js";
 import { yes, type CopyQuestion, type CopyRef, type Decision } from "../rules/decision.js";
 import { nextStep, type NextStep, type ShardQuery } from "./explain.js";
 import type { LeaderStats } from "../view/leader-stats.js";
@@ -58,7 +58,7 @@ export type Advice =
  * most: an unassigned primary, then an unassigned replica, then a copy that must leave its node but
  * cannot. Returns undefined if there is no such shard or slot.
  */
-export function* surveyAdvice(
+export function* adviseInSteps(
   view: ClusterView,
   leaderStats: LeaderStats,
   query: ShardQuery,
@@ -80,7 +80,7 @@ export function* surveyAdvice(
 }
 
 function copyToAdvise(
-  { shard }: ShardPlace,
+  { shard }: IndexAndShard,
   slot: number | undefined,
   questionOf: (copy: ShardCopy) => CopyQuestion,
 ): ShardCopy | undefined {
@@ -142,7 +142,7 @@ function* changesForPrimary(
     return { kind: "changes", changes: [] };
   }
   const query = { indexName: index.name, shard: shard.number, slot: primary.slot };
-  const advice = yield* surveyAdvice(view, leaderStats, query);
+  const advice = yield* adviseInSteps(view, leaderStats, query);
   if (advice?.kind === "cannot") return advice;
   return { kind: "changes", changes: advice?.kind === "fix" ? advice.changes : [] };
 }

@@ -57,7 +57,7 @@ export type Change =
     };
 
 /** Prefix of the IDs of hypothetical nodes. No registered node has it. */
-export const supposedNodePrefix = "+";
+export const hypotheticalNodePrefix = "+";
 
 export interface ChangeScope {
   readonly indexName: string;
@@ -145,7 +145,7 @@ export function suppose(
     case "add_node": {
       for (let number = 1; number <= change.count; number += 1) {
         const nodeId = freeNodeId(simulation.view.state);
-        if (!simulation.register(supposedNode(nodeId, change))) return false;
+        if (!simulation.register(hypotheticalNode(nodeId, change))) return false;
       }
       return true;
     }
@@ -166,12 +166,12 @@ export function suppose(
 
 export function freeNodeId(state: ClusterState): string {
   let number = 1;
-  while (state.nodes.has(`${supposedNodePrefix}${String(number)}`)) number += 1;
-  return `${supposedNodePrefix}${String(number)}`;
+  while (state.nodes.has(`${hypotheticalNodePrefix}${String(number)}`)) number += 1;
+  return `${hypotheticalNodePrefix}${String(number)}`;
 }
 
 /** Returns a simulated node with `fencing` and `peer_recovery`. */
-export function supposedNode(
+export function hypotheticalNode(
   nodeId: string,
   options: {
     readonly tier: string;

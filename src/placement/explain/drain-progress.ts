@@ -4,7 +4,7 @@
  */
 import { compareStrings } from "../../base/sorted.js";
 import { isActive, primaryOf, type CopyRole, type NodeIntent } from "../../state/model.js";
-import { type Advice, surveyAdvice } from "./advice.js";
+import { type Advice, adviseInSteps } from "./advice.js";
 import type { CopyQuestion, DeciderCode, Decision, NodeQuestion } from "../rules/decision.js";
 import type { ClusterView } from "../view/cluster-view.js";
 import { decideNode } from "../rules/decider.js";
@@ -66,7 +66,7 @@ export interface DrainProgress {
  * Checks the copies that are on the node when the generator starts. Other work can run between the
  * steps, each of which checks at most one copy in the current state.
  */
-export function* surveyDrain(
+export function* checkDrainInSteps(
   view: ClusterView,
   leaderStats: LeaderStats,
   intent: NodeIntent,
@@ -160,7 +160,7 @@ class DrainCheck {
     if (this.stuck.length >= limits.listedShardsCountMax) return;
     const { indexName, shard: number, slot } = leaving;
     const query = { indexName, shard: number, slot };
-    const advice = yield* surveyAdvice(this.#view, this.#leaderStats, query);
+    const advice = yield* adviseInSteps(this.#view, this.#leaderStats, query);
     // The copy may have left since the first step.
     if (advice !== undefined) this.stuck.push({ ...leaving, decision: best, advice });
   }

@@ -5,7 +5,7 @@
  */
 import { compareStrings } from "../../base/sorted.js";
 import { primaryOf, type ShardCopy, type ShardRecord } from "../../state/model.js";
-import { shardKey, type ClusterView, type ShardPlace } from "../view/cluster-view.js";
+import { shardKey, type ClusterView, type IndexAndShard } from "../view/cluster-view.js";
 import {
   allAnswers,
   decideCopy,
@@ -21,7 +21,7 @@ import {
   type Decision,
   type NodeQuestion,
 } from "../rules/decision.js";
-import { decideRest } from "../rules/workload.js";
+import { decideMoveCooldown } from "../rules/workload.js";
 import type { LeaderStats, NodeHeat } from "../view/leader-stats.js";
 import { copyCost, copyGain, Loads } from "../view/loads.js";
 import { bestOf, findPlace } from "../placing/placement.js";
@@ -127,7 +127,7 @@ export interface ExplainOptions {
  * Returns undefined if there is no such shard or slot. Each step explains one copy in the current
  * state, which may change between the steps.
  */
-export function* surveyShard(
+export function* explainShardInSteps(
   view: ClusterView,
   leaderStats: LeaderStats,
   query: ShardQuery,
@@ -136,7 +136,7 @@ export function* surveyShard(
   const key = shardKey(query.indexName, query.shard);
   const slots = view.place(key)?.shard.copies.map(({ slot }) => slot) ?? [];
   const copies: CopyExplanation[] = [];
-  let last: ShardPlace | undefined;
+  let last: IndexAndShard | undefined;
   for (const slot of slots) {
     const place = view.place(key);
     const copy = place?.shard.copies.find((one) => one.slot === slot);
@@ -170,7 +170,7 @@ export function nextStep(question: CopyQuestion): NextStep {
     case "STARTED": {
       const remain = remainOf(question);
       if (remain?.verdict === "no") return leaveStep(question, remain);
-      const rest = decideRest(question);
+      const rest = decideMoveCooldown(question);
       return { kind: "stay", why: rest === yes ? decideRebalance(question) : rest };
     }
   }

@@ -6,7 +6,7 @@
 import { PersistentMap } from "../../base/persistent-map.js";
 import { allocationSettings } from "../../state/allocation-settings.js";
 import type { Change } from "../../state/changes.js";
-import { isLeftBehind, zoneLabels } from "../../state/mass-loss.js";
+import { isUnassignedByNodeLoss, zoneLabels } from "../../state/mass-loss.js";
 import { isActive, type NodeRecord, primaryOf, type ShardRecord } from "../../state/model.js";
 import { labelOf } from "../../state/node-attributes.js";
 import { loseCopy } from "../../state/shard-copies.js";
@@ -15,7 +15,7 @@ import { allAnswers, decideNode } from "../rules/decider.js";
 import { type CopyQuestion, type DeciderCode, yes } from "../rules/decision.js";
 import { eligibleNodes } from "../rules/node-selection.js";
 import { decideAwareness } from "../rules/spread.js";
-import { ClusterView, type ShardPlace } from "../view/cluster-view.js";
+import { ClusterView, type IndexAndShard } from "../view/cluster-view.js";
 import { type LeaderStats, noLeaderStats } from "../view/leader-stats.js";
 import { Loads } from "../view/loads.js";
 import {
@@ -235,7 +235,7 @@ interface TrialOptions {
   readonly isCounting: boolean;
 }
 
-interface Damaged extends ShardPlace {
+interface Damaged extends IndexAndShard {
   readonly key: string;
   readonly before: ShardRecord;
   readonly activeCount: number;
@@ -334,7 +334,7 @@ class Trial {
       if (state === "STARTED" || state === "INITIALIZING") loads.suppose(key, nodeId, true);
     }
     for (const copy of shard.copies) {
-      if (!isLeftBehind(copy) || before.copies.includes(copy)) continue;
+      if (!isUnassignedByNodeLoss(copy) || before.copies.includes(copy)) continue;
       const question = { view, loads, leaderStats, key, index, shard, copy };
       if (!this.#place(question)) return this.#lackOfCapacity(question);
     }

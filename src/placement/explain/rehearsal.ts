@@ -6,9 +6,9 @@
 import { sortedStrings } from "../../base/sorted.js";
 import type { Assignment } from "../../state/commands/shard-assign.js";
 import { isActive, primaryOf, type ShardCopy, type ShardRecord } from "../../state/model.js";
-import { shardKey, type ClusterView, type ShardPlace } from "../view/cluster-view.js";
+import { shardKey, type ClusterView, type IndexAndShard } from "../view/cluster-view.js";
 import { decideRemain } from "../rules/decider.js";
-import { supposedNodePrefix } from "./changes.js";
+import { hypotheticalNodePrefix } from "./changes.js";
 import { nextStep } from "./explain.js";
 import type { LeaderStats, WorkloadSummary } from "../view/leader-stats.js";
 import { limits } from "../limits.js";
@@ -95,7 +95,7 @@ export class Rehearsal {
     if (summary === undefined) return undefined;
     const added = view.dataNodes
       .map(({ nodeId }) => nodeId)
-      .filter((id) => id.startsWith(supposedNodePrefix));
+      .filter((id) => id.startsWith(hypotheticalNodePrefix));
     return { ...summary, nodeIds: [...summary.nodeIds, ...added] };
   }
 
@@ -156,7 +156,7 @@ export class Rehearsal {
     if (this.#steps.length < limits.listedStepsCountMax) this.#steps.push(step);
   }
 
-  #stepOf(place: ShardPlace, assignment: Assignment, round: number): WhatIfStep {
+  #stepOf(place: IndexAndShard, assignment: Assignment, round: number): WhatIfStep {
     const { index, shard } = place;
     const { view, leaderStats } = this.simulation;
     const key = shardKey(index.name, shard.number);
@@ -180,7 +180,7 @@ export class Rehearsal {
   }
 
   #causeOf(
-    { index, shard }: ShardPlace,
+    { index, shard }: IndexAndShard,
     copy: ShardCopy | undefined,
     kind: WhatIfStep["kind"],
   ): WhatIfStep["cause"] {

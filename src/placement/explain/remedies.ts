@@ -11,7 +11,7 @@ import {
   type NodeRecord,
   primaryOf,
 } from "../../state/model.js";
-import { type Change, supposedNodePrefix } from "./changes.js";
+import { type Change, hypotheticalNodePrefix } from "./changes.js";
 import type { CopyQuestion, DeciderCode, Decision, NodeQuestion } from "../rules/decision.js";
 import { attributeOf, labelOf } from "../../state/node-attributes.js";
 
@@ -161,7 +161,7 @@ function filterRemedies(question: NodeQuestion, key: string): readonly Change[] 
 
 /** A node in a simulation has no name or address that a setting could contain. */
 function nameableValue(node: NodeRecord, attribute: string): string | undefined {
-  const isHypothetical = node.nodeId.startsWith(supposedNodePrefix);
+  const isHypothetical = node.nodeId.startsWith(hypotheticalNodePrefix);
   if (isHypothetical && ["_name", "_id", "_ip", "_host"].includes(attribute)) return undefined;
   return attributeOf(node, attribute);
 }

@@ -51,7 +51,7 @@ export interface RestartAdvice {
  * degraded, and with its shards reported. A node with the intent `restart` is reliable only if it
  * is a candidate. Other work can run between the steps, each of which checks one index.
  */
-export function* surveyRestart(
+export function* checkRestartInSteps(
   view: ClusterView,
   leaderStats: LeaderStats,
   candidates?: readonly string[],

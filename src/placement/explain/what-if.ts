@@ -8,7 +8,7 @@ import { sortedStrings } from "../../base/sorted.js";
 import type { Assignment } from "../../state/commands/shard-assign.js";
 import type { Command } from "../../state/commands.js";
 import type { ClusterState, NodeRecord } from "../../state/model.js";
-import { freeNodeId, supposedNode } from "./changes.js";
+import { freeNodeId, hypotheticalNode } from "./changes.js";
 import { ClusterView, shardKey } from "../view/cluster-view.js";
 import { isOlder } from "../rules/node-state.js";
 import type {
@@ -135,7 +135,11 @@ function applyHypothetical(simulation: Simulation, hypothetical: Hypothetical): 
   for (const { count, tier, labels, diskBytes } of hypothetical.addNodes) {
     for (let number = 0; number < count; number += 1) {
       const nodeId = freeNodeId(simulation.view.state);
-      const node = supposedNode(nodeId, { tier, labels, version: newestVersion(simulation.view) });
+      const node = hypotheticalNode(nodeId, {
+        tier,
+        labels,
+        version: newestVersion(simulation.view),
+      });
       if (!simulation.register(node)) return "invalid tier or labels of an added node";
       // Even a disk of unknown size fills up.
       simulation.setDisk(nodeId, { totalBytes: diskBytes, usedBytes: 0 });

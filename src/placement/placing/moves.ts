@@ -8,7 +8,7 @@ import { hasCapability, type NodeRecord, type ShardCopy } from "../../state/mode
 import { shardKey } from "../view/cluster-view.js";
 import { decideBalance, decideNode, decideRebalance, decideRemain } from "../rules/decider.js";
 import type { CopyQuestion, CopyRef } from "../rules/decision.js";
-import { decideRest } from "../rules/workload.js";
+import { decideMoveCooldown } from "../rules/workload.js";
 import { limits } from "../limits.js";
 import type { DesiredMove, PlanResult } from "../balancer/planner-port.js";
 import type { PlannedAssignment, PlanScope } from "./unassigned.js";
@@ -217,7 +217,10 @@ export class DesiredMoves {
   /** Returns undefined if the copy may move for balance now. */
   #objectionToBalance(question: CopyQuestion, move: DesiredMove): StepResult | undefined {
     if (move.cause === "must_leave" || this.#wasMovedHereRecently(question)) return "dropped";
-    const cooldown = decideRest(question, move.cause === "load" ? move.fromNode : undefined);
+    const cooldown = decideMoveCooldown(
+      question,
+      move.cause === "load" ? move.fromNode : undefined,
+    );
     if (cooldown.verdict === "no" || this.#isUseless(question, move)) return "dropped";
     if (question.view.awaitsNodes(question.leaderStats.nowMs)) return "wait_all";
     const { verdict } = decideRebalance(question);

@@ -56,7 +56,7 @@ interface OrderContext {
 }
 
 /** Checks each order of a request as if the previous ones were carried out. */
-export class OrderJudge {
+export class OperatorOrderChecker {
   readonly #view: ClusterView;
   readonly #leaderStats: LeaderStats;
   readonly #newId: () => string;

@@ -11,7 +11,7 @@ import type { CopyQuestion, Decision } from "../rules/decision.js";
 import { type Overload, overloadFor } from "../rules/workload.js";
 import { limits } from "../limits.js";
 import { copyCost, primaryCost } from "../view/loads.js";
-import type { ShardPlace } from "../view/cluster-view.js";
+import type { IndexAndShard } from "../view/cluster-view.js";
 
 /** `resume`: the node has the files of the in-sync copy. `place`: the node gets a new copy. */
 export type PlaceFound =
@@ -207,7 +207,7 @@ const noNodes: Decision = {
 export function reservePlace(
   question: CopyQuestion,
   effort: Effort,
-  placeOf: (key: string) => ShardPlace | undefined,
+  placeOf: (key: string) => IndexAndShard | undefined,
 ): void {
   const { view, loads, key, copy } = question;
   const current = view.reserved.of(key, copy.slot);
@@ -255,7 +255,7 @@ function exchangePlaces(
   }: {
     readonly nodeId: string;
     readonly effort: Effort;
-    readonly placeOf: (key: string) => ShardPlace | undefined;
+    readonly placeOf: (key: string) => IndexAndShard | undefined;
   },
 ): void {
   const { view, loads, index } = question;

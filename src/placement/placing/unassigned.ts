@@ -15,7 +15,7 @@ import {
   type UnassignedCopy,
 } from "../../state/model.js";
 import { isEnabled } from "../../state/versions.js";
-import { type ClusterView, shardKey, type ShardPlace } from "../view/cluster-view.js";
+import { type ClusterView, shardKey, type IndexAndShard } from "../view/cluster-view.js";
 import { decideRetry } from "../rules/copy.js";
 import { type Effort, findPlace, type PlaceFound, reservePlace } from "./placement.js";
 import { decideNode } from "../rules/decider.js";
@@ -110,7 +110,7 @@ function placeNewShards(scope: PlanScope, index: IndexRecord): PlannedAssignment
 
 interface ShardTask {
   readonly scope: PlanScope;
-  readonly place: ShardPlace;
+  readonly place: IndexAndShard;
   readonly key: string;
 }
 
@@ -130,7 +130,10 @@ function placePrimary(task: ShardTask): PlannedAssignment | undefined {
   return found.kind === "none" ? undefined : assignTo(task, question, found);
 }
 
-function reserveReplicas(task: ShardTask, placeOf: (key: string) => ShardPlace | undefined): void {
+function reserveReplicas(
+  task: ShardTask,
+  placeOf: (key: string) => IndexAndShard | undefined,
+): void {
   for (const copy of unassignedOf(task.place.shard.copies)) {
     reservePlace(questionOf(task, copy), task.scope.effort, placeOf);
   }

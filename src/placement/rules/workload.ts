@@ -41,7 +41,10 @@ export function causesOfHighWorkload(node: NodeWorkload, mean: number): CopyWork
  * follow them. The history is part of the state, so a new leader continues the wait. With
  * `toNode`, only a move to this node counts.
  */
-export function decideRest({ view, shard, leaderStats }: CopyQuestion, toNode?: string): Decision {
+export function decideMoveCooldown(
+  { view, shard, leaderStats }: CopyQuestion,
+  toNode?: string,
+): Decision {
   const timeMs = leaderStats.workloads?.summary.timeMs;
   if (timeMs === undefined) return yes;
   if (shard.copies.some(({ state }) => state === "RELOCATING")) {

@@ -26,7 +26,7 @@ import {
   anyRecovery,
   anyRoom,
   PendingShards,
-  ReservedPlaces,
+  NodeReservations,
   type Urgency,
 } from "./pending-shards.js";
 
@@ -35,12 +35,12 @@ export function shardKey(indexName: string, shard: number): string {
   return `${indexName}/${String(shard)}`;
 }
 
-export interface ShardPlace {
+export interface IndexAndShard {
   readonly index: IndexRecord;
   readonly shard: ShardRecord;
 }
 
-export function placeIn({ indices }: ClusterState, key: string): ShardPlace | undefined {
+export function findShardByKey({ indices }: ClusterState, key: string): IndexAndShard | undefined {
   const slash = key.lastIndexOf("/");
   const index = indices.get(key.slice(0, slash));
   const shard = index?.shards[Number(key.slice(slash + 1))];
@@ -104,7 +104,7 @@ interface Observation {
 /** Many components read the view, but only its owner may call `apply`. */
 export class ClusterView {
   readonly pending: PendingShards = new PendingShards();
-  readonly reserved: ReservedPlaces = new ReservedPlaces((nodeId, by) => {
+  readonly reserved: NodeReservations = new NodeReservations((nodeId, by) => {
     this.#orders.count(nodeId, by);
   });
   /** Keys of shards with an unassigned copy. */
@@ -258,8 +258,8 @@ export class ClusterView {
     return this.#orders.of(nodes, copiesOn);
   }
 
-  place(key: string): ShardPlace | undefined {
-    return placeIn(this.#state, key);
+  place(key: string): IndexAndShard | undefined {
+    return findShardByKey(this.#state, key);
   }
 
   /** Returns the time at which this leader first saw the copy unassigned for its current reason. */

@@ -73,7 +73,7 @@ export interface RecoveringCopy {
 }
 
 /** A copy as a data node reports it, whether or not the cluster state contains it. */
-export interface ShownShard {
+export interface NodeReportedCopy {
   /** `indexUuid` and `allocationId` are empty if the node does not know them. */
   readonly indexUuid: string;
   readonly allocationId: string;

@@ -4,8 +4,8 @@
  */
 import {
   findMassLoss,
-  isGivenUp,
-  isLeftBehind,
+  isRemovedAfterLoss,
+  isUnassignedByNodeLoss,
   massLossDelayMs,
   type NodeLoss,
 } from "../../state/mass-loss.js";
@@ -93,7 +93,7 @@ export class LostNodes {
   /** Records a newly unassigned copy. `timeMs` is `nowMs` on the clock of the state, or 0. */
   note(indexName: string, copy: UnassignedCopy, nowMs: number, timeMs: number): void {
     const { nodeId, sinceMs, detail } = copy;
-    if (!isLeftBehind(copy)) return;
+    if (!isUnassignedByNodeLoss(copy)) return;
     const delayMs = this.#view.state.indices.get(indexName)?.settings.delayedTimeoutMs ?? 0;
     const untilMs = nowMs + Math.min(delayMs, limits.awaitedNodeMsMax);
     this.#awaitedUntilMs.set(nodeId, Math.max(this.#awaitedUntilMs.get(nodeId) ?? 0, untilMs));
@@ -137,7 +137,7 @@ export class LostNodes {
       const isOffline = state.nodes.get(nodeId)?.status === "offline";
       const isOver = !isOffline && this.#view.load(nodeId).awaited === 0;
       entry.isAnnounced ||= state.intents.has(intentKey("restart", nodeId));
-      if (isOver || isGivenUp(state, nodeId, entry)) this.#entries.delete(nodeId);
+      if (isOver || isRemovedAfterLoss(state, nodeId, entry)) this.#entries.delete(nodeId);
       else if (!entry.isAnnounced) unannounced.set(nodeId, entry);
     }
     return unannounced;

@@ -272,7 +272,7 @@ const noneOfIndex: ReadonlyMap<string, number> = new Map();
  * Reservations spread them as if one run had placed them all. Reservations affect only the choice
  * of nodes: the rules are checked again before a copy is placed.
  */
-export class ReservedPlaces {
+export class NodeReservations {
   /** Node IDs by key and slot. */
   readonly #nodeBySlot = new Map<string, Map<number, string>>();
   readonly #nodes = new Map<string, Reserved>();

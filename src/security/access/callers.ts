@@ -81,7 +81,7 @@ const permissionsOf: Readonly<Record<AccessRole, ReadonlySet<Permission>>> = {
 };
 
 /** False if the caller is a data node with another ID. */
-export function speaksFor({ nodeId: own }: Caller, nodeId: string): boolean {
+export function mayActAsNode({ nodeId: own }: Caller, nodeId: string): boolean {
   return own === undefined || own === nodeId;
 }
 

@@ -22,7 +22,7 @@ import type { Clock } from "../../base/clock.js";
 import { splitAddress } from "../../base/host-port.js";
 import type { OutgoingSecurity, SecuredAddress } from "../../net/protocol/security.js";
 import { type Expected, refusalOf } from "./identity.js";
-import { openingMsMax } from "./limits.js";
+import { tlsHandshakeMsMax } from "./limits.js";
 import { judge, type Material, readTexts, type TlsPaths } from "./material.js";
 
 type Connector = experimental.SecureConnector;
@@ -120,7 +120,7 @@ export class Dialer extends ChannelCredentials implements OutgoingSecurity {
   async #handshake(socket: Socket, host: string): Promise<TLSSocket> {
     const options = { ...this.handshakeOptions(host), socket, ALPNProtocols: ["h2"] };
     const secured = connectSecured(options);
-    const timer = this.#options.clock.after(openingMsMax, () => {
+    const timer = this.#options.clock.after(tlsHandshakeMsMax, () => {
       secured.destroy(new Error("the TLS handshake took too long"));
     });
     try {

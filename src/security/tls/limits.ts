@@ -2,7 +2,7 @@
 import type { BucketSize } from "../../base/token-buckets.js";
 
 /** Maximum time for a handshake. */
-export const openingMsMax = 10_000;
+export const tlsHandshakeMsMax = 10_000;
 /** Maximum delay of a timer in Node. */
 export const timerMsMax: number = 2 ** 31 - 1;
 /** If there are more handshakes in progress, the oldest connection is closed. */

@@ -27,7 +27,7 @@ import {
   halfOpenCountMax,
   halfOpenPerHostCountMax,
   handshakesPerHost,
-  openingMsMax,
+  tlsHandshakeMsMax,
   timerMsMax,
 } from "./limits.js";
 import type { Material } from "./material.js";
@@ -209,7 +209,7 @@ class PendingHandshakes {
     const [oldest] = this.#all;
     if (ofHost.length >= halfOpenPerHostCountMax && oldestOfHost) this.#end(oldestOfHost);
     else if (this.#openings.size >= halfOpenCountMax && oldest) this.#end(oldest);
-    const timer = this.#clock.after(openingMsMax, () => {
+    const timer = this.#clock.after(tlsHandshakeMsMax, () => {
       this.#end(socket);
     });
     this.#openings.set(socket, { host, timer });

@@ -7,7 +7,7 @@ import { counted } from "../../base/counted.js";
 import { ownValue } from "../../base/own-value.js";
 import { sortedNumbers } from "../../base/sorted.js";
 import { list, natural, object, string, type Codec } from "../codec.js";
-import { findHolder, noShard, shardRejection, sortedRecord, type Draft } from "../draft.js";
+import { findLiveDataNode, noShard, shardRejection, sortedRecord, type Draft } from "../draft.js";
 import { limits } from "../limits.js";
 import {
   formerPrimaries,
@@ -272,7 +272,7 @@ function strayHolderProblem(
   name: string,
   { nodeId, shard }: StrayShard,
 ): Rejection | undefined {
-  const holder = findHolder(draft, nodeId);
+  const holder = findLiveDataNode(draft, nodeId);
   if (!holder.found) return holder.why;
   if (hasCapability(holder.node, "peer_recovery")) return undefined;
   const text =

@@ -2,7 +2,7 @@
 import { natural, oneOf, optional, string, type Codec } from "../codec.js";
 import type { Draft } from "../draft.js";
 import { limits } from "../limits.js";
-import { homeOf, housed, type Home } from "../model.js";
+import { homeOf, homeField, type Home } from "../model.js";
 import { done, rejected, rejection, type CommandResult } from "../outcome.js";
 import { integerProblem, wordProblem } from "../validation.js";
 import { featureVersionProblem, introducedBy } from "../versions.js";
@@ -80,7 +80,7 @@ export const clusterCommands: CommandTable<
       if (draft.before.clusterUuid === "") {
         return rejected(rejection("wrong_state", "there is no cluster yet that could move"));
       }
-      if (homeOf(draft.before) !== to) draft.setCluster(housed(to));
+      if (homeOf(draft.before) !== to) draft.setCluster(homeField(to));
       return done();
     },
     since: introducedBy("move", "moving the cluster"),

@@ -18,7 +18,7 @@ import {
   type Fields,
 } from "../codec.js";
 import {
-  findHolder,
+  findLiveDataNode,
   findShard,
   hasCapabilityNow,
   shardBefore,
@@ -499,7 +499,7 @@ function targetNodeProblem(
   { draft, index, shard }: Subject,
   { nodeId, allocationId }: { readonly nodeId: string; readonly allocationId?: string },
 ): Rejection | undefined {
-  const holder = findHolder(draft, nodeId);
+  const holder = findLiveDataNode(draft, nodeId);
   if (!holder.found) return holder.why;
   const isTaken = shard.copies.some(
     (copy) => copy.state !== "UNASSIGNED" && copy.nodeId === nodeId,

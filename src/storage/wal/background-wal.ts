@@ -10,7 +10,7 @@ import { threadProgram } from "../../host/thread-program.js";
 import { type BackgroundDisk, createDisk, workInBackground } from "../disk.js";
 import { assertWalState } from "../invariants.js";
 import { failureFrom, type OpeningReply, WalEngine, type WalOptions } from "./engine.js";
-import { LedgeredWal, type OpenedWal, type Wal, type WalTransport } from "./wal.js";
+import { TrackedWal, type OpenedWal, type Wal, type WalTransport } from "./wal.js";
 import { WalWriter } from "./writer.js";
 
 /**
@@ -37,7 +37,7 @@ export function backgroundWal(
   assert(writer.segmentCount > 0, "an open log has a segment");
   assertWalState(writer.state);
   const engine = new WalEngine(writer, monotonicMs);
-  return new LedgeredWal(
+  return new TrackedWal(
     monotonicMs,
     writer.segmentCount,
     (wal) => new BackgroundTransport(engine, wal, disk),
@@ -65,7 +65,7 @@ function openInThread(options: WalOptions): Promise<OpeningReply> {
 /** Runs at most one batch and one chore (a maintenance step, see engine.ts) at a time. */
 class BackgroundTransport implements WalTransport {
   readonly #engine: WalEngine;
-  readonly #wal: LedgeredWal;
+  readonly #wal: TrackedWal;
   readonly #disk: BackgroundDisk;
   #isCommitting = false;
   #commits: Promise<void> = Promise.resolve();
@@ -74,7 +74,7 @@ class BackgroundTransport implements WalTransport {
   /** True while the log is closing, or while a batch waits to start a new segment. */
   #mustChoresEnd = false;
 
-  constructor(engine: WalEngine, wal: LedgeredWal, disk: BackgroundDisk) {
+  constructor(engine: WalEngine, wal: TrackedWal, disk: BackgroundDisk) {
     assert(!engine.hasWork, "a log starts with an empty queue");
     this.#engine = engine;
     this.#wal = wal;

@@ -68,7 +68,7 @@ export function openInlineWal(options: InlineOptions): OpenedWal {
   assert(options.identity.memberId > 0, "a log belongs to a member");
   const { monotonicMs, mergedBytesMax } = options;
   const engine = new WalEngine(new WalWriter(options, position), monotonicMs, mergedBytesMax);
-  const wal = new LedgeredWal(
+  const wal = new TrackedWal(
     monotonicMs,
     recovered.segmentCount,
     (ledger) => new InlineTransport(engine, ledger, options),
@@ -82,7 +82,7 @@ export function openInlineWal(options: InlineOptions): OpenedWal {
  * reported yet. The transport does the disk work, and calls `settle` after each batch, and `fail`
  * once if the log has failed.
  */
-export class LedgeredWal implements Wal {
+export class TrackedWal implements Wal {
   readonly #monotonicMs: () => number;
   readonly #transport: WalTransport;
   readonly #mergedBytesMax: number;
@@ -105,7 +105,7 @@ export class LedgeredWal implements Wal {
   constructor(
     monotonicMs: () => number,
     segmentCount: number,
-    connect: (wal: LedgeredWal) => WalTransport,
+    connect: (wal: TrackedWal) => WalTransport,
     mergedBytesMax: number = walMergedBytesMax,
   ) {
     assert(segmentCount > 0, "an open log has a segment");
@@ -215,13 +215,13 @@ export interface WalTransport {
 
 class InlineTransport implements WalTransport {
   readonly #engine: WalEngine;
-  readonly #wal: LedgeredWal;
+  readonly #wal: TrackedWal;
   readonly #disk: Disk;
   readonly #schedule: (work: () => void) => void;
   #isScheduled = false;
   #isClosed = false;
 
-  constructor(engine: WalEngine, ledger: LedgeredWal, { disk, schedule }: InlineOptions) {
+  constructor(engine: WalEngine, ledger: TrackedWal, { disk, schedule }: InlineOptions) {
     assert(!engine.hasWork, "a log starts with an empty queue");
     this.#engine = engine;
     this.#wal = ledger;

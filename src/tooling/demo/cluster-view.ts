@@ -159,7 +159,7 @@ function copyText(copy: CopyView): string {
  *
  * @param files Certificates, if TLS is used.
  */
-export function howToTalk(
+export function exampleCommands(
   plan: DemoPlan,
   host: string,
   kubeconfig?: string,

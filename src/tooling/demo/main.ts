@@ -35,7 +35,7 @@ import {
 import { ClusterClient, unknownFacts } from "./cluster-client.js";
 import {
   type ClusterView,
-  howToTalk,
+  exampleCommands,
   isAllGreen,
   type ProcessView,
   whatIsMissing,
@@ -165,7 +165,7 @@ class Demo {
         this.#wasGreen = true;
         const { plan } = this.#placement;
         const kubeconfig = this.#apiServer?.kubeconfig;
-        this.#terminal.footer(howToTalk(plan, host, kubeconfig, this.#tls?.guest));
+        this.#terminal.footer(exampleCommands(plan, host, kubeconfig, this.#tls?.guest));
       }
       if (!green && this.#options.once && performance.now() > endMs) {
         this.#failure ??= `not green after ${greenBudgetMs / 1000} s: ${whatIsMissing(view, this.#replicas)}`;

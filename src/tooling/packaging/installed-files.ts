@@ -11,7 +11,7 @@ import {
   billOfMaterials,
   copyrightText,
   nodePackage,
-  type Noticed,
+  type LicensedPackage,
   type ProductionPackage,
   productionPackages,
   runtimeFiles,
@@ -29,7 +29,7 @@ export const configurationPath = "etc/quidditch/master.yml";
 export function installedFiles(
   root: string,
   manifest: Manifest,
-  { arch, node }: { readonly arch: string; readonly node: Noticed },
+  { arch, node }: { readonly arch: string; readonly node: LicensedPackage },
 ): readonly StagedFile[] {
   const from = (path: string, source: string): StagedFile => ({ path, from: join(root, source) });
   const packages = productionPackages(root);
@@ -208,7 +208,7 @@ function entry(term: string, text: string): readonly string[] {
  *
  * @throws an error if there is none.
  */
-export function pinnedNode(root: string, arch: string, work: string): Noticed {
+export function pinnedNode(root: string, arch: string, work: string): LicensedPackage {
   const part = nodePackage(root, arch);
   const { path, name, version, integrity } = part;
   const installed = join(root, path);

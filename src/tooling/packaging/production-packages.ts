@@ -170,12 +170,12 @@ function purlOf({ name, version }: Described): string {
   return `pkg:npm/${name.replace("@", "%40")}@${version}`;
 }
 
-export interface Noticed {
+export interface LicensedPackage {
   readonly part: ProductionPackage;
   readonly folder: string;
 }
 
-export function copyrightText(homepage: string, parts: readonly Noticed[]): string {
+export function copyrightText(homepage: string, parts: readonly LicensedPackage[]): string {
   return [
     `quidditch-master comes from ${homepage}.`,
     "",
@@ -187,7 +187,7 @@ export function copyrightText(homepage: string, parts: readonly Noticed[]): stri
   ].join("\n");
 }
 
-function noticeOf({ part, folder }: Noticed): string {
+function noticeOf({ part, folder }: LicensedPackage): string {
   const { name, version, license } = part;
   const text = licenseText(folder) ?? "The package has no file with the text of its licence.";
   return `\n${"-".repeat(80)}\n${name} ${version}\nLicense: ${license}\n\n${text.trim()}\n`;

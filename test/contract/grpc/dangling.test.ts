@@ -2,7 +2,7 @@
 import { status } from "@grpc/grpc-js";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
-import type { ShownShard } from "../../../src/placement/view/leader-stats.js";
+import type { NodeReportedCopy } from "../../../src/placement/view/leader-stats.js";
 import { limits } from "../../../src/state/limits.js";
 import type { DanglingShard } from "../../../src/state/model.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
@@ -29,7 +29,7 @@ afterEach(async () => {
   await harness.stop();
 });
 
-const copy = (more: Partial<ShownShard> = {}): ShownShard => ({
+const copy = (more: Partial<NodeReportedCopy> = {}): NodeReportedCopy => ({
   indexUuid: "u",
   allocationId: "a",
   primaryTerm: 1,
@@ -41,7 +41,7 @@ const copy = (more: Partial<ShownShard> = {}): ShownShard => ({
 /** A node shows these shards, by their keys, and the state lists them as dangling, or `listed`. */
 function show(
   nodeId: string,
-  shown: Readonly<Record<string, ShownShard>>,
+  shown: Readonly<Record<string, NodeReportedCopy>>,
   listed?: readonly DanglingShard[],
 ): void {
   const keys = Object.entries(shown);

@@ -4,7 +4,7 @@
  */
 import { assertDefined } from "../../../src/base/assert.js";
 import { steadyChecksMin } from "../../../src/cluster/limits.js";
-import type { MemberStanding } from "../../../src/cluster/raft/member-options.js";
+import type { MemberPosition } from "../../../src/cluster/raft/member-options.js";
 import { drawConfig, type SwarmConfig } from "../config.js";
 import type { Outcome } from "../mode.js";
 import { drawPlan } from "../plan.js";
@@ -148,7 +148,7 @@ export const scenarios: readonly Scenario[] = [
     votersCount: 5,
     sparesCount: 0,
     script: async (stage) => {
-      const standingOf = (machine: number): MemberStanding =>
+      const standingOf = (machine: number): MemberPosition =>
         assertDefined(stage.machine(machine).standing(), "it runs");
       const { lastLogIndex } = standingOf(1);
       stage.cutOff(1, 2);

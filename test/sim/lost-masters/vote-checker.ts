@@ -3,7 +3,7 @@
  * the simulator has seen. It does not use the product's observation of the members.
  */
 import { noteOfEntry } from "../../../src/cluster/machine/member-directory.js";
-import type { MemberStanding } from "../../../src/cluster/raft/member-options.js";
+import type { MemberPosition } from "../../../src/cluster/raft/member-options.js";
 import { decodeMembershipChange } from "../../../src/raft/membership.js";
 import type { Entry, MemberId, Message } from "../../../src/raft/types.js";
 import type { Lane } from "../lane.js";
@@ -120,7 +120,7 @@ export class VoteChecker {
   }
 
   /** Notices new leaders, and how far their logs are. */
-  look(place: number, { role, term, appliedLogIndex, lastLogIndex }: MemberStanding): void {
+  look(place: number, { role, term, appliedLogIndex, lastLogIndex }: MemberPosition): void {
     const watched = this.#at(place);
     if (watched === undefined) return;
     this.#highestTerm = Math.max(this.#highestTerm, term);

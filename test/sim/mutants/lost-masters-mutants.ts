@@ -84,7 +84,7 @@ export const lostMastersMutants: readonly Mutant[] = [
     mode,
     foundBy: "one cluster",
     file: "cluster/raft/recovery/existing-cluster.ts",
-    find: "return nowMs - this.#agreed.sinceMs >= foundingPatienceMs;",
+    find: "return nowMs - this.#agreed.sinceMs >= foundingDelayMs;",
     replace: "return true;",
     seedsMax: 200,
   },

@@ -21,7 +21,7 @@ import { LateCapabilities } from "../../../src/api/grpc/node-registration.js";
 import {
   LeaderCalls,
   type LeaderLink,
-  type LeaderQuestion,
+  type ForwardedCall,
 } from "../../../src/api/grpc/leader-calls.js";
 import { StateAnswers } from "../../../src/api/grpc/cluster-state.js";
 import { Watches } from "../../../src/api/grpc/watch.js";
@@ -130,7 +130,7 @@ function linkOf(deps: DirectServiceDeps): LeaderLink {
   return {
     ask: <Request, Response>(
       address: string,
-      { method, request, context }: LeaderQuestion<Request, Response>,
+      { method, request, context }: ForwardedCall<Request, Response>,
     ) => {
       const deadlineMs = Math.max(0, context.deadlineMs - deps.clock.monotonicMs());
       const call = { method, request: request as object, deadlineMs, signal: context.signal };

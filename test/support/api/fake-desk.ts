@@ -9,7 +9,7 @@ import {
   type NodeFigures,
   noLeaderStats,
   type RecoveringCopy,
-  type ShownShard,
+  type NodeReportedCopy,
 } from "../../../src/placement/view/leader-stats.js";
 import type { LeaderQueries } from "../../../src/data-nodes/controller.js";
 import type { FakeControlPlane } from "./fake-control-plane.js";
@@ -22,7 +22,7 @@ export class FakeLeaderQueries implements LeaderQueries {
   /** Bytes of copies on their way, by node and shard: `n1 logs/0`. */
   readonly recovered: Map<string, number> = new Map<string, number>();
   /** What nodes that answer show, by key of the shard. */
-  readonly shown: Map<string, Readonly<Record<string, readonly ShownShard[]>>> = new Map();
+  readonly shown: Map<string, Readonly<Record<string, readonly NodeReportedCopy[]>>> = new Map();
   /** Looks at the view so far. */
   looksCount = 0;
   /** How many of the next looks find no session of this leadership yet. */
@@ -59,7 +59,7 @@ export class FakeLeaderQueries implements LeaderQueries {
     return this.recovered.get(`${nodeId} ${key}`);
   }
 
-  shownShards(nodeId: string, key: string): readonly ShownShard[] | undefined {
+  shownShards(nodeId: string, key: string): readonly NodeReportedCopy[] | undefined {
     const shown = this.shown.get(nodeId);
     return shown === undefined ? undefined : (shown[key] ?? []);
   }

@@ -7,7 +7,7 @@ import type { Finding } from "../../../src/base/finding.js";
 import type { LogFields, Logger } from "../../../src/base/log.js";
 import type {
   BackupAdmin,
-  CareFigures,
+  SelfCheckFigures,
   LogAdmin,
   MemberAdmin,
   UpgradeAdmin,
@@ -225,7 +225,7 @@ export class GrpcHarness {
       admission?: Admission;
       audit?: Audit | undefined;
       /** What this member finds out about itself; absent = a state that differs. */
-      care?: CareFigures;
+      care?: SelfCheckFigures;
       logLevels?: LogLevels;
       ownFindings?: () => readonly Finding[];
     } = {},

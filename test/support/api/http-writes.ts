@@ -1,7 +1,7 @@
 /** The HTTP server over a fake control plane, for requests that change something. */
 import type { Admission } from "../../../src/api/admission.js";
 import { createHttpServer, type HttpServer } from "../../../src/api/http/server.js";
-import { closedPort, type HttpOpenness } from "../../../src/api/http/access.js";
+import { defaultHttpAccess, type HttpAccessOptions } from "../../../src/api/http/access.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { nodeRegister } from "../state/commands.js";
 import { FakeControlPlane } from "./fake-control-plane.js";
@@ -24,7 +24,7 @@ export class HttpWrites {
   port = 0;
 
   /** `admission` absent = everybody is an administrator. */
-  constructor(openness: HttpOpenness = closedPort, admission?: Admission) {
+  constructor(openness: HttpAccessOptions = defaultHttpAccess, admission?: Admission) {
     const deps = { ...this.deps, admission: admission ?? this.deps.admission };
     this.#server = createHttpServer({ host: "127.0.0.1", port: 0, openness }, deps);
   }

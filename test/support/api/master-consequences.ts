@@ -19,7 +19,7 @@ export function consequencesOf(masters: readonly Master[]): string[] {
     dangling: { indexNames: [], indicesCount: 0, unusedCount: 0, unusedExample: undefined },
     masters: masters.map(({ nodeId, isVoter, isAnswering, spare = false, promotes }) => ({
       ...{ nodeId, isVoter, isAnswering, isSpare: spare && !promotes },
-      ...{ silence: "", hasSilentApi: false, isKeptPlace: false },
+      ...{ silence: "", hasSilentApi: false, isPlaceholder: false },
       ...{ lagEntriesCount: 0, disk: "ok", own: [] },
     })),
   });

@@ -18,7 +18,7 @@ import {
 import {
   type Decision,
   nextChange,
-  type Sight,
+  type ReplacementInput,
 } from "../../../src/cluster/raft/membership/replacement.js";
 import { emptyDiskProblem } from "../../../src/cluster/raft/membership/spare-rules.js";
 import {
@@ -212,7 +212,7 @@ export class ReplacementModel {
     return { directory, selfId, clusterUuid: this.#formation.clusterUuid, featureVersion };
   }
 
-  #changeAutomatically(sight: Sight): void {
+  #changeAutomatically(sight: ReplacementInput): void {
     const joined = this.directory.members.find(({ memberId }) => {
       const { isJoining = false, steadyChecks = 0 } = sight.members.get(memberId) ?? {};
       return isJoining && steadyChecks >= steadyChecksMin;
@@ -238,7 +238,7 @@ export class ReplacementModel {
     this.#watch = new MemberWatch();
   }
 
-  #observe(selfId: number): Sight {
+  #observe(selfId: number): ReplacementInput {
     const { members: records, membership } = this.directory;
     const lastLogIndex = this.#second;
     for (const { memberId: id } of records) {

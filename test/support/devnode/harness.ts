@@ -5,7 +5,7 @@ import { join } from "node:path";
 
 import { credentials, type Client, type ServiceError } from "@grpc/grpc-js";
 
-import { plainEquipment, type Equipment } from "../../../src/devnode/equipment.js";
+import { plainEquipment, type SimulatedHardware } from "../../../src/devnode/equipment.js";
 import { createJsonLog } from "../../../src/devnode/json-log.js";
 import { startDevNode, type DevNodeHandle } from "../../../src/devnode/node.js";
 import type { DevNodeOptions } from "../../../src/devnode/options.js";
@@ -140,7 +140,7 @@ function call<Res>(
 
 /** What is different about a node. */
 type NodeChanges = Partial<Omit<DevNodeOptions, "equipment">> & {
-  readonly equipment?: Partial<Equipment>;
+  readonly equipment?: Partial<SimulatedHardware>;
 };
 
 /** A master, nodes and a folder, all gone after {@link Harness.close}. */

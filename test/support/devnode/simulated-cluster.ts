@@ -9,7 +9,10 @@ import { status } from "@grpc/grpc-js";
 import { assertDefined } from "../../../src/base/assert.js";
 import { createRandom, type Random } from "../../../src/base/random.js";
 import { createController, type Controller } from "../../../src/data-nodes/controller.js";
-import { settleCluster, type ArrivedNode } from "../../../src/data-nodes/restored-cluster.js";
+import {
+  reconcileRestoredCluster,
+  type ArrivedNode,
+} from "../../../src/data-nodes/restored-cluster.js";
 import { revivalPatienceMs } from "../../../src/cluster/limits.js";
 import { InlinePlanner } from "../data-nodes/inline-planner.js";
 import { CallError } from "../../../src/devnode/call-error.js";
@@ -222,7 +225,7 @@ export class SimulatedCluster {
     const { epoch, state } = plane.cluster;
     const begins = from ?? { epoch: epoch + 1_000, version: state.version + 1_000_000 };
     const network = this.#networkOf("master");
-    const restored = await settleCluster(
+    const restored = await reconcileRestoredCluster(
       { ...backup, version: begins.version },
       { clusterUuid: backup.clusterUuid, epoch: begins.epoch },
       { onWait: () => undefined, signal: new AbortController().signal },

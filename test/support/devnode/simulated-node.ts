@@ -11,7 +11,7 @@ import type { Logger } from "../../../src/base/log.js";
 import type { Random } from "../../../src/base/random.js";
 import { CallError } from "../../../src/devnode/call-error.js";
 import type { StoredDocument } from "../../../src/devnode/document-log.js";
-import { plainEquipment, type Equipment } from "../../../src/devnode/equipment.js";
+import { plainEquipment, type SimulatedHardware } from "../../../src/devnode/equipment.js";
 import { FaultGate, noFaults, type Faults } from "../../../src/devnode/faults.js";
 import { Masters } from "../../../src/devnode/masters.js";
 import {
@@ -59,7 +59,7 @@ export interface SimulatedMachine {
   /** 0 = no limit. */
   readonly maxShards?: number;
   /** Its pretended disk and the time its recoveries take; what is not named is the machine's. */
-  readonly equipment?: Partial<Equipment>;
+  readonly equipment?: Partial<SimulatedHardware>;
 }
 
 /** What a node is made of. */

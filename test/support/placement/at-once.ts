@@ -1,21 +1,24 @@
 /** The questions that a leader answers in steps, answered at once. */
-import { type Advice, surveyAdvice } from "../../../src/placement/explain/advice.js";
+import { type Advice, adviseInSteps } from "../../../src/placement/explain/advice.js";
 import {
   type ShardExplanation,
   type ShardQuery,
-  surveyShard,
+  explainShardInSteps,
   type UpcomingMoves,
 } from "../../../src/placement/explain/explain.js";
-import { type DrainProgress, surveyDrain } from "../../../src/placement/explain/drain-progress.js";
+import {
+  type DrainProgress,
+  checkDrainInSteps,
+} from "../../../src/placement/explain/drain-progress.js";
 import {
   type RestartAdvice,
-  surveyRestart,
+  checkRestartInSteps,
 } from "../../../src/placement/explain/safe-to-restart.js";
 import type { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import type { LeaderStats } from "../../../src/placement/view/leader-stats.js";
 import { sortedBy } from "../../../src/base/sorted.js";
 
-/** See {@link surveyShard}; tells of all nodes, sorted by id. */
+/** See {@link explainShardInSteps}; tells of all nodes, sorted by id. */
 export function explainShard(
   view: ClusterView,
   leaderStats: LeaderStats,
@@ -23,26 +26,26 @@ export function explainShard(
   plan: UpcomingMoves = { upcoming: () => undefined },
 ): ShardExplanation | undefined {
   const telling = { plan, nodesMax: Infinity };
-  const explanation = lastOf(surveyShard(view, leaderStats, query, telling));
+  const explanation = lastOf(explainShardInSteps(view, leaderStats, query, telling));
   const copies = explanation?.copies.map((copy) => {
     return { ...copy, nodes: sortedBy(copy.nodes, ({ nodeId }) => nodeId) };
   });
   return explanation && { ...explanation, copies: copies ?? [] };
 }
 
-/** See {@link surveyAdvice}. */
-export function adviseShard(...asked: Parameters<typeof surveyAdvice>): Advice | undefined {
-  return lastOf(surveyAdvice(...asked));
+/** See {@link adviseInSteps}. */
+export function adviseShard(...asked: Parameters<typeof adviseInSteps>): Advice | undefined {
+  return lastOf(adviseInSteps(...asked));
 }
 
-/** See {@link surveyDrain}. */
-export function drainProgress(...asked: Parameters<typeof surveyDrain>): DrainProgress {
-  return lastOf(surveyDrain(...asked));
+/** See {@link checkDrainInSteps}. */
+export function drainProgress(...asked: Parameters<typeof checkDrainInSteps>): DrainProgress {
+  return lastOf(checkDrainInSteps(...asked));
 }
 
-/** See {@link surveyRestart}. */
-export function safeToRestart(...asked: Parameters<typeof surveyRestart>): RestartAdvice {
-  return lastOf(surveyRestart(...asked));
+/** See {@link checkRestartInSteps}. */
+export function safeToRestart(...asked: Parameters<typeof checkRestartInSteps>): RestartAdvice {
+  return lastOf(checkRestartInSteps(...asked));
 }
 
 function lastOf<T>(steps: Generator<unknown, T>): T {

@@ -14,7 +14,7 @@ import type { CommandResult, ItemResult, Rejection } from "../../../src/state/ou
 import {
   type ClusterState,
   type Home,
-  housed,
+  homeField,
   type IndexRecord,
   initialState,
   isActive,
@@ -204,7 +204,7 @@ export class TestCluster {
   #context(): ApplyContext {
     this.#ids += 1;
     const uuid = `u${String(this.#ids)}`.padEnd(22, "_");
-    return { nowMs: this.nowMs, uuid, epoch: this.epoch, ...housed(this.home) };
+    return { nowMs: this.nowMs, uuid, epoch: this.epoch, ...homeField(this.home) };
   }
 
   /**

@@ -30,7 +30,7 @@ function master(nodeId: string, rest: Partial<MasterFacts> = {}): MasterFacts {
   return {
     ...{ nodeId, isVoter: rest.isSpare !== true, isSpare: false },
     ...{ isAnswering: true, silence: "", hasSilentApi: false },
-    ...{ isKeptPlace: false, lagEntriesCount: 0, disk: "ok", own: [], ...rest },
+    ...{ isPlaceholder: false, lagEntriesCount: 0, disk: "ok", own: [], ...rest },
   };
 }
 

@@ -4,7 +4,11 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 
-import { certificateDoubt, certificateTrouble, openCredentials } from "../../../src/cli/connect.js";
+import {
+  unknownCaWarning,
+  clientCertificateWarning,
+  openCredentials,
+} from "../../../src/cli/connect.js";
 import { MasterClient } from "../../../src/cli/master-client.js";
 import { systemClock } from "../../../src/host/system-clock.js";
 import { FakeLog, GrpcHarness } from "../../support/api/grpc-harness.js";
@@ -90,9 +94,9 @@ it.each(rejected)(
       files.write({ ca: rootCa.cert, ...masterCertificate(given) });
     };
     write({});
-    expect(await certificateTrouble({ tls: files.paths() }, systemClock)).toBeUndefined();
+    expect(await clientCertificateWarning({ tls: files.paths() }, systemClock)).toBeUndefined();
     write(traits);
-    const trouble = await certificateTrouble({ tls: files.paths() }, systemClock);
+    const trouble = await clientCertificateWarning({ tls: files.paths() }, systemClock);
     expect(trouble).toContain(`tls.crt: `);
     expect(trouble).toContain(reason);
   },
@@ -106,12 +110,12 @@ it("names a missing intermediate certificate after a connection has failed", asy
   const own = masterCertificate({ issuer: intermediateCa });
   files.write({ ca: rootCa.cert, ...own });
   const tls = files.paths();
-  expect(await certificateTrouble({ tls }, systemClock)).toBeUndefined();
-  expect(await certificateDoubt({ tls }, systemClock)).toMatch(
+  expect(await clientCertificateWarning({ tls }, systemClock)).toBeUndefined();
+  expect(await unknownCaWarning({ tls }, systemClock)).toMatch(
     /tls\.crt: the certificate of its issuer CN=intermediate is missing.*append its certificate to this file/,
   );
   files.write({ ca: rootCa.cert, ...own, cert: own.cert + intermediateCa.cert });
-  expect(await certificateDoubt({ tls }, systemClock)).toBeUndefined();
+  expect(await unknownCaWarning({ tls }, systemClock)).toBeUndefined();
 });
 
 it("files count however they were saved, as by PowerShell in UTF-16", async () => {

@@ -10,7 +10,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { exitCode, FatalError } from "../../../src/base/errors.js";
 import { outputForms, type Command, type OutputForm } from "../../../src/cli/command.js";
 import { commands } from "../../../src/cli/commands.js";
-import { inForm } from "../../../src/cli/forms.js";
+import { withOutputFormat } from "../../../src/cli/forms.js";
 import { runCommandLine } from "../../../src/cli/run.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { AllocationScene } from "../../support/api/allocation-scene.js";
@@ -154,7 +154,7 @@ it.each(withForms)("%s has every output format, or rejects it", async (_, spec) 
 /** JSON documents in another format. */
 function printed(documents: readonly string[], form: OutputForm): readonly string[] {
   const terminal = new RecordedTerminal();
-  for (const document of documents) inForm(terminal, form).out(document);
+  for (const document of documents) withOutputFormat(terminal, form).out(document);
   return terminal.stdout;
 }
 

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 
 import { parseAdminArguments } from "../../../src/cli/arguments.js";
 import type { OutputForm } from "../../../src/cli/command.js";
-import { inForm } from "../../../src/cli/forms.js";
+import { withOutputFormat } from "../../../src/cli/forms.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 
 const nodes = {
@@ -16,7 +16,7 @@ const nodes = {
 
 function printed(document: unknown, form: OutputForm): string[] {
   const terminal = new RecordedTerminal();
-  inForm(terminal, form).out(JSON.stringify(document));
+  withOutputFormat(terminal, form).out(JSON.stringify(document));
   return terminal.stdout;
 }
 
@@ -34,7 +34,7 @@ describe("output forms", () => {
   it("keep every digit", () => {
     const terminal = new RecordedTerminal();
     const text = '{"name":"a","id":1524753829371840599,"list":[1.0,1e400]}';
-    for (const form of ["yaml", "wide"] as const) inForm(terminal, form).out(text);
+    for (const form of ["yaml", "wide"] as const) withOutputFormat(terminal, form).out(text);
     expect(terminal.stdout).toEqual([
       "---",
       "name: a\nid: 1524753829371840599\nlist:\n  - 1.0\n  - 1e400",
@@ -74,7 +74,7 @@ describe("output forms", () => {
 
   it("leave notes for an interrupt with the terminal behind them", () => {
     const terminal = new RecordedTerminal();
-    inForm(terminal, "yaml").interruptNote = "it goes on";
+    withOutputFormat(terminal, "yaml").interruptNote = "it goes on";
     expect(terminal.interruptNote).toBe("it goes on");
   });
 });

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 
 import type { HostPort } from "../../../src/config/model.js";
-import type { GoCluster, GoIndex, ShownNode } from "../../../src/cli/go-cluster.js";
+import type { GoCluster, GoIndex, GoNodeReport } from "../../../src/cli/go-cluster.js";
 import {
   planIndex,
   type PlannedIndex,
@@ -108,16 +108,16 @@ describe("a data node", () => {
   const planned = async (
     cluster: GoCluster,
     ours: readonly NodeInfo__Output[],
-    shown: Readonly<Record<string, ShownNode>> = {},
+    shown: Readonly<Record<string, GoNodeReport>> = {},
     addresses: ReadonlyMap<string, HostPort> = new Map(),
   ): Promise<PlannedNode | undefined> => {
     const dataNodes = {
-      show: ({ host }: HostPort): Promise<ShownNode | undefined> => Promise.resolve(shown[host]),
+      show: ({ host }: HostPort): Promise<GoNodeReport | undefined> => Promise.resolve(shown[host]),
     };
     const byId = new Map(ours.map((node) => [node.node_id, node]));
     return (await planNodes({ go: cluster, addresses, ours: byId, dataNodes })).get("a");
   };
-  const node = (nodeId: string, ...shards: string[]): ShownNode => {
+  const node = (nodeId: string, ...shards: string[]): GoNodeReport => {
     return { nodeId, shards: new Map(shards.map((shard) => [shard, 1])) };
   };
 

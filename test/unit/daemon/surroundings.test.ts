@@ -7,10 +7,10 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { loadConfig } from "../../../src/config/load.js";
 import type { Invocation, KubernetesSettings } from "../../../src/config/model.js";
 import {
-  chooseHere,
+  detectMode,
   placeOf,
   refuseUnnamedPeers,
-  type KubernetesPlace,
+  type KubernetesLocation,
   type Pod,
 } from "../../../src/daemon/mode.js";
 import { scratchDirectory } from "../../support/storage/scratch.js";
@@ -56,9 +56,9 @@ describe("the surroundings of a daemon", () => {
     );
     // An empty folder for the log may be a mount point.
     mkdirSync(join(dataDir, "wal"));
-    expect(await chooseHere(auto, noPod)).toMatchObject({ mode: "refused" });
+    expect(await detectMode(auto, noPod)).toMatchObject({ mode: "refused" });
     mkdirSync(join(dataDir, name), { recursive: true });
-    const { mode, why } = await chooseHere(auto, noPod);
+    const { mode, why } = await detectMode(auto, noPod);
     expect(`${mode}: ${why}`).toBe(`raft: ${dataDir} belongs to a Raft cluster`);
   });
 
@@ -71,7 +71,7 @@ describe("the surroundings of a daemon", () => {
   ])("are asked for the log: %i", async (status, mode, why) => {
     const asked: string[] = [];
     const address = await answering(status, asked);
-    const choice = await chooseHere(
+    const choice = await detectMode(
       configured(
         `control_plane_mode: auto\ndata_dir: /nowhere\nkubernetes_server: ${address}\nkubernetes_namespace: search`,
       ),
@@ -85,7 +85,7 @@ describe("the surroundings of a daemon", () => {
   it("are left alone where Raft was chosen", async () => {
     const asked: string[] = [];
     const address = await answering(200, asked);
-    const choice = await chooseHere(configured(`kubernetes_server: ${address}`), noPod);
+    const choice = await detectMode(configured(`kubernetes_server: ${address}`), noPod);
     expect(choice).toEqual({ mode: "raft", why: "it is the default" });
     expect(asked).toEqual([]);
   });
@@ -98,7 +98,7 @@ describe("where the Kubernetes API is", () => {
     tokenFile: undefined,
     namespace: undefined,
   };
-  const place = (kubernetes: KubernetesSettings, pod: Pod): KubernetesPlace =>
+  const place = (kubernetes: KubernetesSettings, pod: Pod): KubernetesLocation =>
     placeOf({ clusterName: "quidditch-cluster", kubernetes }, pod);
 
   it("is known to a pod, whose token is for its own server", () => {

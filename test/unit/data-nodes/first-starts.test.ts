@@ -1,7 +1,7 @@
 /** The first start of a primary waits for its empty replicas, but not for long. */
 import { beforeEach, describe, expect, it } from "vitest";
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
-import { FirstStarts } from "../../../src/data-nodes/shard-events.js";
+import { NewShardStartGate } from "../../../src/data-nodes/shard-events.js";
 import { limits } from "../../../src/data-nodes/limits.js";
 import type { Command } from "../../../src/state/commands.js";
 import type { ShardStartedItem } from "../../../src/state/commands/shard-reports.js";
@@ -15,7 +15,7 @@ const capabilities = ["empty_replicas", "fencing", "peer_recovery"] as const;
 let cluster: TestCluster;
 let view: ClusterView;
 let clock: FakeClock;
-let starts: FirstStarts;
+let starts: NewShardStartGate;
 /** Allocation ids of each group that was passed on. */
 let ready: string[][];
 let lateCount: number;
@@ -45,7 +45,7 @@ beforeEach(() => {
   clock = new FakeClock();
   ready = [];
   lateCount = 0;
-  starts = new FirstStarts({
+  starts = new NewShardStartGate({
     view,
     clock,
     onReady: (items) => ready.push(items.map(({ allocationId }) => allocationId)),

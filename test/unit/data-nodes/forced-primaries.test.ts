@@ -1,7 +1,7 @@
 /** What nodes are told when an operator forces a primary, and when an index is blocked for writes. */
 import { describe, expect, it } from "vitest";
 
-import { danglingOf, fateOf } from "../../../src/data-nodes/shard-fate.js";
+import { danglingOf, shardDispositionOf } from "../../../src/data-nodes/shard-fate.js";
 import {
   isBlockChange,
   isWriteBlocked,
@@ -88,7 +88,7 @@ describe("a primary that is forced", () => {
     const { cluster, lost } = forced;
     cluster.ok(nodeOffline("n1", { status: "healthy", reason: "" }));
     const before = pictureOf(cluster, "n1", [lost]);
-    expect(fateOf(before, lost)).toEqual({ kind: "keep" });
+    expect(shardDispositionOf(before, lost)).toEqual({ kind: "keep" });
     expect(danglingOf(before, [lost])).toEqual([]);
     expect(look(forced, "n1", [lost]).order).toBeUndefined();
     cluster.start("logs", 0);
@@ -104,7 +104,9 @@ describe("a primary that is forced", () => {
     const { cluster, lost } = forced;
     cluster.ok(cluster.decide("logs", { action: "cancel", slot: 0 }));
     cluster.ok(nodeOffline("n1", { status: "healthy", reason: "" }));
-    expect(fateOf(pictureOf(cluster, "n1", [lost]), lost)).toMatchObject({ kind: "copy" });
+    expect(shardDispositionOf(pictureOf(cluster, "n1", [lost]), lost)).toMatchObject({
+      kind: "copy",
+    });
     expect(look(forced, "n1", [lost]).order).toBeUndefined();
   });
 

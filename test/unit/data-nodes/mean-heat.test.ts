@@ -2,11 +2,11 @@
 import { describe, expect, it } from "vitest";
 import { createRandom } from "../../../src/base/random.js";
 import { limits } from "../../../src/data-nodes/limits.js";
-import { MeanHeat } from "../../../src/data-nodes/node-tracker.js";
+import { MeanNodeLoad } from "../../../src/data-nodes/node-tracker.js";
 
 /** The processor use after figures that came once a second. */
 function after(...figures: readonly number[]): number | undefined {
-  const heat = new MeanHeat();
+  const heat = new MeanNodeLoad();
   for (const [second, cpuPercent] of figures.entries()) {
     heat.note({ cpuPercent, searchPerSec: 7, indexingPerSec: 0 }, 5_000 + second * 1_000);
   }
@@ -41,7 +41,7 @@ describe("the mean load of a node", () => {
   });
 
   it("forgets what was before a long silence", () => {
-    const heat = new MeanHeat();
+    const heat = new MeanNodeLoad();
     const idle = { searchPerSec: 0, indexingPerSec: 0 };
     heat.note({ cpuPercent: 90, ...idle }, 0);
     heat.note({ cpuPercent: 10, ...idle }, 100 * limits.heatSpanMs);

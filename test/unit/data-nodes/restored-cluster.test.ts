@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 
 import { emptyReport, type ReportedShard } from "../../../src/data-nodes/data-node.js";
 import {
-  settleRestored,
+  reconcileRestoredState,
   type SettledState,
   type ReportsByNode,
 } from "../../../src/data-nodes/restored-cluster.js";
@@ -13,7 +13,7 @@ import { indexCreate } from "../../support/state/commands.js";
 import { TestCluster } from "../../support/state/test-cluster.js";
 
 function settled({ state }: TestCluster, stock: ReportsByNode, isComplete = true): SettledState {
-  const steps = settleRestored(state, stock, { nowMs: 1, isComplete });
+  const steps = reconcileRestoredState(state, stock, { nowMs: 1, isComplete });
   for (;;) {
     const step = steps.next();
     if (step.done !== true) continue;

@@ -1,6 +1,10 @@
 /** Every rule of what may be created, deleted, adopted or called missing, valid beside invalid. */
 import { describe, expect, it } from "vitest";
-import { danglingOf, fateOf, isTombstoneDone } from "../../../src/data-nodes/shard-fate.js";
+import {
+  danglingOf,
+  shardDispositionOf,
+  isTombstoneDone,
+} from "../../../src/data-nodes/shard-fate.js";
 import { reconcileShard } from "../../../src/data-nodes/shard-reconciler.js";
 import { nodeOffline } from "../../support/state/commands.js";
 import { TestCluster } from "../../support/state/test-cluster.js";
@@ -204,15 +208,17 @@ describe("deleting", () => {
     cluster.ok({ kind: "index.delete", name: "logs" });
     const picture = pictureOf(cluster, "n1", [mine]);
     expect(reconcileShard(picture, "logs/0").order).toMatchObject({ kind: "delete" });
-    expect(fateOf(picture, { ...mine, indexUuid: "other" })).toEqual({ kind: "dangling" });
+    expect(shardDispositionOf(picture, { ...mine, indexUuid: "other" })).toEqual({
+      kind: "dangling",
+    });
 
     const go = goCluster(1);
     startedOn(go, "logs", "g1");
     go.ok({ kind: "index.delete", name: "logs" });
     const goPicture = pictureOf(go, "g1", [reported("logs", 0)]);
     expect(reconcileShard(goPicture, "logs/0").order).toMatchObject({ kind: "delete" });
-    expect(fateOf(goPicture, reported("logs", 7))).toEqual({ kind: "dangling" });
-    expect(fateOf(goPicture, reported("other", 0))).toEqual({ kind: "dangling" });
+    expect(shardDispositionOf(goPicture, reported("logs", 7))).toEqual({ kind: "dangling" });
+    expect(shardDispositionOf(goPicture, reported("other", 0))).toEqual({ kind: "dangling" });
   });
 
   it("deletes a superseded copy only once an in-sync copy is started elsewhere", () => {
@@ -229,7 +235,7 @@ describe("deleting", () => {
     });
     cluster.ok(nodeOffline("n1"));
     const unsafe = pictureOf(cluster, "n2", [old]);
-    expect(fateOf(unsafe, old)).toEqual({ kind: "keep" });
+    expect(shardDispositionOf(unsafe, old)).toEqual({ kind: "keep" });
     expect(reconcileShard(unsafe, "logs/0").order).toBeUndefined();
   });
 
@@ -241,7 +247,7 @@ describe("deleting", () => {
     cluster.ok(nodeOffline("n2", { status: "healthy", reason: "" }));
     const allocationId = cluster.assign("logs", 1, "n2");
     const picture = pictureOf(cluster, "n2", [old]);
-    expect(fateOf(picture, old)).toEqual({ kind: "keep" });
+    expect(shardDispositionOf(picture, old)).toEqual({ kind: "keep" });
     expect(danglingOf(picture, [old])).toEqual([]);
     expect(reconcileShard(picture, "logs/0").order).toMatchObject({
       kind: "create",

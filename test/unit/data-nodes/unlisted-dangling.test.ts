@@ -5,7 +5,7 @@
 import { describe, expect, it } from "vitest";
 
 import type { ReportedShard } from "../../../src/data-nodes/data-node.js";
-import { danglingOf, fateOf } from "../../../src/data-nodes/shard-fate.js";
+import { danglingOf, shardDispositionOf } from "../../../src/data-nodes/shard-fate.js";
 import { reconcileShard } from "../../../src/data-nodes/shard-reconciler.js";
 import { limits } from "../../../src/state/limits.js";
 import { Harness } from "../../support/data-nodes/harness.js";
@@ -48,7 +48,7 @@ describe("a dangling shard that the list leaves out", () => {
     cluster.ok({ kind: "index.delete", name: "logs" });
     expect(cluster.state.tombstones.size).toBe(1);
     const picture = pictureOf(cluster, "g1", [...others, logs]);
-    expect(fateOf(picture, logs)).toEqual({ kind: "dangling" });
+    expect(shardDispositionOf(picture, logs)).toEqual({ kind: "dangling" });
     expect(reconcileShard(picture, "logs/0")).toEqual({});
   });
 
@@ -72,7 +72,7 @@ describe("a dangling shard that the list leaves out", () => {
     startedOn(cluster, "logs", "g1");
     learn(cluster, [...others, logs]);
     const picture = pictureOf(cluster, "g1", [...others, logs]);
-    expect(fateOf(picture, logs)).toMatchObject({ kind: "copy" });
+    expect(shardDispositionOf(picture, logs)).toMatchObject({ kind: "copy" });
     expect(reconcileShard(picture, "logs/0")).toEqual({});
   });
 });

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 
 import { assertDefined } from "../../../src/base/assert.js";
 import { Planner } from "../../../src/placement/balancer/planner.js";
-import { surveyShard, type UpcomingMoves } from "../../../src/placement/explain/explain.js";
+import { explainShardInSteps, type UpcomingMoves } from "../../../src/placement/explain/explain.js";
 import { planWhatIf } from "../../../src/placement/explain/what-if.js";
 import { encodePlacement, PlacementDecoder } from "../../../src/placement/threads/messages.js";
 import type { ClusterView } from "../../../src/placement/view/cluster-view.js";
@@ -39,7 +39,7 @@ function leaderOf({ harness }: BusyCluster): {
 function nextStepOf(cluster: BusyCluster, key: string): unknown {
   const { view, leaderStats, plan } = leaderOf(cluster);
   const query = { indexName: "logs", shard: Number(key.slice("logs/".length)) };
-  const survey = surveyShard(view, leaderStats, query, { plan, nodesMax: 1 });
+  const survey = explainShardInSteps(view, leaderStats, query, { plan, nodesMax: 1 });
   for (let step = survey.next(); ; step = survey.next()) {
     if (step.done === true) return step.value?.copies[0]?.next;
   }

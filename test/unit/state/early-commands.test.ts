@@ -1,6 +1,6 @@
 /** Commands of a newer feature version: refused with what to do, and never without effect on others. */
 import { describe, expect, it } from "vitest";
-import { apply, type Command, earlyProblem } from "../../../src/state/commands.js";
+import { apply, type Command, featureGateProblem } from "../../../src/state/commands.js";
 import { itemsOf } from "../../../src/state/items.js";
 import {
   aliasAdd,
@@ -74,7 +74,7 @@ describe("before an upgrade is finished", () => {
         `${String(featureVersion)}: run \`quidditch-admin upgrade finish\` once every master runs ` +
         "this release",
     );
-    expect(earlyProblem({ featureVersion: needed }, command)).toBeUndefined();
+    expect(featureGateProblem({ featureVersion: needed }, command)).toBeUndefined();
   });
 
   it("an index has the same bytes that it had, and still has them afterwards", () => {

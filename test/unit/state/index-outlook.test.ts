@@ -3,7 +3,11 @@ import { expect, it } from "vitest";
 import { counted } from "../../../src/base/counted.js";
 import { PersistentMap } from "../../../src/base/persistent-map.js";
 import { createRandom, type Random } from "../../../src/base/random.js";
-import { hasTaker, outlookOf, requireTaker } from "../../../src/state/index-outlook.js";
+import {
+  hasEligibleNode,
+  newIndexWarnings,
+  requireNodeWithoutOldFiles,
+} from "../../../src/state/index-outlook.js";
 import { hasCapability, type ClusterState, type Tombstone } from "../../../src/state/model.js";
 import { PlannedCluster } from "../../support/placement/planned-cluster.js";
 import { indexSettings } from "../../support/state/commands.js";
@@ -68,17 +72,17 @@ it("is the same as by a look at every node, whatever nodes there are", () => {
     if (isRefused) {
       seen.refused += 1;
       expect(() => {
-        requireTaker(state, index);
+        requireNodeWithoutOldFiles(state, index);
       }).toThrow(
         keepers
           .map(({ nodeId }) => `[${nodeId}]`)
           .sort()
           .join(", "),
       );
-    } else requireTaker(state, index);
+    } else requireNodeWithoutOldFiles(state, index);
     const canCopy = suitable.some((node) => hasCapability(node, "peer_recovery"));
     const isAlone = index.settings.numberOfReplicas > 0 && suitable.length > 0 && !canCopy;
-    const outlook = outlookOf(state, index);
+    const outlook = newIndexWarnings(state, index);
     expect(outlook.filter((text) => text.startsWith("replicas "))).toHaveLength(isAlone ? 1 : 0);
     const others = String(suitable.length - keepers.length);
     const count = `only ${others} of ${counted(suitable.length, "data node")} can`;
@@ -86,7 +90,7 @@ it("is the same as by a look at every node, whatever nodes there are", () => {
       keepers.length > 0 ? 1 : 0,
     );
     const takers = suitable.filter((one) => one.status === "healthy" && !keepers.includes(one));
-    expect(hasTaker(state, index)).toBe(takers.length > 0);
+    expect(hasEligibleNode(state, index)).toBe(takers.length > 0);
     if (outlook.length > 0) seen.warned += 1;
     if (takers.length === 0) seen.hopeless += 1;
   }

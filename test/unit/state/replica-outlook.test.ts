@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 
 import type { ClusterState, IndexSettings } from "../../../src/state/model.js";
-import { outlookOf } from "../../../src/state/index-outlook.js";
+import { newIndexWarnings } from "../../../src/state/index-outlook.js";
 import { PlannedCluster } from "../../support/placement/planned-cluster.js";
 import { indexSettings } from "../../support/state/commands.js";
 
@@ -106,7 +106,7 @@ function stateOf({ nodes = four, cluster: settings = {}, drained }: Case): Clust
 describe("a new index", () => {
   it.each(Object.entries(cases))("is judged by the nodes that can have it: %s", (_, one) => {
     const settings = indexSettings({ numberOfReplicas: 5, ...one.index });
-    const found = outlookOf(stateOf(one), { name: "wide", settings });
+    const found = newIndexWarnings(stateOf(one), { name: "wide", settings });
     if (one.warns === undefined) expect(found).toEqual([]);
     else expect(found).toEqual([expect.stringMatching(one.warns)]);
   });

@@ -1,7 +1,7 @@
 /** A rollover creates an index and moves an alias to it, in one change of the state. */
 import { describe, expect, it } from "vitest";
 
-import { earlyProblem } from "../../../src/state/commands.js";
+import { featureGateProblem } from "../../../src/state/commands.js";
 import { optionsOf } from "../../../src/state/commands/aliases.js";
 import type { IndexCreate } from "../../../src/state/commands/indices.js";
 import { indexNamesOfAlias } from "../../../src/state/health.js";
@@ -63,8 +63,8 @@ describe("a rollover", () => {
 
   it("waits until all members know it", () => {
     const older = { clusterUuid: "c", featureVersion: featureVersions.rollover - 1 };
-    const why = earlyProblem(older, rollover("a2", "a"));
+    const why = featureGateProblem(older, rollover("a2", "a"));
     expect(why?.message).toContain("quidditch-admin upgrade finish");
-    expect(earlyProblem(older, indexCreate("a2"))).toBeUndefined();
+    expect(featureGateProblem(older, indexCreate("a2"))).toBeUndefined();
   });
 });

@@ -13,9 +13,9 @@ import {
 } from "../../../src/storage/data-directory.js";
 import { setAsideCountMax } from "../../../src/storage/limits.js";
 import {
-  finishRebirth,
+  finishIdentityReplacement,
   readSuspicion,
-  type RebirthPlan,
+  type IdentityReplacementPlan,
   replaceIdentity,
   writeSuspicion,
 } from "../../../src/storage/set-aside.js";
@@ -34,7 +34,7 @@ const replaces = {
   clusterUuid: "c",
   addresses: ["10.0.0.2:9300"],
 };
-const plan: RebirthPlan = {
+const plan: IdentityReplacementPlan = {
   reason: "suspect-tail",
   nowMs: Date.UTC(2026, 0, 2, 3, 4, 5, 678),
   identity: { memberId: 99, nodeId: "m1", createdMs: 2, replaces },
@@ -116,7 +116,7 @@ describe("a member that becomes another one", () => {
           disk.crashAt = call;
           expect(() => replaceIdentity(disk, directory, plan)).toThrow(DiskCrash);
           const after = disk.crash(createRandom(seed), style);
-          finishRebirth(after, directory);
+          finishIdentityReplacement(after, directory);
           const { memberId } = readIdentity(after, directory) ?? { memberId: 0 };
           if (memberId === old.memberId) {
             oldCount += 1;
@@ -142,7 +142,7 @@ describe("a member that becomes another one", () => {
       for (;;) {
         disk.crashAt = disk.mutations + 1 + random.below(6);
         try {
-          finishRebirth(disk, directory);
+          finishIdentityReplacement(disk, directory);
           if (readIdentity(disk, directory)?.memberId === 7) replaceIdentity(disk, directory, plan);
           break;
         } catch (error) {
@@ -151,7 +151,7 @@ describe("a member that becomes another one", () => {
           disk = disk.crash(random);
           // A disk that is cut off within each six calls would never get anywhere.
           if (cuts === 20) disk.crashAt = undefined;
-          if (cuts >= 20) finishRebirth(disk, directory);
+          if (cuts >= 20) finishIdentityReplacement(disk, directory);
           if (cuts >= 20) break;
         }
       }
@@ -203,7 +203,7 @@ describe("a member that becomes another one", () => {
         return bytes;
       });
       const error = thrownBy(() => {
-        finishRebirth(damaged, directory);
+        finishIdentityReplacement(damaged, directory);
       });
       expect(error instanceof FatalError && error.exit).toBe(exitCode.dataRefused);
       expect(String(error)).toContain(paths.rebirth);
@@ -217,7 +217,7 @@ describe("a member that becomes another one", () => {
     expect(error instanceof FatalError && error.exit).toBe(exitCode.temporary);
     expect(String(error)).toContain(`${paths.wal} cannot be set aside`);
     unmountLog();
-    finishRebirth(disk, directory);
+    finishIdentityReplacement(disk, directory);
     expectAllOf(disk, place);
   });
 
@@ -229,7 +229,7 @@ describe("a member that becomes another one", () => {
       disk.plant(`${place}/wal/${name}`, disk.bytesOf(`${paths.wal}/${name}`));
       disk.vanish(`${paths.wal}/${name}`);
     }
-    finishRebirth(disk, directory);
+    finishIdentityReplacement(disk, directory);
     expectAllOf(disk, place);
     expect(disk.list(directory)).toContain("wal");
     expect(readIdentity(disk, directory)).toEqual(plan.identity);

@@ -14,7 +14,7 @@ import type { NodeIntentStatus__Output } from "../../../net/protocol/gen/quiddit
 import type { CallContext } from "../../grpc/call.js";
 import { listNodes, type NodeFiguresById } from "../figures.js";
 import type { HttpDeps } from "../route.js";
-import { figuresKeptMs, leaderBudgetMs, movesListedMax, questionTimePercentMax } from "./limits.js";
+import { figuresKeptMs, leaderBudgetMs, movesListedMax, leaderLoadPercentMax } from "./limits.js";
 
 /** Identity for calls to the leader. The routes have already authorized the viewer. */
 const dashboard: Caller = { name: "dashboard", via: "plain", roles: ["reader"] };
@@ -35,7 +35,7 @@ class LeaderValue<T> {
     this.#load = load;
     this.#cache = new Cache(clock, {
       ttlMs: figuresKeptMs,
-      loadPercentMax: questionTimePercentMax,
+      loadPercentMax: leaderLoadPercentMax,
     });
   }
 

@@ -21,14 +21,14 @@ export const answersKeptCount = 128;
 /** Maximum time that a request for the overview waits for a change. */
 export const overviewWaitMs: number = 15_000;
 /** Maximum time that the overview waits for the leader's data before it uses the last values. */
-export const pictureWaitMs: number = 300;
+export const overviewLeaderWaitMs: number = 300;
 export const overviewWaitersMax = 256;
 
 /** Time after which data from the leader is requested again. */
 export const figuresKeptMs: number = 2_000;
 export const leaderBudgetMs: number = 1_500;
 /** Maximum share of the leader's time that repeated requests for one value use. */
-export const questionTimePercentMax = 5;
+export const leaderLoadPercentMax = 5;
 
 /** Interval of latency samples. With `samplesKeptCount`, they cover half an hour. */
 export const sampleIntervalMs: number = 5_000;

@@ -24,7 +24,7 @@ import {
   masterSilentMs,
   overviewWaitersMax,
   overviewWaitMs,
-  pictureWaitMs,
+  overviewLeaderWaitMs,
 } from "./limits.js";
 import type { Clock } from "../../../base/clock.js";
 
@@ -161,7 +161,7 @@ export class OverviewFeed {
   }
 
   /**
-   * Waits longer than `pictureWaitMs` only for the first findings, or if the cluster is in a
+   * Waits longer than `overviewLeaderWaitMs` only for the first findings, or if the cluster is in a
    * critical state that the last findings do not show.
    */
   async #updateFindings(): Promise<void> {
@@ -178,7 +178,7 @@ export class OverviewFeed {
   /** Returns `last` if the value is late. The next overview then includes it. */
   #orLastIfLate<T>(pending: Promise<T>, last: T): Promise<T> {
     return new Promise((resolve, reject) => {
-      const timer = this.#deps.clock.after(pictureWaitMs, () => {
+      const timer = this.#deps.clock.after(overviewLeaderWaitMs, () => {
         resolve(last);
       });
       pending.then(resolve, reject).finally(() => {

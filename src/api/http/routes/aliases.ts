@@ -18,7 +18,7 @@ import { RestError } from "../errors.js";
 import {
   eachIndex,
   noSuchIndex,
-  requireNamed,
+  requireExplicitIndexNames,
   requireUnblocked,
   selectedIndices,
   selectionParameters,
@@ -197,7 +197,7 @@ async function updateAliases(
   const actions: AliasAction[] = [];
   for (const request of requests) {
     const names = request.indices.map((name) => resolveNames(name, deps.clock.wallMs()));
-    if (request.kind === "removeIndex") requireNamed(names.join(","), state);
+    if (request.kind === "removeIndex") requireExplicitIndexNames(names.join(","), state);
     const indices = await slicer.runAll(selectOpenIndices(names, state));
     requireUnblocked(indices, request.kind === "removeIndex" ? "delete" : "write");
     actions.push(...indices.flatMap((index) => actionsFor(request, index)));

@@ -11,7 +11,7 @@ import type { NodeExplanation__Output } from "../../../net/protocol/gen/quidditc
 import { isJsonObject } from "../../../base/canonical-json.js";
 import { shown } from "../body.js";
 import { contentError, flagField, integerField, textField } from "../content-fields.js";
-import { shownDeciders, wordOf } from "../deciders.js";
+import { shownDeciders, decisionWordOf } from "../deciders.js";
 import { RestError } from "../errors.js";
 import type { NodeFiguresById } from "../figures.js";
 import { attributesOf, listedNodes, soleNode, type ListedNode } from "../node-list.js";
@@ -255,7 +255,7 @@ function unassignedBody(copy: CopyExplanation__Output, explainContext: ExplainCo
     }),
     ...nodeDecisions(copy, explainContext, (node) => {
       const decisions = [...shared, ...node.answers];
-      const words = [wordOf(node.decision), ...shared.map(wordOf)];
+      const words = [decisionWordOf(node.decision), ...shared.map(decisionWordOf)];
       const decision = words.includes("NO")
         ? "no"
         : words.includes("THROTTLE")
@@ -269,7 +269,7 @@ function unassignedBody(copy: CopyExplanation__Output, explainContext: ExplainCo
 function startedBody(copy: CopyExplanation__Output, explainContext: ExplainContext): object {
   const { remain, next, anywhere: copyDecision } = copy;
   const canMove = next?.kind === "move" ? "yes" : "no";
-  const mayRemain = wordOf(remain) !== "NO";
+  const mayRemain = decisionWordOf(remain) !== "NO";
   const decisions = mayRemain
     ? {
         ...rebalanceBody(copyDecision, explainContext.state),
@@ -288,7 +288,9 @@ function startedBody(copy: CopyExplanation__Output, explainContext: ExplainConte
     ...nodeDecisions(copy, explainContext, (node) => {
       const isTarget = next?.kind === "move" && next.node_id === node.node_id;
       const allowed = isTarget || !mayRemain ? "yes" : "worse_balance";
-      const decision = { YES: allowed, THROTTLE: "throttled", NO: "no" }[wordOf(node.decision)];
+      const decision = { YES: allowed, THROTTLE: "throttled", NO: "no" }[
+        decisionWordOf(node.decision)
+      ];
       return { decision, decisions: node.answers };
     }),
   };
@@ -302,7 +304,7 @@ const rebalanceDeciders: Readonly<Record<string, string>> = {
 };
 
 function rebalanceBody(copyDecision: Decision | null, state: ClusterState): object {
-  const word = wordOf(copyDecision);
+  const word = decisionWordOf(copyDecision);
   if (copyDecision === null || word === "YES") return { can_rebalance_cluster: "yes" };
   const decider = rebalanceDeciders[copyDecision.code] ?? copyDecision.code;
   const decisions = [{ decider, decision: word, explanation: copyDecision.text }];

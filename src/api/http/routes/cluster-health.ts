@@ -26,7 +26,12 @@ import {
   healthWaitersMax,
   healthWaitMaxMs,
 } from "../../limits.js";
-import { kindsOf, plainNames, selectIndices, selectionParameters } from "../index-selection.js";
+import {
+  expandWildcardsOf,
+  plainNames,
+  selectIndices,
+  selectionParameters,
+} from "../index-selection.js";
 import { RestError } from "../errors.js";
 import { LazyJson, type Member } from "../lazy-json.js";
 import { choiceOf, durationMsOf, flagOf, type Query } from "../parameters.js";
@@ -250,7 +255,7 @@ function* scopeOf(
   state: ClusterState,
   { expression, query }: { readonly expression: string; readonly query: Query },
 ): Generator<undefined, Scope> {
-  const kinds = kindsOf(query, new Set(["all"]));
+  const kinds = expandWildcardsOf(query, new Set(["all"]));
   if (kinds.has("all") && (expression === "_all" || expression === "*")) return undefined;
   const lenient = { ignore_unavailable: "true", expand_wildcards: [...kinds].join(",") };
   const found = yield* selectIndices(expression, lenient, state);

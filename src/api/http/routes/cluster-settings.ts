@@ -23,7 +23,7 @@ import {
 } from "../route.js";
 import { flag, object, open, requiredBody, responseBody } from "../schema.js";
 import { changeableSettings, requireOneKindOfWatermark } from "../setting-checks.js";
-import { defaultsBeside, nothingToUpdate, shownSettings } from "../settings.js";
+import { unsetDefaults, nothingToUpdate, shownSettings } from "../settings.js";
 
 export const clusterSettingsRoutes: readonly ApiRoute[] = [
   readRoute({
@@ -68,7 +68,7 @@ function defaultsFor(settings: Readonly<Record<string, string>>): Record<string,
     ({ key }) => !Object.hasOwn(settings, key),
   );
   return {
-    ...defaultsBeside(settings, "cluster"),
+    ...unsetDefaults(settings, "cluster"),
     ...Object.fromEntries(
       masterDefaults.flatMap(({ key, value }) => (value === "" ? [] : [[key, value]])),
     ),

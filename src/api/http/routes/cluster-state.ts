@@ -8,7 +8,7 @@ import type { ClusterState, IndexRecord } from "../../../state/model.js";
 import { awaitState } from "../../await-state.js";
 import { healthWaitDefaultMs, healthWaitMaxMs } from "../../limits.js";
 import { RestError } from "../errors.js";
-import { kindsOf, selectIndices, selectionParameters } from "../index-selection.js";
+import { expandWildcardsOf, selectIndices, selectionParameters } from "../index-selection.js";
 import { compactText, LazyJson, TextRun, type Member, type Step } from "../lazy-json.js";
 import { attributesOf, listedNodes, type ListedNode } from "../node-list.js";
 import { durationMsOf, flagOf, type Query } from "../parameters.js";
@@ -115,7 +115,7 @@ const indexMetrics: readonly StateMetric[] = ["metadata", "routing_table", "rout
  * @throws MasterError `invalid_argument` if `expand_wildcards` is invalid, even when it is not used
  */
 function selectionOf(query: Query, isFiltered: boolean): Query {
-  kindsOf(query);
+  expandWildcardsOf(query);
   if (!isFiltered) return { expand_wildcards: "all" };
   return { expand_wildcards: "open", ignore_unavailable: "true", ...query };
 }

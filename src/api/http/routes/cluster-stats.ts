@@ -20,7 +20,7 @@ import {
   mapOf,
   object,
   open,
-  participants,
+  outcomeCountsSchema,
   responseBody,
   store,
   text,
@@ -50,7 +50,7 @@ export const clusterStatsRoutes: readonly ApiRoute[] = [
     response: responseBody(
       "ClusterStats",
       object({
-        _nodes: participants,
+        _nodes: outcomeCountsSchema,
         cluster_name: text,
         cluster_uuid: text,
         timestamp: count,

@@ -21,7 +21,7 @@ import {
   count,
   listOf,
   object,
-  participants,
+  outcomeCountsSchema,
   responseBody,
   text,
 } from "../schema.js";
@@ -34,7 +34,7 @@ export const danglingRoutes: readonly ApiRoute[] = [
     response: responseBody(
       "DanglingShards",
       object({
-        _nodes: participants,
+        _nodes: outcomeCountsSchema,
         cluster_name: text,
         dangling_indices: listOf(
           object({

@@ -5,7 +5,16 @@
 import { RestError } from "../errors.js";
 import { plainNames, selectionParameters } from "../index-selection.js";
 import { readRoute, type ApiRoute } from "../route.js";
-import { flag, listOf, mapOf, object, open, participants, responseBody, text } from "../schema.js";
+import {
+  flag,
+  listOf,
+  mapOf,
+  object,
+  open,
+  outcomeCountsSchema,
+  responseBody,
+  text,
+} from "../schema.js";
 
 const noPendingTasks = "Pending changes. Always empty, because changes are applied immediately";
 
@@ -70,7 +79,7 @@ export const emptyRoutes: readonly ApiRoute[] = [
     hasFigures: true,
     response: responseBody(
       "DataStreamStats",
-      object({ _shards: participants, data_streams: listOf(open) }),
+      object({ _shards: outcomeCountsSchema, data_streams: listOf(open) }),
     ),
     respond: ({ part }) => {
       rejectStreams(part("name"));

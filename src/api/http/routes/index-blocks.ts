@@ -3,10 +3,10 @@ import { MasterError } from "../../../base/errors.js";
 import { RestError } from "../errors.js";
 import {
   changeEach,
-  requireNamed,
+  requireExplicitIndexNames,
   selectedIndices,
   selectionParameters,
-  withKinds,
+  withDefaultWildcards,
 } from "../index-selection.js";
 import { changeRoute, type ApiRoute, type ChangeRequest, type HttpDeps } from "../route.js";
 import { flag, listOf, object, responseBody, text } from "../schema.js";
@@ -36,8 +36,11 @@ export const indexBlockRoutes: readonly ApiRoute[] = [
 async function addBlock(change: ChangeRequest, deps: HttpDeps): Promise<unknown> {
   const key = `index.blocks.${blockOf(change.part("block"))}`;
   const view = await change.read();
-  requireNamed(change.part("index"), view.state);
-  const selected = await selectedIndices(withKinds({ ...change, view }, "open"), "write");
+  requireExplicitIndexNames(change.part("index"), view.state);
+  const selected = await selectedIndices(
+    withDefaultWildcards({ ...change, view }, "open"),
+    "write",
+  );
   const indices = selected.filter(({ settings }) => settings.custom[key] !== "true");
   const warnings = new Set<string>();
   await changeEach(indices, async ({ name, uuid }) => {

@@ -12,7 +12,7 @@ import {
   requireUnblocked,
   selectedIndices,
   selectionParameters,
-  withKinds,
+  withDefaultWildcards,
 } from "../index-selection.js";
 import { flagOf } from "../parameters.js";
 import {
@@ -35,13 +35,13 @@ import {
 import {
   changeableSettings,
   checkChangedSettings,
-  fixedNames,
+  nonDynamicSettingNames,
   isChangeOfBlock,
   requireEnoughCopies,
   withEmptyTexts,
 } from "../setting-checks.js";
 import {
-  defaultsBeside,
+  unsetDefaults,
   flatSettingsOf,
   nothingToUpdate,
   openSearchSettingsOf,
@@ -57,7 +57,7 @@ export const indexSettingsRoutes: readonly ApiRoute[] = [
     parameters: [...selectionParameters, "flat_settings", "include_defaults"],
     response: responseBody("IndexSettings", mapOf(object({ settings: open, "defaults?": open }))),
     respond: async (request) => {
-      const indices = await selectedIndices(withKinds(request, "open"), "read");
+      const indices = await selectedIndices(withDefaultWildcards(request, "open"), "read");
       return eachIndex(indices, (index) => {
         const body = settingsBody(index, request);
         const isEmpty = body.defaults === undefined && Object.keys(body.settings).length === 0;
@@ -91,7 +91,7 @@ export function settingsBody(
   const set = openSearchSettingsOf(index);
   const settings = selected({ ...set, ...(flagOf(query, "human") ? readableTexts(index) : {}) });
   return flagOf(query, "include_defaults")
-    ? { settings, defaults: selected(defaultsBeside(set, "index")) }
+    ? { settings, defaults: selected(unsetDefaults(set, "index")) }
     : { settings };
 }
 
@@ -127,7 +127,7 @@ async function updateSettings(change: ChangeRequest, deps: HttpDeps): Promise<un
     indices.some(({ settings }) => Object.hasOwn(settings.custom, name)),
   );
   if (!isChangeOfBlock(given)) requireUnblocked(indices, "write");
-  requireClosed(indices, fixedNames(given));
+  requireClosed(indices, nonDynamicSettingNames(given));
   const changes = indices.map((index) => {
     const custom = customOf(settingsFor(given, index, keepsExisting));
     // Validates all changes before it applies the first one.

@@ -15,7 +15,7 @@ import {
   indexMetrics,
   IndexStatistics,
   routingOf,
-  usableCopies,
+  activeCopiesByNode,
 } from "../index-statistics.js";
 import { LazyJson, type Member, type Step } from "../lazy-json.js";
 import { selectMetrics } from "../metric-selection.js";
@@ -28,7 +28,7 @@ import {
   mapOf,
   object,
   open,
-  participants,
+  outcomeCountsSchema,
   responseBody,
   store,
   text,
@@ -51,7 +51,7 @@ export const indexStatsRoutes: readonly ApiRoute[] = [
     response: responseBody(
       "IndexStats",
       object({
-        _shards: participants,
+        _shards: outcomeCountsSchema,
         _all: object({ primaries: usage, total: usage }),
         "indices?": mapOf(object({ uuid: text, primaries: usage, total: usage, "shards?": open })),
       }),
@@ -101,7 +101,7 @@ export const indexStatsRoutes: readonly ApiRoute[] = [
     response: responseBody(
       "Segments",
       object({
-        _shards: participants,
+        _shards: outcomeCountsSchema,
         indices: mapOf(object({ shards: mapOf(listOf(object({ num_search_segments: count }))) })),
       }),
     ),
@@ -198,7 +198,10 @@ function segmentsOf({ shards }: IndexRecord): object {
   const unknown = { num_committed_segments: 0, num_search_segments: 0, segments: {} };
   return Object.fromEntries(
     shards.flatMap((shard) => {
-      const bodies = usableCopies(shard).map((copy) => ({ routing: routingOf(copy), ...unknown }));
+      const bodies = activeCopiesByNode(shard).map((copy) => ({
+        routing: routingOf(copy),
+        ...unknown,
+      }));
       return bodies.length === 0 ? [] : [[String(shard.number), bodies] as const];
     }),
   );

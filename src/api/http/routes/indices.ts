@@ -22,12 +22,12 @@ import { RestError } from "../errors.js";
 import {
   changeEach,
   eachIndex,
-  requireNamed,
+  requireExplicitIndexNames,
   requireUnblocked,
   selectedIndices,
   selectionParameters,
   selectNamedIndices,
-  withKinds,
+  withDefaultWildcards,
 } from "../index-selection.js";
 import { durationMsOf, type Query } from "../parameters.js";
 import {
@@ -67,7 +67,7 @@ export const indexRoutes: readonly ApiRoute[] = [
       mapOf(object({ aliases: mapOf(open), mappings: open, settings: open })),
     ),
     respond: async (request) =>
-      eachIndex(await selectedIndices(withKinds(request, "open"), "read"), (index) => ({
+      eachIndex(await selectedIndices(withDefaultWildcards(request, "open"), "read"), (index) => ({
         aliases: aliasesOf(index, () => true),
         mappings: shownMapping(index.mappings),
         ...settingsBody(index, request),
@@ -162,7 +162,7 @@ export async function addIndex(
 async function removeIndices(change: ChangeRequest, deps: HttpDeps): Promise<unknown> {
   const { state } = await change.read();
   const expression = change.part("index");
-  requireNamed(expression, state);
+  requireExplicitIndexNames(expression, state);
   const steps = selectNamedIndices(expression, change.query, state);
   const indices = await change.slicer.runAll(steps);
   requireUnblocked(indices, "delete");
@@ -214,9 +214,9 @@ async function indicesToChange(
   kind: IndexRecord["state"],
   deps: HttpDeps,
 ): Promise<readonly IndexRecord[]> {
-  requireNamed(change.part("index"), deps.controlPlane.local().state);
+  requireExplicitIndexNames(change.part("index"), deps.controlPlane.local().state);
   const view = await change.read();
-  return selectedIndices(withKinds({ ...change, view }, kind), "write");
+  return selectedIndices(withDefaultWildcards({ ...change, view }, kind), "write");
 }
 
 /** Waits for the copies of indices. Returns false if there are not enough in time. */

@@ -23,11 +23,11 @@ import {
   requireUnblocked,
   selectedIndices,
   selectionParameters,
-  withKinds,
+  withDefaultWildcards,
   writeIndexNameOf,
 } from "../index-selection.js";
 import { flagOf } from "../parameters.js";
-import { mappingOf, unreadable, withRestErrors } from "../requested-mappings.js";
+import { mappingOf, mapperParsingError, withRestErrors } from "../requested-mappings.js";
 import {
   changeRoute,
   readRoute,
@@ -54,9 +54,12 @@ export const mappingRoutes: readonly ApiRoute[] = [
     parameters: [...selectionParameters, "index"],
     response: responseBody("IndexMappings", mapOf(object({ mappings: open }))),
     respond: async (request) =>
-      eachIndex(await selectedIndices(withKinds(request, "open"), "read"), ({ mappings }) => ({
-        mappings: shownMapping(mappings),
-      })),
+      eachIndex(
+        await selectedIndices(withDefaultWildcards(request, "open"), "read"),
+        ({ mappings }) => ({
+          mappings: shownMapping(mappings),
+        }),
+      ),
   }),
   readRoute({
     paths: ["/_mapping/field/:fields", "/:index/_mapping/field/:fields"],
@@ -67,7 +70,7 @@ export const mappingRoutes: readonly ApiRoute[] = [
       mapOf(object({ mappings: mapOf(object({ full_name: text, mapping: open })) })),
     ),
     respond: async (request) => {
-      const indices = await selectedIndices(withKinds(request, "open"), "read");
+      const indices = await selectedIndices(withDefaultWildcards(request, "open"), "read");
       const isSelected = matcherOf(request.part("fields"));
       const hasDefaults = flagOf(request.query, "include_defaults");
       const response = eachIndex(indices, ({ mappings }) => ({
@@ -118,7 +121,7 @@ function requireMergeable({ mappings, settings }: IndexRecord, added: MappingTre
   const result = mergeMappings(existing, added);
   if ("problem" in result) throw new MasterError("invalid_argument", result.problem);
   const problem = aliasProblem(added, result.merged);
-  if (problem !== undefined) throw unreadable(problem);
+  if (problem !== undefined) throw mapperParsingError(problem);
   withRestErrors(() => {
     requireDefined(added, settings.custom);
     requireWithinLimits(result.merged, settings.custom);

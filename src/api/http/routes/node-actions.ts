@@ -14,7 +14,7 @@ import {
   object,
   open,
   optionalBody,
-  participants,
+  outcomeCountsSchema,
   plainText,
   responseBody,
   text,
@@ -36,7 +36,7 @@ export const nodeActionRoutes: readonly ApiRoute[] = [
     response: responseBody(
       "NodesUsage",
       object({
-        _nodes: participants,
+        _nodes: outcomeCountsSchema,
         cluster_name: text,
         nodes: mapOf(object({ timestamp: count, since: count, "rest_actions?": open })),
       }),
@@ -94,7 +94,11 @@ export const nodeActionRoutes: readonly ApiRoute[] = [
     body: optionalBody(object({ "secure_settings_password?": text })),
     response: responseBody(
       "ReloadedSettings",
-      object({ _nodes: participants, cluster_name: text, nodes: mapOf(object({ name: text })) }),
+      object({
+        _nodes: outcomeCountsSchema,
+        cluster_name: text,
+        nodes: mapOf(object({ name: text })),
+      }),
     ),
     respond: (request, deps) => {
       const { body = {} } = request;

@@ -25,7 +25,7 @@ import {
   mapOf,
   object,
   open,
-  participants,
+  outcomeCountsSchema,
   responseBody,
   text,
 } from "../schema.js";
@@ -48,7 +48,7 @@ export const nodeStatsRoutes: readonly ApiRoute[] = [
     response: responseBody(
       "NodesStats",
       object({
-        _nodes: participants,
+        _nodes: outcomeCountsSchema,
         cluster_name: text,
         nodes: mapOf(
           object({

@@ -28,7 +28,7 @@ import {
   listOf,
   mapOf,
   object,
-  participants,
+  outcomeCountsSchema,
   responseBody,
   text,
   type Schema,
@@ -53,7 +53,7 @@ export const nodeRoutes: readonly ApiRoute[] = [
     response: responseBody(
       "Nodes",
       object({
-        _nodes: participants,
+        _nodes: outcomeCountsSchema,
         cluster_name: text,
         nodes: mapOf(object({ ...nodeHead, version: text, build_type: text, build_hash: text })),
       }),

@@ -2,7 +2,7 @@
 import type { Registry } from "prom-client";
 
 import type { ControlPlane } from "../../../cluster/control-plane.js";
-import { livesElsewhere } from "../../../state/outcome.js";
+import { clusterMovedRejection } from "../../../state/outcome.js";
 import type { MemberStatus } from "../../deps.js";
 import { Slicer } from "../../grpc/slicer.js";
 import { exposeCluster } from "../../cluster-gauges.js";
@@ -120,7 +120,7 @@ export function checksOf(
       leader.nodeId !== "",
       leader.movedTo === undefined
         ? ((isFormed ? member.waitsBecause : undefined) ?? "no leader is known")
-        : livesElsewhere(leader.movedTo).message,
+        : clusterMovedRejection(leader.movedTo).message,
     ),
   };
 }

@@ -3,7 +3,7 @@ import { recoveryKey, type RecoveredBytes } from "../figures.js";
 import { selectedIndices, selectionParameters } from "../index-selection.js";
 import { LazyJson, type Step } from "../lazy-json.js";
 import { flagOf } from "../parameters.js";
-import { recoveriesOf, type Recovery, type RecoveryEnd } from "../recoveries.js";
+import { recoveriesOf, type Recovery, type RecoveryNode } from "../recoveries.js";
 import { readRoute, type ApiRoute } from "../route.js";
 import { count, listOf, mapOf, object, responseBody, text } from "../schema.js";
 
@@ -93,7 +93,7 @@ function recoveryBody(
   };
 }
 
-function nodeBody({ id, host, address }: RecoveryEnd): object {
+function nodeBody({ id, host, address }: RecoveryNode): object {
   return { id, host, transport_address: address, ip: host, name: id };
 }
 

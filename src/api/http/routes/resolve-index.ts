@@ -8,7 +8,7 @@ import {
   isHidden,
   isHiddenAlias,
   isVisibleTo,
-  kindsOf,
+  expandWildcardsOf,
   selectionParameters,
 } from "../index-selection.js";
 import { LazyJson, type Member, type Step } from "../lazy-json.js";
@@ -32,7 +32,7 @@ export const resolveIndexRoutes: readonly ApiRoute[] = [
       const allowsNone = query["allow_no_indices"] !== "false";
       const selection = {
         state,
-        kinds: kindsOf(query, openOnly),
+        kinds: expandWildcardsOf(query, openOnly),
         allowsNone,
         nowMs: clock.wallMs(),
       };
@@ -47,11 +47,11 @@ export const resolveIndexRoutes: readonly ApiRoute[] = [
   }),
 ];
 
-const openOnly: ReturnType<typeof kindsOf> = new Set(["open"]);
+const openOnly: ReturnType<typeof expandWildcardsOf> = new Set(["open"]);
 
 interface Selection {
   readonly state: ClusterState;
-  readonly kinds: ReturnType<typeof kindsOf>;
+  readonly kinds: ReturnType<typeof expandWildcardsOf>;
   readonly allowsNone: boolean;
   readonly nowMs: number;
 }

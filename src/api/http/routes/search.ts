@@ -19,7 +19,7 @@ import {
   object,
   open,
   optionalBody,
-  participants,
+  outcomeCountsSchema,
   responseBody,
   text,
 } from "../schema.js";
@@ -47,7 +47,7 @@ export const searchRoutes: readonly ApiRoute[] = [
       object({
         took: count,
         timed_out: flag,
-        _shards: participants,
+        _shards: outcomeCountsSchema,
         hits: object({ total: object({ value: count, relation: text }), hits: listOf(open) }),
       }),
     ),

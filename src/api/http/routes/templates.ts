@@ -9,7 +9,7 @@ import {
   type ResolvedTemplate,
   withIndexName,
 } from "../../../state/apply-templates.js";
-import { replicaOutlook } from "../../../state/index-outlook.js";
+import { replicaWarnings } from "../../../state/index-outlook.js";
 import type { ClusterState } from "../../../state/model.js";
 import { newIndexSettings } from "../../../state/requested-settings.js";
 import {
@@ -186,7 +186,7 @@ async function putTemplate(
     const { settings } = resolved(partsOf(body, state));
     const named = { fields: {}, named: Object.fromEntries(settings) };
     const { settings: indexSettings } = newIndexSettings(named, state);
-    change.warn(replicaOutlook(state, { name, settings: indexSettings }));
+    change.warn(replicaWarnings(state, { name, settings: indexSettings }));
   }
   await deps.writer.write(
     { kind: "template.set", template: kind, name, body: template.body, mustBeNew },

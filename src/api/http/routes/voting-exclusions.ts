@@ -7,7 +7,7 @@
 import { counted } from "../../../base/counted.js";
 import { MasterError } from "../../../base/errors.js";
 import type { MemberAdmin, MemberView } from "../../../cluster/member.js";
-import { exclusionHeardMs } from "../../limits.js";
+import { exclusionContactAgeMaxMs } from "../../limits.js";
 import { flagOf } from "../parameters.js";
 import { changeRoute, noBody, type ApiRoute, type ChangeRequest, type HttpDeps } from "../route.js";
 import { emptyResponse } from "../schema.js";
@@ -94,5 +94,5 @@ function unmatched(names: readonly string[], members: readonly MemberView[]): Ma
 }
 
 function isReachable({ lastContactMs, isLeader }: MemberView): boolean {
-  return isLeader || (lastContactMs !== undefined && lastContactMs <= exclusionHeardMs);
+  return isLeader || (lastContactMs !== undefined && lastContactMs <= exclusionContactAgeMaxMs);
 }

@@ -46,10 +46,10 @@ import { emptyDiskProblem, lostSpareToReplace, planZones, timeText } from "./spa
 import type { Upgrades } from "./upgrades.js";
 import {
   type Decision,
-  type MemberSight,
+  type ObservedMember,
   mixedReleasesReason,
   nextChange,
-  type Sight,
+  type ReplacementInput,
 } from "./replacement.js";
 
 export interface LeaderAdminDeps {
@@ -389,7 +389,7 @@ export class LeaderAdmin {
   }
 
   /** Promotions of joining learners take priority over other automatic changes. */
-  #nextPlan(sight: Sight): Plan | undefined {
+  #nextPlan(sight: ReplacementInput): Plan | undefined {
     const { members } = this.#deps.replica.directory;
     const joined = members.find(({ memberId }) => {
       const { isJoining = false, steadyChecks = 0 } = sight.members.get(memberId) ?? {};
@@ -405,7 +405,7 @@ export class LeaderAdmin {
     });
   }
 
-  #observe(): Sight {
+  #observe(): ReplacementInput {
     const { replica, transport, disks } = this.#deps;
     const { members, membership } = replica.directory;
     const observed = members.map(({ memberId, promotes, spare }) => {
@@ -416,11 +416,13 @@ export class LeaderAdmin {
     const { voters } = membership;
     const lostAfterChecks = this.#lostAfterChecks();
     this.#watch.check(observed, { lastLogIndex, voters, lostAfterChecks });
-    const sights = [...this.#watch.members].map(([memberId, counts]): [MemberId, MemberSight] => {
-      const isDiskLow = disks.diskOf(memberId).diskLow === true;
-      const release = transport.factsOf(memberId)?.release;
-      return [memberId, { ...counts, isDiskLow, release }];
-    });
+    const sights = [...this.#watch.members].map(
+      ([memberId, counts]): [MemberId, ObservedMember] => {
+        const isDiskLow = disks.diskOf(memberId).diskLow === true;
+        const release = transport.factsOf(memberId)?.release;
+        return [memberId, { ...counts, isDiskLow, release }];
+      },
+    );
     return {
       view: this.#planView(),
       lostAfterChecks,

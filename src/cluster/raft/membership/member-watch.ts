@@ -4,7 +4,7 @@
  */
 import type { MemberId } from "../../../raft/types.js";
 import { promoteLagEntriesMax } from "../../limits.js";
-import type { MemberSight } from "./replacement.js";
+import type { ObservedMember } from "./replacement.js";
 
 export interface Observation {
   readonly memberId: MemberId;
@@ -13,7 +13,7 @@ export interface Observation {
   readonly isJoining: boolean;
 }
 
-type Counts = Omit<MemberSight, "isDiskLow" | "release">;
+type Counts = Omit<ObservedMember, "isDiskLow" | "release">;
 
 /**
  * A member keeps up if it is reachable, has a small lag, and has all entries that the leader had at

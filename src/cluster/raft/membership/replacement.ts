@@ -31,7 +31,7 @@ import { type ChangePlan, labelOf, type PlanView } from "./membership-rules.js";
 import { planDemotion, planPassOn, planReturn, planSwap } from "./spare-rules.js";
 
 /** A member as the leader has observed it in this term. */
-export interface MemberSight {
+export interface ObservedMember {
   /** True if the leader has received no message within the election timeout. */
   readonly isAway: boolean;
   /**
@@ -57,7 +57,7 @@ export interface MemberSight {
 }
 
 /** The input of {@link nextChange}. */
-export interface Sight {
+export interface ReplacementInput {
   readonly view: PlanView;
   /** Number of checks after which an absent member is lost. With 0, only rule 7 makes changes. */
   readonly lostAfterChecks: number;
@@ -65,7 +65,7 @@ export interface Sight {
   /** Number of checks since the voters last changed, or since the term began. */
   readonly checksSinceChange: number;
   /** All members of the directory, including the leader. */
-  readonly members: ReadonlyMap<MemberId, MemberSight>;
+  readonly members: ReadonlyMap<MemberId, ObservedMember>;
 }
 
 export const mixedReleasesReason = "the masters run different releases";
@@ -77,13 +77,13 @@ export type Decision =
 
 type Found = Extract<Decision, { kind: "change" }>;
 
-interface Member extends MemberSight {
+interface Member extends ObservedMember {
   readonly record: MemberRecord;
   readonly memberId: MemberId;
   readonly isVoter: boolean;
 }
 
-export function nextChange(sight: Sight): Decision {
+export function nextChange(sight: ReplacementInput): Decision {
   const members = membersIn(sight);
   const obstacle = obstacleTo(sight, members);
   if (obstacle !== undefined) return { kind: "none", reason: obstacle };
@@ -96,7 +96,7 @@ export function nextChange(sight: Sight): Decision {
 }
 
 /** Members that can take a vote, the best one first. */
-function steadySpares({ lostAfterChecks }: Sight, members: readonly Member[]): Member[] {
+function steadySpares({ lostAfterChecks }: ReplacementInput, members: readonly Member[]): Member[] {
   return members
     .filter(
       (one) =>
@@ -108,7 +108,7 @@ function steadySpares({ lostAfterChecks }: Sight, members: readonly Member[]): M
     .sort((a, b) => b.match - a.match || a.memberId - b.memberId);
 }
 
-function membersIn({ view, members }: Sight): Member[] {
+function membersIn({ view, members }: ReplacementInput): Member[] {
   const { membership, members: records } = view.directory;
   return records.map((record) => {
     const { memberId } = record;
@@ -119,21 +119,21 @@ function membersIn({ view, members }: Sight): Member[] {
 
 /** Each interruption doubles the time for which a member must keep up. */
 function isSteady(
-  { keepsUp, steadyChecks, interruptionsCount }: MemberSight,
+  { keepsUp, steadyChecks, interruptionsCount }: ObservedMember,
   lostAfterChecks: number,
 ): boolean {
   const checksMax = Math.max(steadyChecksMin, lostAfterChecks || steadyChecksMax);
   return keepsUp && steadyChecks >= Math.min(steadyChecksMin * 2 ** interruptionsCount, checksMax);
 }
 
-function lostOf({ lostAfterChecks }: Sight, members: readonly Member[]): Member[] {
+function lostOf({ lostAfterChecks }: ReplacementInput, members: readonly Member[]): Member[] {
   return members
     .filter(({ isAway, awayChecks }) => isAway && awayChecks >= lostAfterChecks)
     .sort((a, b) => b.awayChecks - a.awayChecks || a.memberId - b.memberId);
 }
 
 /** Rules 1 and 2. */
-function obstacleTo(sight: Sight, members: readonly Member[]): string | undefined {
+function obstacleTo(sight: ReplacementInput, members: readonly Member[]): string | undefined {
   const { view, isBusy, lostAfterChecks } = sight;
   const { featureVersion = 1, directory } = view;
   if (!isEnabled({ featureVersion }, "spares")) {
@@ -152,7 +152,7 @@ function obstacleTo(sight: Sight, members: readonly Member[]): string | undefine
 }
 
 /** Rule 3. */
-function withMajority(found: Found, { view, members }: Sight): Decision {
+function withMajority(found: Found, { view, members }: ReplacementInput): Decision {
   const { membership } = view.directory;
   const outcome = changeMembership(membership, found.plan.change);
   const halves = outcome.ok ? [membership.voters, outcome.membership.voters] : [[]];
@@ -165,7 +165,7 @@ function withMajority(found: Found, { view, members }: Sight): Decision {
 }
 
 /** Rule 4. */
-function swap(sight: Sight, members: readonly Member[]): Found | undefined {
+function swap(sight: ReplacementInput, members: readonly Member[]): Found | undefined {
   const [lost] = lostOf(sight, members).filter(({ isVoter }) => isVoter);
   if (lost === undefined) return undefined;
   const votersIn = (zone: string | undefined): number =>
@@ -186,7 +186,7 @@ function compareRanks(a: readonly number[], b: readonly number[]): number {
 }
 
 /** Rule 5. Removing one of an odd number of voters would gain nothing. */
-function shrink(sight: Sight, members: readonly Member[]): Found | undefined {
+function shrink(sight: ReplacementInput, members: readonly Member[]): Found | undefined {
   const votersCount = members.filter(({ isVoter }) => isVoter).length;
   const count = votersCount % 2 === 0 ? 1 : 2;
   const lost = lostOf(sight, members).filter(({ isVoter }) => isVoter);
@@ -199,7 +199,7 @@ function shrink(sight: Sight, members: readonly Member[]): Found | undefined {
  * Rule 6. The lost member may be a joining one: after `cluster revive` or a restore from a backup,
  * all former voters are joining.
  */
-function passOn(sight: Sight, members: readonly Member[]): Found | undefined {
+function passOn(sight: ReplacementInput, members: readonly Member[]): Found | undefined {
   const lost = lostOf(sight, members).find(
     ({ record, isVoter }) => !isVoter && record.promotes && record.replaces === noMember,
   );
@@ -209,7 +209,7 @@ function passOn(sight: Sight, members: readonly Member[]): Found | undefined {
 }
 
 /** Rule 7. Avoids an even number of voters, which tolerates no additional failure. */
-function grow(sight: Sight, members: readonly Member[]): Found | undefined {
+function grow(sight: ReplacementInput, members: readonly Member[]): Found | undefined {
   const steady = steadySpares(sight, members).filter(({ record }) => record.promotes);
   const votersCount = members.filter(({ isVoter }) => isVoter).length;
   const intended = intendedVotersCount(sight.view.directory);
@@ -232,7 +232,7 @@ function intendedVotersCount({ members, membership }: Directory): number {
 }
 
 /** Rule 8. The leader keeps its vote. */
-function spread(sight: Sight, members: readonly Member[]): Found | undefined {
+function spread(sight: ReplacementInput, members: readonly Member[]): Found | undefined {
   const { lostAfterChecks, checksSinceChange, view } = sight;
   const voters = members.filter(({ isVoter }) => isVoter);
   if (checksSinceChange < lostAfterChecks || voters.some(({ isAway }) => isAway)) return undefined;
@@ -256,7 +256,7 @@ function spread(sight: Sight, members: readonly Member[]): Found | undefined {
 
 /** Describes the member that is replaced next, or why none can be. */
 function outlook(
-  sight: Sight,
+  sight: ReplacementInput,
   members: readonly Member[],
 ): { readonly reason?: string; readonly earliestInChecks?: number } {
   const { lostAfterChecks, view } = sight;

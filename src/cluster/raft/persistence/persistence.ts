@@ -7,7 +7,7 @@ import type { Clock, TimerHandle } from "../../../base/clock.js";
 import type { Logger } from "../../../base/log.js";
 import type { Entry, SnapshotMeta } from "../../../raft/types.js";
 import { type ItemDelta, itemsOf } from "../../../state/items.js";
-import { isOutOfRoom } from "../../../storage/disk.js";
+import { isDiskFullError } from "../../../storage/disk.js";
 import type { SnapshotStore } from "../../../storage/snapshot/snapshot-store.js";
 import type { StateStore } from "../../../storage/state-store.js";
 import type { Wal } from "../../../storage/wal/wal.js";
@@ -190,7 +190,7 @@ export class Persistence {
       const meta = metaOf(state, clusterUuid);
       return await writeSnapshot(snapshots, { logIndex, term, meta }, state.cluster);
     } catch (thrown) {
-      if (!isOutOfRoom(thrown)) throw thrown;
+      if (!isDiskFullError(thrown)) throw thrown;
       log.error(
         { event: "snapshot-no-room", logIndex, retryMs: snapshotRetryMs, reason: thrown.message },
         "the disk has no space for a snapshot, so the log keeps growing: free disk space",

@@ -24,7 +24,7 @@ import {
 import type { MachineState } from "../../machine/machine.js";
 import type { Logger } from "../../../base/log.js";
 import type { Membership, SnapshotMessage } from "../../../raft/types.js";
-import { isOutOfRoom } from "../../../storage/disk.js";
+import { isDiskFullError } from "../../../storage/disk.js";
 
 export interface SavedSnapshot extends SnapshotId {
   readonly meta: MachineMeta;
@@ -217,7 +217,7 @@ export class SnapshotReceiver {
     this.#receiving = true;
     this.#receive(message)
       .catch((thrown: unknown) => {
-        if (thrown instanceof FatalError && !isOutOfRoom(thrown)) {
+        if (thrown instanceof FatalError && !isDiskFullError(thrown)) {
           this.#deps.onFatal(thrown);
           return;
         }

@@ -30,7 +30,7 @@ export interface AdmissionDeps {
  * Until the signal is aborted, finds the leader and sends it the request, unless it lists this
  * member already. A rejection is logged once and retried, because its cause may be temporary.
  */
-export async function requestPlace(
+export async function requestAdmission(
   { memberId: selfId, clusterUuid, addresses }: Applicant,
   deps: AdmissionDeps,
   buildRequest: (leader: ProbeAnswer, probed: readonly ProbedAddress[]) => MemberRequest,
@@ -62,13 +62,13 @@ export async function requestPlace(
   }
 }
 
-export async function requestSparePlace(
+export async function requestSpareAdmission(
   self: Applicant & { readonly nodeId: string; readonly peerAddress: string },
   deps: AdmissionDeps,
 ): Promise<void> {
   const { nodeId, peerAddress } = self;
   const origin = `${nodeId} itself (cluster.join: spare)`;
-  await requestPlace(self, deps, () => ({
+  await requestAdmission(self, deps, () => ({
     kind: "add",
     peerAddress,
     suffrage: "learner",

@@ -5,7 +5,7 @@
  * Without peers it cannot recover, so the start fails.
  */
 import {
-  finishRebirth,
+  finishIdentityReplacement,
   readSuspicion,
   replaceIdentity,
   type Suspicion,
@@ -44,7 +44,7 @@ export interface OpenedDirectory {
   readonly suspicion: Suspicion | undefined;
 }
 
-export interface TakingDeps {
+export interface DataDirectoryDeps {
   readonly disk: Disk;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -61,11 +61,11 @@ export interface TakingDeps {
 export function openDataDirectory(
   options: MemberOptions,
   nonce: number,
-  deps: TakingDeps,
+  deps: DataDirectoryDeps,
 ): OpenedDirectory {
   const { dataDir } = options;
   const { disk } = deps;
-  finishRebirth(disk, dataDir);
+  finishIdentityReplacement(disk, dataDir);
   const identity = readIdentity(disk, dataDir) ?? format(options, deps);
   const marked = readSuspicion(disk, dataDir);
   if (marked !== undefined) {
@@ -119,7 +119,7 @@ export function markSuspectTail(
 export async function healDirectory(
   taken: { readonly identity: Identity; readonly suspicion: Suspicion; readonly nonce: number },
   options: MemberOptions,
-  deps: TakingDeps & Pick<HealingDeps, "transport" | "signal" | "onWait">,
+  deps: DataDirectoryDeps & Pick<HealingDeps, "transport" | "signal" | "onWait">,
 ): Promise<void> {
   const { identity, suspicion, nonce } = taken;
   const { dataDir, nodeId, peerAddress } = options;
@@ -150,7 +150,10 @@ export async function healDirectory(
   );
 }
 
-function format(options: MemberOptions, { disk, clock, logger, newId }: TakingDeps): Identity {
+function format(
+  options: MemberOptions,
+  { disk, clock, logger, newId }: DataDirectoryDeps,
+): Identity {
   const { nodeId, dataDir } = options;
   const identity = { memberId: newId(), nodeId, createdMs: clock.wallMs() };
   writeIdentity(disk, dataDir, identity);

@@ -11,7 +11,7 @@ import { type Identity, readFormation } from "../../../storage/data-directory.js
 import type { Disk } from "../../../storage/disk.js";
 import {
   clusterProbeFreshMs,
-  foundingPatienceMs,
+  foundingDelayMs,
   memberProbeTimeoutMs,
   memberSearchIntervalMs,
 } from "../../limits.js";
@@ -54,7 +54,7 @@ export class FoundingDelay {
     const founders = memberIds.join();
     const nowMs = this.#clock.monotonicMs();
     if (this.#agreed?.founders !== founders) this.#agreed = { founders, sinceMs: nowMs };
-    return nowMs - this.#agreed.sinceMs >= foundingPatienceMs;
+    return nowMs - this.#agreed.sinceMs >= foundingDelayMs;
   }
 
   restart(): void {

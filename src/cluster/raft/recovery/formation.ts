@@ -18,9 +18,9 @@ import { exitCode, type ExitCode, FatalError, MasterError } from "../../../base/
 import { areSameAddresses, comparableAddress } from "../../../base/host-port.js";
 import type { Logger } from "../../../base/log.js";
 import { compareNumbers, sortedStrings } from "../../../base/sorted.js";
-import type { FormerSelf, Identity } from "../../../storage/data-directory.js";
+import type { PreviousIdentity, Identity } from "../../../storage/data-directory.js";
 import { restoreReason } from "../../../storage/set-aside.js";
-import { emptyDiskReason, isKeptPlace } from "../../member.js";
+import { emptyDiskReason, isPlaceholderId } from "../../member.js";
 import type {
   FormationRecord,
   KnownCluster,
@@ -32,7 +32,7 @@ import { formationProbeIntervalMs, formationReminderMs } from "../../limits.js";
 import { noResponseText, probeAll, type ProbedAddress, wrongPortsText } from "./probe-peers.js";
 import type { Disk } from "../../../storage/disk.js";
 import type { MemberOptions } from "../member-options.js";
-import { type AdmissionDeps, requestSparePlace } from "./admission.js";
+import { type AdmissionDeps, requestSpareAdmission } from "./admission.js";
 import { addMembersHint, recordCluster } from "./cluster-record.js";
 import { type ExistingCluster, FoundingDelay } from "./existing-cluster.js";
 import { requestRejoin } from "./healing.js";
@@ -50,7 +50,7 @@ export type FormationStep =
       /** True to wait until the cluster adds this member. */
       readonly joins?: boolean;
       /** Existing member record that this member must request to replace. */
-      readonly keptPlace?: FormerSelf;
+      readonly keptPlace?: PreviousIdentity;
       /** Existing cluster to which a spare must request admission. */
       readonly cluster?: KnownCluster;
     }
@@ -239,7 +239,7 @@ function findPlaceholder(
   { formation, members }: ProbeAnswer & { readonly formation: FormationRecord },
   { nodeId }: MemberWithAddresses,
 ): FormationStep | undefined {
-  const placeholder = members.find((one) => isKeptPlace(one.memberId) && one.nodeId === nodeId);
+  const placeholder = members.find((one) => isPlaceholderId(one.memberId) && one.nodeId === nodeId);
   if (placeholder === undefined) return undefined;
   const { clusterUuid } = formation;
   const addresses = members.map((member) => member.address);
@@ -541,7 +541,7 @@ export async function findCluster(
     const signal = AbortSignal.any([deps.signal, found.signal, stop.signal]);
     requests.push(send({ transport, clock, log, signal }));
   };
-  const rejoin = (place: FormerSelf): void => {
+  const rejoin = (place: PreviousIdentity): void => {
     const self = { memberId, nodeId, peerAddress, replaces: place };
     request(`place of ${String(place.memberId)}`, (shared) => requestRejoin(self, shared));
   };
@@ -556,7 +556,7 @@ export async function findCluster(
       // A member that is starting reports no addresses yet.
       const addresses = [...new Set([...peers, ...step.cluster.addresses])];
       const applicant = { ...step.cluster, addresses, memberId, nodeId, peerAddress };
-      request("spare", (shared) => requestSparePlace(applicant, shared));
+      request("spare", (shared) => requestSpareAdmission(applicant, shared));
     }
     deps.onWait(step);
   };

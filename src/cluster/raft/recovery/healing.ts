@@ -10,11 +10,11 @@ import { exitCode, FatalError, MasterError } from "../../../base/errors.js";
 import type { Logger } from "../../../base/log.js";
 import { sortedStrings } from "../../../base/sorted.js";
 import type { MemberId } from "../../../raft/types.js";
-import type { FormerSelf } from "../../../storage/data-directory.js";
+import type { PreviousIdentity } from "../../../storage/data-directory.js";
 import type { Suspicion } from "../../../storage/set-aside.js";
 import type { Transport } from "../../../net/peers/types.js";
 import { healingProbeIntervalMs, healingReminderMs } from "../../limits.js";
-import { requestPlace } from "./admission.js";
+import { requestAdmission } from "./admission.js";
 import {
   type DependentMember,
   knownAddresses,
@@ -121,7 +121,7 @@ export interface RejoiningMember {
   readonly memberId: MemberId;
   readonly nodeId: string;
   readonly peerAddress: string;
-  readonly replaces: FormerSelf;
+  readonly replaces: PreviousIdentity;
 }
 
 /** Requests the replacement of the previous identity until the signal is aborted. */
@@ -130,7 +130,7 @@ export async function requestRejoin(self: RejoiningMember, deps: HealingDeps): P
   const { memberId: newMemberId, nodeId } = self;
   const joining = { ...self.replaces, memberId: newMemberId };
   const kind = "rejoin";
-  await requestPlace(joining, deps, ({ members }, probed) => {
+  await requestAdmission(joining, deps, ({ members }, probed) => {
     const former = members.find(({ memberId }) => memberId === formerId)?.address;
     const peerAddress = ownAddress(self, former, probed);
     const origin = `${nodeId} itself (${reason})`;

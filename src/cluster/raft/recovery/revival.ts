@@ -16,7 +16,7 @@ import { exitCode, FatalError, MasterError } from "../../../base/errors.js";
 import type { Logger } from "../../../base/log.js";
 import { voteResult } from "../../../raft/quorum.js";
 import type { MemberId } from "../../../raft/types.js";
-import { housed } from "../../../state/model.js";
+import { homeField } from "../../../state/model.js";
 import type { Disk } from "../../../storage/disk.js";
 import {
   dataPaths,
@@ -201,8 +201,8 @@ type Unhashed = Omit<MachineState, "hash">;
 function storedInRaft(state: Unhashed): Unhashed {
   return {
     ...state,
-    cluster: { ...state.cluster, ...housed("raft") },
-    leader: { ...state.leader, ...housed("raft") },
+    cluster: { ...state.cluster, ...homeField("raft") },
+    leader: { ...state.leader, ...homeField("raft") },
   };
 }
 

@@ -20,7 +20,7 @@ import {
   undecidedChecksCount,
 } from "../../limits.js";
 import type { ComparablePosition } from "../../machine/machine-codec.js";
-import type { CareFigures, MemberLag } from "../../member.js";
+import type { SelfCheckFigures, MemberLag } from "../../member.js";
 import { assert } from "../../../base/assert.js";
 import { voteResult } from "../../../raft/quorum.js";
 
@@ -107,7 +107,7 @@ export class SelfCheck {
     return { diskLow: disk.isLow, diskCritical: disk.isCritical };
   }
 
-  figures(): CareFigures {
+  figures(): SelfCheckFigures {
     const { disk } = this.#deps;
     return {
       diskFreeBytes: disk.freeBytes,

@@ -38,7 +38,7 @@ export function holdsNothing({ cluster, directory }: MachineState, selfId: Membe
  * Like {@link holdsNothing}, but after the whole log is applied. A single voter has acknowledged
  * every entry.
  */
-export function leadsToNothing(
+export function isEmptyAfterReplay(
   applied: MachineState,
   log: readonly Entry[],
   selfId: MemberId,

@@ -14,7 +14,7 @@
  * then sent again, so that a change of leader causes a delay instead of an error.
  */
 import { type CommandResult } from "../../../state/outcome.js";
-import { type Command, earlyProblem } from "../../../state/commands.js";
+import { type Command, featureGateProblem } from "../../../state/commands.js";
 import { assertDefined } from "../../../base/assert.js";
 import type { Clock } from "../../../base/clock.js";
 import { type ErrorCode, MasterError } from "../../../base/errors.js";
@@ -420,7 +420,7 @@ export class LeaderRoute {
     const refused =
       command.kind === "cluster.upgrade" ? refuseUpgrade(command.featureVersion) : undefined;
     if (refused !== undefined) return refused;
-    const early = earlyProblem(machine.state.cluster, command);
+    const early = featureGateProblem(machine.state.cluster, command);
     return early === undefined ? undefined : { accepted: false, ...early };
   }
 

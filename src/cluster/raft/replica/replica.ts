@@ -29,7 +29,7 @@ import {
 import { type Directory, noteOfEntry, recordOf } from "../../machine/member-directory.js";
 import type { WatchHub } from "../../machine/watch-hub.js";
 import { type LeaderView, type ReadView, unknownLeader } from "../../control-plane.js";
-import type { MemberStanding } from "../member-options.js";
+import type { MemberPosition } from "../member-options.js";
 import type { DiskWatch } from "./disk-watch.js";
 import {
   Driver,
@@ -174,7 +174,7 @@ export class Replica implements DriverEvents {
     return this.#deps.node.inspect();
   }
 
-  standing(): MemberStanding {
+  standing(): MemberPosition {
     const { memberId, role, term, commit, lastLogIndex } = this.#deps.node.standing();
     const { logIndex: appliedLogIndex, hash: stateHash } = this.#deps.machine.state;
     const commitLogIndex = commit;

@@ -38,7 +38,7 @@ export class PlainConnection {
   readonly #socket: Duplex;
   readonly #ends: Ends;
   readonly #events: ConnectionEvents;
-  readonly #cutter = new FrameCutter();
+  readonly #cutter = new PlainFrameSplitter();
   #records: PlainRecord[] = [];
   #recordsBytes = 0;
   #isFlushDue = false;
@@ -172,7 +172,7 @@ export class PlainConnection {
 }
 
 /** Splits received bytes into frames. Copies only the frames that span several reads. */
-export class FrameCutter {
+export class PlainFrameSplitter {
   readonly #head = Buffer.alloc(frameHeadBytes);
   #headFilled = 0;
   #body: Buffer | undefined;

@@ -5,10 +5,10 @@ import { afterEach, describe, expect, it, onTestFinished } from "vitest";
 
 import { Admission } from "../../../../src/api/admission.js";
 import {
-  closedPort,
+  defaultHttpAccess,
   isFromThisHost,
   isOwnPage,
-  type HttpOpenness,
+  type HttpAccessOptions,
 } from "../../../../src/api/http/access.js";
 import type { TokenVerdict } from "../../../../src/security/access/tokens.js";
 import { httpPermissions, isChange } from "../../../support/api/http-permissions.js";
@@ -90,9 +90,9 @@ describe("DNS rebinding, Host header: the HTTP port", () => {
     http = undefined;
   });
 
-  async function start(openness: Partial<HttpOpenness> = {}): Promise<HttpWrites> {
+  async function start(openness: Partial<HttpAccessOptions> = {}): Promise<HttpWrites> {
     await http?.stop();
-    http = new HttpWrites({ ...closedPort, ...openness });
+    http = new HttpWrites({ ...defaultHttpAccess, ...openness });
     await http.start();
     return http;
   }
@@ -101,7 +101,7 @@ describe("DNS rebinding, Host header: the HTTP port", () => {
   async function ask(
     what: string,
     headers: Record<string, string>,
-    openness?: Partial<HttpOpenness>,
+    openness?: Partial<HttpAccessOptions>,
   ): Promise<Answer> {
     return send(await start(openness), what, headers);
   }

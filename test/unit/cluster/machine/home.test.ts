@@ -1,5 +1,5 @@
 /** Whose log it is: who may write what behind which state. */
-import { type Home, housed, initialState } from "../../../../src/state/model.js";
+import { type Home, homeField, initialState } from "../../../../src/state/model.js";
 import { describe, expect, it } from "vitest";
 
 import { encodeEnvelope, type Envelope } from "../../../../src/cluster/machine/log-entry.js";
@@ -21,8 +21,8 @@ function lived(
   cluster: ReturnType<typeof initialState>;
   leader: typeof noEpochLeader;
 } {
-  const cluster = { ...initialState(), clusterUuid: "c", ...housed(home) };
-  return { cluster, leader: { ...noEpochLeader, epoch, ...housed(leads) } };
+  const cluster = { ...initialState(), clusterUuid: "c", ...homeField(home) };
+  return { cluster, leader: { ...noEpochLeader, epoch, ...homeField(leads) } };
 }
 
 describe("who may write", () => {
@@ -69,7 +69,7 @@ describe("a log that was taken over", () => {
   it("shows so in the first entry of a Raft leader alone", () => {
     const leader = { ...noEpochLeader, epoch: 4, nodeId: "m1" };
     expect(takeoverLeader(entry({ payload: encodeLeader(leader) }))).toEqual(leader);
-    const other = { ...leader, ...housed("kubernetes") };
+    const other = { ...leader, ...homeField("kubernetes") };
     expect(takeoverLeader(entry({ payload: encodeLeader(other) }))).toBeUndefined();
     expect(takeoverLeader(entry({ kind: "command" }))).toBeUndefined();
     expect(takeoverLeader(entry({ payload: Buffer.from("{}") }))).toBeUndefined();

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 
 import { createRandom, type Random } from "../../../../src/base/random.js";
-import { unfoldedChangesMax } from "../../../../src/cluster/limits.js";
+import { unhashedChangesMax } from "../../../../src/cluster/limits.js";
 import { emptyMachineState, hashText } from "../../../../src/cluster/machine/machine-codec.js";
 import { Machine, type MachineState } from "../../../../src/cluster/machine/machine.js";
 import type { Command } from "../../../../src/state/commands.js";
@@ -93,7 +93,7 @@ describe("the rolling hash", () => {
     const scene = new Scene();
     for (let n = 0; n < 20; n += 1) scene.apply(indexCreate(`a${String(n)}`));
     expect(scene.foldsCount).toBe(0);
-    for (let n = 0; n < unfoldedChangesMax; n += 1) scene.apply(indexCreate(`b${String(n)}`));
+    for (let n = 0; n < unhashedChangesMax; n += 1) scene.apply(indexCreate(`b${String(n)}`));
     expect(scene.foldsCount).toBeGreaterThan(0);
   });
 

@@ -4,7 +4,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import { FatalError } from "../../../../src/base/errors.js";
 import type { OpenDeps } from "../../../../src/cluster/raft/member-options.js";
 import { createDisk } from "../../../../src/storage/disk.js";
-import { planRevival, readRemains } from "../../../../src/storage/set-aside.js";
+import { planRevival, readOfflineMemberData } from "../../../../src/storage/set-aside.js";
 import { damageTail } from "../../../support/cluster/damage.js";
 import { MemberCluster } from "../../../support/cluster/member-cluster.js";
 
@@ -89,7 +89,7 @@ const slowStarts: Readonly<Record<string, (members: MemberCluster) => Promise<vo
   "restarts the cluster from its data": async (members) => {
     const disk = createDisk();
     const { directory } = members.paths(0);
-    const remains = readRemains(disk, directory);
+    const remains = readOfflineMemberData(disk, directory);
     planRevival(disk, directory, { ...remains, newMemberId: 5, nowMs: 1 });
     const compareWithDataNodes: OpenDeps["compareWithDataNodes"] = async (state, { epoch }) => {
       await passed(members, 10_000);

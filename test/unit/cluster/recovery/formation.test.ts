@@ -11,7 +11,7 @@ import type { ProbedAddress } from "../../../../src/cluster/raft/recovery/probe-
 import { createDisk } from "../../../../src/storage/disk.js";
 import { readFormation } from "../../../../src/storage/data-directory.js";
 import type { FormationRecord, ProbeAnswer } from "../../../../src/net/peers/types.js";
-import { formationProbeIntervalMs, foundingPatienceMs } from "../../../../src/cluster/limits.js";
+import { formationProbeIntervalMs, foundingDelayMs } from "../../../../src/cluster/limits.js";
 import { MemberCluster } from "../../../support/cluster/member-cluster.js";
 import { silentLogger } from "../../../support/cluster/silent-logger.js";
 import { ManualClock } from "../../../support/api/manual-clock.js";
@@ -504,15 +504,15 @@ describe("forming", () => {
     const { clock, outcome } = form([probes(answer(1), answer(2), answer(3))]);
     const startedMs = clock.monotonicMs();
     const waiting = outcome.then(() => clock.monotonicMs() - startedMs);
-    for (let ms = 0; ms < 2 * foundingPatienceMs; ms += 1) {
+    for (let ms = 0; ms < 2 * foundingDelayMs; ms += 1) {
       clock.advance(1);
       await new Promise((resolve) => {
         setImmediate(resolve);
       });
     }
     const waitedMs = await waiting;
-    expect(waitedMs).toBeGreaterThanOrEqual(foundingPatienceMs);
-    expect(waitedMs).toBeLessThan(foundingPatienceMs + 2 * formationProbeIntervalMs);
+    expect(waitedMs).toBeGreaterThanOrEqual(foundingDelayMs);
+    expect(waitedMs).toBeLessThan(foundingDelayMs + 2 * formationProbeIntervalMs);
   });
 
   it("a refusal ends the process with 79", async () => {

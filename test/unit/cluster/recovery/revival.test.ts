@@ -25,7 +25,11 @@ import {
 import { verifyWal } from "../../../../src/storage/inspect.js";
 import { openLevel } from "../../../../src/storage/level-key-value.js";
 import { sectorBytes } from "../../../../src/storage/limits.js";
-import { finishRebirth, planRevival, readRemains } from "../../../../src/storage/set-aside.js";
+import {
+  finishIdentityReplacement,
+  planRevival,
+  readOfflineMemberData,
+} from "../../../../src/storage/set-aside.js";
 import { SnapshotStore } from "../../../../src/storage/snapshot/snapshot-store.js";
 import { encodeAppend } from "../../../../src/storage/wal/record.js";
 import { openLog } from "../../../../src/storage/wal/recovery.js";
@@ -494,9 +498,13 @@ describe("a new beginning that is cut off", { timeout }, () => {
   /** Returns what it waited for meanwhile. */
   async function beginAgain(disk: MemoryDisk): Promise<ReadonlySet<string>> {
     const reasons = new Set<string>();
-    finishRebirth(disk, dataDir);
+    finishIdentityReplacement(disk, dataDir);
     if (readIdentity(disk, dataDir)?.memberId === 1) {
-      planRevival(disk, dataDir, { ...readRemains(disk, dataDir), newMemberId: 5, nowMs: 1 });
+      planRevival(disk, dataDir, {
+        ...readOfflineMemberData(disk, dataDir),
+        newMemberId: 5,
+        nowMs: 1,
+      });
     }
     const identity = assertDefined(readIdentity(disk, dataDir), "it is formatted");
     const { revives } = identity;

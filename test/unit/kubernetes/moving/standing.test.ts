@@ -1,9 +1,13 @@
 /** How far a move has come, from the two states alone. */
-import { type Home, housed, initialState } from "../../../../src/state/model.js";
+import { type Home, homeField, initialState } from "../../../../src/state/model.js";
 import { describe, expect, it } from "vitest";
 
 import { noEpochLeader } from "../../../../src/cluster/machine/machine.js";
-import { logStatusOf, steps, type Compared } from "../../../../src/kubernetes/moving/move-steps.js";
+import {
+  logStatusOf,
+  steps,
+  type ApiLogSummary,
+} from "../../../../src/kubernetes/moving/move-steps.js";
 
 const mine = { cluster: { ...initialState(), clusterUuid: "c", version: 9 } };
 
@@ -16,11 +20,15 @@ interface Log {
   readonly settings?: Readonly<Record<string, string>>;
 }
 
-function log(given: Log): Compared {
+function log(given: Log): ApiLogSummary {
   const { uuid = "c", version = 9, home = "raft", led = ["raft", 4], claimedEpoch = 0 } = given;
   const { settings = {} } = given;
-  const cluster = { ...initialState(), clusterUuid: uuid, version, settings, ...housed(home) };
-  return { cluster, claimedEpoch, leader: { ...noEpochLeader, epoch: led[1], ...housed(led[0]) } };
+  const cluster = { ...initialState(), clusterUuid: uuid, version, settings, ...homeField(home) };
+  return {
+    cluster,
+    claimedEpoch,
+    leader: { ...noEpochLeader, epoch: led[1], ...homeField(led[0]) },
+  };
 }
 
 describe("the log on the Kubernetes API beside that of masters led in epoch 5", () => {

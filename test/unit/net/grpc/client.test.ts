@@ -5,7 +5,7 @@ import { status } from "@grpc/grpc-js";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { UnaryClient, type UnaryResult } from "../../../../src/net/grpc/client.js";
-import { connectMsMax, firstSignMsMax } from "../../../../src/net/grpc/limits.js";
+import { connectMsMax, firstResponseMsMax } from "../../../../src/net/grpc/limits.js";
 import type { CallStatus } from "../../../../src/net/grpc/status.js";
 import {
   errorCode,
@@ -318,7 +318,7 @@ describe("after silence", () => {
 
   it.each([
     ["one that nobody takes", connectMsMax, false],
-    ["one that is taken and silent", firstSignMsMax, true],
+    ["one that is taken and silent", firstResponseMsMax, true],
   ])("%s is kept for a while", async (_name, patienceMs, isTaken) => {
     server.isThere = isTaken;
     server.greeting = Buffer.alloc(0);

@@ -1,6 +1,6 @@
 /** Advice is followed for real: what it says comes true, in random situations and chosen ones. */
 import { describe, expect, it } from "vitest";
-import { type Advice, surveyAdvice } from "../../../../src/placement/explain/advice.js";
+import { type Advice, adviseInSteps } from "../../../../src/placement/explain/advice.js";
 import type { Change } from "../../../../src/placement/explain/changes.js";
 import { adviseShard } from "../../../support/placement/at-once.js";
 import { stuckIndex, stuckWorld } from "../../../support/placement/stuck-situations.js";
@@ -175,7 +175,7 @@ describe("advice that is sought in steps", () => {
     let changedCount = 0;
     for (let seed = 1; seed <= 60; seed += 1) {
       const world = stuckWorld(seed);
-      const steps = surveyAdvice(world.view, world.leaderStats, {
+      const steps = adviseInSteps(world.view, world.leaderStats, {
         indexName: stuckIndex,
         shard: 0,
       });

@@ -7,7 +7,7 @@ import { grpcPermissions } from "../../../../src/security/access/permissions.js"
 import { isAllowed, leastRoleFor } from "../../../../src/security/access/callers.js";
 import type { Permission } from "../../../../src/security/access/callers.js";
 import { Admission } from "../../../../src/api/admission.js";
-import { checkPermissions, closedPort } from "../../../../src/api/http/access.js";
+import { checkPermissions, defaultHttpAccess } from "../../../../src/api/http/access.js";
 import { respondToErrors } from "../../../../src/api/http/errors.js";
 import { wire } from "../../../../src/net/protocol/load.js";
 import { FakeLog } from "../../../support/api/grpc-harness.js";
@@ -42,7 +42,7 @@ it("closes an HTTP route that has no permission", async () => {
   const app = fastify();
   respondToErrors(app, new FakeLog());
   const admission = new Admission({ plainRoles: ["admin"] });
-  checkPermissions(app, { admission, openness: closedPort });
+  checkPermissions(app, { admission, openness: defaultHttpAccess });
   app.get("/forgotten", () => "secret");
   const { statusCode, body } = await app.inject({ method: "GET", url: "/forgotten" });
   expect([statusCode, body.includes("secret")]).toEqual([403, false]);

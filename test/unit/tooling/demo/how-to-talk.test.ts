@@ -1,7 +1,7 @@
 /** What the demo tells people to try. */
 import { describe, expect, it } from "vitest";
 
-import { howToTalk } from "../../../../src/tooling/demo/cluster-view.js";
+import { exampleCommands } from "../../../../src/tooling/demo/cluster-view.js";
 import type { DemoPlan } from "../../../../src/tooling/demo/plan.js";
 
 const masters = [1, 2, 3].map((number) => ({
@@ -14,10 +14,10 @@ const plan: DemoPlan = { mode: "raft", masters, nodes: [{ id: "n1", grpcPort: 93
 
 describe("how to talk to the demo", () => {
   it("begins with the dashboard, which a low terminal shows, too", () => {
-    expect(howToTalk(plan, "127.0.0.1")[0]).toContain("http://127.0.0.1:9400/");
+    expect(exampleCommands(plan, "127.0.0.1")[0]).toContain("http://127.0.0.1:9400/");
   });
 
   it("fits a terminal of 80 columns, which cuts longer lines", () => {
-    expect(howToTalk(plan, "127.0.0.1").filter((line) => line.length > 80)).toEqual([]);
+    expect(exampleCommands(plan, "127.0.0.1").filter((line) => line.length > 80)).toEqual([]);
   });
 });

@@ -11,7 +11,7 @@ import {
   frameMessagesMax,
   plainFrameBytesMax,
 } from "../../../../../src/net/peers/limits.js";
-import { FrameCutter } from "../../../../../src/net/peers/plain/connection.js";
+import { PlainFrameSplitter } from "../../../../../src/net/peers/plain/connection.js";
 import {
   bytesOf,
   decodeBody,
@@ -64,7 +64,7 @@ function frameOf(sent: readonly PlainRecord[]): Buffer {
 }
 
 function receive(pieces: readonly Buffer[]): PlainRecord[] {
-  const cutter = new FrameCutter();
+  const cutter = new PlainFrameSplitter();
   return pieces.flatMap((piece) => cutter.push(piece)).flatMap((body) => decodeBody(body, ends));
 }
 
