@@ -30,7 +30,7 @@ const prepare = "ip link set lo up && mount -t tmpfs tmpfs /run";
 const mark = `README_TEST=${randomUUID()}`;
 const inherited = Object.entries(globalThis.process.env).filter(
   // npm and vitest tell their children that they run below them, which nobody's terminal does.
-  ([name]) => !/^(npm_(?!config_(cache|registry)$)|VITEST|TEST$|NODE_|INIT_CWD)/.test(name),
+  ([name]) => !/^(npm_(?!config_(cache|registry)$)|VITEST|TEST$|NODE_(?!EXTRA_CA_CERTS$)|INIT_CWD)/.test(name),
 );
 const env: Readonly<Record<string, string | undefined>> = {
   ...Object.fromEntries(inherited),
@@ -139,6 +139,8 @@ describe("the README, on a fresh clone", () => {
         () => false,
       );
       if (!canBeApart) context.skip("needs root, unshare and ip, for a network of its own");
+      // Without a build, the block would wait for a master until the time limit.
+      expect(readdirSync(clone)).toContain("dist");
       const { stdout } = await runBlock("README.md", "dist/quidditch-admin index show books", {
         directory: clone,
         within: ["unshare", ...apart],
