@@ -130,30 +130,31 @@ export class Rehearsal {
     let stepsCount = 0;
     while (this.#rounds.length < limits.rehearsedRoundsCountMax) {
       const round = this.#rounds.length + 1;
-      const before = this.#steps.length;
+      const steps: WhatIfStep[] = [];
       const touched = new Set<string>();
       for (let more = true; more;) {
         const plan = nextDecisions(view, { leaderStats, newId, moves });
         const all = plan.batches.flatMap((batch) => batch.assignments);
-        for (const assignment of all) this.#applyStep(assignment, round, touched);
+        for (const assignment of all) steps.push(...this.#applyStep(assignment, round, touched));
         more = plan.more || all.length > 0;
       }
       if (touched.size === 0) return stepsCount;
       stepsCount += touched.size;
-      this.#endRound(round, touched, this.#steps.slice(before));
+      this.#endRound(round, touched, steps);
     }
     return stepsCount;
   }
 
-  #applyStep(assignment: Assignment, round: number, touched: Set<string>): void {
+  #applyStep(assignment: Assignment, round: number, touched: Set<string>): WhatIfStep[] {
     const key = shardKey(assignment.indexName, assignment.shard);
     const place = this.simulation.view.place(key);
-    if (place === undefined || !this.simulation.assign(assignment)) return;
+    if (place === undefined || !this.simulation.assign(assignment)) return [];
     touched.add(key);
     this.#stepsCount += 1;
     const step = this.#stepOf(place, assignment, round);
     this.#bytesTotal += step.bytes;
     if (this.#steps.length < limits.listedStepsCountMax) this.#steps.push(step);
+    return [step];
   }
 
   #stepOf(place: IndexAndShard, assignment: Assignment, round: number): WhatIfStep {
@@ -204,7 +205,7 @@ export class Rehearsal {
       this.#peaks.set(nodeId, Math.max(this.#peaks.get(nodeId) ?? 0, peak));
     }
     for (const key of touched) this.#noteRisk(key);
-    const least = Math.min(...steps.map((step) => step.activeCopiesLeast));
+    const least = steps.reduce((min, step) => Math.min(min, step.activeCopiesLeast), Infinity);
     this.#rounds.push({
       round,
       steps: steps.length,

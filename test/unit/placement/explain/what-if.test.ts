@@ -81,6 +81,19 @@ describe("a what-if plan", () => {
     for (const node of plan.nodes) expect(node.bytesPeak).toBeGreaterThanOrEqual(node.bytesAtEnd);
   });
 
+  it("counts steps in their rounds even if they are too many to be listed", () => {
+    const world = settledWorld({ "cluster.routing.allocation.node_concurrent_recoveries": "100" });
+    for (const name of ["a", "b", "c"]) {
+      world.ok(indexCreate(name, { numberOfShards: 250, numberOfReplicas: 2 }));
+      for (let shard = 0; shard < 250; shard += 1) world.sizes.set(`${name}/${String(shard)}`, 1);
+    }
+    const { steps, stepsCount, rounds, bytesTotal } = ask(world, {});
+    expect(stepsCount).toBeGreaterThan(steps.length);
+    expect(rounds.reduce((sum, round) => sum + round.steps, 0)).toBe(stepsCount);
+    expect(rounds.reduce((sum, round) => sum + round.bytes, 0)).toBe(bytesTotal);
+    for (const round of rounds) expect(round.activeCopiesLeast).toBeLessThanOrEqual(3);
+  });
+
   it("of a lost zone tells how few copies are left, and what finds no place and why", () => {
     const prefix = "cluster.routing.allocation.awareness";
     const world = settledWorld({ [`${prefix}.attributes`]: "zone" });
