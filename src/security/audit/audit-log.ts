@@ -186,12 +186,13 @@ export class AuditLog implements Audit {
   #add(fields: Readonly<Record<string, unknown>>): void {
     const time = new Date(this.#deps.clock.wallMs()).toISOString();
     const line = `${JSON.stringify({ time, node: this.#options.nodeId, ...fields })}\n`;
-    if (this.#waitingBytes + line.length > waitingBytesMax) {
+    const bytes = Buffer.byteLength(line);
+    if (this.#waitingBytes + bytes > waitingBytesMax) {
       this.#lostCount += 1;
       return;
     }
     this.#waiting.push(line);
-    this.#waitingBytes += line.length;
+    this.#waitingBytes += bytes;
     if (this.#failure === undefined) this.#startWriting();
   }
 
@@ -217,16 +218,17 @@ export class AuditLog implements Audit {
   }
 
   async #writeSome(): Promise<void> {
-    let [count, length] = [0, 0];
+    let [count, bytes] = [0, 0];
     for (const line of this.#waiting) {
-      if (count > 0 && length + line.length > writtenAtOnceBytesMax) break;
+      const lineBytes = Buffer.byteLength(line);
+      if (count > 0 && bytes + lineBytes > writtenAtOnceBytesMax) break;
       count += 1;
-      length += line.length;
+      bytes += lineBytes;
     }
     if (count === 0) return;
     await this.#file.append(Buffer.from(this.#waiting.slice(0, count).join("")));
     this.#waiting.splice(0, count);
-    this.#waitingBytes -= length;
+    this.#waitingBytes -= bytes;
   }
 
   #onWritten(): void {

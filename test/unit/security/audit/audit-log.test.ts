@@ -156,6 +156,15 @@ it("lets changes go on while the disk is full, keeps lines, and counts those tha
   expect(log.lines.at(-1)?.fields).toMatchObject({ event: "audit-written-again" });
 });
 
+it("limits the waiting lines by their bytes, not by their characters", async () => {
+  const { audit } = opened({ path: join(scratchDirectory(), "missing", "audit.log") });
+  await eventually("it is said", () => audit.trouble);
+  const owner = "語".repeat(250);
+  const count = Math.ceil(waitingBytesMax / Buffer.byteLength(owner));
+  for (let no = 0; no < count; no += 1) audit.write({ ...entry, request: { owner } });
+  expect(audit.trouble).toMatch(/ [1-9]\d* lost/);
+});
+
 it("refuses changes while it cannot be written, if it is required", async () => {
   const path = join(scratchDirectory(), "audit.log");
   symlinkSync("/dev/full", path);
