@@ -10,7 +10,7 @@ import { hostPortText, splitAddress } from "../base/host-port.js";
 import { FatalError, refusedExit } from "../base/errors.js";
 import type { ListMembersResponse__Output } from "../net/protocol/gen/quidditch/master/ListMembersResponse.js";
 import { httpPortDefault } from "./connection.js";
-import { bundleMovesCount, callTimeoutDefaultMs, ownViewMs } from "./limits.js";
+import { bundleMovesCount, callTimeoutDefaultMs, ownViewMs, pagesCountMax } from "./limits.js";
 import { httpGet } from "./api.js";
 import { messageLine, show, type CommandContext } from "./context.js";
 import { MasterClient } from "./master-client.js";
@@ -48,8 +48,14 @@ export async function writeDebugBundle(
   // Concurrent, so that one unresponsive master does not use up the time of the others.
   const parts = await Promise.all([
     collect("members", client.look("ListMembers", {}, budgetMs)),
-    collect("data nodes", client.look("ListDataNodes", { page_size: 1_000 }, budgetMs)),
-    collect("indices", client.look("ListIndices", { page_size: 1_000 }, budgetMs)),
+    collect(
+      "data nodes",
+      allPages("nodes", (page) => client.look("ListDataNodes", page, leftMs())),
+    ),
+    collect(
+      "indices",
+      allPages("indices", (page) => client.look("ListIndices", page, leftMs())),
+    ),
     collect("settings", client.look("GetClusterSettings", {}, budgetMs)),
     collect("intents", client.look("ListNodeIntents", {}, budgetMs)),
     collect("moves", client.look("ListMoves", moves, budgetMs)),
@@ -67,6 +73,27 @@ export async function writeDebugBundle(
     file ?? `quidditch-debug-${madeAt.replace(/\..*$/, "").replaceAll(":", "-")}.json.gz`;
   write(path, gzipSync(messageLine(bundle)));
   terminal.out(path);
+}
+
+/** If a later page fails, the result has the earlier pages and the error. */
+async function allPages<List extends string>(
+  list: List,
+  read: (page: {
+    readonly page_size: number;
+    readonly page_token: string;
+  }) => Promise<Record<NoInfer<List>, readonly unknown[]> & { readonly next_page_token: string }>,
+): Promise<object> {
+  let page = await read({ page_size: 1_000, page_token: "" });
+  const items = [...page[list]];
+  try {
+    for (let count = 1; page.next_page_token !== "" && count < pagesCountMax; count += 1) {
+      page = await read({ page_size: 1_000, page_token: page.next_page_token });
+      items.push(...page[list]);
+    }
+  } catch (thrown) {
+    return { ...page, [list]: items, failed: String(thrown) };
+  }
+  return { ...page, [list]: items };
 }
 
 /** Masters of older releases do not report their HTTP port: it is probably the default. */

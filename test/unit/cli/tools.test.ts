@@ -21,6 +21,8 @@ import { AllocationScene } from "../../support/api/allocation-scene.js";
 import { FakeMemberAdmin } from "../../support/api/fake-member-admin.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 import { Certificates } from "../../support/security/tls/certificates.js";
+import { indexCreate, nodeRegister } from "../../support/state/commands.js";
+import { scratchDirectory } from "../../support/storage/scratch.js";
 
 let harness: GrpcHarness;
 let scene: AllocationScene;
@@ -134,6 +136,18 @@ describe("debug bundle", () => {
       indices: { indices: [{ index_name: "logs" }] },
       "data nodes": { nodes: [{ node_id: "n1" }] },
     });
+  });
+
+  it("holds the indices and data nodes of all pages", async () => {
+    for (let no = 0; no < 1_001; no += 1) {
+      const name = `n${String(no)}`;
+      scene.commit(indexCreate(name), nodeRegister(name, { bindAddr: `${name}.invalid` }));
+    }
+    const file = join(scratchDirectory(), "out.json.gz");
+    await runAdmin(["debug", "bundle", file, ...endpoint()], { clock: systemClock, terminal });
+    const bundle = JSON.parse(gunzipSync(readFileSync(file)).toString()) as object;
+    expect(bundle).toHaveProperty("indices.indices.length", 1_001);
+    expect(bundle).toHaveProperty(["data nodes", "nodes", "length"], 1_001);
   });
 });
 
