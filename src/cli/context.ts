@@ -66,6 +66,17 @@ export function changeCall(checkCommand: string, context: RunContext): ChangeCal
   return { budgetMs: callBudgetMs(context), look: checkCommand };
 }
 
+/** Like `changeCall`, but Ctrl-C during a dry run does not warn of a possible change. */
+export function changeOrDryRunCall(
+  checkCommand: string,
+  isDryRun: boolean,
+  context: RunContext,
+): ChangeCall {
+  return isDryRun
+    ? { budgetMs: callBudgetMs(context), look: checkCommand }
+    : changeCall(checkCommand, context);
+}
+
 /**
  * Asks for confirmation of a change that cannot be undone. Scripts have no terminal, so they
  * continue without a question.

@@ -10,14 +10,21 @@ import type { IndexSummary__Output } from "../net/protocol/gen/quidditch/master/
 import type { ListIndicesResponse__Output } from "../net/protocol/gen/quidditch/master/ListIndicesResponse.js";
 import type { SettingChange } from "./setting-arguments.js";
 import { indexFields } from "../state/settings-table.js";
-import { callBudgetMs, changeCall, type CommandContext, confirmed, show, warn } from "./context.js";
+import {
+  callBudgetMs,
+  changeCall,
+  changeOrDryRunCall,
+  type CommandContext,
+  confirmed,
+  show,
+  warn,
+} from "./context.js";
 import { adviceLines, decisionText } from "./explain-view.js";
 import { indicesPerPageCount, pagesCountMax } from "./limits.js";
 import { counted } from "../base/counted.js";
 import type { ShardCopy__Output } from "../net/protocol/gen/quidditch/master/ShardCopy.js";
 import type { ShardRouting__Output } from "../net/protocol/gen/quidditch/master/ShardRouting.js";
 import { type Column, orDash, renderTable, timeText } from "./table.js";
-import { type ChangeCall } from "./master-client.js";
 
 const shardsKey = indexFields.numberOfShards.key;
 const replicasKey = indexFields.numberOfReplicas.key;
@@ -343,17 +350,6 @@ export async function discardShards(options: DiscardOptions, given: CommandConte
   const verb = isDryRun ? "would delete" : "deleting";
   const head = `${verb} the dangling shards of ${index}`;
   show(response, () => [head, ...shardLines(response.shards)], context);
-}
-
-/** Like `changeCall`, but Ctrl-C during a dry run does not warn of a possible change. */
-function changeOrDryRunCall(
-  checkCommand: string,
-  isDryRun: boolean,
-  context: CommandContext,
-): ChangeCall {
-  return isDryRun
-    ? { budgetMs: callBudgetMs(context), look: checkCommand }
-    : changeCall(checkCommand, context);
 }
 
 function shardLines(

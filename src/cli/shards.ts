@@ -1,7 +1,14 @@
 /** Implements the `shard` commands, which explain and change the allocation of copies. */
 import { counted } from "../base/counted.js";
 import type { ExplainShardResponse__Output } from "../net/protocol/gen/quidditch/master/ExplainShardResponse.js";
-import { callBudgetMs, changeCall, type CommandContext, confirmed, show } from "./context.js";
+import {
+  callBudgetMs,
+  changeCall,
+  changeOrDryRunCall,
+  type CommandContext,
+  confirmed,
+  show,
+} from "./context.js";
 import { decisionText, nodesOf, renderExplanation } from "./explain-view.js";
 import { summaryOf } from "./indices.js";
 import type { ListMovesResponse__Output } from "../net/protocol/gen/quidditch/master/ListMovesResponse.js";
@@ -232,7 +239,7 @@ export async function rerouteCopy(order: RerouteOptions, given: CommandContext):
   const response = await context.client.change(
     "Reroute",
     request,
-    changeCall(checkCommandOf(order), context),
+    changeOrDryRunCall(checkCommandOf(order), isDryRun, context),
   );
   const [answer] = response.answers;
   show(response, () => (answer === undefined ? [] : renderAnswer(answer, isDryRun)), context);

@@ -400,7 +400,9 @@ describe("shard", () => {
       "would be accepted (n1 -> n2)",
     );
     expect(scene.copiesOf("logs")).toEqual(["primary STARTED n1"]);
+    expect(terminal.interruptNote).toBe("nothing was changed");
     expect(await run("shard move logs 0 n1 n2")).toContain("accepted (n1 -> n2)");
+    expect(terminal.interruptNote).toContain("the change may have been made");
     expect(await run("shard cancel logs 0 n2")).toBe("accepted (n2)");
     expect(scene.copiesOf("logs")).toEqual(["primary STARTED n1"]);
   });
