@@ -24,7 +24,7 @@ const namedNodesMax = 5;
  * @throws MasterError `wrong_state`
  */
 export function requireNodeWithoutOldFiles(state: ClusterState, index: NewIndex): void {
-  const { nodes } = nodesOfDefaultTier(state, index);
+  const { nodes } = nodesOfIndexTier(state, index);
   const blockedNodes = nodesWithOldFiles(state, index);
   if (nodes.length === 0 || blockedNodes.length < nodes.length) return;
   const text =
@@ -34,7 +34,7 @@ export function requireNodeWithoutOldFiles(state: ClusterState, index: NewIndex)
 }
 
 export function newIndexWarnings(state: ClusterState, index: NewIndex): string[] {
-  const { nodes, withoutRecovery } = nodesOfDefaultTier(state, index);
+  const { nodes, withoutRecovery } = nodesOfIndexTier(state, index);
   const blockedNodes = nodesWithOldFiles(state, index);
   const warnings: string[] = [];
   if (blockedNodes.length > 0) {
@@ -66,7 +66,7 @@ function canCopyShards(nodes: ClusterState["nodes"], tier: string): boolean {
  */
 export function hasEligibleNode(state: ClusterState, index: NewIndex): boolean {
   const blockedNodes = new Set(nodesWithOldFiles(state, index));
-  const { nodes } = nodesOfDefaultTier(state, index);
+  const { nodes } = nodesOfIndexTier(state, index);
   return nodes.some((node) => node.status === "healthy" && !blockedNodes.has(node));
 }
 
@@ -80,9 +80,15 @@ interface TierNodes {
 /** Cached by the map of nodes, because each new index needs the result several times. */
 const tiersOf = new WeakMap<ClusterState["nodes"], ReadonlyMap<string, TierNodes>>();
 
-/** An index without a tier can be on all data nodes. */
-function nodesOfDefaultTier({ nodes }: ClusterState, { settings }: NewIndex): TierNodes {
-  return nodesOfTier(nodes, settings.tiering.defaultTier);
+/**
+ * Prefers the first tier with a healthy node, as placement does. An index without a tier can be on
+ * all data nodes.
+ */
+function nodesOfIndexTier({ nodes }: ClusterState, { settings }: NewIndex): TierNodes {
+  const tiers = indexAllocationSettings(settings).tiers.map((tier) => nodesOfTier(nodes, tier));
+  if (tiers.length === 0) return nodesOfTier(nodes, "");
+  const inUse = tiers.find((tier) => tier.nodes.some((node) => node.status === "healthy"));
+  return inUse ?? tiers.find((tier) => tier.nodes.length > 0) ?? newTier();
 }
 
 function nodesOfTier(nodes: ClusterState["nodes"], tier: string): TierNodes {
@@ -112,7 +118,7 @@ function newTier(): TierNodes {
 
 /** Returns suitable nodes that may have files of another index with this name, and keep them. */
 function nodesWithOldFiles(state: ClusterState, index: NewIndex): NodeRecord[] {
-  const { nodes, withoutRecovery, withDangling } = nodesOfDefaultTier(state, index);
+  const { nodes, withoutRecovery, withDangling } = nodesOfIndexTier(state, index);
   const tombstonesOfName =
     withoutRecovery.length === 0
       ? []

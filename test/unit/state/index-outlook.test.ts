@@ -1,5 +1,6 @@
 /** What a new index has to expect, against the plain look at every node. */
 import { expect, it } from "vitest";
+import { assertDefined } from "../../../src/base/assert.js";
 import { counted } from "../../../src/base/counted.js";
 import { PersistentMap } from "../../../src/base/persistent-map.js";
 import { createRandom, type Random } from "../../../src/base/random.js";
@@ -95,4 +96,24 @@ it("is the same as by a look at every node, whatever nodes there are", () => {
     if (takers.length === 0) seen.hopeless += 1;
   }
   for (const count of Object.values(seen)) expect(count).toBeGreaterThan(10);
+});
+
+it.each([
+  { tiering: { defaultTier: "warm,cold,hot", tierRules: {} } },
+  {
+    tiering: { defaultTier: "frozen", tierRules: {} },
+    custom: { "index.routing.allocation.include._tier_preference": "warm,cold,hot" },
+  },
+])("looks at the first preferred tier that has a healthy node: %j", (tiers) => {
+  const cluster = new PlannedCluster();
+  cluster.addNode("n1", { tier: "warm", status: "offline" });
+  cluster.addNode("n2", { tier: "cold" });
+  cluster.addNode("n3", { tier: "hot" });
+  const dangling = [{ indexName: "logs", indexUuid: "u", shard: 0 }];
+  cluster.nodes.set("n2", { ...assertDefined(cluster.nodes.get("n2"), "the node"), dangling });
+  const settings = indexSettings(tiers);
+  expect(hasEligibleNode(cluster.state, { name: "metrics", settings })).toBe(true);
+  expect(() => {
+    requireNodeWithoutOldFiles(cluster.state, { name: "logs", settings });
+  }).toThrow("because [n2] held shards");
 });
