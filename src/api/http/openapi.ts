@@ -70,7 +70,7 @@ function toParameter(name: string): Schema {
 const pathParameters: Readonly<Record<string, string>> = {
   index: "An index. Where several are allowed: a list with commas, aliases, and `*` as a wildcard",
   name: "A name. Where several are allowed: a list with commas, and `*` as a wildcard",
-  block: "The kind of block: metadata, read, read_only or write",
+  block: "The kind of block: delete, metadata, read, read_only or write",
   newIndex: "The new index. Default: the next number, such as `logs-000002` after `logs-000001`",
   alias: "Names of aliases: a list with commas, and `*` as a wildcard",
   nodes: "Nodes by ID, address, role or label, or `_all`, `_local` or `_master`",

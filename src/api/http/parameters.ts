@@ -19,6 +19,7 @@ const word = (description: string, ...values: readonly string[]): Parameter => (
   enum: values,
 });
 const ignored = "Accepted for compatibility; has no effect";
+const byField = "Add an empty `fields` to the statistics `fielddata` and `completion`";
 
 export const commonParameters: Readonly<Record<string, Parameter>> = {
   pretty: flag("Format JSON with line breaks and indentation"),
@@ -56,8 +57,8 @@ const routeParameters: Readonly<Record<string, Parameter>> = {
   forbid_closed_indices: flag("Reject closed indices that are named, and skip them in patterns"),
   include_unloaded_segments: flag(ignored),
   include_segment_file_sizes: flag(ignored),
-  completion_fields: text(ignored),
-  fielddata_fields: text(ignored),
+  completion_fields: text(byField),
+  fielddata_fields: text(byField),
   index: text("Index names, as in the path"),
   name: text("Names, as in the path"),
   write_index_only: flag("For an alias, change only its write index"),
@@ -76,18 +77,18 @@ const routeParameters: Readonly<Record<string, Parameter>> = {
   time: word("Unit of durations", "nanos", "micros", "ms", "s", "m", "h", "d"),
   full_id: flag(ignored),
   health: word("Only indices with this status", "green", "yellow", "red"),
-  pri: flag("Show only the sizes of primaries"),
+  pri: flag("For each column in `h`, add its value for primaries"),
   include_yes_decisions: flag("Include the rules that allow the allocation"),
   include_disk_info: flag("Include the disk usage of nodes"),
   active_only: flag("Only running recoveries"),
-  detailed: flag(ignored),
-  fields: text(ignored),
+  detailed: flag("Include details, where the response has any"),
+  fields: text(byField),
   groups: text(ignored),
   types: text(ignored),
   actions: text(ignored),
-  group_by: text(ignored),
-  parent_task_id: text(ignored),
-  nodes: text(ignored),
+  group_by: text("Form of the task list: nodes, parents, none"),
+  parent_task_id: text("A task as NODE:NUMBER"),
+  nodes: text("Nodes of the tasks, if the path has no task ID"),
   preserve_existing: flag("Keep settings that the index already has"),
   create: flag("Fail if the template exists"),
   cause: text(ignored),

@@ -57,6 +57,21 @@ describe("the OpenAPI document", () => {
     ).toEqual(served.sort());
   });
 
+  it("describes parameters, blocks and conditions that have an effect", () => {
+    const byRoute = new Map(operations());
+    const descriptionOf = (route: string, name: string): unknown =>
+      byRoute.get(route)?.parameters?.find((one) => one["name"] === name)?.["description"];
+    expect(descriptionOf("PUT /{index}/_block/{block}", "block")).toContain("delete");
+    expect(JSON.stringify(byRoute.get("POST /{index}/_rollover"))).toContain("max_docs");
+    expect(descriptionOf("GET /_cat/indices", "pri")).toContain("`h`");
+    for (const name of ["detailed", "group_by", "nodes", "parent_task_id"]) {
+      expect(descriptionOf("GET /_tasks", name), name).not.toContain("no effect");
+    }
+    for (const name of ["fields", "completion_fields", "fielddata_fields"]) {
+      expect(descriptionOf("GET /_nodes/stats", name), name).not.toContain("no effect");
+    }
+  });
+
   it("says of each what it does, takes and answers", () => {
     for (const [route, { summary, parameters = [], responses }] of operations()) {
       expect(summary, route).toMatch(/^[A-Z`].{3,}/);

@@ -13,7 +13,16 @@ import { indexTotals } from "../figures.js";
 import { flagOf } from "../parameters.js";
 import { rolloverBodyOf, type IndexAmounts } from "../rollover-conditions.js";
 import { changeRoute, type ApiRoute, type ChangeRequest, type HttpDeps } from "../route.js";
-import { flag, indexParts, mapOf, object, optionalBody, responseBody, text } from "../schema.js";
+import {
+  count,
+  flag,
+  indexParts,
+  mapOf,
+  object,
+  optionalBody,
+  responseBody,
+  text,
+} from "../schema.js";
 import {
   addIndex,
   areCopiesActive,
@@ -31,7 +40,10 @@ export const rolloverRoutes: readonly ApiRoute[] = [
     summary: "Create an index that replaces the write index of an alias, if a condition is met",
     parameters: ["dry_run", waitParameter],
     body: optionalBody(
-      object({ "conditions?": object({ "max_age?": text, "max_size?": text }), ...indexParts }),
+      object({
+        "conditions?": object({ "max_age?": text, "max_docs?": count, "max_size?": text }),
+        ...indexParts,
+      }),
     ),
     response: responseBody(
       "RolledOver",
