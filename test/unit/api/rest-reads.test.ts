@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { createHttpServer, type HttpServer } from "../../../src/api/http/server.js";
+import { AllocationScene } from "../../support/api/allocation-scene.js";
 import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
 import { testDeps } from "../../support/api/grpc-harness.js";
 import { startPrimary } from "../../support/api/start-primary.js";
@@ -195,6 +196,17 @@ describe("numbers", () => {
     expect((await ask("/_cat/shards?h=shard,prirep,docs,store&s=docs:desc")).text).toMatch(
       /^0 p 5 700b\n/,
     );
+  });
+
+  it("of an index on a node leave out recovering copies, as those of the node do", async () => {
+    const scene = new AllocationScene(controlPlane);
+    scene.nodes("n2");
+    scene.assign("logs", 1, "n2");
+    const { json } = await ask("/_nodes/stats/indices/docs?level=indices");
+    const docs = (count: number): object => ({
+      indices: { docs: { count }, indices: { logs: { docs: { count } } } },
+    });
+    expect(json).toMatchObject({ nodes: { n1: docs(5), n2: docs(0) } });
   });
 
   it("of nodes are there for the asked one", async () => {

@@ -1,7 +1,7 @@
 /** `/_nodes/stats`: load, memory and disks of nodes, and statistics of their copies. */
 import { MasterError } from "../../../base/errors.js";
 import type { DataNode__Output } from "../../../net/protocol/gen/quidditch/master/DataNode.js";
-import type { ShardRecord } from "../../../state/model.js";
+import { isActive, type ShardRecord } from "../../../state/model.js";
 import { sumsByNode, type CopyFigures, type ShardFiguresByIndex } from "../figures.js";
 import { hasFields, indexMetrics, IndexStatistics } from "../index-statistics.js";
 import { joinedMembers } from "../joined-members.js";
@@ -184,9 +184,13 @@ interface IndexOnNode {
   readonly statistics: IndexStatistics;
 }
 
-function indexBody(shards: readonly ShardRecord[], { known, statistics }: IndexOnNode): LazyJson {
+function indexBody(
+  shards: readonly ShardRecord[],
+  { nodeId, known, statistics }: IndexOnNode,
+): LazyJson {
   const sum = { docsCount: 0, bytes: 0 };
-  for (const { number } of shards) {
+  for (const { number, copies } of shards) {
+    if (!copies.some((copy) => copy.nodeId === nodeId && isActive(copy))) continue;
     const { docsCount, bytes } = known?.get(number) ?? none;
     sum.docsCount += docsCount;
     sum.bytes += bytes;
