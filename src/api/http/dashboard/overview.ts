@@ -33,7 +33,6 @@ type Content = Omit<Overview, "tag" | "nowMs">;
 interface TaggedContent {
   readonly tag: string;
   readonly content: Content;
-  readonly atMs: number;
 }
 
 export class OverviewFeed {
@@ -124,7 +123,7 @@ export class OverviewFeed {
     readonly number: number;
     readonly content: Content;
   }): TaggedContent {
-    return { tag: `${this.#runId}-${String(number)}`, content, atMs: this.#builtAtMs };
+    return { tag: `${this.#runId}-${String(number)}`, content };
   }
 
   async #collect(): Promise<Content> {
