@@ -53,7 +53,13 @@ const slow = [
   "test/unit/placement/explain/loss-forecast.test.ts",
 ];
 /** Small files that take long. Before its first run, vitest starts the largest files first. */
-const longest = ["test/unit/sim/seeds.test.ts"];
+const longest = [
+  "test/unit/cli/rollout-100-nodes.test.ts",
+  "test/unit/data-nodes/workloads-at-scale.test.ts",
+  "test/unit/placement/explain/loss-forecast.test.ts",
+  "test/unit/sim/scenarios.test.ts",
+  "test/unit/sim/seeds.test.ts",
+];
 
 /** Spreads the files of `clusters` among the others, and starts the `longest` files first. */
 class SpreadClusters extends BaseSequencer {
@@ -74,7 +80,11 @@ class SpreadClusters extends BaseSequencer {
 /** Node runs the files without vitest's module runner, which would slow down every imported call. */
 const native = {
   experimental: { viteModuleRunner: false, nodeLoader: false },
-  execArgv: ["--import", new URL("test/support/ts-imports.mjs", import.meta.url).href],
+  execArgv: [
+    ...["--import", new URL("test/support/ts-imports.mjs", import.meta.url).href],
+    // Long responses pause during major garbage collections, which are rare with a large heap.
+    ...["--max-semi-space-size=64", "--initial-old-space-size=1024"],
+  ],
 };
 
 export default defineConfig({

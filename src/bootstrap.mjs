@@ -38,11 +38,12 @@ const verbs = {
   test: {
     build: true,
     command: (args) => {
-      // vitest.config.mjs reads this. Named files run completely, whichever part they belong to.
+      // vitest.config.mjs reads this. Named files run, whichever part they belong to.
       const isEverything = args.some((arg) => arg === "--all" || !arg.startsWith("-"));
-      process.env.TEST_PART = isEverything ? "all" : "fast";
+      process.env.TEST_PART = args.includes("--long") ? "long" : isEverything ? "all" : "fast";
+      const others = args.filter((arg) => arg !== "--all" && arg !== "--long");
       // The time limit only ends tests that hang. Benchmarks measure speed.
-      const options = ["run", "--testTimeout=30000", ...args.filter((arg) => arg !== "--all")];
+      const options = ["run", "--testTimeout=30000", ...others];
       return [at("node_modules/vitest/vitest.mjs"), ...options];
     },
   },
@@ -51,88 +52,21 @@ const verbs = {
   prepare: { build: true, command: undefined },
   package: { build: true, command: (args) => [at("dist/tooling/packaging/main.js"), ...args] },
   check: { build: false, command: (args) => [at("test/gates/check.mjs"), ...args] },
-  sim: {
-    build: false,
-    command: (args) => [
-      "--import",
-      at("test/support/ts-imports.mjs"),
-      at("test/sim/main.ts"),
-      ...args,
-    ],
-  },
-  bench: {
-    build: true,
-    command: (args) => [
-      "--import",
-      at("test/support/ts-imports.mjs"),
-      at("test/bench/main.ts"),
-      ...args,
-    ],
-  },
-  conformance: {
-    build: false,
-    command: (args) => [
-      "--import",
-      at("test/support/ts-imports.mjs"),
-      at("test/conformance/main.ts"),
-      ...args,
-    ],
-  },
-  linearizability: {
-    build: false,
-    command: (args) => [
-      "--import",
-      at("test/support/ts-imports.mjs"),
-      at("test/linearizability/main.ts"),
-      ...args,
-    ],
-  },
-  damage: {
-    build: true,
-    command: (args) => [
-      "--import",
-      at("test/support/ts-imports.mjs"),
-      at("test/damage/main.ts"),
-      ...args,
-    ],
-  },
-  chaos: {
-    build: true,
-    command: (args) => [
-      "--import",
-      at("test/support/ts-imports.mjs"),
-      at("test/chaos/main.ts"),
-      ...args,
-    ],
-  },
-  compare: {
-    build: true,
-    command: (args) => [
-      "--import",
-      at("test/support/ts-imports.mjs"),
-      at("test/opensearch/main.ts"),
-      ...args,
-    ],
-  },
-  ways: {
-    build: true,
-    command: (args) => [
-      "--import",
-      at("test/support/ts-imports.mjs"),
-      at("test/ways/main.ts"),
-      ...args,
-    ],
-  },
-  upgrade: {
-    build: true,
-    command: (args) => [
-      "--import",
-      at("test/support/ts-imports.mjs"),
-      at("test/upgrade/main.ts"),
-      ...args,
-    ],
-  },
+  sim: testProgram("sim", { build: false }),
+  bench: testProgram("bench", { build: true }),
+  conformance: testProgram("conformance", { build: false }),
+  linearizability: testProgram("linearizability", { build: false }),
+  damage: testProgram("damage", { build: true }),
+  chaos: testProgram("chaos", { build: true }),
+  compare: testProgram("opensearch", { build: true }),
+  ways: testProgram("ways", { build: true }),
+  upgrade: testProgram("upgrade", { build: true }),
 };
+
+function testProgram(folder, { build }) {
+  const start = ["--import", at("test/support/ts-imports.mjs"), at("test", folder, "main.ts")];
+  return { build, command: (args) => [...start, ...args] };
+}
 
 /** Programs that users start by name, and the file that each one runs. */
 const launchers = [

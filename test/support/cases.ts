@@ -1,9 +1,20 @@
-/** How many random cases a test runs. */
+/** The number of random cases that a test runs. */
+
+const part = globalThis.process.env["TEST_PART"];
+
+/** True with `npm test -- --long`. */
+export const isLongRun: boolean = part === "long";
 
 /**
- * `npm test` runs `fast` cases. `npm test -- --all` and a run of named files run `all` cases. Both
- * begin with the same seed. Tests that require each kind of event run all cases in both.
+ * `npm test` runs `fast` cases, and `npm test -- --long` runs `long` cases. All other runs have `all`
+ * cases. Each begins with the same seed. Tests that require each kind of event always run all cases.
  */
-export function casesCount({ all, fast }: { readonly all: number; readonly fast: number }): number {
-  return globalThis.process.env["TEST_PART"] === "fast" ? fast : all;
+export function casesCount(counts: {
+  readonly fast?: number;
+  readonly all: number;
+  readonly long?: number;
+}): number {
+  const { all, fast = all, long = all } = counts;
+  if (isLongRun) return long;
+  return part === "fast" ? fast : all;
 }

@@ -110,6 +110,7 @@ it.each<[string, (started: Started) => void]>([
 it.each([
   [[], "fast run --testTimeout=30000"],
   [["--reporter=dot"], "fast run --testTimeout=30000 --reporter=dot"],
+  [["--long", "forecast"], "long run --testTimeout=30000 forecast"],
   [["--all", "--reporter=dot"], "all run --testTimeout=30000 --reporter=dot"],
   [["test/e2e/masters.test.ts"], "all run --testTimeout=30000 test/e2e/masters.test.ts"],
 ])("npm test with %j runs the part that it names", (args, expected) => {

@@ -4,6 +4,7 @@
  */
 import { describe, expect, it } from "vitest";
 
+import { isLongRun } from "../../support/cases.js";
 import { BusyCluster, minuteMs } from "../../support/data-nodes/busy-cluster.js";
 
 const patienceMs = 600_000;
@@ -33,17 +34,20 @@ async function expectBalance(cluster: BusyCluster, minutes: number): Promise<voi
 }
 
 describe("ten minutes after five nodes have joined, no node is above 1.3 times the mean", () => {
-  it(
-    "and no shard moves twice in an hour, if the load is old and a copy takes a minute",
-    async () => {
-      const cluster = await skewedCluster(2, minuteMs);
-      await cluster.pass(30 * minuteMs);
-      await cluster.age();
-      await expectBalance(cluster, 70);
-      expect(cluster.movedTwice()).toEqual([]);
-    },
-    patienceMs,
-  );
+  // Takes two minutes. workloads.test.ts checks the hour in a small cluster.
+  if (isLongRun) {
+    it(
+      "and no shard moves twice in an hour, if the load is old and a copy takes a minute",
+      async () => {
+        const cluster = await skewedCluster(2, minuteMs);
+        await cluster.pass(30 * minuteMs);
+        await cluster.age();
+        await expectBalance(cluster, 70);
+        expect(cluster.movedTwice()).toEqual([]);
+      },
+      patienceMs,
+    );
+  }
 
   it(
     "also if the load begins at the same time, and a copy takes 20 s",

@@ -3,40 +3,24 @@ import { describe, expect, it } from "vitest";
 
 import { runSeed } from "../../sim/batch.js";
 import { drawConfig } from "../../sim/config.js";
+import { modeNames } from "../../sim/mode.js";
 import { modes } from "../../sim/modes.js";
 import { drawPlan, numbersOf, without } from "../../sim/plan.js";
 import { casesCount } from "../../support/cases.js";
 
-const seedsCount = casesCount({ all: 60, fast: 10 });
-const seedsPerTest = 10;
-const firstSeeds = Array.from({ length: seedsCount / seedsPerTest }, (_, at) => at * seedsPerTest);
+/** CI also runs `npm run sim`, which has 660 seeds and repeats every tenth. */
+const seedsCount = casesCount({ all: 3, long: 60 });
+const runs = modeNames.flatMap((name) =>
+  Array.from({ length: seedsCount }, (_, seed) => ({ name, seed })),
+);
 
 describe("the simulator", () => {
-  it.each(firstSeeds)(
-    "finds nothing in the seeds from %i, twice each",
-    async (first) => {
-      for (let seed = first; seed < first + seedsPerTest; seed += 1) {
-        const report = await runSeed(seed, { dropped: new Set(), isTwice: true });
-        expect({ seed, violation: report.violation }).toEqual({ seed, violation: undefined });
-        expect(report.eventsCount).toBeGreaterThan(100);
-      }
-    },
-    120_000,
-  );
-
-  it.each([
-    { first: 0, name: "kubernetes" },
-    { first: 0, name: "lost-masters" },
-    ...(seedsCount > seedsPerTest ? [{ first: seedsPerTest, name: "kubernetes" } as const] : []),
-  ] as const)(
-    "finds nothing in the seeds from $first of the mode $name, twice each",
-    async ({ first, name }) => {
-      const mode = modes[name];
-      for (let seed = first; seed < first + seedsPerTest; seed += 1) {
-        const report = await runSeed(seed, { dropped: new Set(), isTwice: true, mode });
-        expect({ seed, violation: report.violation }).toEqual({ seed, violation: undefined });
-        expect(report.eventsCount).toBeGreaterThan(100);
-      }
+  it.each(runs)(
+    "finds nothing in seed $seed of the mode $name, twice",
+    async ({ name, seed }) => {
+      const report = await runSeed(seed, { dropped: new Set(), isTwice: true, mode: modes[name] });
+      expect(report.violation).toBeUndefined();
+      expect(report.eventsCount).toBeGreaterThan(100);
     },
     120_000,
   );

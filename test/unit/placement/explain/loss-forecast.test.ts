@@ -1,10 +1,12 @@
 /** Compares the warning with real losses in random clusters that fill slowly, or do not. */
 import { describe, expect, it } from "vitest";
 import { createRandom, type Random } from "../../../../src/base/random.js";
+import { casesCount } from "../../../support/cases.js";
 import { FillingCluster, gib } from "../../../support/placement/filling-cluster.js";
 import { hourMs, LossWatch } from "../../../support/placement/loss-watch.js";
 
-const seeds = Array.from({ length: 20 }, (_, at) => at + 1);
+const clustersCount = casesCount({ all: 6, long: 20 });
+const seeds = Array.from({ length: clustersCount }, (_, at) => at + 1);
 const patienceMs = 900_000;
 /** A warning that comes earlier than this before the harm is false. It is twice the forecast. */
 const earlyDaysMax = 28;
@@ -153,7 +155,7 @@ async function stay(seed: number): Promise<boolean> {
 
 describe("the warning before a loss does harm", () => {
   it(
-    "comes before the day of the harm in 20 clusters that fill, and at most once too early",
+    `comes before the day of the harm in ${clustersCount} clusters that fill, and at most once too early`,
     async () => {
       const runs: Filled[] = [];
       for (const seed of seeds) runs.push(await fill(seed));
@@ -164,7 +166,7 @@ describe("the warning before a loss does harm", () => {
   );
 
   it(
-    "comes at most once in 20 clusters that stay just below the harm",
+    `comes at most once in ${clustersCount} clusters that stay just below the harm`,
     async () => {
       const warned: number[] = [];
       for (const seed of seeds) if (await stay(seed)) warned.push(seed);
