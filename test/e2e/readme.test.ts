@@ -30,7 +30,10 @@ const prepare = "ip link set lo up && mount -t tmpfs tmpfs /run";
 const mark = `README_TEST=${randomUUID()}`;
 const inherited = Object.entries(globalThis.process.env).filter(
   // npm and vitest tell their children that they run below them, which nobody's terminal does.
-  ([name]) => !/^(npm_(?!config_(cache|registry)$)|VITEST|TEST$|NODE_(?!EXTRA_CA_CERTS$)|INIT_CWD)/.test(name),
+  ([name]) =>
+    !/^(npm_(?!config_(cache|registry)$)|VITEST|TEST$|NODE_(?!EXTRA_CA_CERTS$)|INIT_CWD)/.test(
+      name,
+    ),
 );
 const env: Readonly<Record<string, string | undefined>> = {
   ...Object.fromEntries(inherited),

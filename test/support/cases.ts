@@ -6,8 +6,8 @@ const part = globalThis.process.env["TEST_PART"];
 export const isLongRun: boolean = part === "long";
 
 /**
- * `npm test` runs `fast` cases, and `npm test -- --long` runs `long` cases. All other runs have `all`
- * cases. Each begins with the same seed. Tests that require each kind of event always run all cases.
+ * `npm test` runs `fast` cases, `npm test -- --long` runs `long` cases, and other runs have `all`.
+ * Each begins with the same seed. Tests that require each kind of event always run all cases.
  */
 export function casesCount(counts: {
   readonly fast?: number;
