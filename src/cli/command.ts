@@ -62,7 +62,7 @@ const flags = {
   "dry-run": { text: "show the result, but change nothing" },
   "accept-data-loss": { text: "confirm that you accept the loss of documents (required)" },
   "replace-active": {
-    text: "replace the active copies with an unused one that 'shard explain' lists",
+    text: "discard the active copies, and rebuild the shard from the copy on NODE",
   },
   slot: { value: "N", text: "show only the copy that the output calls slot N (all)" },
   nodes: { value: "N", text: "maximum number of nodes to list for each copy (5)" },

@@ -245,10 +245,13 @@ export const indexCommands: readonly Command[] = [
     },
     summary: "Delete the dangling shards of an index",
     details: [
-      "INDEX is a name, or a UUID if several indices had this name. To list dangling shards, run",
-      "'api get /_dangling'. With NODE, the command deletes only the shards on these nodes. It",
-      "never deletes copies in use. If the index still exists, it deletes an unused copy only if",
-      "another copy has every document.",
+      "Dangling shards are copies on data nodes that the cluster does not use. To list them, run",
+      "'api get /_dangling'. INDEX is a name, or a UUID if several indices had this name. With",
+      "NODE, the command deletes only the shards on these nodes.",
+      "",
+      "An existing index can also have dangling shards, for example on a node that returned late.",
+      "The command deletes such a copy only if another copy has every document. It never deletes",
+      "copies in use.",
     ],
     read: (line) => {
       const [index = "", ...nodeIds] = line.operands;
