@@ -38,8 +38,8 @@ export interface Recovery {
   readonly isDone: boolean;
   readonly startMs: number;
   /**
-   * 0 while the recovery is running. The history records only the end of a move, so for other
-   * completed recoveries this equals `startMs`.
+   * 0 while the recovery is running. The shard history has an end time only for moves between
+   * nodes. For any other completed recovery, this equals `startMs`.
    */
   readonly stopMs: number;
   /** Undefined if no data is copied. */

@@ -1,8 +1,11 @@
 /**
  * The second phase of a plan moves copies that may not stay on their node, for example because of a
- * drain, a filter, a limit, a zone with too many copies, or a full disk. Replicas move before
- * primaries if one move is enough. The largest copies leave a full disk first, so that few moves
- * are needed. A copy stays if no other node may have it.
+ * drain, a filter, a limit, a zone with too many copies, or a full disk. If moving either a replica
+ * or the primary satisfies a rule, the replica moves. The largest copies leave a full disk first,
+ * so that few moves are needed. A copy stays if no other node may have it.
+ *
+ * Nodes are given by their numbers. A copy is given by `at`, the position of its cell (four
+ * integers, see cells.ts) in the array `index.cells`.
  */
 import { assert } from "../../base/assert.js";
 import {
@@ -20,6 +23,7 @@ import {
 import type { IndexColumns } from "./index-columns.js";
 import type { PlacementDraft } from "./placement-draft.js";
 
+/** Adds the moves to `draft`. Yields often, so that the planner can pause the work. */
 export function* planLeaving(draft: PlacementDraft): Generator<undefined, undefined> {
   const { indices } = draft.model;
   for (const index of indices) {
@@ -59,6 +63,7 @@ function* cellsThatMustLeave(
   const { cells, stride } = index;
   const begin = index.begin(shard);
   draft.spent += stride / cellWidth;
+  // Replicas (0) first, then the primary.
   for (const role of [0, cellBits.primary]) {
     for (let at = begin; at < begin + stride; at += cellWidth) {
       if ((int(cells, at + flagsAt) & cellBits.primary) !== role) continue;
@@ -89,6 +94,7 @@ function mustLeave(draft: PlacementDraft, index: IndexColumns, at: number): bool
     stayingHere(index, currentNode) > copiesMax
   )
     return true;
+  // Copies are spread over the values of labels such as the zone. -1: the node lacks the label.
   for (const { valueOf, valuesCount } of rules.labels) {
     const value = int(valueOf, currentNode);
     if (value < 0) return true;
@@ -98,12 +104,14 @@ function mustLeave(draft: PlacementDraft, index: IndexColumns, at: number): bool
   return false;
 }
 
+/** Counts the copies of the index that stay on the node. */
 function stayingHere({ cells }: IndexColumns, node: number): number {
   let count = 0;
   for (let at = 0; at < cells.length; at += cellWidth) if (staysOn(cells, at) === node) count += 1;
   return count;
 }
 
+/** Counts the other copies of the shard that stay on nodes with this label value. */
 function othersWith(index: IndexColumns, at: number, valueOf: Int32Array, value: number): number {
   const begin = index.begin(index.shardOf(at));
   let count = 0;
@@ -114,6 +122,7 @@ function othersWith(index: IndexColumns, at: number, valueOf: Int32Array, value:
   return count;
 }
 
+/** Returns the node of the copy, or -1 if the copy is unassigned or the plan moves it. */
 function staysOn(cells: Int32Array, at: number): number {
   const state = stateOf(int(cells, at + flagsAt));
   if (state !== cellStates.started && state !== cellStates.underWay) return -1;

@@ -126,7 +126,10 @@ export class DesiredMoves {
     }
   }
 
-  /** Returns decisions for some steps. Skips shards in `taken`, and adds those with a decision. */
+  /**
+   * Checks a limited number of planned moves, and returns the assignments for those that can start
+   * now. Skips the shards in `taken`, and adds the shard of each assignment to it.
+   */
   step(scope: PlanScope, taken: Set<string>): PlannedAssignment[] {
     this.#forgetOld(scope.leaderStats.nowMs);
     const decided: PlannedAssignment[] = [];

@@ -136,8 +136,11 @@ export class ClusterView {
 
   /**
    * Builds the view of a large state index by index, sorted by name. Other work can run between the
-   * steps. `timeMs` is the current time on the clock of the state's timestamps. Without `timeMs`,
-   * the wait after a mass loss starts again.
+   * steps.
+   *
+   * @param nowMs Current monotonic time.
+   * @param timeMs Current wall-clock time, comparable to the timestamps in the state. Without it,
+   *   lost nodes count as lost just now, so the wait after a mass loss starts again.
    */
   static *buildInSteps(
     state: ClusterState,
