@@ -24,7 +24,7 @@ import { changesPerCaller } from "./limits.js";
 /** The parts of a request that are known before its body is read. */
 export interface AdmissionRequest {
   readonly socket: Duplex;
-  /** Returns a header. */
+  /** Returns the value of a request header, or undefined if the request lacks it. */
   readonly field: (name: string) => string | undefined;
   /** Name of the method or route. */
   readonly name: string;

@@ -16,7 +16,7 @@ const permissions = new Map(
   [...grpcPermissions].map(([path, permission]) => [path.split("/").at(-1) ?? "", permission]),
 );
 
-/** Returns which calls of a gRPC method are recorded, or undefined for none. */
+/** Returns the audit rule for a gRPC method, or undefined if its calls are never recorded. */
 export function auditRule(
   method: string,
 ): Pick<RequestedChange, "lines" | "isRefusable"> | undefined {

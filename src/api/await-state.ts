@@ -16,7 +16,10 @@ export interface AwaitLimits {
   readonly signal: CancelSignal;
 }
 
-/** Returns a value as soon as the condition holds. `delta` is undefined for the first state. */
+/**
+ * Returns a value if the condition holds, and undefined to keep waiting. `delta` is the change that
+ * led to `state`, or undefined for the initial state and for a snapshot.
+ */
 export type Judge<T> = (state: ClusterState, delta: StateDelta | undefined) => T | undefined;
 
 /** Calls `judge` with the current state and after each change, until it returns a value. */

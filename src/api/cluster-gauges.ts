@@ -98,8 +98,8 @@ function exposeFindings({ metrics, findings }: Deps): void {
 }
 
 /**
- * Only the leader has values, after its first simulation of losses (findings/loss-risks.ts). A loss
- * does not count if the shards keep a copy in each remaining zone.
+ * Only the leader has values, after its first simulation of losses (findings/loss-risks.ts). The
+ * loss of a zone counts as harmless if the affected shards keep a copy in each remaining zone.
  */
 function exposeLossRisks({ metrics, lossReport }: Deps): void {
   const perLoss = (
@@ -218,7 +218,7 @@ function exposeUpgrade({ controlPlane, upgradeAdmin, metrics }: Deps): void {
 function exposeShards({ controlPlane, nodeReports, metrics, clock }: Deps): void {
   const registers = [metrics.registry];
   let reading: Promise<readonly ShardSeries[]> | undefined;
-  /** All gauges share the data of one scrape. */
+  /** Reads the reports once per scrape, and shares the result among the gauges below. */
   const read = (): Promise<readonly ShardSeries[]> => {
     const names = oldestFirst(controlPlane.local().state, metricShardsMax).map(({ name }) => name);
     reading ??= readShards(nodeReports.shardFigures(names), new Slicer(clock)).finally(() => {
@@ -259,7 +259,7 @@ function exposeShards({ controlPlane, nodeReports, metrics, clock }: Deps): void
   perShard("shard_size_bytes", "Size of a shard's primary", ({ sizeBytes }) => sizeBytes);
 }
 
-/** A shard, or the sum of all shards without separate series. */
+/** Values of one shard, or the totals of all shards beyond the limit `metricShardsMax`. */
 interface ShardSeries extends Pick<ShardFigures, "indexName" | "docsCount" | "sizeBytes"> {
   readonly shard: string;
 }

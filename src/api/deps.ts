@@ -51,8 +51,8 @@ export interface WhatIfRunner {
     signal: CancelSignal,
   ): Promise<readonly PlannedRelocation[]>;
   /**
-   * Simulates the loss of each node and zone. It yields to all other computations, and then
-   * rejects.
+   * Simulates the loss of each node and zone. This has the lowest priority: any other computation
+   * interrupts it, and the promise then rejects.
    */
   losses(
     question: {
@@ -64,7 +64,7 @@ export interface WhatIfRunner {
   ): Promise<LossReport>;
 }
 
-/** Status of this master, with numbers that are for display only. */
+/** Status of this master, for status pages and metrics. */
 export interface MemberStatus {
   readonly isLeader: boolean;
   readonly appliedIndex: number;

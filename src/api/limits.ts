@@ -9,7 +9,7 @@ export const requestBytesMax: number = 1.25 * 1024 * 1024;
 export const answerBytesMax: number = 4 * 1024 * 1024;
 /** Share of `answerBytesMax` from which a metric and a warning report large cluster states. */
 export const answerNearLimitPercent = 80;
-/** Size at which a page is complete. */
+/** A page of GetClusterState ends once it has reached this size. */
 export const pageBytesTarget: number = 1024 * 1024;
 /** Total size of the cached responses to GetClusterState. */
 export const answerCacheBytesMax: number = 24 * 1024 * 1024;
@@ -23,9 +23,9 @@ export const fieldsOfNamesMax: number = indexNamesPerRequestMax + 32;
 export const pageTokenLengthMax = 1024;
 /** Time for all long tasks together in one iteration of the event loop: see grpc/slicer.ts. */
 export const encodeSliceMs: number = 2;
-/** The same, during writes. */
+/** Replaces `encodeSliceMs` while a write to the cluster state is pending. */
 export const sliceBesideWritesMs: number = 0.4;
-/** The same, for a while after a write. */
+/** Replaces `encodeSliceMs` for `slicesWithRestCount` slices after a write. */
 export const sliceBetweenWritesMs = 1;
 /** Pause between two slices of long tasks during writes and for a while after them. */
 export const restMs = 1;
@@ -39,14 +39,17 @@ export const restsBesideCollectionCountMax = 25;
 export const slicesWithRestCount = 200;
 /** Minimum length of the first slice of a task, even if other tasks have used up the time. */
 export const firstSliceMs: number = 0.3;
-/** Extra time in which new tasks can still start after an iteration has used up its time. */
+/**
+ * New tasks can still start for this long after the tasks in the current iteration of the event
+ * loop have used up their shared time.
+ */
 export const taskStartGraceMs: number = 1;
 /** Precision of `last_seen`. A cached response stays valid for this time. */
 export const lastSeenStepMs = 10_000;
 
 /** Interval between two checks of the token of a long call. */
 export const tokenCheckIntervalMs = 500;
-/** Time for a call without a deadline. */
+/** Timeout of a call for which the client has set no deadline. */
 export const callBudgetDefaultMs: number = 8_000;
 /**
  * Minimum time for an HTTP request. Clients set a timeout of 0 to fail at once without a leader,
@@ -89,12 +92,12 @@ export const drainProgressCaching: CacheOptions = {
 };
 export const explainedNodesDefault = 100;
 export const explainedNodesMax = 500;
-/** Maximum number of nodes in an explanation, counted for each copy. */
+/** Maximum number of node entries in a response of ExplainShard, summed over all copies. */
 export const explainedRowsMax = 2_000;
 /** The oldest plan is dropped first. */
 export const plansKeptCountMax = 16;
 export const planKeptMs = 1_800_000;
-/** Further rejected commands in the response of ApplyPlan are only counted. */
+/** The response of ApplyPlan lists this many rejected commands, and only counts the others. */
 export const rejectedCommandsListedMax = 20;
 /** Maximum number of assumptions of each kind in a plan. */
 export const planAssumptionsMax = 1_000;
@@ -183,9 +186,9 @@ export const watchCopyBytes = 64;
 export const differencesCountMax = 20;
 /** Maximum length of a name or value in such a description. */
 export const differenceLengthMax = 100;
-/** Maximum size of events that were sent to a connection and are not written yet. */
+/** Maximum size of the events that a watch has passed to gRPC and that gRPC has not sent yet. */
 export const watcherInFlightBytesMax: number = 512 * 1024;
-/** Size at which an event is complete. */
+/** Changes are split into several watch events if one event would exceed this size. */
 export const eventBytesTarget: number = 128 * 1024;
 export const eventBytesMax: number = 1024 * 1024;
 
@@ -203,7 +206,10 @@ export const bodyLevelsCountMax = 100;
 export const yamlBodyBytesMax: number = 64 * 1024;
 /** Maximum number of indices that one request changes at the same time. */
 export const indexChangesCountMax = 32;
-/** A voting exclusion counts a master as running if its last contact is at most this old. */
+/**
+ * The HTTP route for voting exclusions counts a master as running if its last contact is at most
+ * this old.
+ */
 export const exclusionContactAgeMaxMs = 2_000;
 export const httpConnectionsMax = 1_024;
 export const httpConnectionsPerHostMax = 512;
@@ -229,10 +235,11 @@ export const compressedLengthMin = 8_192;
 /** Length of a portion: the part of a long HTTP response that is sent at once. */
 export const answerPortionLength: number = 64 * 1024;
 /**
- * Spare capacity for the text that completes a portion. A longer text is copied to a larger buffer.
+ * Extra space in the buffer of a portion, because the last text added usually exceeds
+ * `answerPortionLength`. If the text does not fit, a larger buffer is allocated.
  */
 export const portionSpareLength: number = 16 * 1024;
-/** Length of the text that is collected before it is encoded. */
+/** Number of characters that are collected before they are written to the buffer of a portion. */
 export const portionTextLength = 4096;
 /** Maximum number of long HTTP responses that are sent at the same time. */
 export const longAnswersMax = 4;
@@ -242,14 +249,14 @@ export const longAnswerMs: number = 60_000;
 export const keptTextsLengthMax: number = 64 * 1024 * 1024;
 /** Minimum time for which an unused part stays in that cache. The maximum is twice as long. */
 export const textsKeptMs: number = 30_000;
-/** Number of shard copies in a part, which is built without a pause. */
+/** Maximum number of shard copies in one cached part, which is built without a pause. */
 export const keptTextCopiesMax = 128;
-/** Further indices share one `cluster_shards` series. */
+/** Indices beyond this number share one series of the metric `cluster_shards`. */
 export const metricIndicesMax = 1_000;
-/** Further shards share one series. */
+/** Shards beyond this number share one series of each per-shard metric. */
 export const metricShardsMax = 2_000;
 
-/** Further node versions share one series. */
+/** Node versions beyond this number share one series of the metric `node_version_count`. */
 export const metricVersionsMax = 20;
 
 export const barredNodesShownCount = 10;

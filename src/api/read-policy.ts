@@ -18,9 +18,12 @@ export class Reader {
   readonly #controlPlane: ControlPlane;
   readonly #clock: Clock;
   readonly #onStale: () => void;
-  /** Start of the first default read in the current series of reads without a leader. */
+  /**
+   * Monotonic time at which the first of the consecutive default reads that found no leader began.
+   * Undefined once a read has found a leader.
+   */
   #leaderlessSinceMs: number | undefined;
-  /** End of the last such read. */
+  /** Monotonic time at which the last read that found no leader ended. */
   #leaderlessUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(

@@ -79,8 +79,8 @@ const dayMs = 24 * hourMs;
 /** A backup is overdue after this multiple of the usual interval between backups. */
 const overdueIntervalsCount = 3;
 /**
- * With fewer intervals than this, the usual interval is taken to be at least a day. The first
- * backups are often manual, and say little about the schedule.
+ * If fewer intervals between backups are known, the usual interval counts as at least a day. The
+ * first backups are often manual, and say little about the schedule.
  */
 const reliableIntervalsCountMin = 10;
 
@@ -90,7 +90,7 @@ export function backupFindings({
   nowMs,
 }: {
   readonly state: Pick<ClusterState, "backups">;
-  /** Current time on the clock that the state uses. */
+  /** Current wall-clock time, comparable to the timestamps in the cluster state. */
   readonly nowMs: number;
 }): Finding[] {
   const times = state.backups.map((backup) => backup.atMs);

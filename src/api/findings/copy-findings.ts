@@ -1,6 +1,6 @@
 /**
- * Findings (problems that `status` shows) about missing shard copies. node-findings.ts reports the
- * copies of lost nodes, with the descriptions of their effects from this file.
+ * Findings (problems that `status` shows) about missing shard copies. Copies on lost nodes are
+ * reported by node-findings.ts instead, which uses `consequencesOf` from this file.
  */
 import type { Finding } from "../../base/finding.js";
 import { compareStrings } from "../../base/sorted.js";

@@ -12,11 +12,14 @@ import type { ShardAdvice } from "./shard-advice.js";
 export interface MasterFacts {
   readonly nodeId: string;
   readonly isVoter: boolean;
-  /** True for a spare: a learner that can replace a lost voter, and that is not a former voter. */
+  /**
+   * True for a spare: a learner that can replace a lost voter, other than a former voter that gets
+   * its vote back when it returns.
+   */
   readonly isSpare: boolean;
   /**
-   * True if the leader hears from this master. Without a leader, the member that collects the facts
-   * must hear from it.
+   * True if the leader has received a recent message from this master. Without a leader, true if
+   * this master responds to the member that collects the facts.
    */
   readonly isAnswering: boolean;
   /** Reason why it does not answer, as a clause, or empty if unknown. */
@@ -34,9 +37,9 @@ export interface MasterFacts {
 
 /** Connections between a data node, the masters and other data nodes. */
 export interface NodeAccess {
-  /** True if it answers the leader. */
+  /** True if the data node responds to calls from the leader. */
   readonly isReachable: boolean;
-  /** Time since its last heartbeat. Undefined for nodes that send none. */
+  /** Time since the last heartbeat of the node. Undefined for nodes that send none. */
   readonly heartbeatAgeMs: number | undefined;
   /** True if the leader has received a heartbeat from its process. */
   readonly hasSentHeartbeat: boolean;
@@ -70,7 +73,7 @@ export interface DanglingShards {
 
 export interface ClusterFacts {
   readonly state: ClusterState;
-  /** Current time on the clock that the state uses, for example for the start of an intent. */
+  /** Current wall-clock time, comparable to the timestamps in the cluster state. */
   readonly nowMs: number;
   /** Node ID, or empty if there is no leader. */
   readonly leaderId: string;

@@ -20,7 +20,10 @@ const firstCheckMs = 5 * minuteMs;
 const recheckMs = 5 * minuteMs;
 /** Maximum share of one CPU core for these rechecks. */
 const recheckShare = 0.01;
-/** Maximum delay of a check while nodes may return. Their absence would cause a false warning. */
+/**
+ * Maximum time for which a check is postponed while lost data nodes may still return. A simulation
+ * without these nodes would cause a false warning.
+ */
 const unsettledWaitMs = 30 * minuteMs;
 
 export interface LossResult extends LossReport {
@@ -35,7 +38,10 @@ type Deps = Pick<ServerDeps, "controlPlane" | "clock" | "log"> & {
 
 export class LossChecks {
   readonly #deps: Deps;
-  /** Disk usage by hour of the monotonic clock, kept across changes of the leader. */
+  /**
+   * One sample of the disk usage per hour, to forecast its growth. The key is the monotonic time in
+   * whole hours, and the samples are kept when the leader changes.
+   */
   readonly #history = new Map<number, Usage>();
   /** Undefined while this member does not lead. */
   #term: Term | undefined;
@@ -72,7 +78,7 @@ export class LossChecks {
     this.#term = undefined;
   }
 
-  /** Returns the time of the next check. */
+  /** Runs one simulation, and returns the monotonic time at which the next one is due. */
   async #check(term: Term, { state }: ClusterView, leaderStats: LeaderStats): Promise<number> {
     const { whatIf, clock, log } = this.#deps;
     const startMs = clock.monotonicMs();
@@ -102,7 +108,7 @@ export class LossChecks {
 interface Term {
   readonly epoch: number;
   readonly ending: AbortController;
-  /** Infinite while a check runs. */
+  /** Monotonic time of the next check, or Infinity while a check runs. */
   dueMs: number;
   result?: LossResult | undefined;
 }

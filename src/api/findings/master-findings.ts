@@ -11,7 +11,7 @@ import type { ServerDeps } from "../deps.js";
 import { replaceLostMastersAfterMs } from "../../state/allocation-settings.js";
 import { certificateLeftMsMin } from "../limits.js";
 
-/** Fewer missing entries than this are normal under load. */
+/** Under load, it is normal for a follower to be up to this many log entries behind. */
 const lagEntriesMax = 1_000;
 
 export function masterFindings(facts: ClusterFacts): Finding[] {
@@ -383,7 +383,8 @@ const stopObstacleKinds: ReadonlySet<string> = new Set([
 
 /**
  * Returns the problems of this master that make it unsafe to stop another one. `upgrade check`
- * shows them. Older releases, which do not know findings, show them too.
+ * shows them. They are plain texts, so that older releases without support for findings can show
+ * them too.
  */
 export function stopObstacles(
   deps: OwnFindingsDeps & Pick<ServerDeps, "certificateLeftMs">,

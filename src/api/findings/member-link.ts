@@ -104,7 +104,10 @@ function legacyFindings({ troubles, warnings }: ListMembersResponse__Output): Fi
   }));
 }
 
-/** Explains why the member did not respond, or returns "" if the cause could be on this side. */
+/**
+ * Explains why the member did not respond, or returns "" if the cause is unknown or could be a
+ * problem of the calling master.
+ */
 function failureReason({ code, details }: ServiceError): string {
   if (code === status.DEADLINE_EXCEEDED) return "its machine or the network does not respond";
   const known = [

@@ -53,13 +53,13 @@ export interface CopyFailure {
   readonly sinceMs: number;
 }
 
-/** Totals for the indices that exceed {@link indicesListedMax}. */
+/** Totals for the indices that a group omits after the first {@link indicesListedMax}. */
 export interface OtherIndices {
   /** Indices without any usable copy. */
   unusableCount: number;
   /** Indices in which some shards have no usable copy. */
   partlyUsableCount: number;
-  /** Indices with missing copies besides the primaries of unusable shards. */
+  /** Indices that lack copies, not counting the primaries of shards without a usable copy. */
   incompleteCount: number;
   missingCopiesCount: number;
 }
@@ -68,18 +68,21 @@ export interface CauseGroup {
   readonly cause: Cause;
   /** Node that held the copies, only for `node_lost`. */
   readonly nodeId: string;
-  /** By name, {@link indicesListedMax} at most. */
+  /** Affected indices by name, at most {@link indicesListedMax}. */
   readonly indices: Map<string, MissingOfIndex>;
   readonly others: OtherIndices;
   /** A shard of the group, if possible one without a usable copy. */
   example: { readonly indexName: string; readonly shard: number; readonly isUnusable: boolean };
   /** Earliest time at which a copy of the group became unassigned. */
   sinceMs: number;
-  /** Number of copies that wait longer if their node is part of a mass loss. */
+  /**
+   * Number of copies whose rebuild is delayed if many nodes were lost at once (see
+   * state/mass-loss.ts).
+   */
   canWaitCount: number;
   /** Last error that a data node reported, or empty. */
   detail: string;
-  /** One failure for each pair of nodes. */
+  /** One failed recovery for each pair of a receiving node and the node of the primary. */
   readonly failures: Map<string, CopyFailure>;
 }
 
@@ -140,7 +143,7 @@ function addShard(
   shard: ShardRecord,
   changedGroups: Set<CauseGroup>,
 ): void {
-  // Without a data node, a new index cannot become usable either.
+  // A new shard is not red, but without any data node it also counts as unusable.
   const isUnusable = shardHealth(shard) === "RED" || context.dataNodesCount === 0;
   for (const copy of shard.copies) {
     if (isActive(copy) || isRelocationTarget(copy)) continue;

@@ -52,7 +52,7 @@ const memberTimeoutMs = 1_000;
 const memberSilentMs = 3_000;
 /** On Kubernetes, masters renew their entry in the list of masters every few seconds. */
 const kubernetesMasterSilentMs = 25_000;
-/** Maximum number of causes that the placement rules explain in one report. */
+/** Maximum number of groups of missing copies for which one report calls ExplainShard. */
 const explainedMax = 3;
 /** Grace period for a starting master, which opens its Raft port before its API. */
 const apiStartMs = 15_000;
@@ -96,7 +96,8 @@ export class FindingsMonitor {
 
   /** @param isForwarded True if the caller is another member that assumes that this one leads. */
   report(isForwarded: boolean): Promise<FindingsReport> {
-    // Bypasses the cache, where the request could wait for one that this member has forwarded.
+    // Bypasses the cache, which may hold a pending fetch from the calling member. The two members
+    // would then wait for each other.
     if (isForwarded && !this.#reports.isFresh("")) return this.#compute();
     return this.#reports.get("", () => this.#fetchOrCompute());
   }

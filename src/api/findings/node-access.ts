@@ -26,9 +26,12 @@ export interface NodeAccessFacts {
 const heartbeatAgeMaxMs = 15_000;
 /** A running node sends at least one heartbeat in this time. */
 const currentHeartbeatAgeMaxMs = 4_000;
-/** Longer than the restart of a data node. */
+/** Minimum age of a connection problem between data nodes, longer than a restart takes. */
 const copyProblemAgeMinMs = 10_000;
-/** A data node checks the masters one after the other, so it notices late that one is back. */
+/**
+ * Minimum age of a reported connection problem between a data node and a master. A data node checks
+ * the masters one after the other, so it notices late that one is back.
+ */
 const masterProblemAgeMinMs = 60_000;
 
 export function nodeAccessFindings(facts: NodeAccessFacts): Finding[] {
@@ -38,7 +41,8 @@ export function nodeAccessFindings(facts: NodeAccessFacts): Finding[] {
 }
 
 /**
- * Returns the remedy if the leader receives heartbeats from the nodes, but cannot call them.
+ * Returns the remedy if the leader receives heartbeats from all `nodes` but cannot call them, and
+ * "" otherwise.
  *
  * @param lostForMs Time since their copies were lost. Only a later heartbeat shows that a node is
  *   still running.

@@ -89,7 +89,7 @@ function adviceToEndDelay(state: ClusterState): Pick<Finding, "advice" | "comman
     const later = `When the copies are built, restore it with 'quidditch-admin settings unset ${key}'`;
     return { advice: `${advice}. ${later}`, commands: [`settings set ${key}=0`] };
   }
-  // The temporary value must outlast the current delay.
+  // The value 0 must not expire before the configured delay would have ended.
   const minutes = Math.ceil(massLossDelayMs(state.settings) / 60_000);
   return { advice, commands: [`settings set ${key}=0 --expires ${String(minutes)}m`] };
 }

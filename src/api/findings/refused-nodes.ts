@@ -30,9 +30,12 @@ interface Refusal extends RefusedNode {
   readonly seenMs: number;
 }
 
-/** Data nodes retry at least once per second, so an older refusal has ended. */
+/**
+ * A refusal is forgotten if it has not recurred for this long, because data nodes retry at least
+ * once per second.
+ */
 const refusalTtlMs = 30_000;
-/** Fewer refusals could be a port scan. */
+/** A refusal is reported only after this many attempts, because fewer could be a port scan. */
 const refusalsCountMin = 3;
 const refusalsKeptMax = 256;
 
@@ -62,8 +65,8 @@ export class RefusedNodes {
   }
 
   /**
-   * `subject` is the identity URI of the certificate or, if that is missing or not trusted, its
-   * subject.
+   * Records a connection that the TLS listener has refused. `subject` is the identity URI in the
+   * peer's certificate, or the X.509 subject if the certificate has no such URI or is not trusted.
    */
   addConnection(refused: {
     readonly listener: string;

@@ -9,7 +9,7 @@ import type {
 } from "../../net/protocol/gen/quidditch/master/Finding.js";
 
 export interface TimedFinding extends Omit<Finding, "startedMs"> {
-  /** Wall clock time. */
+  /** Wall clock time at which the problem began or was first seen. */
   readonly sinceMs: number;
   /** True if the condition may have begun before `sinceMs`. */
   readonly isOlder: boolean;

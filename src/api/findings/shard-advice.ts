@@ -84,7 +84,7 @@ function toAdvice({
   advice,
 }: ExplainShardResponse__Output): ShardAdvice {
   const commands = (advice?.changes ?? []).map(({ command }) => command).filter(Boolean);
-  // Moves the setting to the end, because its long name would hide the reason.
+  // Moves a trailing `[setting=value]` from the reason to the advice, to keep the reason short.
   const [, reason = "", setting = ""] =
     /^(.*?)(?: \[([^\]=]+=[^\]]*)\])?$/s.exec(advice?.why?.text ?? "") ?? [];
   const remedy = advice?.text ?? "";

@@ -149,7 +149,8 @@ function fixText({ text, changes, why }: Extract<Advice, { kind: "fix" }>, ref: 
 }
 
 /**
- * If a node has rejected a shard, it is running, so the advice is to read its log, not to start it.
+ * Describes an advised change. A node that has rejected a shard is already running, so the text
+ * then advises reading the node's log instead of starting the node.
  */
 function changeText(change: Change, { indexName }: ShardName, why: Decision): string {
   const isRefusal =

@@ -1,4 +1,7 @@
-/** Maps each method of the gRPC service AllocationAdmin to its handler. Some run on the leader. */
+/**
+ * Maps each method of the gRPC service AllocationAdmin to its handler. Some handlers run only on
+ * the leader.
+ */
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 
 import type { AllocationDeps } from "./allocation-deps.js";

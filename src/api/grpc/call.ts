@@ -59,9 +59,12 @@ export interface CallContext {
   readonly signal: CancelSignal;
   /** Monotonic time at which the response must be ready. */
   readonly deadlineMs: number;
-  /** The client's deadline, if it has set one. Unlike `deadlineMs`, it is not capped. */
+  /**
+   * The client's deadline as monotonic time, or undefined if it has set none. Unlike `deadlineMs`,
+   * it is not capped at `callBudgetMaxMs`.
+   */
   readonly callerDeadlineMs: number | undefined;
-  /** Facts for the audit log, which the handler fills in. */
+  /** The handler stores facts about its change here, for the audit log. */
   readonly changeFacts?: ChangeFacts | undefined;
 }
 
@@ -71,7 +74,10 @@ export interface Answer<T> {
   readonly trailer?: Metadata;
 }
 
-/** Returns the methods with encoders that accept messages that are already encoded. */
+/**
+ * Returns a copy of the service definition whose response encoders pass a Buffer through unchanged,
+ * so that handlers can return messages that are already encoded.
+ */
 export function withReadyBytes(service: object): ServiceDefinition {
   const methods = Object.entries(service as ServiceDefinition);
   return Object.fromEntries(
@@ -143,7 +149,7 @@ export function unary<Request, Response>(
     };
     runHandler(call, context, audited).then(
       (answer) => {
-        // Creates a request ID only for recorded calls.
+        // Reading `requestId` creates an ID if the client sent none, so only audited calls do it.
         const requestId = isRecorded ? context.requestId : context.givenRequestId;
         const trailer = withRequestId(answer.trailer, requestId);
         deliver(answer.message, { call, context, gate, respond: callback }, (respond, count) => {
@@ -482,7 +488,10 @@ export function toStatus(
   };
 }
 
-/** Returns the error of another member or, if it has sent none, an error about the failed call. */
+/**
+ * Converts the failure of a call to the leader at `address` into a MasterError. It is the error
+ * that the leader has sent or, if there is none, an error derived from the gRPC status.
+ */
 export function fromStatus(thrown: unknown, address: string): MasterError {
   if (!isServiceError(thrown)) return MasterError.from(thrown);
   const code = thrown.metadata.get(errorCodeTrailer)[0]?.toString() ?? "";

@@ -130,7 +130,8 @@ export interface StateQuery {
   /** Sorted, without duplicates. Empty for all indices. */
   readonly names: readonly string[];
   /**
-   * Name of the last index on the previous page. Undefined if the client does not support pages.
+   * Name of the last index on the previous page, or "" for the first page. Undefined if the client
+   * does not support pages.
    */
   readonly pageAfter: string | undefined;
 }
@@ -145,7 +146,10 @@ interface Deps {
 interface CacheEntry {
   readonly state: ClusterState;
   readonly leader: LeaderView;
-  /** Time in units of `lastSeenStepMs`, the precision of `last_seen`. 0 without nodes. */
+  /**
+   * Wall clock time of the encoding in units of `lastSeenStepMs`, the precision of `last_seen`. It
+   * is 0 if the response lists no nodes.
+   */
   readonly step: number;
   readonly answer: Promise<Buffer>;
   bytes: number;
@@ -312,7 +316,10 @@ function pageTokenOf(version: number, lastName: string): string {
   return Buffer.from(`${String(version)}:${lastName}`).toString("base64url");
 }
 
-/** Returns the last name of the previous page. @throws MasterError if the token is invalid. */
+/**
+ * Returns the name of the last index on the previous page, or "" for an empty token.
+ * @throws MasterError if the token is invalid.
+ */
 export function pageAfterOf(token: string): string {
   if (token === "") return "";
   const match = /^\d+:(.+)$/s.exec(Buffer.from(token, "base64url").toString());

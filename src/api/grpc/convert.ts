@@ -42,7 +42,10 @@ import { entriesPerPageCountMax } from "../limits.js";
 
 export type RoutingState = "INITIALIZING" | "STARTED" | "RELOCATING" | "UNASSIGNED";
 
-/** Location of a shard for clients that only know primaries. During a move, this is its source. */
+/**
+ * Location of a shard's primary, for clients that do not support replicas. While the primary moves,
+ * this is the node that it leaves.
+ */
 export interface Published {
   /** Empty if the shard is unassigned. */
   readonly nodeId: string;

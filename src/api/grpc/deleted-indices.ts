@@ -37,7 +37,8 @@ export async function undeleteIndex(
 ): Promise<UndeleteIndexResponse> {
   const [index, ...earlier] = await findDeleted(request.index, context, deps);
   const { index_name: name, index_uuid: uuid } = index;
-  // Data nodes may still be deleting the files of a later, purged index with this name.
+  // If a newer index had the same name and was purged, waits briefly until the data nodes have
+  // deleted its files.
   const isPurgeDone = (state: ClusterState): true | undefined => {
     const later = laterIndexOf(state, uuid);
     return later === undefined || later.kept !== undefined || undefined;

@@ -15,14 +15,14 @@ import { assert } from "../../base/assert.js";
 import type { Clock } from "../../base/clock.js";
 import { Slicer } from "./slicer.js";
 
-/** Number 2: RoutingTable.indices, and the value of a map entry. */
+/** Protobuf tag of field number 2: RoutingTable.indices, and the value of a map entry. */
 const entryTag = 0x12;
-/** Number 1: the key of a map entry. */
+/** Protobuf tag of field number 1: the key of a map entry. */
 const keyTag = 0x0a;
-/** Number 1: IndexMetadataResponse.metadata. */
+/** Protobuf tag of field number 1: IndexMetadataResponse.metadata. */
 const metadataTag = 0x0a;
 
-/** Cache of encoded parts of responses, of which a process needs only one. */
+/** Caches encoded parts of responses. A process needs only one instance. */
 export class Fragments {
   readonly #metadata = new WeakMap<IndexRecord, Buffer>();
   readonly #fullMetadata = new WeakMap<IndexRecord, Buffer>();
@@ -177,7 +177,7 @@ function fieldSize(length: number): number {
   return 1 + varintLength(length) + length;
 }
 
-/** Protocol Buffers omit a number of 0. */
+/** Returns the encoded size of a ShardRouting, which omits `shard_id` if it is 0. */
 function shardValueLength(number: number, tail: Buffer): number {
   return (number === 0 ? 0 : 1 + varintLength(number)) + tail.length;
 }

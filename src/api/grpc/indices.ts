@@ -80,7 +80,7 @@ export interface NewIndex {
   /** Requested name with date math, from which a rollover derives the next name. */
   readonly providedName?: string | undefined;
   readonly rollover?: Rollover;
-  /** Maximum time to wait for active copies, if it is shorter than usual. */
+  /** Maximum time to wait for active copies, capped at `activeShardsWaitMaxMs`. */
   readonly waitMaxMs?: number | undefined;
 }
 
@@ -100,7 +100,7 @@ export async function createIndex(
     mappings: toMappings(request.mappings),
     aliases: request.aliases,
   };
-  // Coordination nodes of the Go release omit the number if it is 0.
+  // Older coordination nodes, written in Go, omit the number of replicas if it is 0.
   const replicasIfAbsent = isDefault ? undefined : (numberOfReplicas ?? 0);
   const copiesMin = requireCount(request.wait_for_active_shards ?? 1, "wait_for_active_shards");
   return {

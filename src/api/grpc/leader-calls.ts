@@ -129,9 +129,9 @@ export class LeaderCalls {
   }
 
   /**
-   * Runs `handle` on this member. If a full disk keeps it from applying new log entries, it
-   * forwards the call to the leader, because existing clients cannot switch to another member. The
-   * leader's response is returned as encoded bytes.
+   * Runs `handle` on this member. If this member cannot apply new log entries because its disk is
+   * full, it forwards the call to the leader, because existing clients cannot switch to another
+   * member. The leader's response is returned as encoded bytes.
    */
   async hereOrAtLeader<Request, Response>(
     call: Pick<LeaderCall<Request, Response>, "method" | "request" | "context">,
@@ -140,7 +140,7 @@ export class LeaderCalls {
     try {
       return await handle();
     } catch (thrown) {
-      // This code means that nothing was proposed yet.
+      // `falling_behind` means that nothing was proposed yet, so forwarding is safe.
       if (!(thrown instanceof MasterError) || thrown.code !== "falling_behind") throw thrown;
     }
     const message = await this.run<Request, Response | Buffer>({
@@ -170,8 +170,9 @@ export class LeaderCalls {
   }
 
   /**
-   * Returns undefined if the caller should retry. It does so even if a retry exceeds the deadline:
-   * earlier attempts without a leader have used up the time, so the client should get `no_leader`.
+   * Sends the call to the leader, and returns undefined if `run` should try again. A retry of a
+   * repeatable call that times out also returns undefined: earlier attempts without a leader have
+   * used up the time, so the client should get `no_leader` instead of `deadline`.
    */
   async #forward<Request, Response>(
     address: string,
@@ -337,7 +338,7 @@ export class HeartbeatForwarder {
   forward(request: NodeHeartbeatRequest__Output, address: string): void {
     if (address === "" || this.#pendingCount >= heartbeatsForwardedMax) return;
     const metadata = new Metadata();
-    // A member that is not the leader does not forward it again.
+    // The marker keeps the receiver from forwarding the heartbeat again if it is not the leader.
     metadata.set(forwardedMarker, "1");
     this.#pendingCount += 1;
     const deadline = this.#clock.wallMs() + heartbeatForwardMs;

@@ -135,7 +135,8 @@ function toDataNode(
     status: toNodeStatus(node.status),
     status_reason: node.statusReason,
     joined_at_ms: node.joinedAtMs,
-    // A process without a UUID registers only once.
+    // Nodes that send no process UUID register once per process, so the registration identifies the
+    // process.
     process_id: node.processUuid || `${String(node.joinedAtMs)}-${String(node.incarnation)}`,
     version: node.attributes.version,
     tier: node.attributes.storageTier,

@@ -22,7 +22,10 @@ export interface ServiceDeps extends NodeDeps, ReadDeps {
 
 export const serviceName = "quidditch.master.MasterService";
 
-/** Every search sends the same request, so concurrent calls share a response. */
+/**
+ * Coordination nodes send the same request for every search, so concurrent identical calls share
+ * one response.
+ */
 const shared: SharedAnswers = { isShared: true };
 
 /** Returns the service definition, with decoders that stop early if a list of names is too long. */

@@ -75,13 +75,15 @@ export async function setNodeIntent(
   };
 }
 
-/** The last conditional write of each member. */
+/** The latest write of `writeIfUnclaimed` on each member, for which the next one waits. */
 const conditionalWrites = new WeakMap<ControlPlane, Promise<unknown>>();
 
 /**
- * Sets the intent unless the node has one of this kind with a reason other than `replaces` or the
- * new one. The condition is not part of the command, because members of older releases must compute
- * the same state. So the leader runs these writes one at a time, and only in its epoch.
+ * Sets the intent only if the node has no intent of this kind, or if the reason of the existing
+ * intent equals `replaces` or the reason in `command`. This condition is not part of the replicated
+ * command, because members of older releases would ignore it and compute a different state.
+ * Instead, the leader checks it and runs these writes one at a time, and a write fails if the
+ * leader has changed since the check.
  */
 function writeIfUnclaimed(
   command: NodeIntentSet,

@@ -213,7 +213,9 @@ export async function unregisterNode(
   return { message: { acknowledged: true } };
 }
 
-/** Only the leader uses heartbeats. They do not change the cluster state. */
+/**
+ * Only the leader uses heartbeats, so followers forward them. They do not change the cluster state.
+ */
 export async function nodeHeartbeat(
   request: NodeHeartbeatRequest__Output,
   context: CallContext,
@@ -322,8 +324,8 @@ function isSameProcess(
  * leader. The process may have registered through another member, or this member may have just
  * started.
  *
- * @throws MasterError `no_leader` if no leader responds in time. A negative response instead would
- *   make the node register again.
+ * @throws MasterError `no_leader` if no leader responds in time. Responding with `acknowledged:
+ *   false` instead would make the node register again.
  */
 async function stateForHeartbeat(
   request: NodeHeartbeatRequest__Output,
@@ -347,7 +349,7 @@ async function stateForHeartbeat(
 interface AddressClaim {
   /** Address that the node has sent. */
   readonly claimed: string;
-  /** Host from which it has connected, or `unknown` without a connection. */
+  /** Source address of the node's connection, or the string "unknown" without a connection. */
   readonly peerHost: string;
   readonly advertiseHost: string;
 }
@@ -418,7 +420,7 @@ export class LateCapabilities {
 
 const namedShardsMax = 10;
 
-/** The node must not respond, and must not have the last complete copy of a shard. */
+/** Removes a lost node, unless it still responds or has the last complete copy of a shard. */
 export async function removeNode(
   request: RemoveNodeRequest__Output,
   { context, leader }: AtLeader,
@@ -449,8 +451,8 @@ export async function removeNode(
 }
 
 /**
- * Rejects the removal of a data node that is not offline. The leader does not monitor other nodes,
- * so their status is not checked.
+ * Rejects the removal of a data node that is not offline. The leader does not monitor nodes of
+ * other types, so their status is not checked.
  */
 function requireOffline({ nodeId, nodeType, status }: NodeRecord): void {
   if (nodeType !== "data" || status === "offline") return;

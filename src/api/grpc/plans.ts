@@ -70,7 +70,8 @@ export async function applyPlan(
   }
   const answers: RerouteAnswer[] = [];
   let acceptedCount = 0;
-  // Later rounds depend on these copies, and the leader plans them itself.
+  // Starts only the first round of moves. Later rounds depend on its result, so the leader plans
+  // them automatically.
   const [first] = application.batches;
   if (first !== undefined) {
     const { reason, assignments } = first;
@@ -97,7 +98,10 @@ export async function applyPlan(
   };
 }
 
-/** Proposes an assumed change in the name of the operator, and returns the cluster version. */
+/**
+ * Proposes a change that the plan assumed, with the operator as its author. Returns the new cluster
+ * version, or 0 if the change is a node intent that already exists.
+ */
 async function applyAssumption(
   command: Command,
   by: {
@@ -200,7 +204,7 @@ function toHypothetical(given: Hypothetical__Output | null): Hypothetical {
   };
 }
 
-/** Validates the assumed settings, and expands their names. */
+/** Validates the settings that the plan assumes, and converts their names to the full form. */
 function withCheckedSettings(
   given: Hypothetical,
   state: LeaderContext["view"]["state"],

@@ -192,7 +192,7 @@ interface Report {
   readonly process?: ReportingProcess;
 }
 
-/** Responds once every later read shows the copy as started. */
+/** Responds only after the start of the copy is committed, so that later reads show it. */
 export async function reportShardStarted(
   request: ReportShardStartedRequest__Output,
   context: CallContext,
@@ -247,8 +247,9 @@ export async function reportShardFailed(
 }
 
 /**
- * Returns the reason for a failure that the copy's own node reports. An active copy has lost its
- * documents, whereas any other copy could not be built.
+ * Returns the reason for a failure that the copy's own node reports. For an active copy, the
+ * failure means that its documents are lost (`copy_missing`). For any other copy, it means that the
+ * copy could not be built (`allocation_failed`).
  */
 function failureReason(state: ClusterState, report: Report): "allocation_failed" | "copy_missing" {
   requireHolder(state, report);

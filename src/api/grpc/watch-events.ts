@@ -42,8 +42,8 @@ const progressOf = new WeakMap<readonly Change[], Progress>();
 
 /**
  * Returns the events of a version: one for each type, or more if they exceed `eventBytesTarget`. A
- * version without visible changes has a bookmark, so that clients know their position. Returns
- * undefined if `isDue` interrupts the work. The next call then continues.
+ * version without visible changes gets one empty BOOKMARK event, so that clients learn its version
+ * number. Returns undefined if `isDue` interrupts the work. The next call then continues.
  */
 export function eventsOf(delta: PastDelta, isDue: () => boolean): readonly Buffer[] | undefined {
   let progress = progressOf.get(delta.changes);
@@ -228,7 +228,10 @@ function nodePiece(node: NodeRecord): Buffer {
   return encodeChange({ nodes: [toNodeInfo(node, undefined)] });
 }
 
-/** Omits mappings that would fill an event alone. GetIndexMetadata returns them. */
+/**
+ * Omits the mappings if the metadata would exceed `eventBytesTarget` with them. GetIndexMetadata
+ * returns them.
+ */
 function metadataPiece(record: IndexRecord): Buffer {
   const piece = encodeChange({ indices: [toIndexMetadata(record, true)] });
   if (piece.length <= eventBytesTarget) return piece;

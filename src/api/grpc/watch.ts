@@ -149,7 +149,8 @@ type QueuedWork =
       readonly kind: "delta";
       readonly delta: PastDelta;
       /**
-       * Estimated size of the events, or 0 for a version from the history, which is kept anyway.
+       * Estimated size of the events. It is 0 for a version from before the start of the watch,
+       * because the history keeps that version in memory anyway.
        */
       readonly weightBytes: number;
     }
@@ -221,7 +222,10 @@ class Watcher {
     this.#call.emit("error", toStatus(error, leader, this.#context.requestId));
   }
 
-  /** The control plane can end the watch during `watch`, which type narrowing would not notice. */
+  /**
+   * A method, because TypeScript would assume that `#ended` is still false after the call of
+   * `controlPlane.watch`, which can end the watch.
+   */
   #isEnded(): boolean {
     return this.#ended;
   }
@@ -250,8 +254,8 @@ class Watcher {
   }
 
   /**
-   * The state machine calls this while it applies an entry, so the work starts in the next
-   * iteration.
+   * The state machine calls this while it applies an entry, so the work is deferred to the next
+   * iteration of the event loop.
    */
   #schedule(): void {
     if (this.#scheduled) return;
@@ -276,8 +280,8 @@ class Watcher {
   }
 
   /**
-   * Encodes only as much as the connection can take soon. Versions after a snapshot wait for its
-   * end.
+   * Encodes only as much as the connection can take soon. Versions that follow a snapshot wait
+   * until the whole snapshot was sent.
    */
   #encode(): void {
     const slicer = new Slicer(this.#deps.clock);

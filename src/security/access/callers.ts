@@ -48,7 +48,7 @@ export function certifiedCaller(holder: {
 }
 
 export type Permission =
-  /** No permission. The health of a master is public. */
+  /** Requires no role. Used for health checks, which are public. */
   | "open"
   | "metrics"
   | "read"
@@ -62,7 +62,10 @@ export type Permission =
 
 export interface Caller {
   readonly name: string;
-  /** Method of authentication. The last two values mean anonymous, without and with TLS. */
+  /**
+   * Method of authentication. Anonymous callers have `plain` without TLS, and the last value over
+   * TLS.
+   */
   readonly via: "certificate" | "token" | "socket" | "plain" | "nobody";
   readonly roles: readonly AccessRole[];
   /** For certificates and tokens of data nodes: the only node that the caller may act as. */
@@ -100,8 +103,9 @@ interface WithCaller {
 }
 
 /**
- * Call it before any data is read. The caller is stored as a property of the socket, not in a map,
- * because the HTTP/2 server of Node wraps the socket in another object.
+ * Stores the authenticated caller of a connection, and must be called before any data is read. The
+ * caller is stored as a property of the socket, not in a map, because the HTTP/2 server of Node
+ * wraps the socket in another object.
  */
 export function setConnectionCaller(connection: Duplex, caller: Caller): void {
   (connection as WithCaller)[callerKey] = caller;

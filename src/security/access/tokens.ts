@@ -18,7 +18,7 @@ export type TokenVerdict =
 
 interface KnownSecret {
   readonly hash: Buffer;
-  /** Expiry in the cluster state, or 0 for never. */
+  /** Wall clock time of the expiry as stored in the cluster state, or 0 for never. */
   readonly expiresAtMs: number;
   /** Expiry on the monotonic clock, calculated when this process first read the secret. */
   readonly dueAtMs: number;
@@ -98,7 +98,8 @@ export class TokenReader {
   }
 
   /**
-   * The remaining time cannot exceed the lifetime, even if this clock is behind that of the leader.
+   * Converts the expiry to monotonic time. The remaining time is capped at the token's whole
+   * lifetime, in case the wall clock of this member is behind that of the leader.
    */
   #dueAtMs(expiresAtMs: number, sinceMs: number): number {
     const leftMs = Math.min(expiresAtMs - this.#clock.wallMs(), expiresAtMs - sinceMs);

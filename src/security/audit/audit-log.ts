@@ -278,7 +278,7 @@ const fields: ReadonlySet<string> = new Set([
   ...["index_name", "index_names", "shard_id", "slot", "index", "indices", "alias", "aliases"],
   ...["node_id", "node_ids", "from_node", "to_node", "replacement_id", "member_id", "peer_address"],
   ...["name", "role", "kind", "to", "key", "plan_id", "owner", "dry_run", "accept_data_loss"],
-  // Fields that contain others.
+  // Fields with nested objects that contain such names.
   ...["commands", "move", "cancel", "allocate_replica", "allocate_stale_primary"],
   ...["allocate_empty_primary", "swap_primary", "shards", "changes"],
   ...["actions", "add", "remove", "remove_index"],
@@ -323,7 +323,7 @@ interface AuditFileOptions {
 
 interface Opened {
   readonly handle: FileHandle;
-  /** Undefined if the path is not a file, but for example the standard output. */
+  /** Undefined if the path is not a regular file, for example if it is the standard output. */
   readonly inode: number | undefined;
   bytes: number;
 }

@@ -42,8 +42,8 @@ export interface CertificateRequest {
   readonly role: Role;
   readonly name: string;
   /**
-   * Names and addresses of the machine. If empty, those of the previous certificate are used, or
-   * the name.
+   * Names and addresses of the machine. If empty, the hosts of the previous certificate for `name`
+   * are used or, if there is none, `name` itself.
    */
   readonly hosts: readonly string[];
   readonly days: number;
@@ -56,7 +56,7 @@ interface Inventory {
 
 const dayMs = 86_400_000;
 const authorityDays = 3650;
-/** Certificates are valid from this time in the past, because other clocks may be behind. */
+/** Certificates are backdated by this much, because the clocks of other machines may be behind. */
 const skewMs = 3_600_000;
 const keyFile = "ca.key";
 const inventoryFile = "certificates.json";
@@ -226,7 +226,7 @@ interface CertificateContent {
   readonly names: { readonly uri: string; readonly hosts: readonly string[] } | undefined;
 }
 
-/** For a root certificate, its own subject and key. */
+/** The CA that signs a certificate. A root certificate is its own issuer. */
 interface Issuer {
   readonly subject: string;
   readonly publicKey: KeyObject;

@@ -88,8 +88,9 @@ export async function checkHttpCertificate(paths: TlsPaths, material: Material):
 }
 
 /**
- * Results of the trial handshake that pass, where empty means success. Time errors pass, because
- * `validityProblems` reports them by the injected clock, which OpenSSL does not use.
+ * Result codes of the trial handshake that are accepted, where "" means success. Errors about the
+ * validity period are accepted because OpenSSL uses the system clock, and `validityProblems`
+ * reports them using the injected clock.
  */
 const acceptedCodes: ReadonlySet<string> = new Set(["", "CERT_HAS_EXPIRED", "CERT_NOT_YET_VALID"]);
 

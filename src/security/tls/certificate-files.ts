@@ -59,7 +59,10 @@ export class CertificateFiles {
   #material: Material;
   #rejection: Rejection | undefined;
   #logged: ReadonlySet<string> = new Set();
-  /** Days before the end of the certificate at which the last warning was logged. */
+  /**
+   * Entry of `expiryWarningDays` for which the last warning was logged: Infinity before the first
+   * warning, and 0 after the certificate has expired.
+   */
   #warnedDays = Infinity;
   #timer: TimerHandle | undefined;
   #isClosed = false;
@@ -310,8 +313,8 @@ export function checkerOf(
 }
 
 /**
- * Returns a cache key. Listeners with the same paths share the files, which are checked as the
- * first of these listeners requires.
+ * Returns a cache key. Listeners with the same paths share the files, and only the check of the
+ * first of these listeners is applied to them.
  */
 export function keyOf(paths: TlsPaths): string {
   return JSON.stringify({ ...paths, namedBy: undefined });

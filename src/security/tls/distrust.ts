@@ -10,7 +10,7 @@ import type { TlsRefusal } from "./identity.js";
 import { distrustedCountMax, distrustKeptMs, refusalLogMs } from "./limits.js";
 import type { Material } from "./material.js";
 
-/** Explanation for a rejected certificate, as clauses without a full stop, from a small set. */
+/** Explains a rejected certificate. Both fields are fixed texts: clauses without a full stop. */
 export interface Distrust {
   readonly reason: string;
   readonly remedy: string;

@@ -9,7 +9,7 @@ export const timerMsMax: number = 2 ** 31 - 1;
 export const halfOpenCountMax = 256;
 /** Keeps one host from blocking the handshakes of others. */
 export const halfOpenPerHostCountMax = 64;
-/** A handshake takes about 1 ms of processor time. */
+/** Rate limit for the handshakes of one host, each of which takes about 1 ms of processor time. */
 export const handshakesPerHost: BucketSize = { burst: 5_000, perSecond: 500 };
 /** Maximum number of open connections with the same certificate. */
 export const connectionsPerHolderMax = 2_048;

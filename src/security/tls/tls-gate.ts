@@ -284,7 +284,10 @@ class CertificateHolders {
     }
   }
 
-  /** The timer restarts, because most certificates are valid for longer than a timer can run. */
+  /**
+   * Sets a new timer whenever one fires before the expiry, because a timer of Node.js can run for
+   * only about 25 days.
+   */
   #closeAtExpiry(connection: TLSSocket, endsMs: number): TimerHandle {
     const leftMs = endsMs - this.#clock.wallMs();
     return this.#clock.after(Math.min(Math.max(leftMs, 0), timerMsMax), () => {
