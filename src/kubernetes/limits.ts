@@ -7,7 +7,7 @@ import { assert } from "../base/assert.js";
 
 /** Number of objects in the log. It is part of the format, so it must never change. */
 export const ringObjectsCount = 8192;
-/** Maximum text in one object. etcd rejects requests over 1.5 MiB. */
+/** Maximum number of characters (base64) in one object. etcd rejects requests over 1.5 MiB. */
 export const objectTextLengthMax = 1_000_000;
 export const commandBytesMax: number = 1024 * 1024;
 /**
@@ -15,11 +15,11 @@ export const commandBytesMax: number = 1024 * 1024;
  * cannot be compressed.
  */
 export const batchBytesMax: number = 700 * 1024;
-/** Number of entries that are applied at once, in a few milliseconds. */
+/** Maximum number of entries in a batch, so that applying it takes only a few milliseconds. */
 export const batchEntriesMax = 500;
 /** Maximum decompressed size of an object. A larger one does not come from a master. */
 export const unpackedBytesMax: number = 64 * 1024 * 1024;
-/** Text of a snapshot that is compressed at once, in a few milliseconds. */
+/** Characters of a snapshot that are compressed in one step, which takes a few milliseconds. */
 export const partTextChars: number = 64 * 1024;
 
 /** Maximum rate of writes to the log, after a burst of `burstBatchesMax`. */
@@ -28,7 +28,7 @@ export const burstBatchesMax = 25;
 /** Maximum rate of written bytes, including snapshots, after a burst of `burstBytesMax`. */
 export const bytesPerSecond = 1_000_000;
 export const burstBytesMax: number = 64_000_000;
-/** Part of the burst that snapshots leave to the log. */
+/** Part of `burstBytesMax` that is reserved for log writes: only urgent snapshots may use it. */
 export const logReservedBytes: number = 8_000_000;
 
 /** Above this number, new proposals are rejected. */
@@ -52,15 +52,15 @@ export const positionsFetchedMax = 16;
 export const busyBatchesCount = 8;
 export const busyMs = 500;
 /**
- * Number of positions that a proposal can lose to other masters on a busy log. After that, it is
- * rejected, so that the caller sends it to the leader.
+ * Number of times that another master may take the position for which a proposal was sent. After
+ * that, on a busy log, the proposal is rejected, so that the caller sends it to the leader.
  */
 export const lossesMax = 2;
 /** Time after such a rejection during which new proposals are rejected immediately. */
 export const deferMs = 1000;
 /**
- * Average delay of a successful writer if another master wrote within `yieldWindowMs`. Without the
- * delay, the same writer would win again.
+ * Average pause after a successful write, if another master wrote within `yieldWindowMs`. Without
+ * the pause, the same master would also get the next position.
  */
 export const yieldMs = 12;
 export const yieldWindowMs = 250;
@@ -71,7 +71,7 @@ export const leaseRetryMs = 1000;
 export const leaseRenewMs = 7500;
 /** Time without a renewal after which other masters take the Lease. */
 export const leaseDurationMs = 9000;
-/** `Retry-After` of an API server that shuts down. */
+/** The `Retry-After` time that an API server sends while it shuts down. */
 const shutdownRetryAfterMs = 5000;
 
 /**
@@ -80,8 +80,8 @@ const shutdownRetryAfterMs = 5000;
  */
 export const logBytesMin: number = 8 * 1024 * 1024;
 /**
- * Maximum average text per object of the log. Above it, the largest objects covered by a snapshot
- * are emptied.
+ * Maximum average number of characters per object of the log. Above it, the largest objects covered
+ * by a snapshot are emptied.
  */
 export const averageTextLengthMax = 8192;
 /** Smaller objects are not emptied. */
@@ -97,7 +97,7 @@ export const snapshotRetryMs = 5000;
 export const masterRenewMs = 10_000;
 /** A master without a renewal for this long is not listed. */
 export const masterSilentMs = 35_000;
-/** Its entry is deleted after this time. */
+/** Time without a renewal after which the leader deletes a master's entry from the list. */
 export const masterForgottenMs: number = 10 * 60_000;
 
 /** Time limit for the last requests of a stopping member. */
@@ -128,8 +128,8 @@ export const copyIntervalMs = 250;
 /** Interval at which the leader checks whether a master in Kubernetes mode leads the cluster. */
 export const startCheckMs = 100;
 /**
- * Maximum number of entries that remain to be copied when the Raft log is closed. Writes wait for
- * these.
+ * Maximum number of entries that remain to be copied when the Raft log is closed. Clients cannot
+ * write until these entries are copied.
  */
 export const tailEntriesMax = 200;
 
@@ -145,9 +145,9 @@ export const retryAfterDefaultMs = 1000;
  * Upper limit for `Retry-After`: Kubernetes sends at most 32 s, but a faulty proxy may send days.
  */
 export const retryAfterMaxMs = 60_000;
-/** The largest response is a page of the log. */
+/** Maximum size of a response from the API server. */
 export const answerBytesMax: number = 128 * 1024 * 1024;
-/** An object in etcd has at most 1.5 MiB. */
+/** Maximum length of a watch event, well above etcd's limit of 1.5 MiB for an object. */
 export const eventCharsMax: number = 8 * 1024 * 1024;
 /** Time after which the server ends a watch. The caller then opens the next one. */
 export const watchSeconds = 290;

@@ -185,8 +185,8 @@ function collect(
 }
 
 /**
- * Returns the response, or the reason why it is invalid. Only an error may be plain text, because
- * it can come from a proxy.
+ * Returns the response, or the reason why it is invalid. The body must be JSON unless the status is
+ * 300 or higher, because a proxy may send its errors as plain text.
  */
 function responseOf(
   { statusCode = 0, headers }: IncomingMessage,

@@ -12,7 +12,7 @@ export type CustomResource =
   | "quidditchnodes"
   | "quidditchclusters";
 
-/** The path of an object is this path, a slash and its name. */
+/** Path of a collection. For the path of one object, append a slash and the object's name. */
 export function customPath(namespace: string, resource: CustomResource): string {
   return `/apis/${customGroup}/namespaces/${namespace}/${resource}`;
 }

@@ -154,7 +154,7 @@ export class Backoff {
     this.#maxMs = maxMs;
   }
 
-  /** Counts a failure. */
+  /** Counts a failure, and returns the delay before the next attempt. */
   nextMs(retryAfterMs = 0): number {
     const delayMs = Math.min(this.#maxMs, this.#minMs * 2 ** this.#failuresCount);
     this.#failuresCount += 1;

@@ -52,8 +52,9 @@ export interface KubeWatchSink {
   /** An object was created, changed or deleted. Events arrive in the order of resource versions. */
   onObject(object: KubeBody, isDeleted: boolean): void;
   /**
-   * Called once: the HTTP status of an error (410 = list again), or the reason in words.
-   * `retryAfterMs` is the time until the same watch may be opened again.
+   * Called once when the watch ends, with the HTTP status of an error (410 = the caller must list
+   * the objects again) or a reason in words. `retryAfterMs` is the time until the same watch may be
+   * opened again.
    */
   onEnd(why: number | string, retryAfterMs?: number): void;
 }

@@ -89,7 +89,7 @@ export class KubernetesControlPlane implements ControlPlane {
   readonly #started: Promise<void> = new Promise((resolve) => {
     this.#onStarted = resolve;
   });
-  /** True if the current position has an entry of another member. */
+  /** True if the batch that is being applied contains an entry that another member wrote. */
   #hasForeignEntry = false;
 
   constructor(options: ControlPlaneOptions, deps: ControlPlaneDeps) {
@@ -313,7 +313,7 @@ export class KubernetesControlPlane implements ControlPlane {
     this.#hasForeignEntry ||= tag !== undefined && tag.member !== this.#options.self.memberId;
     if (delta !== undefined) this.#hub.publish(delta);
     if (isEpochStart) this.#election.onEpoch(this.#hasStarted);
-    // The cluster has moved.
+    // `home` (Raft or Kubernetes) changes during a move, which can start or end a leadership.
     if (delta?.before.home !== delta?.after.home) this.#election.onLease();
     this.writer.onEntry(applied);
   }
@@ -372,8 +372,8 @@ function refuseLarge(payload: Uint8Array): void {
 
 /**
  * Completes commands with details that only the leader knows, such as the nodes for the shards of a
- * new index. A write that has lost its position is repeated, so each command is completed only once
- * per epoch.
+ * new index. The result is cached for the epoch, because a write is repeated if another master
+ * takes its position.
  */
 class CompletedCommands {
   readonly #commands: Pick<Machine["commands"], "decode" | "encode">;
@@ -418,7 +418,7 @@ class CompletedCommands {
     const completed = command && complete(command);
     if (completed === undefined || completed === command) return payload;
     const longer = this.#commands.encode(completed);
-    // The original command fits into an object. The leader can add the details later.
+    // If the details make the command too large, omit them: the leader can add them later.
     return longer.length > batchBytesMax ? payload : longer;
   }
 }

@@ -258,7 +258,7 @@ export interface KubernetesMemberOptions {
   readonly clusterUuid: string | undefined;
   /** Newest feature version that this member reports. Absent = the one of this release. */
   readonly featureVersion?: number;
-  /** Only tests use a smaller log than the standard one. */
+  /** Number of objects in the log, if not `ringObjectsCount`. Only tests set it. */
   readonly ringSize?: number;
 }
 

@@ -32,7 +32,7 @@ export interface LeaderElectionDeps {
 /**
  * Determines the leader: the master with the newest epoch entry in the log, while it holds the
  * Lease. A master that gets the Lease writes such an entry and leads once it is applied. A leader
- * that could not renew the Lease in time starts a new epoch later.
+ * that fails to renew the Lease in time stops leading, and needs a new epoch to lead again.
  */
 export class LeaderElection {
   readonly #deps: LeaderElectionDeps;
@@ -40,7 +40,7 @@ export class LeaderElection {
   /** Epoch in which this process leads, or 0. */
   #ownEpoch = 0;
   #isClaiming = false;
-  /** Time at which another master started its epoch. */
+  /** Monotonic time at which this member last saw a new epoch start. */
   #seenMs = Number.NEGATIVE_INFINITY;
   #lastLeader: LeaderView;
 
@@ -314,7 +314,7 @@ export class Lease {
     if (answer.status === 409) return false;
     if (answer.status !== 200 && answer.status !== 201) throw failure(answer);
     this.#see(answer);
-    // Counts from the request, because the Lease may have been renewed at any time after it.
+    // Use the time of sending, the earliest moment at which the server can have renewed the Lease.
     if (spec.holderIdentity === identity) this.#renewedMs = askedMs;
     return true;
   }

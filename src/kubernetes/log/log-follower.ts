@@ -64,16 +64,16 @@ export class LogFollower {
   /** Known `resourceVersion` of each object, by its number in the ring. */
   readonly #versions = new Map<number, string>();
   #position = 0;
-  /** Content of the object at this position. */
+  /** Encoded batch of the last applied position. */
   #lastData = "";
   #base = 0;
   /** True if the last applied position was compared with its object since the last failure. */
   #isEndKnown = false;
   #damage: Damage | undefined;
   #trouble: { readonly text: string; readonly sinceMs: number } | undefined;
-  /** Position of the last snapshot that was unusable. */
+  /** Position of the last snapshot that was unusable, or 0. */
   #triedPosition = 0;
-  /** Start of the wait for a missing snapshot. */
+  /** Monotonic time at which the wait for a missing snapshot began. */
   #missingSinceMs: number | undefined;
   #isStopped = false;
   #timer: TimerHandle | undefined;
@@ -95,7 +95,7 @@ export class LogFollower {
     return this.#position;
   }
 
-  /** The log starts after this position. */
+  /** Position after which the log starts: 0, unless the log was rewritten or copied from Raft. */
   get base(): number {
     return this.#base;
   }
@@ -115,7 +115,7 @@ export class LogFollower {
     return this.#deps.clock.monotonicMs() - sinceMs > troubleMs ? this.trouble : undefined;
   }
 
-  /** Version of the object with an applied position, or undefined if unknown. */
+  /** `resourceVersion` of the object that holds an applied position, or undefined if unknown. */
   versionOf(position: number): string | undefined {
     const { ring } = this.#deps;
     const isThere = position <= this.#position && position > this.#position - ring.size;
@@ -148,7 +148,8 @@ export class LogFollower {
 
   /**
    * Resolves once everything is applied that was in the log at the time of the call, or when the
-   * log is no longer followed. All calls during a read share the next one.
+   * log is no longer followed. Calls that arrive while the log is being read wait together for one
+   * more read.
    */
   sync(): Promise<void> {
     if (this.#syncing === undefined) {
@@ -230,7 +231,8 @@ export class LogFollower {
         this.#isEndKnown = false;
         this.#isWatching = false;
         if (clock.monotonicMs() - openedMs > idleReadMs) this.#watchBackoff.reset();
-        // After any other error, the server may not have this version.
+        // Resume from the same `resourceVersion` only after a 429. Otherwise, the server may no
+        // longer have it.
         const next = why === 429 ? from : undefined;
         this.#follow(this.#watchBackoff.nextMs(retryAfterMs), next);
       },
@@ -318,7 +320,8 @@ export class LogFollower {
       if (slot === undefined) this.#fail(damage.deleted(position));
       else if (slot.position < position) this.#fail(damage.wentBack(position, slot.position));
       else if (slot.position === position) {
-        // A new version alone proves nothing: a new encryption key rewrites all objects unchanged.
+        // A new `resourceVersion` alone is no damage: after a change of its encryption key,
+        // Kubernetes rewrites all objects with the same content.
         const isRewritten = known !== undefined && known !== slot.resourceVersion;
         const isChanged = isRewritten && slot.data !== "" && slot.data !== this.#lastData;
         if (isChanged) this.#fail(damage.differs(position));
@@ -364,8 +367,8 @@ export class LogFollower {
   }
 
   /**
-   * Handles a position that is not written yet. Its object in the ring must still contain the
-   * position from one round earlier, if there was one: otherwise the log is damaged.
+   * Handles a position that is not written yet. Its object in the ring must still contain `position
+   * - ring.size`, if the log ever had that position: otherwise the log is damaged.
    */
   #noteFree(position: number, slot: Slot | undefined): void {
     const { ring } = this.#deps;
@@ -387,7 +390,7 @@ export class LogFollower {
     else this.restore(found);
   }
 
-  /** A rewritten log starts with its first position. The snapshot follows. */
+  /** Waits for the snapshot of a rewritten log, which is written after the log's first position. */
   async #awaitSnapshot(position: number, data: string): Promise<void> {
     const [first] = decodeBatch(data) ?? [];
     const copier = first && takeoverLeader(first);
@@ -463,7 +466,8 @@ export class LogFollower {
   }
 
   /**
-   * Waits, but stops when another position is applied, because the next request is different then.
+   * Waits before a retry. Returns early if another position is applied, because the next read is
+   * then for a different object.
    */
   async #pauseAtPosition(delayMs: number): Promise<void> {
     const { clock } = this.#deps;

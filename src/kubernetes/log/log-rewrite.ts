@@ -3,8 +3,8 @@
  * after objects were deleted or etcd was restored from a backup. The new log starts far after every
  * known position, entry and version, so that it reuses no number that the lost data had.
  *
- * Its first position uses the object in which the old log would continue. So a master that still
- * writes to the old log loses that position, and the old log cannot continue beside the new one.
+ * Its first position uses the object in which the old log would continue. So the next write of a
+ * master to the old log fails, and the old log cannot continue beside the new one.
  */
 import type { Clock } from "../../base/clock.js";
 import type { Logger } from "../../base/log.js";
@@ -120,8 +120,8 @@ export class LogRewriter implements LogAdmin {
     }
     const nowMs = clock.monotonicMs();
     if (this.#otherRewrite.position !== position) this.#otherRewrite = { position, seenMs: nowMs };
-    // The other master may have been interrupted, so the wait ends after the time that the largest
-    // snapshot needs.
+    // The other master may have been interrupted. So allow a new rewrite after enough time to write
+    // even the largest snapshot.
     if (nowMs - this.#otherRewrite.seenMs >= rewriteSnapshotWaitMs) return;
     const text = "another master is rewriting the log; if it stops, try again in a few minutes";
     throw new MasterError("version_conflict", text);

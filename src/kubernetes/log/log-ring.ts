@@ -76,7 +76,10 @@ export class LogRing {
     return position % this.size;
   }
 
-  /** The object may hold an older or newer position, or not exist. */
+  /**
+   * Reads the object for `position`, which may hold an older or newer position. Returns undefined
+   * if the object does not exist.
+   */
   async get(position: number): Promise<Slot | undefined> {
     const answer = await this.#read(`${this.#path}/${this.#nameOf(position)}`, "object");
     if (answer.status === 404) return undefined;
@@ -89,7 +92,7 @@ export class LogRing {
     return answer.status === 404 ? undefined : answer.body.metadata?.resourceVersion;
   }
 
-  /** Returns the version at which a watch reports all later writes. */
+  /** Returns the current `resourceVersion` of the collection, from which a watch can start. */
   async now(): Promise<string> {
     const answer = await this.#read(`${this.#path}?limit=1`, "list", true);
     return answer.body.metadata?.resourceVersion ?? "";
@@ -170,7 +173,7 @@ function slotOf({ metadata, spec }: KubeBody): Slot {
 
 const lengthBytes = 4;
 
-/** Each entry is preceded by its length. */
+/** Joins the entries, each preceded by its length, and encodes them with gzip and base64. */
 export function encodeBatch(envelopes: readonly Uint8Array[]): string {
   assert(envelopes.length > 0, "a batch holds an entry");
   const parts = envelopes.flatMap((bytes) => {

@@ -7,8 +7,8 @@
  * once.
  *
  * The outcome of a proposal is unknown while a write with it may still take effect, that is, until
- * this member has applied its position or a later one. The error of a call that ends early says if
- * the outcome is unknown.
+ * this member has applied its position or a later one. A call that times out or is stopped during
+ * that time fails with `leader_lost`.
  */
 import { featureGateProblem } from "../../state/commands.js";
 import type { WriteFigures } from "../../cluster/member.js";
@@ -107,7 +107,7 @@ export class LogWriter {
   #isWriting = false;
   #isStopped = false;
   readonly #backoff = new Backoff({ minMs: retryMs, maxMs: slowRetryMs });
-  /** Last failed write, and the time at which its position may be tried again. */
+  /** Position of the last failed write, and the monotonic time at which it may be tried again. */
   #failed = { position: 0, untilMs: 0 };
   readonly #figures = {
     writtenCount: 0,
@@ -323,8 +323,8 @@ export class LogWriter {
       this.#figures.writtenCount += 1;
       this.#backoff.reset();
       follower.onWritten({ position, data, resourceVersion: answer.resourceVersion }, envelopes);
-      // This member knows the new position first, so it would win again. It waits while others
-      // write.
+      // This member sees this write before others, so it would also get the next position. A short
+      // pause gives other active writers a chance.
       if (others.wroteWithin(yieldWindowMs)) await pause(this.#deps.clock, this.#courtesyMs());
       return;
     }

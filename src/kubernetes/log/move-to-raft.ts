@@ -23,7 +23,10 @@ export interface MoveToRaftDeps {
 
 export class MoveToRaft implements MoveAdmin {
   readonly #deps: MoveToRaftDeps;
-  /** After a cancelled move, requests for its progress must not start another one. */
+  /**
+   * Clients poll a move by repeating the request. After a cancellation, requests fail with `text`
+   * until `untilMs` (monotonic), so that a poll starts no new move.
+   */
   #cancelled = { text: "", untilMs: Number.NEGATIVE_INFINITY };
 
   constructor(deps: MoveToRaftDeps) {

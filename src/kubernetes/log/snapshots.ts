@@ -36,7 +36,7 @@ import { Backoff, retryAfterMsOf } from "../client/retry-after.js";
 
 export interface SnapshotPlace {
   readonly position: number;
-  /** The log starts after this position. 0 for a complete log. */
+  /** Position after which the log starts: 0, unless the log was rewritten or copied from Raft. */
   readonly base: number;
 }
 
@@ -74,9 +74,9 @@ export interface SnapshotsDeps {
 
 /**
  * A snapshot consists of immutable chunks. A pointer object names the newest snapshot, and is
- * updated by compare-and-swap and only to newer positions. Chunks are deleted only after a newer
- * snapshot is named. So a writer that has lost its leadership can do no harm. Positions up to the
- * newest snapshot may be overwritten in the log.
+ * updated by compare-and-swap and only to newer positions. Chunks are deleted only after the
+ * pointer names a newer snapshot. So a writer that has lost its leadership can do no harm.
+ * Positions up to the newest snapshot may be overwritten in the log.
  */
 export class Snapshots {
   readonly #deps: SnapshotsDeps;
@@ -369,7 +369,7 @@ export class SnapshotKeeper {
   readonly #deps: SnapshotKeeperDeps;
   /** Last position that is covered by a known snapshot. */
   #floor = 0;
-  /** Text written to the log since then. */
+  /** Size of the batches in the log after `#floor`. */
   #logBytes = 0;
   #snapshotBytes = 0;
   #saving: Promise<void> | undefined;
@@ -393,7 +393,7 @@ export class SnapshotKeeper {
     this.#save().catch(this.#onFailure);
   }
 
-  /** Called about once per second. Replaces a deleted snapshot. */
+  /** Called about once per second. Writes a new snapshot if the newest one was deleted. */
   onTick(): void {
     const nowMs = this.#deps.clock.monotonicMs();
     if (this.#floor === 0 || nowMs < this.#nextCheckMs || !this.#deps.leads()) return;

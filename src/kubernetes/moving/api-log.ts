@@ -1,9 +1,10 @@
 /**
  * Lets Raft members read the log on the Kubernetes API and write a copy of the Raft log there,
- * during a move. A copy starts in the object where the old log would continue, but at least one
- * round of the ring later. So a master that still writes to the old log loses that position, and a
- * reader loads the snapshot of the copy. The first entry of a copy (the claim) names the leader
- * that writes it. A leader with an earlier epoch stops when it reads that entry.
+ * during a move. A copy starts in the object where the old log would continue, but with a position
+ * that is higher by a multiple of the ring size. So the next write of a master to the old log
+ * fails, and a reader sees the gap and loads the snapshot of the copy. The first entry of a copy
+ * (the claim) names the leader that writes it. A leader with an earlier epoch stops when it reads
+ * that entry.
  */
 import type { Clock } from "../../base/clock.js";
 import { pause } from "../../host/pause.js";
@@ -41,7 +42,7 @@ import type { ApiLogSummary } from "./move-steps.js";
 export interface ApiLogPlace {
   readonly namespace: string;
   readonly cluster: string;
-  /** Only tests use a smaller log than the standard one. */
+  /** Number of objects in the log, if not `ringObjectsCount`. Only tests set it. */
   readonly ringSize?: number;
 }
 
@@ -143,7 +144,7 @@ export class ApiLog {
   }
 
   /**
-   * Starts a copy with `state`, after everything that was found.
+   * Starts a copy with `state`, at a higher position than any that {@link read} found.
    *
    * @throws MasterError `version_conflict` if another process has written in the meantime. Then the
    *   log must be read again.
@@ -213,8 +214,8 @@ export class LogCopy {
   }
 
   /**
-   * Returns false if another process has the position. Repeats failed writes while `shouldRetry`
-   * returns true.
+   * Appends the entries, and repeats failed writes while `shouldRetry` returns true. Returns false
+   * if it gives up, or if another process has written to the next position.
    */
   async write(entries: readonly Uint8Array[], shouldRetry: () => boolean): Promise<boolean> {
     for (const batch of batchesOf(entries)) {

@@ -77,8 +77,8 @@ export function logStatusOf(
 }
 
 /**
- * Masters in Kubernetes mode that started before the move have founded an empty cluster, which may
- * be replaced.
+ * True for an empty cluster, which a move may replace. Masters in Kubernetes mode create one if
+ * they start before the move.
  */
 function holdsNothing({ indices, nodes, settings }: MachineState["cluster"]): boolean {
   return indices.size === 0 && nodes.size === 0 && Object.keys(settings).length === 0;

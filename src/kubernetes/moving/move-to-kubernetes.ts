@@ -67,7 +67,10 @@ export class MoveToKubernetes implements MoveAdmin {
   #progressText = "";
   /** Reason why a requested move did not start. Reported once. */
   #refusal: MasterError | undefined;
-  /** After a cancelled move, requests for its progress must not start another one. */
+  /**
+   * Clients poll a move by repeating the request. After a cancellation, requests fail until this
+   * monotonic time, so that a poll starts no new move.
+   */
   #notBeforeMs = Number.NEGATIVE_INFINITY;
   #work: Promise<void> | undefined;
   #timer: TimerHandle | undefined;
@@ -222,8 +225,8 @@ export class MoveToKubernetes implements MoveAdmin {
   }
 
   /**
-   * Copies the state, closes the Raft log and hands over the cluster. Returns early if the
-   * situation must be evaluated again.
+   * Copies the state, closes the Raft log and hands over the cluster. Returns early if the move is
+   * cancelled, the leader changes, or the copy must be restarted.
    */
   async #moveOut(log: ApiLog, found: FoundLog, epoch: number): Promise<void> {
     const { side, logger } = this.#deps;
@@ -262,7 +265,7 @@ export class MoveToKubernetes implements MoveAdmin {
       const entries = recording.take();
       if (entries === undefined || !(await copy.write(entries, goesOn))) return false;
       if (isReady && entries.length <= tailEntriesMax) return goesOn();
-      // The copy would overwrite itself. A new one starts where this one ended.
+      // Stop before the copy wraps around the ring. The next attempt starts a new copy after it.
       if (copy.length > log.ring.size / 2) return false;
       isReady ||= (await log.followersOf(copy.first)).length > 0;
       if (isReady) continue;

@@ -42,8 +42,8 @@ export interface TakeoverDeps {
 
 /**
  * Waits until the cluster is moved, and takes it over. Resolves with the state, led by this member,
- * and the time at which it learned of the move. Until then, all changes are added to a copy in the
- * data directory, so that writes are interrupted only briefly.
+ * and the monotonic time at which this member learned of the move. Until then, all changes are
+ * added to a copy in the data directory, so that writes are interrupted only briefly.
  *
  * @throws FatalError 79 if another Raft member has taken it over. @throws MasterError `stopping` if
  * the signal is aborted.
@@ -81,7 +81,8 @@ export async function takeOver(self: TakeoverMember, deps: TakeoverDeps): Promis
         wake = resolve;
       });
       if (signal.aborted) throw new MasterError("stopping", "stopped before the cluster moved");
-      // An old state can also look like a takeover if the log started in Raft, so catch up first.
+      // If the cluster once came from Raft, old entries also name a Raft leader. So read the log to
+      // its end before treating this as a takeover.
       if (isLedInRaft(machine.state)) await follower.sync();
       const { leader, cluster } = machine.state;
       const isTaken = isLedInRaft(machine.state);

@@ -44,8 +44,8 @@ type Subject = "cluster" | `${"index" | "node"}/${string}`;
 
 /**
  * Reconciles the custom resources while this member leads. It watches the cluster state and the
- * objects, and handles changed subjects one after the other. It stops immediately when the
- * leadership ends. The next leader completes unfinished work.
+ * objects, and handles each changed subject (an index, a node or the cluster) in turn. It stops
+ * immediately when the leadership ends. The next leader completes unfinished work.
  */
 class ResourceController {
   readonly #deps: CustomResourcesDeps;
@@ -60,7 +60,10 @@ class ResourceController {
   readonly #failures = new Map<Subject, number>();
   /** Subject that is being reconciled. */
   #subject: Subject = "cluster";
-  /** After a status update, a subject waits until this time, so that it does not delay others. */
+  /**
+   * After a status update, a subject waits until this monotonic time, so that it does not delay
+   * others.
+   */
   readonly #throttledUntilMs = new Map<Subject, number>();
   #rejectedCheck: TimerHandle | undefined;
   #watch: Subscription | undefined;
@@ -248,8 +251,8 @@ class ResourceController {
   }
 
   /**
-   * Queues a subject after the delay, with at most one timer per subject. A change queues it
-   * earlier.
+   * Queues a subject after the delay, with at most one timer per subject. If the subject changes in
+   * the meantime, it is queued at once.
    */
   #retryLater(subject: Subject, delayMs: number): void {
     if (delayMs === 0) this.#add(subject);

@@ -129,7 +129,7 @@ export class IndexClaims {
     return objects.sort((a, b) => compareStrings(rankOf(a), rankOf(b)));
   }
 
-  /** An object without a label belongs to the cluster that labels it first. */
+  /** An object without `clusterLabel` belongs to the first cluster that sets this label on it. */
   #isOurs({ metadata }: KubeObject): boolean {
     return (metadata.labels?.[clusterLabel] ?? this.#clusterName) === this.#clusterName;
   }

@@ -245,7 +245,7 @@ export class IndexReconciler {
     await writer.recordEvent(object, { type: "Warning", reason, message });
   }
 
-  /** The index existed before the object, or before a user changed its spec. */
+  /** Records an event when a user's object starts to control an index that already existed. */
   async #reportTakeover(object: IndexObject): Promise<void> {
     const isFirst = (object.status?.conditions ?? []).every(({ type }) => type !== "Synced");
     if (!isFirst) return;
@@ -257,7 +257,7 @@ export class IndexReconciler {
   async #updateStatus(pair: IndexWithObject, outcome: SpecResult | undefined): Promise<void> {
     const { object, state } = pair;
     const status = indexStatusOf(object, { ...pair, outcome, wallMs: this.#deps.clock.wallMs() });
-    // The version changes with every change of the cluster. That alone is no reason to write.
+    // Compare without the version of the cluster state, because a new version alone needs no write.
     const { version } = object.status ?? {};
     const patch = mergePatchOf({ ...object.status }, { ...status, version });
     if (patch === undefined) return;

@@ -272,7 +272,7 @@ export function isBeingCreated({ status }: IndexObject): boolean {
   return status?.uuid === undefined && syncedOf(status?.conditions)?.reason === "Pending";
 }
 
-/** `index` is the current index with the name in the object. */
+/** `index` is the index that the object names, or undefined if no such index exists now. */
 export function evaluateSpec(
   object: IndexObject,
   index: IndexRecord | undefined,

@@ -61,7 +61,7 @@ export interface Condition {
 
 export type Finding = Omit<Condition, "lastTransitionTime">;
 
-/** A condition whose status is unchanged keeps its time. */
+/** Sets `lastTransitionTime` to `wallMs`, except for conditions whose status is unchanged. */
 export function conditionsOf(
   before: readonly Condition[] | undefined,
   findings: readonly Finding[],

@@ -2,11 +2,11 @@
 
 export const limits = {
   writesPerSecCount: 10,
-  /** With more indices, objects are created only by users, not by the leader. */
+  /** Above this number of indices, only those whose object a user created have a QuidditchIndex. */
   shownIndicesCountMax: 5_000,
   /**
-   * Number of indices below which the leader creates objects again. Lower than the maximum, to
-   * avoid constant changes.
+   * Number of indices below which the leader creates objects again. Lower than the maximum, so that
+   * objects are not deleted and created repeatedly near the limit.
    */
   shownAgainIndicesCount: 4_500,
   /** Maximum number of shard copies in the status of an index. */

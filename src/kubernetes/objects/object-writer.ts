@@ -147,8 +147,8 @@ export class KindWriter {
 
   /**
    * Returns the reason if the API server accepts no objects of this kind now, because their
-   * namespace or CRD is being deleted. Checks this with a dry run that creates an existing object
-   * with a valid spec.
+   * namespace or CRD is being deleted. The check is a dry run of a create request, for which `spec`
+   * must be valid.
    */
   async whyClosed(name: string, spec: object): Promise<string | undefined> {
     const answer = await this.#write("POST", "?dryRun=All", this.#bodyOf(name, {}, spec));
@@ -157,7 +157,7 @@ export class KindWriter {
     const { message = "" } = body;
     const isClosed = status === 404 || /\bterminat(ed|ing)\b/.test(message);
     if (isClosed) return message;
-    // Responses if objects are accepted: the object exists, or a quota is reached.
+    // Success, a name conflict and a quota error all show that the server still accepts this kind.
     if (status === 201 || status === 409 || message.includes("quota")) return undefined;
     throw responseError(answer);
   }

@@ -145,7 +145,7 @@ export function nodeStatusOf(
   };
 }
 
-/** Returns the most permanent intent of the administrator for the node. */
+/** Returns the administrator's intent for the node (the most permanent of several), or "". */
 function intentOf(nodeId: string, { intents }: ClusterState): string {
   const kinds = ["replace", "drain", "restart", "exclude"] as const;
   return kinds.find((kind) => intents.has(intentKey(kind, nodeId))) ?? "";
