@@ -180,8 +180,8 @@ export function writeIdentity(disk: Disk, directory: string, identity: Identity)
 }
 
 /**
- * Records that the data of the previous identity was restored or is not needed. From now on, the
- * directory belongs to `nodeId`.
+ * Clears `revives`, after the data of the previous identity was restored or if it is not needed.
+ * From now on, the directory belongs to `nodeId`.
  */
 export function forgetRevival(disk: Disk, directory: string, nodeId: string): void {
   const { revives, ...identity } = assertDefined(readIdentity(disk, directory), "it is formatted");
@@ -326,7 +326,8 @@ function refuseOrphanedData(disk: Disk, paths: DataPaths): void {
 }
 
 /**
- * Paths of the log of a Go master, below its `data_dir`. In its image, `data_dir` is `raft` itself.
+ * Possible paths of a Go master's log, relative to the data directory. The second one is for its
+ * container image, which sets `data_dir` to the subdirectory `raft`.
  */
 const goMasterLogs = ["raft/raft-log.db", "raft/raft/raft-log.db"];
 

@@ -70,7 +70,7 @@ export interface WalInspection extends WalVerdict {
 export interface WalClaims {
   /** Expected owner of the log. Undefined = the owner of its first segment. */
   readonly identity: WalIdentity | undefined;
-  /** Positions that were durable in the log. */
+  /** Positions that the log must contain, because other files record them as durable. */
   readonly witnesses: readonly LogWitness[];
 }
 
@@ -111,7 +111,7 @@ interface VerdictInput {
   readonly segments: readonly InspectedSegment[];
 }
 
-/** Returns the decision of recovery with all problems, although recovery stops at the first one. */
+/** Returns the decision that recovery would make, and all problems, not only the first one. */
 function verdictOf(disk: Disk, { directory, claims, segments }: VerdictInput): WalVerdict {
   const scan = scanLog({ disk, directory, ...claims });
   const { decision, name } = decideRecovery(scan.facts);

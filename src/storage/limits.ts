@@ -7,7 +7,7 @@ import { assert } from "../base/assert.js";
  */
 export const sectorBytes = 512;
 
-/** Tests use this size for frequent rotation. */
+/** Smallest size of a segment. Tests use it to start new segments often. */
 export const walSegmentBytesMin: number = 8 * sectorBytes;
 
 export const walBatchBytesMax: number = 16 * 1024 * 1024;
@@ -49,15 +49,21 @@ export const snapshotMetaBytesMax: number = 1024 * 1024;
 /** A snapshot is synced after this many bytes, so that the last sync is short. */
 export const snapshotSyncEveryBytes: number = 8 * 1024 * 1024;
 
-/** Number of usable snapshots to keep. The same limit applies to unconfirmed ones. */
+/**
+ * Number of usable snapshots to keep. The same limit applies to snapshots that are not yet
+ * confirmed as usable.
+ */
 export const snapshotsKeptCount = 2;
 
 export const smallFileBytesMax: number = 1024 * 1024;
 
-/** Operations in one batch of the state store, which are converted on the main thread. */
+/**
+ * Limit for the puts and deletes in a batch of the state store, because the main thread encodes
+ * them.
+ */
 export const stateBatchOperationsCountMax = 2000;
 
-/** Operations of a larger batch that are converted in one iteration of the event loop. */
+/** Number of operations that are passed to LevelDB in one iteration of the event loop. */
 export const stateOperationsPerTurnCount = 500;
 
 export const stateLoadPageCount = 2000;

@@ -181,7 +181,7 @@ const suspicionReasons = [
   "state-diverged",
   /** The file with the number of starts cannot be read. */
   "boots-damaged",
-  /** The file with the suspicion cannot be read. */
+  /** The file `suspect` cannot be read. */
   "mark-damaged",
 ] as const;
 type SuspicionReason = (typeof suspicionReasons)[number];
@@ -209,7 +209,7 @@ export function writeSuspicion(disk: Disk, directory: string, suspicion: Suspici
   assert(readSuspicion(disk, directory)?.reason === suspicion.reason, "the mark was written");
 }
 
-/** An unreadable file also counts as a suspicion. */
+/** Returns undefined if there is no file `suspect`, and `mark-damaged` if it is unreadable. */
 export function readSuspicion(disk: Disk, directory: string): Suspicion | undefined {
   const path = dataPaths(directory).suspect;
   try {

@@ -135,7 +135,7 @@ export class StateStore {
   #applied: AppliedState = nothingApplied;
   /** The reason not to use the contents, if any. */
   #distrustReason: string | undefined = "the store was not loaded yet";
-  /** Applied position according to `session`. Damage can revert the store to an older batch. */
+  /** Applied position according to `session`. A store with a lower position has lost batches. */
   #knownLogIndex = 0;
   #isBusy = false;
 
@@ -171,7 +171,8 @@ export class StateStore {
    * Reads and checks all items. After damage, the result can be an older state. If the log no
    * longer contains the entries after it, the caller must use a snapshot.
    *
-   * @param gather Its hash is compared with the stored one, unless nothing was applied.
+   * @param gather Returns the hash of the items, which must equal the stored hash unless nothing
+   * was applied.
    */
   async load(gather: GatherItems): Promise<LoadedState> {
     assert(!this.#isBusy, "the state store is used by one caller at a time");
@@ -329,7 +330,10 @@ export class StateStore {
     }
   }
 
-  /** Returns the reason why the generation cannot be used yet. */
+  /**
+   * Opens the current generation. Returns the next `#distrustReason`: even after success, the store
+   * is not trusted until it is loaded.
+   */
   async #openCurrent(): Promise<string> {
     const { directory, openKeyValue } = this.#options;
     assert(this.#store === undefined, "a store is opened once");

@@ -25,7 +25,7 @@ export interface SnapshotFile {
   readonly bytes: number;
 }
 
-/** End it with `finish` or `abort`. */
+/** Writes one snapshot file. The caller must end with `finish` or `abort`. */
 export interface SnapshotWriter {
   /** Wait for the promise before the next call. */
   write(bytes: Uint8Array): Promise<void>;
@@ -53,7 +53,7 @@ const suffix = ".snap";
 const temporarySuffix = ".tmp";
 /** Two numbers with 16 digits, and a dash. */
 const idLength = 33;
-/** A header with its membership, or a chunk with its checksum. */
+/** Upper limit for one write: enough for a chunk, or for the header with its metadata. */
 const appendBytesMax = snapshotMetaBytesMax + snapshotChunkBytesMax;
 
 export function snapshotId(position: { readonly term: number; readonly logIndex: number }): string {
@@ -398,7 +398,7 @@ function parseName(name: string): { term: number; logIndex: number } | undefined
   return term === undefined || logIndex === undefined ? undefined : { term, logIndex };
 }
 
-/** An iteration that was not started would not close its file, so this takes one step first. */
+/** Closes the file. Reads one chunk first, because an unstarted generator skips its `finally`. */
 export async function closeReading(reading: SnapshotReading): Promise<void> {
   await reading.chunks.next();
   await reading.chunks.return?.();

@@ -1,7 +1,7 @@
 /**
  * Encodes and reads batches, the unit in which the write-ahead log is written and synced. A batch
- * has a header, records and a chain value. The chain value is a checksum that starts from the one
- * of the previous batch, so that a batch is valid only in its original place.
+ * has a header, records and a chain value. The chain value is a checksum that is seeded with the
+ * chain value of the previous batch, so that a batch is valid only in its original place.
  */
 import { assert } from "../../base/assert.js";
 import { checksum, getUint64, hex32, putUint64, viewOf } from "../bytes.js";
@@ -163,8 +163,8 @@ export function readBatch(reader: SegmentReader, location: BatchLocation): Batch
 }
 
 /**
- * Returns the batch at this place according to its first sector, even if it is not the expected
- * one.
+ * Returns the batch number and previous chain value that the sector at `offset` states, or
+ * undefined if no batch starts there.
  */
 export function announcedBatch(
   reader: SegmentReader,

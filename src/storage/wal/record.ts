@@ -41,7 +41,7 @@ const entryKinds: readonly EntryKind[] = ["normal", "membership"];
 
 /** The decoded header of a record. */
 export interface WalRecord {
-  /** Number of the append that this record completes, or 0. */
+  /** The `seq` of the append if this is its last record, otherwise 0. */
   readonly seq: number;
   readonly vote: { readonly term: number; readonly vote: number } | undefined;
   readonly commit: number | undefined;
@@ -80,9 +80,9 @@ export function encodeAppend(
 }
 
 /**
- * Commit position for a record, limited to its last entry. A record that holds a membership change
- * always has the commit of the previous change. Without it, a member could restart under voters
- * that are no longer valid, and elect a leader that lacks committed entries.
+ * Commit position for a record, limited to its last entry. So a record that holds a membership
+ * change also shows that the previous change is committed. Otherwise, a member could restart with
+ * an outdated set of voters, and elect a leader that lacks committed entries.
  */
 function commitWith(entries: readonly Entry[], hardState?: HardState): number | undefined {
   if (hardState === undefined) return undefined;

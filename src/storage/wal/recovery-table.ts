@@ -45,7 +45,7 @@ export interface RecoveryRow {
   readonly decision: RecoveryDecision;
 }
 
-/** Facts that always reject the log, in the order of their reports. */
+/** Facts that always reject the log. If several are true, the first one is reported. */
 const refusingFacts: readonly RecoveryFact[] = [
   "newerFormat",
   "otherOwner",

@@ -32,7 +32,7 @@ export class Replay {
     return this.#state;
   }
 
-  /** 0 if neither the last entry nor its snapshot is known. */
+  /** Term at the last position, or 0 if neither an entry nor a snapshot is known there. */
   get lastTerm(): number {
     const { lastLogIndex, marker } = this.#state;
     assert(

@@ -103,8 +103,8 @@ class History {
 
   /**
    * By the Log Matching property of Raft, equal terms at one position or at two consecutive ones
-   * prove that the stretch continues this history. Otherwise, the position before the stretch must
-   * be committed according to both.
+   * prove that the stretch continues this history. Otherwise, both the stretch and this history
+   * must show that the position before the stretch is committed.
    */
   #isContinuedBy(held: readonly Entry[], first: Entry, committed: number): boolean {
     const shared = Math.max(first.logIndex, this.#base.logIndex);
@@ -161,7 +161,7 @@ class StretchReader {
   }
 
   /**
-   * If the header cannot be read, the owner of the directory counts as the owner of the segment.
+   * Skips segments of other members. A segment with an unreadable header counts as this member's.
    */
   #readSegment(reader: SegmentReader, sequence: number): void {
     if (reader.sectorsEnd < sectorBytes) return;

@@ -46,7 +46,7 @@ export interface ScannedSegment {
   readonly end: number;
   /** Offset after the last sector that is not all zero. */
   readonly writtenEnd: number;
-  /** Highest last position after any of its batches. */
+  /** Highest position that the log reached in this segment, even if entries were replaced later. */
   readonly highestLogIndex: number;
 }
 
@@ -66,7 +66,7 @@ export interface LogScan {
 export interface ScanOptions {
   readonly disk: Disk;
   readonly directory: string;
-  /** Undefined = the owner of the first segment. */
+  /** Expected owner of the log. Undefined = the owner of the first segment. */
   readonly identity: WalIdentity | undefined;
   readonly witnesses: readonly LogWitness[];
 }

@@ -16,8 +16,8 @@ export interface LogMarker {
 /** One append. Several of them can share a batch on disk (batch.ts). */
 export interface WalBatch {
   /**
-   * Increasing number from the caller. It is reported when this append and all earlier ones are
-   * durable.
+   * Increasing number from the caller. `Wal.onDurable` reports it when this append and all earlier
+   * ones are durable.
    */
   readonly seq: number;
   readonly hardState?: HardState | undefined;
@@ -38,7 +38,7 @@ export interface WalState {
    * The floor: entries up to this position are covered by a snapshot, and may have been deleted.
    */
   readonly floorLogIndex: number;
-  /** Position of the last entry or of the marker, whichever is higher. */
+  /** Position of the last entry or of the last installed snapshot, whichever is higher. */
   readonly lastLogIndex: number;
 }
 

@@ -45,7 +45,10 @@ export interface WalStats {
   readonly oldestQueuedMs: number;
   readonly lastSyncMs: number;
   readonly maxSyncMs: number;
-  /** Number of batches for each bucket of `walSyncBucketsMs`, and for all longer ones. */
+  /**
+   * Number of batches by sync duration: one count per bound in `walSyncBucketsMs`, and a last one
+   * for longer syncs.
+   */
   readonly syncBuckets: readonly number[];
   readonly syncMsSum: number;
 }
