@@ -140,8 +140,8 @@ export function auditChanges(app: FastifyInstance, audit: Audit | undefined): vo
     const isDenied = statusCode === 401 || statusCode === 403;
     const facts = recorded.get(request) ?? {};
     const isRecorded = isDenied || isChange(request);
-    // Despite its type, `caller` is undefined if `Admission` rejected the request. A forwarded
-    // change (`isElsewhere`) is recorded by the leader.
+    // `caller` is undefined, despite its type, if `Admission` rejected the request. `isElsewhere`
+    // is true if this master forwarded the change to the leader, which then records it.
     if (!isRecorded || facts.isElsewhere === true || (caller as unknown) === undefined) return;
     audit.write({
       caller,
@@ -168,7 +168,10 @@ function codeOf(error: Error): string {
 /** Headers that proxies add to the requests that they forward. */
 const proxyHeaders = ["forwarded", "x-forwarded-for", "x-real-ip", "via"];
 
-/** True if a process on this host sent the request, without a proxy and to a loopback name. */
+/**
+ * True if the request came from a loopback address and not through a proxy, and its header `Host`
+ * names a loopback host such as `localhost`.
+ */
 export function isFromThisHost({
   peer,
   headers,

@@ -29,7 +29,10 @@ export type RequestedAction =
       readonly kind: "remove";
       readonly indices: readonly string[];
       readonly aliases: readonly string[];
-      /** If undefined, the request fails only if none of the aliases to remove exists. */
+      /**
+       * If true, each alias to remove must exist, and if false, none needs to. If undefined, the
+       * request fails only if none of the aliases exists.
+       */
       readonly mustExist: boolean | undefined;
     }
   | { readonly kind: "removeIndex"; readonly indices: readonly string[] };

@@ -55,9 +55,9 @@ export function requireNewAliases(
 }
 
 /**
- * Returns OpenSearch's error if the state machine has rejected a conflict between indices: an alias
- * has several write indices, or is hidden on only some of its indices. Callers have already checked
- * for all other alias errors.
+ * Converts an error of the state machine to OpenSearch's error if an alias would have several write
+ * indices, or would be hidden on only some of its indices. Returns undefined for errors that are
+ * not about an alias. Callers have already checked for all other alias errors.
  */
 export function aliasConflictOf(thrown: unknown): RestError | undefined {
   if (!(thrown instanceof MasterError) || thrown.details["alias"] === undefined) return undefined;

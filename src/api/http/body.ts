@@ -86,10 +86,10 @@ async function bodyOf({ headers, routeOptions }: FastifyRequest, body: Buffer): 
 /**
  * Parser that OpenSearch uses for a route, which determines the error types:
  *
- * - `map` converts the whole body first.
- * - `settings` ignores a body that is not an object.
- * - `object` gives each error a cause.
- * - `fields` gives a cause only to errors in parts of the body.
+ * - `map` reads the body as a map, and fails with status 500 if it is not an object.
+ * - `settings` treats a body that is not an object as `{}`.
+ * - `object` wraps each JSON syntax error in another error, as its `caused_by`.
+ * - `fields` wraps only syntax errors that are inside a nested value.
  */
 type ParserKind = "fields" | "map" | "settings" | "object";
 
@@ -102,7 +102,10 @@ function parserKindOf(url = ""): ParserKind {
 }
 
 /**
- * Returns the value of a body. Numbers that would lose digits are `ExactNumber`s. @throws RestError
+ * Parses a body, and returns undefined if it is empty. A number that a JavaScript number cannot
+ * hold exactly becomes an `ExactNumber`.
+ *
+ * @throws RestError
  */
 export function parsedBody(
   bytes: Uint8Array,
@@ -286,7 +289,10 @@ function descriptionOf({ code, message, pos }: YAMLError, text: string): string 
   return `the key [${key}] appears twice in one object; remove one of them`;
 }
 
-/** Replaces numbers that would lose digits, and rejects values that JSON cannot express. */
+/**
+ * Replaces numbers that would lose digits by `ExactNumber`s, and rejects YAML values that JSON
+ * cannot express.
+ */
 function restrictToJson(
   document: Document,
   faultAt: (offset: number, text: string) => Error,

@@ -168,8 +168,9 @@ function titledColumns<T>(
 }
 
 /**
- * Ignores unknown columns, as OpenSearch does: tools request the columns of many releases. With
- * `withPrimaries`, `pri.store.size` follows `store.size`, for example.
+ * Ignores unknown columns, as OpenSearch does, because tools also request columns that only other
+ * releases have. With `withPrimaries`, each column is followed by its variant for primaries, if it
+ * has one: `store.size` by `pri.store.size`, for example.
  */
 function requestedColumns<T>(
   known: readonly Column<T>[],
@@ -380,7 +381,7 @@ const durationUnits: readonly (readonly [string, number])[] = [
 
 /** If the query names no valid unit, each value uses the largest unit that does not exceed it. */
 function quantityText({ bytes: byteUnit, time: durationUnit }: Query): QuantityText {
-  // For sizes, the first letter is enough.
+  // The first letter of a size unit is enough: `k` means `kb`.
   const bytes = byteUnits.find(([unit]) => unit === byteUnit || unit[0] === byteUnit)?.[1];
   const durationSize = durationUnits.find(([unit]) => unit === durationUnit)?.[1];
   return ({ kind, value }) => {
@@ -396,7 +397,7 @@ function inUnits(value: number, units: typeof byteUnits, fallbackUnit: string): 
   return `${String(Math.floor((value / size) * 10) / 10)}${name}`;
 }
 
-/** The current time (UTC), for the tables that begin with it. */
+/** Returns the cells `epoch` (seconds since 1970) and `timestamp` (UTC) for the current time. */
 export function timeCells(clock: Clock): Row {
   const nowMs = clock.wallMs();
   return {

@@ -76,7 +76,10 @@ export function indexTotals(
   return figures.get(index.name)?.totalsOf(index);
 }
 
-/** Errors when there is no leader, or when the leader runs an older release. */
+/**
+ * Errors after which the last statistics stay in use, for example because there is no leader or the
+ * leader runs an older release.
+ */
 const unavailableCodes: readonly ErrorCode[] = [
   ...(["no_leader", "not_leader", "leader_lost", "deadline", "stopping"] as const),
   ...(["overloaded", "unimplemented", "wrong_state", "falling_behind"] as const),
@@ -236,7 +239,7 @@ class ShardFigures {
 
 export interface KnownFigures {
   readonly figures: ShardFiguresByIndex;
-  /** Wall clock time. */
+  /** Current cluster time: the wall clock that the timestamps in the state use. */
   readonly nowMs: number;
 }
 
@@ -246,7 +249,8 @@ const emptyFigures: CopyFigures = { docsCount: 0, bytes: 0 };
 
 /**
  * Returns undefined if the index is closed or has no active copy, as OpenSearch shows no statistics
- * then. Also returns undefined if an index that is not new has no report.
+ * then. If no data node has reported the index, returns zeros for `firstReportMs` after its
+ * creation, and undefined later.
  */
 export function shownTotals(index: IndexRecord, known: KnownFigures): IndexTotals | undefined {
   if (index.state === "closed" || indexHealth(index).activeShards === 0) return undefined;
@@ -256,7 +260,10 @@ export function shownTotals(index: IndexRecord, known: KnownFigures): IndexTotal
   );
 }
 
-/** Returns a function of the shard number. Its result is undefined for shards without a report. */
+/**
+ * Returns a function that looks up a shard by its number. A shard without a report has zeros while
+ * the index is new, and is undefined later.
+ */
 export function shownFigures(
   index: IndexRecord,
   known: KnownFigures,

@@ -125,7 +125,7 @@ interface SelectionRules {
   readonly kinds: Kinds;
   readonly skipsMissing: boolean;
   readonly allowsNone: boolean;
-  /** If false, aliases are rejected by name, and patterns do not match them. */
+  /** If false, naming an alias is an error, and patterns do not match aliases. */
   readonly hasAliases: boolean;
 }
 
@@ -175,8 +175,8 @@ function partsOf(expression: string): readonly string[] {
 }
 
 /**
- * Replaces patterns by the names of indices. After a pattern, a name that begins with `-` is
- * excluded.
+ * Replaces patterns by the names of indices. A part that begins with `-` removes its matches from
+ * the result, but only if an earlier part was a pattern.
  */
 function* expandPatterns(
   parts: readonly string[],

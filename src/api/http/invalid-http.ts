@@ -16,7 +16,8 @@ export function respondToInvalidHttp(error: NodeJS.ErrnoException, socket: Socke
   const { code = "", message } = error;
   if (code === "ECONNRESET" || socket.destroyed) return;
   const response = (socket as WithResponse)._httpMessage;
-  // If a client sends a body without a length, the body is read as a second, invalid request.
+  // If a client sends a body without `Content-Length`, Node.js reads the body as a second, invalid
+  // request. The first request still gets its response before the connection closes.
   if (response?.req.complete === true) {
     if (!response.headersSent) response.setHeader("connection", "close");
     response.once("finish", () => socket.end());

@@ -7,7 +7,8 @@ export function zeros(names: string): Readonly<Record<string, number>> {
 
 /**
  * Encodes the members only once, even if many objects of a response contain them. `as` must be
- * "text" if the result becomes part of the input of {@link joinedMembers}.
+ * "text" if the result is nested in a value that is passed to {@link joinedMembers}, because that
+ * function joins strings.
  */
 export function constantMembers(
   members: readonly Member[],

@@ -5,7 +5,7 @@
  */
 import { isJsonObject } from "../../base/canonical-json.js";
 
-/** A property of an object, or an item of an array, whose name is then ignored. */
+/** A property of an object, or an item of an array. For an item, `name` is ignored. */
 export type Member = readonly [name: string, value: unknown];
 
 /** A part of a response body. Cached parts are already encoded as bytes. */

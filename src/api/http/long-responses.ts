@@ -112,8 +112,9 @@ async function* chunksOf(pieces: Iterable<Piece>, clock: Clock): AsyncGenerator<
 }
 
 /**
- * Collects the pieces of one chunk of a response, and encodes text early. With many concurrent
- * responses, strings would live so long that V8 moves them to the old generation.
+ * Collects the pieces of one chunk of a response, and converts text to bytes before the chunk is
+ * full. Otherwise, with many concurrent responses, the strings would live so long that V8 moves
+ * them to the old generation of its heap.
  */
 export class ChunkBuffer {
   /** First part of the chunk. Undefined while all of it is text. */
@@ -141,7 +142,7 @@ export class ChunkBuffer {
     this.#bytesLength += piece.length;
   }
 
-  /** Returns the collected chunk and starts a new one. A small text is not encoded. */
+  /** Returns the collected chunk and starts a new one. A short chunk of text stays a string. */
   take(): Piece {
     if (this.#bytes === undefined) {
       const text = this.#text;

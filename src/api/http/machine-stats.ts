@@ -157,7 +157,7 @@ async function controlGroup(): Promise<ControlGroup> {
     lines.find(([, controllers]) => controllers?.split(",").includes(controller))?.[2];
   const read = async (controller: string, file: string): Promise<string> => {
     const start = `${groupsDirectory}/${controller}`;
-    // In a container, the directory of the group is mounted without its path.
+    // In a container, the files of the cgroup are directly in `start`, not below the cgroup's path.
     const text = await textOf(`${start}${pathOf(controller) ?? ""}/${file}`);
     return (text === "" ? await textOf(`${start}/${file}`) : text).trim();
   };

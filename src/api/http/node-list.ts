@@ -46,8 +46,8 @@ const rolesOf: Readonly<Record<NodeType, readonly string[]>> = {
 };
 
 /**
- * Cached lists by the map of registered nodes, which rarely changes. `of` identifies the masters
- * and the leader for which a list was built.
+ * Caches one list for each value of `state.nodes`, which rarely changes. `of` identifies the
+ * masters and the leader for which the list was built.
  */
 const listCache = new WeakMap<ClusterState["nodes"], { readonly of: string; nodes: ListedNodes }>();
 type ListedNodes = readonly ListedNode[];

@@ -104,7 +104,7 @@ const routeParameters: Readonly<Record<string, Parameter>> = {
   wait_for_removal: flag(ignored),
 };
 
-/** Parameters without a description are accepted for compatibility only. */
+/** Describes a parameter that is in neither table as accepted, but without effect. */
 export function describedParameter(name: string): Parameter {
   return commonParameters[name] ?? routeParameters[name] ?? text(ignored);
 }

@@ -2,7 +2,8 @@
 
 export function doOverlap(one: string, other: string): boolean {
   if (!havePossiblePrefixes(one, other) || !havePossibleSuffixes(one, other)) return false;
-  // For each character of `one`, tracks the positions in `other` that it can match.
+  // `reached` holds the lengths of all prefixes of `other` that can match the same text as the part
+  // of `one` that was read so far.
   let reached = skipStars(new Set([0]), other);
   for (const character of one) {
     const next =

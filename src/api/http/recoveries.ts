@@ -100,7 +100,8 @@ function runningRecovery(shard: ShardRecord, copy: InitializingCopy): RecoveryDe
 }
 
 /**
- * Recovery source by the event that assigned a copy. `completedRecovery` corrects it for replicas.
+ * Recovery source by the event that assigned a copy. For a replica, `completedRecovery` treats the
+ * event `assigned` as a recovery from a peer.
  */
 const sourcesOfEvents: Partial<Readonly<Record<MoveEvent, RecoverySource>>> = {
   assigned: "empty",
@@ -132,7 +133,7 @@ function completedRecovery(
   return { ...common, type: recoverySources[source], fromNode: "" };
 }
 
-/** Returns the history of a copy, newest first, to the event that put it on its node. */
+/** Returns the events of a copy, newest first, back to the one that put it on its node. */
 function movesOf(
   shard: ShardRecord,
   { allocationId }: ShardCopy,

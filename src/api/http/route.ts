@@ -44,7 +44,7 @@ export interface HttpDeps extends Omit<AllocationDeps, "findings">, WithFindings
 type Handler = (request: FastifyRequest, reply: FastifyReply) => unknown;
 
 export interface Route<Deps = HttpDeps> {
-  /** `GET` includes `HEAD`, unless OpenSearch has the path without it. */
+  /** A `GET` route also serves `HEAD`, unless OpenSearch knows the path but not `HEAD` for it. */
   readonly methods: readonly HTTPMethods[];
   readonly paths: readonly string[];
   readonly permission: Permission;
@@ -64,7 +64,7 @@ interface Description {
   readonly hasFigures?: true;
   /** Status of a successful response, if it is not 200. */
   readonly status?: 202 | 404;
-  /** Status of a response that has the same body, but reports a problem. */
+  /** Status with which the route reports a problem, in the same body format as a success. */
   readonly problemStatus?: 408 | 503;
 }
 
@@ -193,7 +193,10 @@ export function readRoute({
   });
 }
 
-/** Reads locally after a move to or from Kubernetes, because the former masters have no leader. */
+/**
+ * Returns "local" if the client sets `local`, or if the cluster state has moved between Raft and
+ * Kubernetes, which leaves the former masters without a leader.
+ */
 export function readModeOf(
   query: Query,
   { controlPlane }: Pick<HttpDeps, "controlPlane">,
@@ -222,7 +225,7 @@ export function changeRoute({
     ...route,
     parameters: [...parameters, "timeout"],
     respond: (deps) => async (request) => {
-      // Only validated: the change is committed before the response, so no wait is needed.
+      // `timeout` is only validated here, because the change is committed before the response.
       durationMsOf(request.query, "timeout");
       const warnings: string[] = [];
       const warn = (texts: readonly string[]): void => {

@@ -59,7 +59,7 @@ export function optionalBody(schema: Schema): RequestBody {
 }
 
 export interface ResponseBody {
-  /** Undefined for plain text. */
+  /** Name of the schema in `/_openapi.json`. Undefined if the response is plain text or empty. */
   readonly name?: string;
   readonly schema: Schema;
   /** True if clients can get plain text. */

@@ -48,7 +48,7 @@ export interface HttpServerOptions {
   readonly host: string;
   /** 0 selects a free port. */
   readonly port: number;
-  /** Undefined: plain text. */
+  /** TLS for incoming connections. If undefined, the port serves plain HTTP. */
   readonly security?: IncomingSecurity | undefined;
   /** Default: accepts changes only from this host, and no web pages of other origins. */
   readonly openness?: HttpAccessOptions;
@@ -178,7 +178,7 @@ function resolveDateMath(app: FastifyInstance, { clock }: Pick<ServerDeps, "cloc
   });
 }
 
-/** Closes connections of a host that has too many, before a byte of them is read. */
+/** Closes a new connection, without reading from it, if its host has too many open ones. */
 function limitConnectionsPerHost(server: Server, deps: Pick<ServerDeps, "clock" | "log">): void {
   const bounds = { countMax: httpConnectionsMax, perHostCountMax: httpConnectionsPerHostMax };
   const hosts = new HostLimit(bounds, deps);

@@ -106,7 +106,7 @@ interface SettingsTarget {
   readonly kind: string;
   /** Names of settings that are set or can be reset. */
   readonly stored: readonly string[];
-  /** True for a closed index. */
+  /** True if static settings may change, which is the case while an index is closed. */
   readonly acceptsStatic?: boolean;
 }
 
@@ -158,7 +158,9 @@ function requireChangeable(name: string, value: string | null, destination: Sett
   if (problem !== undefined) throw invalid(problem);
 }
 
-/** @throws RestError if only some watermarks are free space, and the others used space. */
+/**
+ * @throws RestError if some disk watermarks are free bytes and others are a share of used space.
+ */
 export function requireOneKindOfWatermark(settings: Readonly<Record<string, string>>): void {
   const watermarks = ["low", "high", "flood_stage"].map((name) => {
     const key = `cluster.routing.allocation.disk.watermark.${name}`;

@@ -37,7 +37,7 @@ export function flatSettingsOf({ name, uuid, createdAtMs, settings }: IndexRecor
   };
 }
 
-/** Uses the largest unit without a fraction. */
+/** Formats a duration in the largest unit that gives a whole number, such as `90s` or `2m`. */
 function timeText(ms: number): string {
   const units = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1_000 };
   const [unit, size] = Object.entries(units).find(([, one]) => ms % one === 0) ?? ["ms", 1];
@@ -153,6 +153,6 @@ export const openSearchVersion = {
   lucene: "10.2.1",
   wire: "2.19.0",
   index: "2.0.0",
-  /** The same version in the settings of an index. */
+  /** Numeric version ID, shown in the index setting `index.version.created`. */
   id: "137227827",
 } as const;

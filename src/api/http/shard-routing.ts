@@ -198,7 +198,7 @@ export class CopiesByNode {
    * Global number of the first shard of each index. Global numbers count the shards of all indices.
    */
   readonly #firstShards: Uint32Array;
-  /** Position in `#shards` where each node begins, and the end of the last node. */
+  /** Position in `#shards` of each node's first shard, followed by the length of `#shards`. */
   readonly #starts: Uint32Array;
   /** Global shard numbers, grouped by node. */
   readonly #shards: Uint32Array;

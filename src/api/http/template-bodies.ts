@@ -52,7 +52,8 @@ const parts = ["settings", "mappings", "aliases"] as const;
 const legacyKeys = ["index_patterns", "template", "order", "version", ...parts];
 
 /**
- * Returns the body as it is stored. `order` is the parameter of a legacy template.
+ * Converts a request body to the form in which it is stored. `order` is the query parameter of that
+ * name, which only legacy templates use.
  *
  * @throws MasterError or RestError
  */
@@ -168,7 +169,7 @@ export function shownTemplate({ kind, body }: Template, query: Query): JsonObjec
   return { ...shown, settings: customOf(indexSettingsOf(stored["settings"] ?? {}, "settings")) };
 }
 
-/** Older releases stored the aliases as in the request. */
+/** Normalizes the aliases, because older releases stored them exactly as the client sent them. */
 function shownPart(part: JsonObject): JsonObject {
   const { aliases } = part as { readonly aliases?: JsonObject };
   return aliases === undefined ? part : { ...part, aliases: aliasesOf(aliases) };

@@ -40,8 +40,8 @@ export function requireValidTemplate(template: Template, state: ClusterState): v
   }
   const { mappings } = (part ?? {}) as { readonly mappings?: JsonObject };
   if (kind === "legacy") {
-    // Throws for a mapping below the type `_doc`. Only for legacy templates is this error not
-    // wrapped.
+    // Throws if the mapping is nested under the type name `_doc`. `requireMapping` would wrap this
+    // error in another one, which OpenSearch does not do for legacy templates.
     if (mappings?.["_doc"] !== undefined) mappingOf(mappings);
     requireMapping(mappings ?? {});
     requireVisible(template, resolved([part ?? {}]));
@@ -85,7 +85,7 @@ function requireSettings({ kind, name }: Template, settings: unknown): void {
     const flat = indexSettingsOf(settings, "settings");
     newSettings(flat);
   } catch (thrown) {
-    // OpenSearch checks this setting before the template.
+    // OpenSearch checks `index.refresh_interval` first, and does not wrap that error.
     const isRefresh = rootReasonOf(thrown).includes("[index.refresh_interval]");
     if (kind !== "index" || isRefresh) throw thrown;
     throw invalidTemplate(name, `Validation Failed: 1: ${rootReasonOf(thrown)};`);

@@ -1,5 +1,6 @@
 /**
- * OpenSearch's thread pools. Nodes here have none, but monitoring tools expect them in responses.
+ * OpenSearch's thread pools. Quidditch nodes have none, but monitoring tools expect them in
+ * responses.
  */
 import { sortedBy } from "../../base/sorted.js";
 
@@ -62,7 +63,7 @@ const pools: readonly (readonly [name: string, pool: ThreadPool])[] = [
   }),
 ];
 
-/** By name, with the defaults on a machine with 2 processors. */
+/** All pools by name, with OpenSearch's default sizes for a machine with 2 processors. */
 export const threadPools: Readonly<Record<string, ThreadPool>> = Object.fromEntries(
   sortedBy(pools, ([name]) => name),
 );

@@ -41,8 +41,8 @@ export function respondToUnserved(app: FastifyInstance, coordinationUrl: string 
       served.add(one);
     }
   });
-  // This hook runs before the body is parsed, because such a request can have an unsupported
-  // format.
+  // Responds before the body is parsed, so that an unserved request with an unsupported body format
+  // gets the error about its path.
   app.addHook("onRequest", (request, reply, done) => {
     const names = Object.values(request.params as Readonly<Record<string, string>>);
     if (!request.is404 && !names.some(mayBeFixedSegment)) {
@@ -147,7 +147,7 @@ function invalidIndexName(name: string): RestError {
   return new RestError(400, "invalid_index_name_exception", text, details);
 }
 
-/** Requests that would change all indices if the client forgot a name. */
+/** Requests in which the client forgot the index name, and which must not change all indices. */
 const requestsWithoutIndex: ReadonlySet<string> = new Set([
   "DELETE /",
   "POST /_close",

@@ -19,8 +19,8 @@ export interface Master {
   readonly appliedPosition: number;
   readonly lagEntriesCount: number;
   /**
-   * Time since its last message, in whole seconds. 0 if it responds. Null if this leader has had no
-   * contact with it.
+   * Whole seconds since the leader last received a message from this master. 0 if that message is
+   * recent, and null if the current leader has never received one.
    */
   readonly silentSeconds: number | null;
   readonly disk: "unknown" | "room" | "low" | "full";
@@ -44,7 +44,7 @@ export interface NodeTotals {
 }
 
 export interface Overview {
-  /** Identifies this content. The next request with this tag waits for a change. */
+  /** Identifies this content. A request with `?after=TAG` waits until the content changes. */
   readonly tag: string;
   readonly nowMs: number;
   readonly clusterName: string;
@@ -58,7 +58,10 @@ export interface Overview {
   readonly leader: Leadership;
   /** Earlier leaders that this master has seen, newest first. */
   readonly earlierLeaders: readonly Leadership[];
-  /** Without a leader, the time of the last report from one. Null while there is a leader. */
+  /**
+   * Time at which a leader last sent node statistics. Null while there is a leader, or if none were
+   * received.
+   */
   readonly figuresAtMs: number | null;
   readonly masters: readonly Master[];
   readonly shards: {
@@ -90,7 +93,7 @@ export interface Intent {
   readonly sinceMs: number;
   /** 0 if it does not expire. */
   readonly expiresAtMs: number;
-  /** From 0 to 1, for intents that empty a node. Null if it is unknown. */
+  /** Progress from 0 to 1, for intents that move all copies off a node. Null if unknown. */
   readonly fractionDone: number | null;
   readonly copiesLeftCount: number | null;
   readonly etaSeconds: number | null;
@@ -133,11 +136,11 @@ export interface IndexRow {
 export interface CopyCell {
   readonly role: "primary" | "replica";
   readonly state: "started" | "recovering" | "moving" | "unassigned";
-  /** For an unassigned copy, the last node, or empty if there was none. */
+  /** For an unassigned copy, the node that last had it, or empty if it never had a node. */
   readonly nodeId: string;
   /**
-   * For a copy that is moving away, the target. For a copy that recovers because of a move, the
-   * source.
+   * The other node of a move: the target if this copy is "moving", and the source if it is
+   * "recovering". Empty if the copy is not part of a move.
    */
   readonly otherNodeId: string;
 }
@@ -157,7 +160,7 @@ export interface MoveRow {
   readonly indexName: string;
   readonly shard: number;
   readonly role: "primary" | "replica";
-  /** Node that the copy moves away from, or empty for an additional copy. */
+  /** Node that the copy moves away from. Empty if the recovery is not part of a move. */
   readonly fromNode: string;
   readonly toNode: string;
   readonly sourceNode: string;
@@ -175,7 +178,10 @@ export interface UnassignedGroup {
   readonly copiesCount: number;
   readonly sinceMs: number;
   readonly examples: readonly { readonly indexName: string; readonly shard: number }[];
-  /** Advice of the leader for the first example. Null if it was not requested. */
+  /**
+   * Advice of the leader for the first shard in `examples`. Null if the leader gave none, or if the
+   * dashboard did not request it because only the first groups get advice.
+   */
   readonly advice: { readonly text: string; readonly commands: readonly string[] } | null;
 }
 

@@ -9,7 +9,10 @@ import type { ClusterMetrics } from "../../metrics.js";
 import type { LatencySample } from "./answers.js";
 import { leaderBudgetMs, sampleIntervalMs, samplesKeptCount, watchedMs } from "./limits.js";
 
-/** Cumulative number of events by upper bound in seconds. The last bound is infinite. */
+/**
+ * A histogram that maps each upper bound, in seconds, to the number of events that took at most
+ * that long. The last bound is infinite.
+ */
 type Buckets = ReadonlyMap<number, number>;
 
 interface Counters {

@@ -44,7 +44,7 @@ class LeaderValue<T> {
     return this.#cache.last("");
   }
 
-  /** Never rejects: callers show the age of the value. */
+  /** Returns the last value instead of rejecting if the call to the leader fails. */
   async latest(signal: AbortSignal): Promise<Reported<T> | undefined> {
     if (signal.aborted) return this.last;
     const load = async (): Promise<Reported<T>> => ({

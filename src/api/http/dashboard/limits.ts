@@ -8,7 +8,10 @@ export const gridShardsCount = 20;
 /** Maximum number of shards whose health is shown for each index in the list. */
 export const listedShardsMax = 128;
 export const movesListedMax = 50;
-/** Reasons for unassigned copies in the list. Only the first `reasonsExplainedMax` have advice. */
+/**
+ * Maximum number of reasons in the list of unassigned copies. Only the first `reasonsExplainedMax`
+ * reasons have advice.
+ */
 export const reasonsListedMax: number = 12;
 export const reasonsExplainedMax: number = 4;
 /** Maximum number of shards that are listed for one reason. */
@@ -33,7 +36,7 @@ export const leaderLoadPercentMax = 5;
 /** Interval of latency samples. With `samplesKeptCount`, they cover half an hour. */
 export const sampleIntervalMs: number = 5_000;
 export const samplesKeptCount = 360;
-/** Time after the last request for latencies during which reads are measured. */
+/** The master times its own reads for this long after a page last requested the latencies. */
 export const watchedMs: number = 15_000;
 export const leadersKeptCount = 5;
 

@@ -105,7 +105,7 @@ export class OverviewFeed {
   }
 
   async #build(startedMs: number): Promise<TaggedContent> {
-    // Set before the wait, so that a leader change during the wait can reset it.
+    // Set before `#collect`, so that a leader change during that call marks the result as stale.
     this.#builtAtMs = startedMs;
     const content = await this.#collect();
     const text = JSON.stringify(content);
@@ -160,8 +160,9 @@ export class OverviewFeed {
   }
 
   /**
-   * Waits longer than `overviewLeaderWaitMs` only for the first findings, or if the cluster is in a
-   * critical state that the last findings do not show.
+   * Requests new findings, and normally waits for them at most `overviewLeaderWaitMs`. It waits
+   * until they arrive if there are no findings yet, or if the cluster is red or has no leader and
+   * the previous findings do not say "act now".
    */
   async #updateFindings(): Promise<void> {
     const update = this.#deps.findings(false).then(({ findings }) => {
@@ -174,7 +175,10 @@ export class OverviewFeed {
     if (this.#findings === undefined || (isCritical && !isShown)) await update;
   }
 
-  /** Returns `last` if the value is late. The next overview then includes it. */
+  /**
+   * Returns `last` if `pending` takes longer than `overviewLeaderWaitMs`. The late value then
+   * appears in the next overview.
+   */
   #orLastIfLate<T>(pending: Promise<T>, last: T): Promise<T> {
     return new Promise((resolve, reject) => {
       const timer = this.#deps.clock.after(overviewLeaderWaitMs, () => {
@@ -205,7 +209,7 @@ const healthWords = { GREEN: "green", YELLOW: "yellow", RED: "red" } as const;
 
 function copyCounts(state: ClusterState, health: ClusterHealth): Overview["shards"] {
   const { activeShards, unassignedShards, relocatingShards, initializingShards } = health;
-  // A moving copy has a recovering copy at its target, which is not an additional one.
+  // `initializingShards` includes the targets of moves, which are not additional copies.
   const initializingCount = Math.max(0, initializingShards - relocatingShards);
   return {
     indicesCount: state.indices.size,
@@ -230,7 +234,7 @@ function mastersOf(view: MembersView | undefined, leaderId: string): Master[] {
       role: isLeader ? "leader" : member.suffrage,
       appliedPosition: member.appliedLogIndex,
       lagEntriesCount: member.lagEntriesCount,
-      // Without a leader, no master knows which others respond.
+      // Only the leader tracks contact, so this master's own view shows no member as silent.
       silentSeconds: isLeader || isOwnView ? 0 : silentSecondsOf(member, silentMs),
       disk: diskOf(member),
     };

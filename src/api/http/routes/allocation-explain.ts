@@ -160,7 +160,10 @@ function requireShard({ index, shard }: RequestedCopy, { indices }: ClusterState
   if (record.shards[shard] === undefined) throw missingShard(record, shard);
 }
 
-/** If several copies match, prefers an unassigned one. Without a request, prefers the primary. */
+/**
+ * Selects the copy to explain, and prefers an unassigned one if several match. If the client named
+ * no copy, prefers an unassigned primary to an unassigned replica.
+ */
 function copyOf(
   { copies, index_name: index, shard_id: shard }: ExplainShardResponse__Output,
   requested: RequestedCopy | undefined,

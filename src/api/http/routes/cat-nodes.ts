@@ -23,7 +23,7 @@ interface NodeRow {
   /** Statistics of this process. Undefined in the rows of other nodes. */
   readonly own: ProcessStats | undefined;
   readonly self: HttpDeps["self"];
-  /** Wall clock time. */
+  /** Current cluster time: the wall clock that the timestamps in the state use. */
   readonly nowMs: number;
 }
 

@@ -9,7 +9,7 @@ import type { ApiRoute } from "../route.js";
 interface RecoveryRow extends Recovery {
   /** Bytes received so far, as the target node has reported them. */
   readonly reportedBytes: number;
-  /** Wall clock time. */
+  /** Current cluster time: the wall clock that the timestamps in the state use. */
   readonly nowMs: number;
 }
 

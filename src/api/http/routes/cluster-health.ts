@@ -121,7 +121,7 @@ async function respondHealth(
   const level = levelOf(query, part("index"));
   const conditions = conditionsOf(query);
   const timeoutMs = durationMsOf(query, "timeout") ?? healthWaitDefaultMs;
-  // As in OpenSearch, -1 does not wait here.
+  // `timeout=-1` is parsed as Infinity, but for health it means no wait, as in OpenSearch.
   const waitMs = timeoutMs === Infinity ? 0 : Math.min(timeoutMs, healthWaitMaxMs);
   const startedMs = clock.monotonicMs();
   // With a timeout of 0, the request still needs time to read the state.
@@ -201,7 +201,8 @@ function conditionsOf(query: Query): Conditions {
   if (active === "all") {
     ofTotals.push((totals) => totals.initializingShards + totals.unassignedShards === 0);
   }
-  // Only validated, because there is no task queue and the state includes all committed changes.
+  // `wait_for_events` is only validated, because there is no task queue and the state includes all
+  // committed changes.
   choiceOf(query, "wait_for_events", ["immediate", "urgent", "high", "normal", "low", "languid"]);
   const activeShardsMin = active === "all" ? 0 : activeShardsOf(active);
   const ofNodes = nodesCondition(query["wait_for_nodes"] ?? "");
@@ -244,7 +245,7 @@ interface NamedIndices {
   readonly names: readonly string[];
   /** Names that the request spells out, which must exist, unlike matches of a pattern. */
   readonly required: ReadonlySet<string>;
-  /** True if the client requires indices and none match, which OpenSearch reports as red. */
+  /** True if no index matches despite `allow_no_indices=false`, which makes the status red. */
   readonly isForbidden: boolean;
 }
 
@@ -502,7 +503,7 @@ function* awarenessHealth(
         counts.active_shards += Number(isActive(copy));
         counts.initializing_shards += Number(copy.state === "INITIALIZING");
         counts.relocating_shards += Number(copy.state === "RELOCATING");
-        // An unassigned copy counts for its last node.
+        // An unassigned copy is counted under the attribute value of the node that last had it.
         counts.unassigned_shards += Number(copy.state === "UNASSIGNED");
       }
     }

@@ -109,7 +109,7 @@ async function execute(
   const sent = commands.filter((_, at) => refusals[at] === undefined);
   const message = {
     commands: sent.map((command) => messageOf(command, nodes)),
-    // If a command was already rejected, the others are only checked.
+    // If this master has rejected a command, the leader must not execute the other commands.
     dry_run: isDryRun || sent.length < commands.length,
     owner: context.caller.via === "plain" ? "" : context.caller.name,
   };
@@ -150,7 +150,7 @@ function refusalOf(
   const isAllocation = name.startsWith("allocate_");
   const record = indices.get(index);
   if (name === "allocate_stale_primary" && record === undefined) {
-    // OpenSearch looks up the existing copies first, so the missing index fails the request.
+    // For this command, a missing index fails the request even with `explain`, as in OpenSearch.
     const resource = { "resource.id": index, "resource.type": "index_or_alias" };
     return { error: missingIndex(index, resource), isExplained: false };
   }
@@ -235,7 +235,7 @@ type CommandName =
 
 interface RequestedCommand {
   readonly name: CommandName;
-  /** An explanation repeats these in the same form, as in OpenSearch. */
+  /** With `explain`, the response repeats these parameters, as in OpenSearch. */
   readonly parameters: CommandParameters;
 }
 
@@ -308,7 +308,10 @@ function commandOf(given: unknown, where: string): RequestedCommand {
   throw commandError("parse_exception", text);
 }
 
-/** `move` and `cancel` have other error types than the newer commands, as in OpenSearch. */
+/**
+ * As in OpenSearch, `move` and `cancel` (`isOlder`) have other error types than the `allocate_*`
+ * commands.
+ */
 function parametersOf(name: CommandName, value: unknown, path: string): CommandParameters {
   const isOlder = name === "move" || name === "cancel";
   const invalid = isOlder ? "parse_exception" : "x_content_parse_exception";

@@ -95,8 +95,8 @@ async function updateSettings(request: ChangeRequest, { api }: HttpDeps): Promis
     return Object.fromEntries(changeableSettings(given[kind], { scope: "cluster", kind, stored }));
   };
   const layered = { transient: changesOf("transient"), persistent: changesOf("persistent") };
-  // Ignores values with an expiry time: one that a transient value overrides would become
-  // persistent.
+  // Leaves out values that have an expiry time. Otherwise, a new transient value would cause the
+  // expiring value that it overrides to be stored as the persistent one.
   const permanent = permanentSettings(state);
   const changes = Object.entries(
     isLayered

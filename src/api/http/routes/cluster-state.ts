@@ -106,7 +106,7 @@ export const clusterStateRoutes: readonly ApiRoute[] = [
   }),
 ];
 
-/** Parts that a list of indices restricts. */
+/** Parts of the response that show only the indices that the request names. */
 const indexMetrics: readonly StateMetric[] = ["metadata", "routing_table", "routing_nodes"];
 
 /**
@@ -146,7 +146,8 @@ export function* stateMembers(
     metadata: () => [["metadata", metadataBody(view, selection, deps)]],
     routing_table: () => [["routing_table", routingTable(indices, deps.texts)]],
     routing_nodes: () => {
-      // As in OpenSearch, nodes without copies are only listed if the request selects the nodes.
+      // As in OpenSearch, nodes without copies are listed only if the request also selects one of
+      // the parts in `nodeMetrics`.
       const isListed = nodeMetrics.some((name) => selected.has(name));
       const nodes = isListed ? listedNodes(view, deps) : [];
       return [["routing_nodes", routingNodes(indices, nodes, deps.texts)]];
@@ -288,7 +289,8 @@ function metadataBody(
   }
   return new LazyJson("{}", [
     ["cluster_uuid", clusterUuid],
-    // With a list of indices, OpenSearch omits everything else, and reports false here.
+    // If the request names indices, OpenSearch reports false here, and omits templates and
+    // tombstones.
     ["cluster_uuid_committed", clusterUuid !== "" && !isFiltered],
     [
       "cluster_coordination",

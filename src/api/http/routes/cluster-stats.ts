@@ -273,7 +273,7 @@ const noTimestamp = {
   max_unsafe_auto_id_timestamp: new ExactNumber("-9223372036854775808"),
 };
 
-/** Numbers of active copies, as in OpenSearch, and of their documents and bytes. */
+/** As in OpenSearch, `shards` and `primaries` count only active copies. */
 interface IndexCounts {
   readonly shards: number;
   readonly primaries: number;

@@ -151,7 +151,10 @@ function notDangling(index: string): MasterError {
   return new MasterError("invalid_argument", text);
 }
 
-/** Searches by UUID or by name, because released Go data nodes report no UUID. */
+/**
+ * Searches by UUID or by name, because existing releases of the data node, which is written in Go,
+ * report no UUID.
+ */
 function danglingOf(index: string, { nodes }: ClusterState): DanglingShard | undefined {
   for (const { dangling } of nodes.values()) {
     const found = dangling.find((one) => one.indexUuid === index || one.indexName === index);

@@ -171,7 +171,8 @@ async function removeIndices(change: ChangeRequest, deps: HttpDeps): Promise<unk
     try {
       await deps.api.call("DeleteIndex", request, change.context);
     } catch (thrown) {
-      // If one of several indices was deleted by another request, the result is the same.
+      // If the request deletes several indices, it ignores one that another request has just
+      // deleted.
       if (indices.length === 1 || !isIndexNotFound(thrown)) throw thrown;
     }
   });
@@ -301,8 +302,8 @@ export function indexBodyOf(body: unknown, state: ClusterState): RequestedIndex 
 }
 
 /**
- * Returns the mappings in the format of older releases, as long as not all masters support the new
- * format and the old one can express them.
+ * Returns the mappings in the format of older releases (a map of fields) if some master lacks the
+ * feature `mappings` and that format loses nothing. Otherwise returns the JSON text.
  */
 function mappingsFor(text: string, state: ClusterState): Mappings {
   if (text === "{}") return {};

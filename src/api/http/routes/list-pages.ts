@@ -51,7 +51,7 @@ function orderOf({ sort = "asc" }: Query): (one: SortKey, other: SortKey) => num
     sign * (one.createdAtMs - other.createdAtMs || compareStrings(one.name, other.name));
 }
 
-/** Undefined for the first page. @throws RestError */
+/** Decodes `next_token`, or returns undefined if the request has none. @throws RestError */
 function tokenParts({ next_token: token }: Query, form: RegExp): readonly string[] | undefined {
   if (token === undefined) return undefined;
   const parts = form.exec(Buffer.from(token, "base64").toString());

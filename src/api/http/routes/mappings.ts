@@ -150,7 +150,12 @@ function requireSameParameters(old: JsonObject, field: JsonObject, name: string)
 
 const fixedObjectDefaults = { enabled: true, include_in_parent: false, include_in_root: false };
 
-/** OpenSearch reports these changes with status 500. @throws RestError */
+/**
+ * Rejects changes of the `fixedObjectDefaults` of an object field, with status 500 as in
+ * OpenSearch, and changes of the `fixedFieldParameters` of any field.
+ *
+ * @throws RestError or MasterError
+ */
 function requireSameObjects(existing: JsonObject, added: JsonObject, path: string): void {
   const known = propertiesOf(existing);
   for (const [name, field] of Object.entries(propertiesOf(added))) {
@@ -170,7 +175,7 @@ function requireSameObjects(existing: JsonObject, added: JsonObject, path: strin
   }
 }
 
-/** @throws MasterError if the stored parts of documents would change. */
+/** @throws MasterError if `includes` or `excludes` of `_source` would change. */
 function requireSameSource(
   { _source: oldSource = {} }: { readonly _source?: JsonObject },
   { _source: newSource }: { readonly _source?: JsonObject },

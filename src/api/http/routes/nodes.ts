@@ -119,7 +119,7 @@ export function nodesResponse(
   expression: string,
   toMembers: (node: ListedNode) => readonly Step[],
 ): RouteResponse {
-  // Only validated: other nodes are not called.
+  // `timeout` is only validated, because this master does not call other nodes.
   durationMsOf(query, "timeout");
   const nodes = selectNodes(listedNodes(view, deps), expression);
   function* bodies(): Generator<Step, undefined> {
@@ -157,7 +157,7 @@ interface SectionContext {
 
 type Section = (node: ListedNode, context: SectionContext) => object | undefined;
 
-/** Only for compatibility: the values are measured for each request. */
+/** Reported only for compatibility: masters measure their statistics for each request. */
 const refreshInterval = { refresh_interval_in_millis: 1000 };
 
 const infoSections: Readonly<Record<string, Section>> = {

@@ -1,6 +1,6 @@
 /**
- * `/{alias}/_rollover`: creates an index that replaces the write index of an alias. Both happen in
- * one log entry.
+ * `/{alias}/_rollover`: creates an index that replaces the write index of an alias. One log entry
+ * both creates the index and changes the alias.
  */
 import { MasterError } from "../../../base/errors.js";
 import { templateFor } from "../../../state/apply-templates.js";
@@ -111,8 +111,9 @@ function oldIndexOf(alias: string, state: ClusterState): IndexRecord {
 }
 
 /**
- * Returns the name of the old index with the next number, in six digits. Date math stays, so the
- * new name contains the current date.
+ * Returns the name of the old index with its number increased by one and padded to six digits. If
+ * the old name was given with date math, the result keeps it, so the new index gets the current
+ * date.
  *
  * @throws MasterError if the name does not end with a number.
  */

@@ -67,7 +67,7 @@ function* storesOf(
 
 const ranks = { primary: 0, replica: 1, unused: 2 } as const;
 
-/** An unassigned copy counts if its last node is still registered and not offline. */
+/** Includes an unassigned copy if the node that last had it is registered and not offline. */
 function copiesOf({ copies }: ShardRecord, { nodes }: ClusterState): readonly object[] {
   const found = copies.flatMap((copy) => {
     const node = nodes.get(copy.nodeId);

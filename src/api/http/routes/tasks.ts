@@ -1,4 +1,4 @@
-/** `/_tasks`: masters respond to each request without a task, so all lists are empty. */
+/** `/_tasks`: masters do not track requests as tasks, so all lists are empty. */
 import { MasterError } from "../../../base/errors.js";
 import { RestError } from "../errors.js";
 import { namesIn } from "../metric-selection.js";

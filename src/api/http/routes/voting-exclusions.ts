@@ -47,8 +47,8 @@ async function exclude(request: ChangeRequest, deps: HttpDeps): Promise<unknown>
   const isNamed = ({ nodeId, memberId }: MemberView): boolean =>
     names.includes(nodeId) || names.includes(String(memberId));
   const leaving = members.filter(isNamed);
-  // Only the path with `node_name` rejects unknown names. Parameters can name masters that join
-  // later.
+  // Unknown names are an error only in the path (`node_name`). The query parameters may name
+  // masters that join later.
   if (leaving.length === 0 && part("node_name") !== "") throw unmatched(names, members);
   if (leaving.length === 0) return noBody;
   const voters = members.filter(({ suffrage }) => suffrage === "voter");
