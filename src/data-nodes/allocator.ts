@@ -43,7 +43,10 @@ export class Allocator {
   #isDue = true;
   #changedAtMs = -Infinity;
   #rebalancePausedUntilMs = -Infinity;
-  /** Time since which the leader has delayed the `shard.noPlace` command for new shards. */
+  /**
+   * Monotonic time since which the leader has delayed `shard.noPlace`, the command that records
+   * that no data node can take a new shard.
+   */
   #missingSinceMs: number | undefined;
   #wakeAtMs: number;
   #recheckAtMs: number;
@@ -151,8 +154,9 @@ export class Allocator {
   }
 
   /**
-   * Urgent requests start immediately. Others wait until the copies have settled, up to a limit.
-   * New indices need no plan, because their copies are placed in balance.
+   * Urgent requests start immediately. Others wait until no copy is being placed, created or moved,
+   * but at most for `planUnsettledMs`. New indices need no plan, because their copies are placed in
+   * balance.
    */
   #startPlan(nowMs: number): void {
     if (this.#isStuck(nowMs)) this.#requestPlan(true, nowMs);
@@ -483,7 +487,10 @@ export class NewIndexPlacer {
     if (change.kind === "index") this.#pendingCreations.delete(change.name);
   }
 
-  /** Entries must expire, because a rejected command never reaches {@link note}. */
+  /**
+   * Entries must expire, because {@link note} is never called for an `index.create` command that
+   * was rejected.
+   */
   #removeExpired(nowMs: number): void {
     for (const [name, { sinceMs }] of this.#pendingCreations) {
       if (nowMs - sinceMs < limits.creationMs) return;

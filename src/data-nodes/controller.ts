@@ -38,7 +38,7 @@ export interface ControllerStats {
 /** State of the leader, for the API. Other members return undefined. */
 export interface LeaderQueries {
   leaderStats(): LeaderStats | undefined;
-  /** Changes in place when log entries are applied. */
+  /** Returns a live object, not a snapshot: it is modified whenever a log entry is applied. */
   view(): ClusterView | undefined;
   /** Moves of the current plan that are still to be done. */
   moves(): UpcomingMoves | undefined;
@@ -46,7 +46,10 @@ export interface LeaderQueries {
   nodeFigures(nodeId: string): NodeFigures | undefined;
   /** Bytes of a copy that a recovering node has reported, or undefined if it has reported none. */
   recoveredBytes(nodeId: string, copy: RecoveringCopy): number | undefined;
-  /** Copies of a shard that the node reports, or undefined while the node does not respond. */
+  /**
+   * Copies that the node reports of the shard with this `shardKey`, or undefined while the node
+   * does not respond.
+   */
   shownShards(nodeId: string, key: string): readonly NodeReportedCopy[] | undefined;
   versionCounts(): ReadonlyMap<string, number>;
 }
@@ -70,7 +73,7 @@ export interface Controller {
    * Works on every member.
    */
   mayRegister(nodeId: string, address: NodeAddress): Promise<boolean>;
-  /** Works on every member. */
+  /** Probes the node at its registered address from any member, and returns true if it responds. */
   answers(nodeId: string): Promise<boolean>;
   stats(): ControllerStats;
   leader(): LeaderQueries;

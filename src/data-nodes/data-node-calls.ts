@@ -27,7 +27,10 @@ export interface CallLimits {
 
 /** A client for one data node, which connects on demand. */
 export interface DataNodeClient {
-  /** If `leader` is given, a node with `fencing` then rejects orders of earlier leaders. */
+  /**
+   * If `leader` is given, a node with the capability `fencing` stores its epoch, and from then on
+   * rejects the orders of earlier leaders.
+   */
   getNodeStats(
     options: {
       readonly includeShards: boolean;
@@ -50,7 +53,10 @@ export type OrderOutcome =
   | { readonly kind: "done" }
   /** The node has accepted the order. It reports when the copy is complete. */
   | { readonly kind: "recovering" }
-  /** The copy needs another node. If `lasting`, this holds until the node restarts. */
+  /**
+   * The copy needs another node. If `lasting` is true, this node does not get the shard again until
+   * it restarts.
+   */
   | { readonly kind: "refused"; readonly detail: string; readonly lasting: boolean }
   /** The result is unclear or temporary. The order can be repeated. */
   | { readonly kind: "retry"; readonly detail: string }

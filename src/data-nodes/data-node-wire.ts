@@ -315,8 +315,9 @@ function phaseOf(state: string): ReportedShard["phase"] {
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
 /**
- * Number of entries of the previous report that are searched for a reported shard. More than one,
- * because shards before it may have been removed.
+ * Number of entries of the previous report, from the expected position on, in which the reader
+ * looks for a reported shard. One is not enough, because the node may have removed shards since
+ * then.
  */
 const guessesCountMax = 8;
 

@@ -61,10 +61,14 @@ export interface NodeAnswer {
   readonly nodeId: string;
   readonly stats: ReportedStats;
   /**
-   * Cluster whose orders the node accepts, or empty before its first order or without `fencing`.
+   * Cluster whose orders the node accepts. Empty before the node's first order, or if the node
+   * lacks the capability `fencing`.
    */
   readonly clusterUuid: string;
-  /** Newest leader epoch that the node has accepted. 0 if there is none, or without `fencing`. */
+  /**
+   * Newest leader epoch that the node has accepted. 0 if there is none, or if the node lacks
+   * `fencing`.
+   */
   readonly epoch: number;
   readonly processUuid: string;
   readonly connectionProblems?: readonly NodeConnectionProblem[] | undefined;
@@ -105,7 +109,7 @@ export interface CreateOrder extends OrderBase {
   readonly settings: Readonly<Record<string, string>>;
   /** The primary to copy from. Set if the source is `peer`. */
   readonly from: Peer | undefined;
-  /** Version of the shard record for which the order was created. Not sent. */
+  /** Version of the shard record for which the order was created. It is not sent to the node. */
   readonly shardVersion: number;
 }
 

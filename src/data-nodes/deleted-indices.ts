@@ -26,7 +26,10 @@ interface Freed {
   readonly count: number;
 }
 
-/** Returns the reason to purge more, or undefined if `freed` is enough. */
+/**
+ * Returns the reason to purge another index, or undefined if the bytes and copies in `freed` are
+ * enough.
+ */
 type Need = (freed: Freed) => string | undefined;
 
 interface RestorableIndex {
@@ -36,7 +39,10 @@ interface RestorableIndex {
   readonly shardsCount: number;
 }
 
-/** The indices of one purge command. Limited, because members hash each changed tombstone. */
+/**
+ * The indices of one purge command. Their number is limited, because every member must hash the
+ * tombstone of each purged index.
+ */
 class PurgeBatch {
   /** By index UUID. */
   readonly reasons = new Map<string, string>();
@@ -93,7 +99,10 @@ export class DeletedIndices {
     }
   }
 
-  /** Purges conflicting indices with this name at once, so that the new index does not wait. */
+  /**
+   * Immediately purges deleted indices with this name if one of their nodes cannot store two
+   * indices with one name, so that the new index does not wait.
+   */
   noteCreated(name: string): void {
     if (!this.#uuidsByName.has(name)) return;
     this.#reusedNames.add(name);

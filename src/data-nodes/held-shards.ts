@@ -6,14 +6,17 @@ import { shardKey } from "../placement/view/cluster-view.js";
 import { isSameCondition, type Order, type ReportedShard } from "./data-node.js";
 
 export interface HeldView {
-  /** Version of the state when the last report was requested. */
+  /** Version of the cluster state when the last report was requested. */
   readonly requestedAtVersion: number;
   /**
    * Returns the reported copies of a shard. There can be several if the node has files of an
    * earlier index.
    */
   of(key: string): readonly ReportedShard[];
-  /** Returns true if the reported copies of a shard are up to date at this version of the state. */
+  /**
+   * Returns true if `of(key)` reliably describes the node as it was at `version` of the cluster
+   * state, or later.
+   */
   isSince(version: number, key: string): boolean;
 }
 
@@ -38,12 +41,15 @@ export interface ReportChanges {
 
 interface ShardEntries {
   readonly key: string;
-  /** Not empty while the slot is used. */
+  /** The node's copies of the shard, never empty while the shard is in `#byKey`. */
   entries: readonly ReportedShard[];
   /** Number of the last report that listed the shard, and the count of its copies seen there. */
   reportNo: number;
   reportedCount: number;
-  /** The shard that followed in that report. Nodes usually keep the order, which saves a lookup. */
+  /**
+   * The shard that followed in that report. Nodes usually list their shards in the same sequence
+   * each time, so this link saves a map lookup.
+   */
   next: ShardEntries | undefined;
 }
 
@@ -120,8 +126,8 @@ export class HeldShards implements HeldView {
     const others = this.of(key).filter((entry) => !isTargetOf(entry, order));
     switch (order.kind) {
       case "create": {
-        // A new copy uses the files of an earlier one, so only a report shows when that one is
-        // gone.
+        // A new copy reuses the files of an earlier copy of the shard, so only the next report
+        // shows whether the earlier copy is gone.
         const ofOtherIndices = others.filter((entry) => entry.indexUuid !== order.indexUuid);
         if (ofOtherIndices.length < others.length) this.doubt(key);
         this.#set(key, [...ofOtherIndices, createdEntry(order, startsAtOnce)]);
@@ -146,7 +152,10 @@ export class HeldShards implements HeldView {
     this.#uncertain.add(key);
   }
 
-  /** Forces a new order for the shard, because the address of a peer has changed. */
+  /**
+   * Resets the known shard version, so that a primary gets a new update order, because the address
+   * of a peer has changed.
+   */
   forgetVersion(key: string): void {
     this.#set(
       key,

@@ -23,7 +23,10 @@ export interface ScannedState {
 export class InitialScan {
   readonly #steps: Generator<number, ScannedState>;
 
-  /** `nowMs` is the monotonic time, and `timeMs` the same moment as a timestamp of the state. */
+  /**
+   * `nowMs` is the monotonic time, and `timeMs` is the wall-clock time, comparable to the
+   * timestamps in the state.
+   */
   constructor(state: ClusterState, nowMs: number, timeMs: number = 0) {
     this.#steps = scanIndices(state, nowMs, timeMs);
   }
@@ -96,8 +99,8 @@ export class MissedChanges {
 
 /**
  * Nodes without `fencing` may still carry out orders of the previous leader. Until the deadline of
- * such orders has passed, the new leader waits with copies that these nodes may be creating, and
- * with indices whose shards they may be deleting.
+ * such orders has passed, the new leader delays the assignment of copies that these nodes may be
+ * creating, and of indices whose shards they may be deleting.
  */
 export class UnfencedNodeDelays {
   readonly #nodes: ClusterState["nodes"];
@@ -118,7 +121,7 @@ export class UnfencedNodeDelays {
     for (const shard of shards) this.#scanShard(name, shard);
   }
 
-  /** Returns the end of the wait, or 0 if there is none. */
+  /** Returns the monotonic time until which this assignment must wait, or 0 if it need not wait. */
   untilMs(place: {
     readonly nodeId: string;
     readonly indexName: string;
@@ -135,7 +138,7 @@ export class UnfencedNodeDelays {
       const mayBeCreating = copy.state === "INITIALIZING" || copy.state === "UNASSIGNED";
       if (!mayBeCreating || shard.inSync.includes(copy.allocationId)) continue;
       // The capabilities of a lost node are unknown. But only nodes that know allocation IDs have
-      // replicas, and there, a late order cannot affect another copy.
+      // replicas, and on such nodes, a late order cannot affect another copy.
       if (copy.role === "replica" && !this.#nodes.has(copy.nodeId)) continue;
       if (this.#isUnfenced(copy.nodeId)) this.#allocations.add(copy.allocationId);
     }

@@ -21,7 +21,10 @@ interface Expiry {
 
 export class IntentKeeper {
   readonly #deps: IntentKeeperDeps;
-  /** Intents whose start is not recorded yet, with the time at which this leader first saw each. */
+  /**
+   * Intents whose start is not recorded yet, with the monotonic time at which this leader first saw
+   * each.
+   */
   readonly #unrecorded = new Map<string, number>();
   /**
    * Expiries use the monotonic clock, so that a jump of the system time does not end an intent
@@ -83,11 +86,11 @@ export class IntentKeeper {
     const timeMs = controlPlane.nowMs();
     this.#nextDueAtMs = Infinity;
     for (const [key, { expiresAtMs, dueAtMs }] of this.#expiries) {
-      // Includes intents that are due, in case their command is lost.
+      // Intents that are already due count too, so that the next run repeats a lost command.
       this.#nextDueAtMs = Math.min(this.#nextDueAtMs, dueAtMs);
       const intent = view.state.intents.get(key);
-      // The state machine compares the timestamp of the command, which can be behind after the
-      // system time was set back.
+      // The wall-clock expiry must have passed too, because the state machine compares it with the
+      // timestamp of the command. The two clocks disagree if the system time was set back.
       const isExpired = dueAtMs <= nowMs && expiresAtMs <= timeMs;
       if (intent === undefined || !isExpired || this.#proposed.has(key)) continue;
       const { nodeId, kind, owner, reason } = intent;

@@ -63,7 +63,7 @@ export class LeaderSession {
   #tick: TimerHandle | undefined;
   #isScheduled = false;
   #iteratedAtMs = -Infinity;
-  /** Start of the last iteration for changes of indices, and the timer for the next one. */
+  /** Monotonic time at which a change of indices last caused an iteration. */
   #indexIterationAtMs = -Infinity;
   #indexTimer: TimerHandle | undefined;
   readonly #onReplaced: () => void;
@@ -377,7 +377,10 @@ export class LeaderSession {
     this.#allocator.noteChange(nowMs);
   }
 
-  /** A node that became ready can get copies. Lost nodes arrive as state changes instead. */
+  /**
+   * A node that became ready can get copies. Lost nodes need no handling here, because their loss
+   * changes the cluster state.
+   */
   #processChanged(nowMs: number): void {
     const { agenda, trackers, readiness, view } = this.#session;
     for (const tracker of agenda.changed) {

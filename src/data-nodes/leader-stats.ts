@@ -65,7 +65,7 @@ function hasUsableCopy(
 
 interface ChangedSize {
   readonly key: string;
-  /** 0 if it was unknown. */
+  /** Previous size, or 0 if it was unknown. */
   readonly beforeBytes: number;
   readonly bytes: number;
 }
@@ -146,7 +146,10 @@ export class ChangedStats {
     this.#shards.delete(key);
   }
 
-  /** Returns true once if a plan should consider the collected changes. */
+  /**
+   * Returns true if it is time for a plan to consider the collected changes, then false until
+   * further changes are due.
+   */
   isDue(nowMs: number): boolean {
     if (nowMs < this.#dueAtMs) return false;
     this.#dueAtMs = Infinity;
@@ -194,7 +197,7 @@ function isRateChanged(before: number, now: number): boolean {
   return most >= limits.rateChangePerSecMin && Math.abs(now - before) * 2 > most;
 }
 
-/** Eight classes per doubling. */
+/** Returns the size on a logarithmic scale with eight steps per doubling, or -1 for size 0. */
 function sizeClass(bytes: number): number {
   return bytes <= 0 ? -1 : Math.floor(Math.log2(bytes) * 8);
 }

@@ -24,10 +24,16 @@ export const limits = {
   /** Number of refused or reset connections in a row after which the process counts as ended. */
   refusalsCountMax: 2,
   suspectAfterMs: 5_000,
-  /** Silence after which a node counts as lost. Longer for nodes whose copies cannot be rebuilt. */
+  /**
+   * Silence after which a node counts as lost. The second value is for nodes without
+   * `peer_recovery`, whose copies cannot be rebuilt elsewhere.
+   */
   lostAfterMs: 10_000,
   lostWithoutRecoveryAfterMs: 30_000,
-  /** Bounds of the silence limits that are derived from a node's gaps between signs of life. */
+  /**
+   * Bounds of the silence limits for a node, which are derived from its gaps: the times between its
+   * consecutive heartbeats or responses.
+   */
   suspectFloorMs: 3_300,
   lostFloorMs: 4_000,
   lostCeilingMs: 20_000,
@@ -41,11 +47,14 @@ export const limits = {
   /** Number of unanswered probes before a node can be lost earlier than after `lostAfterMs`. */
   probesBeforeLossCount: 2,
   refusedRetryMs: 500,
-  /** If a tick is this late, the delay does not count as silence of the nodes. */
+  /**
+   * If the leader's own tick is at least this late, the delay does not count as silence of the
+   * nodes.
+   */
   lateMs: 30,
   /**
-   * A probe's deadline grows by this multiple of the leader's event loop delay. The value allows
-   * for a new connection, which needs the most iterations.
+   * A probe's deadline grows by this multiple of the leader's event loop delay. The value is the
+   * number of event loop iterations for the slowest case, a probe on a new connection.
    */
   delaysPerAnswerCount: 12,
   /** Time for which changed statistics are collected before a plan considers them. */
@@ -57,13 +66,19 @@ export const limits = {
   heatKnownAfterMs: 60_000,
   /** Minimum time between requests for the workloads of a node. */
   workloadIntervalMs: 10_000,
-  /** Maximum number of reported workloads per second. With more, the interval grows. */
+  /**
+   * Maximum number of copies per second whose workload all nodes together report. With more busy
+   * copies, `workloadIntervalMs` is extended.
+   */
   workloadsPerSecCountMax: 5_000,
   workloadsPerNodeCountMax: 1_000,
   workloadMsPerSecMax: 1_000_000,
   /** Time over which a data node averages a workload. */
   reportedWorkloadSpanMs: 60_000,
-  /** Workload below which a copy counts as idle, and minimum change that the planner receives. */
+  /**
+   * Workload (milliseconds of work per second) below which a copy counts as idle, and minimum
+   * change of a workload that is sent to the planner.
+   */
   idleMsPerSec: 0.05,
   workloadChangePercent: 3,
   sentWorkloadsPerIterationCountMax: 2_000,
@@ -102,12 +117,13 @@ export const limits = {
   pollMs: 200,
   pollMaxMs: 2_000,
   /**
-   * Delay of the first report about a copy that is recovering. Most nodes report the end earlier.
+   * Time until the leader first requests a report because a copy is recovering. Most nodes announce
+   * the end of the recovery themselves before that.
    */
   recoveryPollMs: 1_000,
   /**
-   * Maximum number of shards per second in reports of one node, and in all reports because of
-   * recoveries.
+   * Maximum number of reported shards per second. It applies to all reports of one node, and also
+   * to the sum of the reports that the leader requests to follow recoveries.
    */
   polledShardsPerSecCount: 20_000,
   /** Time after which a recovery without progress is cancelled. */
@@ -148,7 +164,7 @@ export const limits = {
   confirmRetryMs: 200,
   /** Time without changes before the leader reports that new shards have no data node. */
   missingNodesPauseMs: 200,
-  /** Maximum delay of this report if the changes do not pause. */
+  /** Maximum delay of that report if the cluster state keeps changing. */
   missingNodesWaitMsMax: 2_000,
   planGapMs: 250,
   /** Minimum time before a new plan request replaces a running one. */
@@ -160,7 +176,10 @@ export const limits = {
   planStuckMaxMs: 60_000,
   /** Pause in rebalancing after an index was created. */
   creationRestMs: 3_000,
-  /** Maximum time for which a new desired placement waits until the copies have settled. */
+  /**
+   * Maximum time for which a new desired placement is delayed while copies are being placed,
+   * created or moved.
+   */
   planUnsettledMs: 5_000,
   /**
    * Maximum number of shards that are sent to the planner in one iteration while it receives the
@@ -184,11 +203,14 @@ export const limits = {
   probesPerIterationCountMax: 64,
   reconciledPerIterationCountMax: 1_000,
   /**
-   * Maximum number of versions that wait while the planner receives the state. With more, the rest
-   * of the state is sent at once.
+   * Maximum number of state changes that are queued while the planner receives the initial state.
+   * With more, the rest of the state is sent at once.
    */
   lateVersionsCountMax: 10_000,
-  /** Interval at which some of the longest waiting copies are checked without an event. */
+  /**
+   * Interval at which the allocator retries the copies that have been unassigned longest, in case
+   * it has missed an event.
+   */
   recheckMs: 500,
   proposeBudgetMs: 8_000,
   proposeRetryMs: 500,
@@ -200,9 +222,12 @@ export const limits = {
   restoreWaitMsMax: 300_000,
   /** A restore raises primary terms by this much, because a missing node may know a higher term. */
   restoredTermGapCount: 1_000_000,
-  /** A restored cluster continues this far above a newer epoch that a data node has accepted. */
+  /**
+   * If a data node has accepted a higher epoch than a restored cluster has, the cluster continues
+   * with the node's epoch plus this value.
+   */
   overtakenEpochGapCount: 1_000_000_000,
-  /** Maximum number of nodes that are remembered because they tried to register. */
+  /** Maximum number of data nodes whose attempts to register are remembered for a restore. */
   arrivalsCountMax: 10_000,
   restoreIntervalMs: 1_000,
   restoreCallMs: 10_000,

@@ -18,7 +18,10 @@ export interface Liveness {
   readonly refusals: number;
   /** True if the last probe was answered correctly. Only then are orders sent. */
   readonly reachable: boolean;
-  /** Problem if another node, process or cluster sent the last response. Otherwise empty. */
+  /**
+   * Description of the mismatch if the last response came from another node, process or cluster.
+   * Otherwise empty.
+   */
   readonly wrongAnswer: string;
   /** Reason why the node rejects the orders of this leader, or empty if it accepts them. */
   readonly disobedience: string;
@@ -88,7 +91,10 @@ export function observe(liveness: Liveness, sign: Sign, nowMs: number): Liveness
   }
 }
 
-/** Ignores the silence during a pause of the leader, which ended at `nowMs`. */
+/**
+ * Moves the node's timestamps forward, so that a pause of the leader, which lasted `stalledMs` and
+ * ended at `nowMs`, does not count as silence of the node.
+ */
 export function discountPause(liveness: Liveness, stalledMs: number, nowMs: number): Liveness {
   const shifted = (atMs: number): number => Math.min(atMs + stalledMs, Math.max(atMs, nowMs));
   return {
@@ -110,7 +116,7 @@ export function silenceLimits(
   const hasMissedProbes =
     liveness.unansweredCount >= limits.probesBeforeLossCount &&
     nowMs - liveness.unansweredSinceMs >= limits.probeDeadlineMs;
-  // Shorter limits only apply after probes without an answer.
+  // Limits below the defaults apply only after the node has failed to answer probes.
   if (hasMissedProbes || usual.lostAfterMs >= limits.lostAfterMs) return usual;
   return { suspectAfterMs, lostAfterMs: limits.lostAfterMs };
 }
@@ -140,7 +146,10 @@ export function judge(
   return { status: "healthy", reason: "" };
 }
 
-/** Returns true if {@link judge} finds the node healthy with any history of gaps. Much faster. */
+/**
+ * Returns true if {@link judge} finds the node healthy with any history of gaps. It is much faster
+ * than `judge`.
+ */
 export function isSurelyHealthy(liveness: Liveness, nowMs: number): boolean {
   return (
     nowMs - liveness.heardAtMs < limits.suspectFloorMs &&
@@ -207,7 +216,8 @@ export function noteGap(history: GapHistory, gapMs: number, nowMs: number): GapH
 }
 
 /**
- * Returns the limits for this history, which are never below the defaults while it is too short.
+ * Returns the silence limits that follow from a node's gaps. While the history is too short, the
+ * limits are never below the defaults.
  */
 export function usualLimits(history: GapHistory, nowMs: number): SilenceLimits {
   const longestMs = Math.max(history.longestMs, history.longestBeforeMs);

@@ -34,7 +34,10 @@ export class NodeRoster {
     for (const node of deps.view.dataNodes) this.#track(node);
   }
 
-  /** Called after a change was applied to the view. `version` is the current version. */
+  /**
+   * Called after a change was applied to the view. `version` is that of the cluster state with the
+   * change.
+   */
   note(change: Change, version: number): void {
     switch (change.kind) {
       case "cluster":
@@ -73,7 +76,10 @@ export class NodeRoster {
     for (const shard of after?.shards ?? []) this.#markShard(name, shard);
   }
 
-  /** Marks the shards of `tombstone` on each node, unless `other` says the same about that node. */
+  /**
+   * Marks the shards of `tombstone` on each node, unless `other`, the tombstone before or after the
+   * change, lists the same shards there and is equally restorable.
+   */
   #markHolders(tombstone: Tombstone | undefined, other: Tombstone | undefined): void {
     if (tombstone === undefined) return;
     for (const [nodeId, numbers] of Object.entries(tombstone.holders)) {

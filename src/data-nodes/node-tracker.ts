@@ -42,7 +42,7 @@ export interface AppliedReport {
 
 /**
  * Only the components of a {@link LeaderSession} change a tracker. Shards are identified by
- * `shardKey`.
+ * `shardKey`, and all times except `lastSeenWallMs` are on the leader's monotonic clock.
  */
 export class NodeTracker {
   readonly #agenda: NodeAgenda<NodeTracker>;
@@ -81,14 +81,17 @@ export class NodeTracker {
   pollDelayMs: number = limits.pollMaxMs;
 
   readonly marks: ShardMarks = new ShardMarks();
-  /** True if the next report must be compared with all shards. */
+  /** True if all shards, not only the marked ones, must be checked after the next report. */
   #isReviewRequested = false;
   /**
    * Shards whose orders ended since a pending report was requested, or undefined if none is
    * pending.
    */
   #endedSinceRequest: Set<string> | undefined;
-  /** End of the last order. A shard count that was requested before this time is outdated. */
+  /**
+   * Time at which the last order ended. A shard count that was requested before this time is
+   * outdated.
+   */
   orderEndedAtMs: number = -Infinity;
   /** True if the state lists exactly the dangling shards of the last report. */
   danglingSettled = false;
@@ -271,9 +274,10 @@ export class NodeTracker {
     this.requestReport(nowMs);
   }
 
-  /** Missing values keep the previous disk usage and mean load. */
+  /** If `stats` lacks the disk usage or the load, the previous usage and mean load are kept. */
   applyStats(stats: ReportedStats, nowMs: number): void {
-    // Keeps equal objects, because thousands of responses per second would cause much garbage.
+    // Keeps the old objects if the values are equal, because thousands of responses per second
+    // would cause much garbage.
     if (!isSameHeat(this.lastHeat, stats.heat)) this.lastHeat = stats.heat;
     if (!isSameDisk(this.disk, stats.disk)) this.disk = stats.disk ?? this.disk;
     if (stats.heat !== undefined) this.#heat.note(stats.heat, nowMs);
@@ -301,8 +305,8 @@ export class NodeTracker {
   }
 
   /**
-   * Records the failure of a started copy. The first one is replaced immediately, further ones with
-   * a growing delay.
+   * Records the failure of a started copy. After the first failure, the node may get the shard
+   * again immediately, and after further ones only with a growing delay.
    */
   noteBroken(key: string, nowMs: number): void {
     const known = this.#failures.get(key);
@@ -314,7 +318,7 @@ export class NodeTracker {
     this.refusals.set(key, nowMs + waitMs);
   }
 
-  /** `delayMs` is the time until the next report. */
+  /** `delayMs` is the maximum time until the leader requests the next report. */
   startRecovering(key: string, nowMs: number, delayMs: number): void {
     if (this.recovering.has(key)) return;
     this.recovering.add(key);

@@ -95,7 +95,7 @@ export class OrderDriver {
       if (remainingCount <= 0) break;
       marked.delete(tracker);
       const { held, marks, nodeId } = tracker;
-      // The first report marks all shards.
+      // A node without a report can be skipped, because its first report marks all its shards.
       if (held === undefined || trackers.get(nodeId) !== tracker) continue;
       remainingCount -= this.#checkNode(tracker, held, remainingCount);
       changed.add(tracker);
@@ -147,7 +147,8 @@ export class OrderDriver {
     // The shard is marked again when its order ends.
     if (tracker.inFlight.has(key)) return;
     const { view } = this.#session;
-    // The report may contain a copy that waits for this node.
+    // An unassigned copy waits for this node to return, so the allocator must check whether the
+    // node has reported it.
     if (view.load(tracker.nodeId).returning.has(key)) view.pending.touch(key);
     this.#applyResult(tracker, key, { found: reconciled, cleaned });
   }
@@ -235,7 +236,7 @@ export class OrderDriver {
         finished.push(indexUuid);
         continue;
       }
-      // The next report decides.
+      // Checks these shards again after the next report, which can confirm the deletion.
       tracker.marks.keepOpen(keys);
       if (isFinal) tracker.requestReport(this.#session.clock.monotonicMs());
     }

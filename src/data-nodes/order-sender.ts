@@ -338,7 +338,8 @@ export class NodeContexts {
   /** Allocation IDs of copies that this or an earlier leader may have ordered. */
   readonly #maybeOrdered: Set<string>;
   /**
-   * Version at which each deletion of an index was first seen. Earlier reports cannot confirm it.
+   * By index UUID, the state version at which this leader first saw the deletion of the index. A
+   * report that was requested earlier cannot confirm that the files are gone.
    */
   readonly #deletionVersions = new Map<string, number>();
 

@@ -26,7 +26,7 @@ export class Prober {
   #reportsInFlight = 0;
   #rotateAtMs: number;
   #rotatedId = "";
-  /** Recent event loop delay of the leader. */
+  /** Recent maximum of the leader's event loop delay, which decays with each tick. */
   #lateMs = 0;
 
   constructor(session: Session, checks: Pick<NodeChecks, "noteStats" | "noteReport">) {
@@ -80,8 +80,8 @@ export class Prober {
   }
 
   /**
-   * End of the time for probes in this iteration. A late leader gets more time, so that it can
-   * catch up.
+   * Returns the monotonic time until which this iteration may send probes. A late leader gets more
+   * time, so that it can catch up.
    */
   #startBudget(nowMs: number): number {
     const sinceMs = nowMs - this.#ranAtMs;
@@ -106,8 +106,8 @@ export class Prober {
   }
 
   /**
-   * Requests a full report from one node after the other, because the number of shards can be right
-   * by chance.
+   * Requests a full report from one node after the other, because the shard count in ordinary
+   * probes can be right although the node has the wrong shards.
    */
   #rotate(nowMs: number): void {
     if (nowMs < this.#rotateAtMs) return;
@@ -268,8 +268,8 @@ export class Prober {
   }
 
   /**
-   * Returns the reason if the node has accepted a newer leader, for example because a backup was
-   * restored.
+   * Returns a description of the problem if the node has accepted a higher epoch than this
+   * leader's, for example because a backup was restored, and "" otherwise.
    */
   #newerEpochProblemOf({ epoch }: NodeAnswer): string {
     if (epoch <= this.#session.epoch) return "";
@@ -330,7 +330,7 @@ export class ProbeTimes {
     return this.#due.size + this.#waiting.size > 0;
   }
 
-  /** Time at which {@link next} may return another node without an event, or undefined. */
+  /** Monotonic time of the earliest scheduled probe, or undefined if none is scheduled. */
   nextMs(): number | undefined {
     return this.#times.nextMs();
   }

@@ -8,8 +8,9 @@
  *   exactly this version of the record.
  * - Otherwise, the primary with the highest known term becomes the only in-sync copy, and the other
  *   copies recover from it. If its node does not answer, the shard waits for it.
- * - If a higher term is known, but not its primary, an operator must choose a copy. The same
- *   applies if the shard is new in the state, but a node may have documents.
+ * - If a node reports a higher term, but no node has the primary of that term, an operator must
+ *   choose a copy. The same applies if the shard is new in the state, but a node may have
+ *   documents.
  * - Copies that were not reported are removed from the record. If they return later, they are
  *   dangling: they are listed but never changed. Surplus copies are superseded (listed for
  *   deletion) only if all nodes have answered. They are deleted after an in-sync copy has started
@@ -78,7 +79,8 @@ export function* reconcileRestoredState(
   reports: ReportsByNode,
   { nowMs, isComplete }: { readonly nowMs: number; readonly isComplete: boolean },
 ): Generator<number, SettledState> {
-  // For a node that is not in the state, the allocation IDs in its report show the capability.
+  // A node that is not in the state is assumed to have `peer_recovery`. If it does not, its shards
+  // have no allocation IDs and are skipped below.
   const hasPeerRecovery = (nodeId: string): boolean => {
     const node = cluster.nodes.get(nodeId);
     return node === undefined || hasCapability(node, "peer_recovery");
@@ -321,7 +323,9 @@ interface WaitOptions {
 
 interface SettledCluster {
   readonly cluster: ClusterState;
-  /** No data node has accepted a later epoch. */
+  /**
+   * Epoch with which the cluster continues, at least as high as that of every node that answered.
+   */
   readonly epoch: number;
 }
 

@@ -154,7 +154,7 @@ interface FirstStartsDeps {
 
 interface PendingStart {
   readonly items: Map<string, ShardStartedItem>;
-  /** Runs from the moment at which the primary has started on its node. */
+  /** Limits the wait for the replicas, from the moment at which the primary has started. */
   timer: TimerHandle | undefined;
 }
 

@@ -48,7 +48,9 @@ export type ShardDisposition =
   | { readonly kind: "copy"; readonly copy: ShardCopy }
   /** The shard can be deleted. The IDs are those in the state. */
   | { readonly kind: "delete"; readonly indexUuid: string; readonly allocationId: string }
-  /** The shard stays for now, because its replacement is not complete, or uses its files. */
+  /**
+   * The shard stays for now, because the copy that replaces it is not complete or uses its files.
+   */
   | { readonly kind: "keep" }
   /** The shard belongs to a deleted index that can be restored. */
   | { readonly kind: "restorable"; readonly index: IndexRecord }
@@ -126,7 +128,10 @@ function predatesOrder(
   return copy.state === "INITIALIZING" && !context.maybeOrdered(copy.allocationId);
 }
 
-/** Returns true if the state may list the shard as dangling. A full list omits some shards. */
+/**
+ * Returns true if a shard without an index UUID may be dangling: it is in the node's list of
+ * dangling shards, or that list is full and so may omit it.
+ */
 export function mayBeForeign({ dangling }: NodeRecord, entry: ReportedShard): boolean {
   if (entry.indexUuid !== "") return false;
   if (isFull(dangling)) return true;

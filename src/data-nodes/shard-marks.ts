@@ -86,7 +86,10 @@ export class ShardMarks {
     return taken;
   }
 
-  /** Returns true once when all shards have been checked after {@link markAll}. */
+  /**
+   * Returns true at the first call after the check of all shards, which {@link markAll} requested,
+   * has ended.
+   */
   takeWhole(): boolean {
     const isFinished = this.#isFullCheckRunning && !this.hasDue;
     if (isFinished) this.#isFullCheckRunning = false;
@@ -116,7 +119,10 @@ export class ShardMarks {
     for (const key of keys) this.#open.add(key);
   }
 
-  /** Returns true if a shard with this result needed no mark. */
+  /**
+   * Returns true if a review has found nothing new: the shard is already recorded as open, or the
+   * result matches what is recorded.
+   */
   wasRight(key: string, { isOpen, dangling }: ShardCheckResult): boolean {
     return this.#open.has(key) || (!isOpen && this.#hasSameDangling(key, dangling));
   }

@@ -46,7 +46,7 @@ export interface Reconciled {
   readonly recovering?: boolean;
   /** The node is still opening an existing copy. */
   readonly opening?: boolean;
-  /** The report is older than the record, so another one is needed. */
+  /** The node's report is older than the shard's record in the state, so a new report is needed. */
   readonly stale?: boolean;
 }
 
@@ -129,7 +129,7 @@ function reconcileReturned(
   const isAwaited = shard.inSync.includes(copy.allocationId) && context.node.status === "healthy";
   if (!isAwaited) return {};
   if (context.held.requestedAtVersion < shard.version) return { stale: true };
-  // The result is known when the node has opened the copy.
+  // Only after the node has opened the copy does it know whether the copy is usable.
   if (entry?.phase === "initializing") return { recovering: true, opening: true };
   const problem = entry === undefined ? "the node returned without the shard" : entry.failure;
   if (problem === "" || copy.reason === "copy_missing") return {};
@@ -151,8 +151,8 @@ function reconcileInitializing(
   }
   if (entry === undefined) {
     if (!hasConflictingFiles(context, place)) return createIfPossible(context, place, copy);
-    // The copy fails only after the state lists the old files as dangling, so that they are never
-    // mistaken for it.
+    // The copy fails only after the state lists the old files as dangling, so that these files are
+    // never mistaken for the new copy.
     const detail = "the node has files of another index with this name";
     return isNameListed(context.node, index.name)
       ? { failed: { ...ref, allocationId, reason: "allocation_failed", detail } }
@@ -261,7 +261,7 @@ function updateIfNeeded(
   const isBlockCurrent = !primary || (entry.writeBlocked ?? writeBlocked) === writeBlocked;
   const isCurrent =
     isBlockCurrent &&
-    // Only a primary needs the other copies, which change with the record.
+    // Only a primary needs the list of its peers, which can change with each shard version.
     (!primary || entry.shardVersion === shard.version) &&
     entry.primaryTerm === shard.primaryTerm &&
     entry.isPrimary === primary;

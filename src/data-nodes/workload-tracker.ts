@@ -29,7 +29,7 @@ class NodeEntries implements NodeWorkload {
   /** By shard key. */
   readonly entries = new Map<string, Entry>();
   msPerSec = 0;
-  /** Time that the reports so far cover. */
+  /** Length of time that the node's reports cover so far, at most `heatSpanMs`. */
   spanMs = 0;
   reportedAtMs: number;
 
