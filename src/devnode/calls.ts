@@ -56,7 +56,7 @@ import type { UnregisterNodeRequest } from "../net/protocol/gen/quidditch/master
 import type { UnregisterNodeResponse__Output } from "../net/protocol/gen/quidditch/master/UnregisterNodeResponse.js";
 
 export interface CallLimits {
-  /** Infinity means no deadline. */
+  /** Maximum duration of the call, or Infinity for no limit. */
   readonly deadlineMs: number;
   readonly signal: AbortSignal;
 }

@@ -10,7 +10,7 @@ import { CallError } from "./call-error.js";
 
 /** A value of 0 turns that part of the simulation off. */
 export interface SimulatedHardware {
-  /** 0 means the size of the disk with the data directory. */
+  /** 0 means the size of the real disk that contains the data directory. */
   readonly diskBytes: number;
   /** Space that other files use. */
   readonly ballastBytes: number;

@@ -16,7 +16,7 @@ const crashSteps = [
   "now",
   /** A CreateShard order was accepted. Nothing was created. */
   "create-ordered",
-  /** The copy is durable. The master has no response. */
+  /** The copy is durable. The master has not received the response yet. */
   "create-done",
   /** The copy has all documents, but its record on disk is not updated yet. */
   "recovery-filled",

@@ -53,7 +53,7 @@ export interface MembershipDeps<Link extends MasterLink = MasterLink> {
   readonly logger: Logger;
   readonly times: MembershipTimes;
   request(): RegisterNodeRequest;
-  /** Undefined if no heartbeat must be sent. */
+  /** Returns the statistics for a heartbeat, or undefined to skip this heartbeat. */
   stats(): Promise<NodeStats | undefined>;
   onRegistered(): void;
   /** Called after each response of a master: true if data nodes with TLS must accept plain text. */

@@ -305,7 +305,7 @@ export interface HostLoad {
   readonly diskUsedBytes: number;
 }
 
-/** The disk is the one with `directory`. */
+/** Returns a function that measures CPU, memory, and the disk that contains `directory`. */
 export function hostLoadOf(directory: string): () => Promise<HostLoad> {
   let beforeMs = performance.now();
   let before = process.cpuUsage();
