@@ -275,7 +275,7 @@ class ClientCall implements AnswerListener {
     this.end({ code: grpcCodes.CANCELLED, details: "Cancelled on client" });
   }
 
-  /** Later calls have no effect. */
+  /** Ends the gRPC call, unless it has already ended. */
   end(end: CallResult): void {
     if (this.isOver) return;
     this.isOver = true;
@@ -374,8 +374,8 @@ export class CallHeads {
   }
 
   /**
-   * The timeout in the block is slightly longer than `callLeftMs`. After the deadline, it is the
-   * shortest possible, and without a deadline the longest.
+   * The timeout in the block is slightly longer than `callLeftMs`. If `callLeftMs` is 0 or less,
+   * the timeout is the shortest possible, and if it is Infinity, the longest.
    */
   of(path: string, callLeftMs: number): Buffer {
     const leftMs = callLeftMs > 0 ? Math.min(callLeftMs, timeoutMsMax) : 0;

@@ -49,7 +49,9 @@ export class EqualCallFinder {
     this.#joinable = undefined;
   };
 
-  /** Undefined if no equal call has just started. */
+  /**
+   * Adds `call` to an identical call that has just started, or returns undefined if there is none.
+   */
   join(call: JoinableCall, body: Buffer): EqualCalls | undefined {
     return this.#joinable?.add(call, body) === true ? this.#joinable : undefined;
   }
@@ -107,7 +109,10 @@ export class EqualCalls implements ServedCall {
     return this.#first.getDeadline();
   }
 
-  /** Only supports the event `cancelled`, after the end of the last call. */
+  /**
+   * Supports only the event `cancelled`, which fires when all joined calls have ended for any
+   * reason.
+   */
   on(event: string, listener: () => void): this {
     if (event === "cancelled") this.#listeners.push(listener);
     return this;
@@ -148,7 +153,9 @@ export class EqualCalls implements ServedCall {
   }
 }
 
-/** Without a deadline, both values are infinite. */
+/**
+ * The test for equality covers two calls without a deadline, because Infinity - Infinity is NaN.
+ */
 function isNear(aMs: number, bMs: number): boolean {
   return aMs === bMs || Math.abs(aMs - bMs) <= sharedDeadlineMs;
 }

@@ -60,7 +60,10 @@ export class MessageReader {
     return messages;
   }
 
-  /** The size doubles, so that many small frames do not cause many copies. */
+  /**
+   * The buffer doubles its size when it is full, so that many small frames do not cause many
+   * copies.
+   */
   #append(bytes: Buffer): Buffer {
     const size = this.#partBytes + bytes.length;
     if (size > this.#part.length) {

@@ -28,7 +28,9 @@ export interface Method {
   readonly path: string;
   readonly decode: (bytes: Buffer) => unknown;
   readonly encode: (message: unknown) => Buffer;
-  /** True if the client sends one message. Then `begin` is called after it. */
+  /**
+   * True if the client sends one message. Then `begin` is called after that message has arrived.
+   */
   readonly hasOneRequest: boolean;
   /** True if identical calls may share one run of the handler (see equal-calls.ts). */
   readonly isShared: boolean;
@@ -131,7 +133,7 @@ export class Call implements StreamListener, ServedCall {
     return this.#deadlineMs;
   }
 
-  /** Only supports the event `cancelled`, after the end of the call. */
+  /** Supports only the event `cancelled`, which fires when the call has ended for any reason. */
   on(event: string, listener: () => void): this {
     if (event !== "cancelled") return this;
     if (this.#listeners === undefined) this.#listeners = [listener];

@@ -60,7 +60,10 @@ export interface ConnectCallbacks {
 }
 
 export interface ClientConnectionOwner {
-  /** Called when a request can be sent, and again when that becomes possible later. */
+  /**
+   * Called when the connection can take a request: when it opens, and whenever it has capacity
+   * again.
+   */
   onRoom(connection: ClientConnection): void;
   /** No more requests can be sent. `problem` is set if the connection was never open. */
   onGone(connection: ClientConnection, problem: string | undefined): void;
@@ -161,7 +164,7 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
     return "connecting" in this.#socket && this.#socket.connecting === true;
   }
 
-  /** Increases with each read. */
+  /** Number of reads from the socket so far, which shows whether the server has sent anything. */
   get heardCount(): number {
     return this.#readsCount;
   }
@@ -258,7 +261,8 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
   }
 
   onSettings({ streamsCountMax }: PeerSettings): void {
-    // Without this setting, HTTP/2 has no limit. Later settings keep the previous one.
+    // Without this setting, HTTP/2 has no limit. A later SETTINGS frame without it keeps the
+    // previous limit.
     this.#streamsCountMax = streamsCountMax ?? this.#streamsCountMax ?? Infinity;
     if (this.hasRoom) this.#owner.onRoom(this);
   }
@@ -268,8 +272,8 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
   }
 
   /**
-   * The requests fail later, in the `close` event, because this can be called while one is being
-   * sent.
+   * Closes the connection because the server does not read. The requests fail later, in the `close`
+   * event, because this method can be called while a request is being sent.
    */
   onUnread({ message }: ConnectionError): void {
     this.#problem = message;

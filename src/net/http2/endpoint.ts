@@ -103,7 +103,10 @@ export class Endpoint<Stream extends SendingStream> {
     this.output.write(pingFrame(roundTripPayload, false));
   }
 
-  /** Call it every `ms` milliseconds. Returns a description if something takes too long. */
+  /**
+   * Call it every `ms` milliseconds. Returns an error text if the first SETTINGS frame or the rest
+   * of a header block is overdue.
+   */
   findLate(ms: number): string | undefined {
     if (!this.#hasSettings) {
       this.#settingsWaitMs += ms;

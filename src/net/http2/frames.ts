@@ -150,7 +150,7 @@ export class ConnectionError extends Error {
   }
 }
 
-/** The reader uses the same object for the next frame, but not the same bytes. */
+/** The reader reuses this object for the next frame, but does not overwrite the buffer `bytes`. */
 export interface Frame {
   readonly type: number;
   readonly flags: number;
@@ -172,7 +172,10 @@ const emptyBuffer = Buffer.alloc(0);
 export class FrameReader {
   readonly #onFrame: (frame: Frame) => void;
   readonly #frame: { -readonly [K in keyof Frame]: Frame[K] };
-  /** An incomplete frame. Its size is that of the header until the header is complete. */
+  /**
+   * An incomplete frame. The buffer has the size of a frame header until the header is complete,
+   * then that of the whole frame.
+   */
   #part: Buffer | undefined;
   #partBytes = 0;
   #stopped = false;
@@ -300,7 +303,7 @@ export class OpenHeaderBlock {
     if (this.#bytes > headerBlockBytesMax) {
       throw new ConnectionError(errorCode.enhanceYourCalm, "a header block is too large");
     }
-    // A copy, because the buffer may be large.
+    // Copies the part, because a slice would keep the whole read buffer in memory.
     this.#parts.push(Buffer.from(bytes.subarray(start, end)));
   }
 }

@@ -23,7 +23,7 @@ export const headerTableBytesMax = 4096;
 export const repeatedBlocksCount = 4;
 export const repeatedBlockBytesMax = 1024;
 
-/** Maximum number of concurrent requests until the server has sent its limit. */
+/** Maximum number of concurrent requests of a client until the server has sent its limit. */
 export const requestsAssumedMax = 100;
 export const answerWindowBytes: number = 1024 * 1024;
 export const readBytesMax: number = 64 * 1024;
@@ -44,7 +44,10 @@ export const writeRoundBytesMax: number = 128 * 1024;
 export const writeJoinedBytesMax: number = 64 * 1024;
 /** Data up to this size is copied into its frame. */
 export const dataCopiedBytesMax = 2048;
-/** Maximum size of a sent frame, even if the client accepts more. Other frames must wait for it. */
+/**
+ * Maximum size of a sent frame, even if the client accepts more. A larger frame would delay the
+ * frames of other streams.
+ */
 export const sentFrameBytesMax: number = 64 * 1024;
 /** Limits unread responses to PING and similar frames, for clients that do not read. */
 export const controlUnsentBytesMax: number = 1024 * 1024;
@@ -61,7 +64,7 @@ export const headerBlockMsMax = 10_000;
 export const requestMsMax = 60_000;
 /** Maximum time for which a complete response waits for a window of the client. */
 export const answerUnreadMsMax = 60_000;
-/** Maximum time for the end of a connection after its last frame. */
+/** Time for the client to close a connection after the server has sent its last frame. */
 export const closeMsMax = 2000;
 /** Variation of the maximum age, so that connections do not end at the same time. */
 export const ageSpreadPercent = 10;

@@ -57,7 +57,7 @@ interface SentCounts {
 
 interface SenderLimits {
   readonly unsentBytesMax: number;
-  /** Called if more than `unsentBytesMax` waits. Nothing is sent afterwards. */
+  /** Called if more than `unsentBytesMax` bytes wait to be sent. Nothing is sent afterwards. */
   readonly onUnread: () => void;
 }
 

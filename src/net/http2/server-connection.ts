@@ -63,7 +63,10 @@ export class Connection implements EndpointOwner<Http2Stream> {
   #prefaceBytes = 0;
   #lastStreamId = 0;
   #heldBytes = 0;
-  /** Remaining time for requests. Undefined if the connection does not have to close. */
+  /**
+   * Time left for running requests before the connection is closed. Undefined until `drain` is
+   * called.
+   */
   #drainMs: number | undefined;
   /** Time since the first of two GOAWAY frames. */
   #sinceGoAwayMs = 0;

@@ -20,7 +20,9 @@ export const peerConnectionsMax = 1_024;
 export const peerConnectionsPerHostMax = 256;
 export const peerAddressesMax = 6;
 export const memberTextCharsMax = 1024;
-/** Additional time for the response to an operation on members. */
+/**
+ * Time beyond the budget of a request to list or change members, so that its response can arrive.
+ */
 export const administerGraceMs = 500;
 export const administerBudgetMsMax: number = 10 * 60 * 1000;
 export const frameMessagesMax = 1024;
@@ -50,7 +52,9 @@ export const plainFailuresMax = 3;
  * the count of failures.
  */
 export const plainPauseMs = 60_000;
-/** Time for which responses to accepted proposals are collected. */
+/**
+ * Time for which the leader collects its responses to accepted proposals, to send them together.
+ */
 export const confirmationDelayMs = 5;
 /**
  * Maximum number of proposals that wait for a response on a plain connection. Further ones use

@@ -147,7 +147,8 @@ export class PeerLink {
     this.#openTimeoutMs = openingPatienceMinMs;
     if (state.kind === "waiting") this.#openNext(state.timer);
     if (state.kind !== "opening") return;
-    // The attempt may wait for a machine that has restarted in the meantime.
+    // An old connection attempt is aborted, because it may have begun before the peer's machine
+    // restarted, and then gets no response.
     if (this.#clock.monotonicMs() - state.sinceMs <= openingStaleMs) return;
     this.#isLostOnFailure = false;
     this.#abortAttempt(state.stream, state.timer);
@@ -166,8 +167,8 @@ export class PeerLink {
   }
 
   /**
-   * Call it when the stream from the peer has broken. If there is no stream to the peer, nothing
-   * else would show that it is lost.
+   * Call it when the stream from the peer has broken. If the stream to the peer is not open either,
+   * the peer is reported as lost when the next connection attempt fails.
    */
   onPeerBroke(): void {
     if (this.#state.kind === "closed" || this.#state.kind === "up") return;

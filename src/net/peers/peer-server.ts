@@ -315,7 +315,7 @@ export class PeerServer {
   }
 }
 
-/** Older releases log this text, because they do not know the code. */
+/** Older releases log this text, because they do not know the refusal code `outdated`. */
 const outdatedText =
   "runs a release that is too old for this cluster: start it with the release of the other members";
 

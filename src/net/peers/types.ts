@@ -52,7 +52,7 @@ export interface ProbeAnswer {
   readonly members: readonly CurrentMember[];
   /** IDs of removed members, as applied. */
   readonly removed: readonly MemberId[];
-  /** Epoch in which the member is leader, or 0. */
+  /** Epoch in which the member is leader, or 0 if it is not the leader. */
   readonly leaderEpoch: number;
   /** UUID of the configured cluster. Undefined accepts every cluster. */
   readonly wantedClusterUuid: string | undefined;
@@ -118,7 +118,9 @@ export interface StateReport {
   readonly appliedLogIndex: number;
   /** Hash of the cluster state at `hashLogIndex`. */
   readonly stateHash: string;
-  /** The last position that the leader has announced, if the member has applied it. */
+  /**
+   * Log index that the leader last announced for comparing hashes, if the member has applied it.
+   */
   readonly hashLogIndex: number;
   /** True if the disk of the data directory is nearly full. */
   readonly diskLow: boolean;
@@ -144,7 +146,7 @@ type MemberChangeRequest =
   | { readonly kind: "remove"; readonly memberId: MemberId }
   | { readonly kind: "replace"; readonly memberId: MemberId; readonly peerAddress: string }
   | { readonly kind: "update"; readonly memberId: MemberId; readonly peerAddress: string }
-  /** 0 stands for any voter that is up to date. */
+  /** Transfers the leadership to `memberId`, or to any up-to-date voter if that is 0. */
   | { readonly kind: "transfer"; readonly memberId: MemberId }
   /**
    * Replaces `memberId` with `newMemberId`, the identity that the same master has taken because its
@@ -181,7 +183,9 @@ export interface MemberDescription {
   readonly commitLogIndex: number;
   readonly appliedLogIndex: number;
   readonly lagEntriesCount: number;
-  /** Time since the last message to this leader. Undefined if there was none. */
+  /**
+   * Time since the leader last received a message from this member. Undefined if there was none.
+   */
   readonly lastContactMs: number | undefined;
   /** Undefined if the member has not sent a report. */
   readonly diskLow?: boolean | undefined;

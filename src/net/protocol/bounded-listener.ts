@@ -58,7 +58,10 @@ export class BoundedListener {
     this.#injector.drain(graceMs);
   }
 
-  /** Closes the connection from `peer`, which is the peer name of its calls. */
+  /**
+   * Closes the connection from `peer`, given as `address:port` like the result of `getPeer()` of a
+   * call.
+   */
   cut(peer: string): void {
     for (const socket of this.#sockets) {
       const { remoteAddress, remotePort } = socket;

@@ -20,7 +20,7 @@ export function unaryCall<Request, Response>(
   { path, requestSerialize, responseDeserialize }: ClientMethod<Request, Response>,
   call: {
     readonly request: Request;
-    /** Wall clock time, or Infinity. */
+    /** Milliseconds since the Unix epoch, or Infinity for no deadline. */
     readonly deadline: number;
     readonly signal?: CancelSignal;
     readonly metadata?: Metadata;

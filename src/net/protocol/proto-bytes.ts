@@ -30,8 +30,8 @@ export class ProtoBytes {
    * Reads an integer field of any type. The result is the same as that of the generated decoders.
    */
   int(): number {
-    // Groups of 28, 28 and 8 bits are exact numbers. In negative numbers, the highest bit of the
-    // last group is set.
+    // Reads the 64 bits in groups of 28, 28 and 8, so that a JavaScript number holds each exactly.
+    // In negative numbers, the highest bit of the last group is set.
     const low = this.#bits(4);
     if (low < bits28) return low;
     const middle = this.#bits(4);
@@ -77,8 +77,8 @@ export class ProtoBytes {
   }
 
   /**
-   * Reads up to `countMax` bytes of a varint. If the varint continues, sets the bit above the bits
-   * that were read.
+   * Reads up to `countMax` bytes of a varint. If the varint has more bytes, the result has an extra
+   * bit set, just above the bits that were read.
    */
   #bits(countMax: number): number {
     let value = 0;

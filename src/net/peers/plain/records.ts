@@ -405,7 +405,7 @@ export const plainVersionKey = "quidditch-plain-version";
 /** HTTP/2 starts with "P", and HTTP/1 with a byte below 128. */
 export const plainFirstByte = 0xd1;
 export const tokenBytes = 16;
-/** First byte, "QD", version, token. */
+/** Size of the opening of a connection: `plainFirstByte`, "QD", the version, and the token. */
 export const openingBytes: number = 4 + tokenBytes;
 
 /**
