@@ -51,7 +51,7 @@ export class DaemonTls {
     return tls;
   }
 
-  /** Undefined for plain text. */
+  /** Returns the TLS setup of a port, or undefined if the port uses plain text. */
   of(listener: Listener): ConnectionSecurity | undefined {
     return this.#securityOf.get(listener);
   }
@@ -72,9 +72,9 @@ export class DaemonTls {
   }
 
   /**
-   * Security of calls to a data node, whose certificate must contain `name`. Undefined means plain
-   * text, because the node or this master's gRPC port has no TLS. In the second case, a node that
-   * requires TLS does not respond.
+   * Security of calls to a data node, whose certificate must contain `name`. Returns undefined for
+   * plain text: if the node has no TLS (`name` is undefined), or if the gRPC port of this master
+   * has none. A node that requires TLS does not respond to calls in plain text.
    */
   toNode(name: string | undefined): OutgoingSecurity | undefined {
     const files = this.#filesOf.get("grpc");
@@ -101,7 +101,7 @@ export class DaemonTls {
     const findings = [...this.#files.values()].flatMap((files) =>
       certificateFindings(files, memberFiles.includes(files) ? "members" : "http"),
     );
-    // Ports with different settings can share a file.
+    // Ports with different TLS settings can share a file, so duplicate findings are removed.
     const known = new Map(findings.map((one) => [`${one.kind} ${one.subjects.join()}`, one]));
     return [...known.values()];
   }

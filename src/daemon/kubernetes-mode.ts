@@ -1,6 +1,7 @@
 /**
- * Creates the member for Kubernetes mode, in which the Kubernetes API stores the log. In both
- * modes, this file also starts the custom resources that show the cluster in `kubectl`.
+ * Creates the member for Kubernetes mode, in which the Kubernetes API stores the log. In Raft mode
+ * as well as in Kubernetes mode, this file also publishes the custom resources that show the
+ * cluster in `kubectl`.
  */
 import { hostPortText } from "../base/host-port.js";
 import type { MasterConfig } from "../config/model.js";
@@ -39,7 +40,7 @@ export function openKubernetesMember(config: MasterConfig, deps: ModeDeps): Open
       memberStatus: () => statusOf(member),
       kubernetesFigures: () => member.status(),
     },
-    // The start does not wait for the Kubernetes API. Probes check the readiness over HTTP.
+    // Startup does not wait for the Kubernetes API, because probes check readiness over HTTP.
     takePart: (listening) => ({
       ready: Promise.resolve(),
       joined: listening.then(() => member.join()),

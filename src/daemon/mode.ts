@@ -30,8 +30,8 @@ import type { ServerDeps } from "../api/deps.js";
 export interface ModeFacts {
   readonly asked: ControlPlaneMode;
   /**
-   * Origin of `asked`, the value of `control_plane_mode`: a flag, a variable, a line of the file,
-   * or `default`.
+   * Source of the setting `control_plane_mode`, whose value is `asked`: a flag, an environment
+   * variable, a line of the configuration file, or `default`.
    */
   readonly askedAt: string;
   readonly dataDir: string;
@@ -45,8 +45,8 @@ export interface ModeFacts {
   readonly exposure?: string | undefined;
   readonly kubernetesKeys: readonly string[];
   /**
-   * Reason why the log in the Kubernetes API cannot be used, with the solution. Undefined if it is
-   * usable, or if the API does not respond: the member then waits for it.
+   * Reason why the log in the Kubernetes API cannot be used, with the solution. Undefined if the
+   * log is usable, or if the API does not respond, in which case the member waits for the API.
    */
   readonly logProblem: string | undefined;
 }
@@ -58,9 +58,10 @@ export interface ModeChoice {
 }
 
 /**
- * The mode of an existing cluster never changes automatically. A data directory of a Raft cluster,
- * or `peers`, mean Raft. If the Kubernetes API is configured but unusable, that is an error: the
- * master never creates another cluster instead.
+ * The mode of an existing cluster never changes automatically. In the mode `auto`, Raft is chosen
+ * if the data directory belongs to a Raft cluster, or if `peers` is not empty. If the Kubernetes
+ * API is configured but unusable, that is an error: the master never creates another cluster
+ * instead.
  */
 export function chooseMode(facts: ModeFacts): ModeChoice {
   const { asked, askedAt, dataDir, holdsCluster } = facts;
@@ -163,7 +164,10 @@ export function refuseUnnamedPeers({ config, settings, configFile }: ServeInvoca
   throw new FatalError(exitCode.config, text);
 }
 
-/** Checks access to the Kubernetes API. No response is not a problem: the member waits for it. */
+/**
+ * Returns the reason why the master cannot use the Kubernetes API. Returns undefined if it can, and
+ * also if the API does not respond, because the member then waits for the API.
+ */
 async function accessProblem(
   kube: KubeApi,
   place: KubernetesLocation,
@@ -181,8 +185,8 @@ const noAccess: KubeAccess = { server: "", caFile: "", tokenFile: "" };
 type PlaceSettings = Pick<MasterConfig, "kubernetes" | "clusterName">;
 
 /**
- * Combines the settings with the defaults of the pod. The token of the pod is never sent to a
- * configured server.
+ * Combines the settings with the defaults of the pod. If `kubernetes_server` is set, the token of
+ * the pod is not used as a default, so that it is not sent to that server.
  */
 export function placeOf(config: PlaceSettings, { service, folder }: Pod): KubernetesLocation {
   const { kubernetes: settings, clusterName } = config;
@@ -254,14 +258,17 @@ export interface OpenedMember {
   readonly moveAdmin: MoveAdmin;
   /** A leader that was paused for longer than this may have lost its leadership. */
   readonly electionTimeoutMs: number;
-  /** Joins the cluster after the servers listen. Called once. */
+  /**
+   * Joins the cluster once `listening` resolves, which means that the servers accept connections.
+   * Called once.
+   */
   readonly takePart: (listening: Promise<unknown>) => JoinProgress;
   /** Stops the background tasks of the member, before it transfers its leadership. */
   readonly endCare: () => void;
 }
 
 export interface JoinProgress {
-  /** Resolves after existing data was recovered. */
+  /** Resolves when the member has recovered its existing data, or at once if it has none. */
   readonly ready: Promise<void>;
   readonly joined: Promise<void>;
 }

@@ -71,7 +71,10 @@ import { descriptorSetFile } from "../net/protocol/load.js";
 const stopBudgetMs = 1900;
 /** Maximum time for running calls after the servers have stopped accepting new ones. */
 const drainMs = 500;
-/** Time after which waiting calls fail. It is below `drainMs`, so the error can still be sent. */
+/**
+ * Time during a shutdown after which calls that still wait for the cluster fail. It is below
+ * `drainMs`, so the error can still be sent.
+ */
 const endCallsMs = 250;
 
 /** Runs the master until a signal or an error ends the process. */
@@ -315,7 +318,8 @@ function depsOfServers(
   const { controlPlane } = member;
   const { config } = running;
   const clock = systemClock;
-  // After a leader change, timestamps can be ahead of the local clock for a while.
+  // Tokens expire by the earlier of the local clock and the clock of the log's timestamps, because
+  // the timestamps can be ahead for a while after a leader change.
   const wallMs = (): number => Math.min(clock.wallMs(), controlPlane.nowMs());
   const tokens = new TokenReader({ ...clock, wallMs });
   const warnings = (): string[] =>
@@ -401,7 +405,8 @@ function startController(
       dialDataNode: (address, name, onDisconnect) =>
         createDataNodeClient(address, tls.toNode(name), onDisconnect),
       startPlanner: () => new WorkerPlanner(soon),
-      // During a major garbage collection, new objects slow down the main thread, and writes wait.
+      // The controller may postpone work during a major garbage collection, when creating objects
+      // slows down the main thread and delays writes.
       mayWait: isCollectingGarbage,
       defer: soon,
     },

@@ -141,7 +141,7 @@ function SelectedIndex({ indexName }: { readonly indexName: string }): JSX.Eleme
 
 const unassignedRow = "on no node";
 
-/** `words` are for screen readers and tooltips. */
+/** Symbol for each state of a copy, and its text for screen readers and tooltips. */
 const signs: Readonly<Record<CopyCell["state"], { sign: string; words: string }>> = {
   started: { sign: "", words: "" },
   recovering: { sign: "↓", words: ", recovering" },

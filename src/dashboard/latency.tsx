@@ -122,7 +122,7 @@ interface Line {
 
 const heightPx = 150;
 
-/** Lines differ in colour and dashes. `summary` describes the chart in words. */
+/** A line chart over time, whose caption `summary` describes the values in words. */
 function Chart(props: {
   readonly title: string;
   readonly unit: string;

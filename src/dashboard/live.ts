@@ -1,7 +1,7 @@
 /**
  * Hooks that keep the data of the dashboard up to date. The overview uses long polling: the master
- * responds when it changes. Lists are polled while the page is visible. After a failure, the last
- * data stays visible.
+ * responds when the overview changes. Lists are polled while the page is visible. After a failure,
+ * the last data stays visible.
  */
 import { useEffect, useState } from "preact/hooks";
 
@@ -15,7 +15,7 @@ export interface Live<T> {
   readonly value: T | undefined;
   /** Undefined if the last request succeeded. */
   readonly failure: Error | undefined;
-  /** Time of the last success, by the clock of the browser. */
+  /** Time of the last success, by the clock of the browser, or 0 before the first success. */
   readonly atMs: number;
 }
 
@@ -140,7 +140,9 @@ export function keepToken(token: string): void {
   sessionStorage.setItem(tokenKey, token);
 }
 
-/** True if a token is stored. If the form is shown anyway, the master has rejected it. */
+/**
+ * True if a token is stored. If the login form is shown anyway, the master has rejected the token.
+ */
 export function hasToken(): boolean {
   return sessionStorage.getItem(tokenKey) !== null;
 }

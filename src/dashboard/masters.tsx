@@ -53,7 +53,7 @@ function MasterState(props: { readonly master: Master; readonly isLed: boolean }
   return <Status health="red" text={`silent${since}`} />;
 }
 
-/** Periods without a leader are shown with their duration. */
+/** Lists the earlier leaders, and the duration of each period without a leader (empty `nodeId`). */
 function earlierText(earlier: readonly Leadership[], now: Leadership): string {
   const parts: string[] = [];
   let untilMs = now.sinceMs;

@@ -69,7 +69,10 @@ export function Section(props: {
   );
 }
 
-/** Scrolls separately in a narrow window. A heading that starts with `#` marks a numeric column. */
+/**
+ * A table that scrolls horizontally if the window is too narrow. A heading that starts with `#`
+ * marks a numeric column.
+ */
 export function Table(props: {
   readonly caption: string;
   readonly heads: readonly string[];
@@ -189,7 +192,7 @@ export function When(props: { readonly atMs: number; readonly nowMs: number }): 
   );
 }
 
-/** `12,345`. */
+/** Formats a number such as `12,345`. */
 export function number(value: number): string {
   return value.toLocaleString("en-US", { maximumFractionDigits: value < 10 ? 1 : 0 });
 }
@@ -208,12 +211,12 @@ export function bytes(value: number | null): string {
   return `${number(value / 1024 ** step)} ${byteUnits[step] ?? ""}`;
 }
 
-/** `42 %`. */
+/** Formats a share from 0 to 1 as a percentage, such as `42 %`. */
 export function percent(share: number): string {
   return `${String(Math.floor(100 * Math.min(1, Math.max(0, share))))} %`;
 }
 
-/** The date is added if it is not today. */
+/** Formats the local time of day, with the date if that is not today. */
 function clockTime(atMs: number, nowMs: number): string {
   const at = new Date(atMs);
   const time = at.toLocaleTimeString("en-GB");
