@@ -18,14 +18,14 @@ interface FormerSecret {
 }
 
 export interface AccessToken {
-  /** The token of a node has the node ID as its name. */
+  /** If the token belongs to a node, this is the node ID. */
   readonly name: string;
   readonly role: AccessRole;
   /** SHA-256 of the secret: 64 lower-case hexadecimal digits. Unique, also among former secrets. */
   readonly hash: string;
   /** Creation time of the current secret. */
   readonly createdAtMs: number;
-  /** 0 = never. */
+  /** Wall-clock time at which the token expires, or 0 if it never expires. */
   readonly expiresAtMs: number;
   readonly createdBy: string;
   readonly former?: FormerSecret;

@@ -40,7 +40,10 @@ export interface NodeFilters {
 }
 
 export interface AllocationSettings extends ClusterSettings {
-  /** Values of awareness labels that reserve space for copies, even if no node has them. */
+  /**
+   * Forced awareness: for each label, the values (such as zones) over which copies are spread even
+   * if no node has such a value.
+   */
   readonly awarenessForced: ReadonlyMap<string, readonly string[]>;
   readonly filters: NodeFilters;
 }
@@ -128,7 +131,7 @@ export function indexAllocationSettings(settings: IndexSettings): IndexAllocatio
 export interface SettingDefault {
   readonly key: string;
   readonly value: string;
-  /** Allowed values, as in "use ...". */
+  /** Description of the allowed values, which follows the word "use" in error messages. */
   readonly allowed: string;
 }
 

@@ -1,8 +1,8 @@
 /**
  * Applies index templates to a new index, before it is proposed. Only the matching index template
  * with the highest priority applies, and it overrides its component templates. If no index template
- * matches, all matching legacy templates apply, in their order. The request overrides all
- * templates. Later changes of a template do not affect the index.
+ * matches, all matching legacy templates apply, sorted by their field `order`. The request
+ * overrides all templates. Later changes of a template do not affect the index.
  */
 import { parseCanonical, isJsonObject, type JsonObject } from "../base/canonical-json.js";
 import { MasterError } from "../base/errors.js";
@@ -74,7 +74,9 @@ export function templateFor(name: string, state: ClusterState): ResolvedTemplate
   return withIndexName(resolved(partsOf(body, state)), name);
 }
 
-/** Returns the components of an index template, and then its own part. */
+/**
+ * Returns the `template` field of each component, followed by that of the index template itself.
+ */
 export function partsOf(body: JsonObject, state: ClusterState): readonly TemplatePart[] {
   const { composed_of: composedOf, template } = body;
   const names: readonly string[] = Array.isArray(composedOf) ? composedOf : [];
@@ -129,8 +131,8 @@ function matchesName(template: Template, name: string): boolean {
 }
 
 /**
- * The API rejects two matching templates with the same priority. If there are any, the name
- * decides.
+ * The API rejects two matching templates with the same priority. If two exist anyway, the one whose
+ * name sorts first wins.
  */
 function isBetter(one: Template, other: Template): boolean {
   const [a, b] = [outlineOf(one).priority, outlineOf(other).priority];

@@ -76,7 +76,7 @@ export type Change =
       readonly kind: "move";
       /** Key in `ClusterState.moves`, from `moveKey`. */
       readonly slot: string;
-      /** The older record that it overwrites. */
+      /** The older record that `after` overwrites in the ring buffer, if any. */
       readonly before: MoveRecord | undefined;
       readonly after: MoveRecord;
     };
@@ -102,7 +102,10 @@ export interface PastDelta {
   readonly changes: readonly Change[];
 }
 
-/** `last` is the result for the previous version, if known, whose `after` is then reused. */
+/**
+ * Converts a delta to a {@link PastDelta}. If `last` is the delta of the previous version, both
+ * share one object for the state between them.
+ */
 export function pastOf({ before, after, changes }: StateDelta, last?: PastDelta): PastDelta {
   const known = last?.after.version === before.version ? last.after : headOf(before);
   return { before: known, after: headOf(after), changes };

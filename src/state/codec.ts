@@ -11,8 +11,8 @@ export interface Codec<T> {
   encode(value: T): unknown;
   /**
    * Returns undefined if `json` does not have exactly this form. The result reuses the objects of
-   * `json`, which are smaller than copies. Decoding can modify `json`, so the caller must not use
-   * it afterwards.
+   * `json`, because copies of them would need more memory. Decoding can modify `json`, so the
+   * caller must not use it afterwards.
    */
   decode(json: unknown): T | undefined;
 }

@@ -43,13 +43,19 @@ import type { History } from "./shard-copies.js";
 import type { Template } from "./template.js";
 import { isEnabled } from "./versions.js";
 
-/** Metadata of a log entry. The leader sets it, except for `home` and `epoch`. */
+/**
+ * Metadata of the log entry that is being applied. The leader writes `nowMs` and `uuid` into the
+ * entry, while `home` and `epoch` come from the member that applies it.
+ */
 export interface ApplyContext extends WithHome {
-  /** Clock of the leader. It never goes back between entries. */
+  /** Wall-clock time of the leader. It never decreases from one entry to the next. */
   readonly nowMs: number;
   /** Random UUID for the index that the entry creates: 22 characters of base64url. */
   readonly uuid: string;
-  /** Epoch of the newest leader with an applied entry. `home` is the backend of that leader. */
+  /**
+   * Epoch of the newest leader that has an applied entry. An epoch is a number that increases with
+   * each new leader. `home` is the backend of that leader: Raft or Kubernetes.
+   */
   readonly epoch: number;
 }
 
@@ -69,7 +75,7 @@ interface EditedIndex {
 type Meta = Pick<ClusterState, "clusterUuid" | "clusterName" | "featureVersion" | "home">;
 type Metadata = Pick<IndexRecord, "settings" | "state" | "mappings" | "aliases" | "aliasOptions">;
 
-/** Each command needs a new draft. */
+/** Collects the changes of one command, and cannot be reused for another. */
 export class Draft {
   readonly before: ClusterState;
   readonly context: ApplyContext;

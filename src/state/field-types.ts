@@ -8,8 +8,8 @@ import { isJsonNumber, parseJson } from "../base/exact-number.js";
 import { unknownDateLetter } from "./date-formats.js";
 
 /**
- * Parameters of a type: `NAME:KIND`, with `=DEFAULT` if the default is omitted in responses. A
- * parameter without `=DEFAULT` is returned whenever the request sets it.
+ * Parameters of a type: `NAME:KIND`, followed by `=DEFAULT` if responses omit the parameter while
+ * it has that value. A parameter without `=DEFAULT` is returned whenever the request sets it.
  */
 const indexed = "index:bool=true doc_values:bool=true store:bool=false";
 const numbers = `${indexed} coerce:bool ignore_malformed:bool`;

@@ -36,7 +36,7 @@ export interface ShardTotals {
   readonly unassignedShards: number;
   /**
    * Replicas that are unassigned because their node left. {@link isDelayed} is true for those that
-   * still wait for it.
+   * still wait for the node to return.
    */
   readonly awaitedShards: number;
   /** Includes relocation targets. */

@@ -1,8 +1,8 @@
 /**
  * A lookup table from each node to its shards, so that the loss of a node does not require a scan
- * of all shards. Its owner passes the changes of each applied entry to `follow`. `apply` gets the
- * same result without it, but more slowly. A copy needs one small integer, so a million copies take
- * a few megabytes.
+ * of all shards. The code that applies the log passes the changes of each applied entry to
+ * `follow`. `apply` gets the same result without the table, but more slowly. A copy needs one small
+ * integer, so a million copies take a few megabytes.
  */
 import { assert, assertDefined } from "../base/assert.js";
 import { compareStrings } from "../base/sorted.js";
@@ -24,7 +24,7 @@ export class Holdings {
   readonly #freeNumbers: number[] = [];
   readonly #refsByNode = new Map<string, number[]>();
 
-  /** Returns the prepared holdings of this state, or computes them. */
+  /** Returns the table that {@link prepareFor} created for this state, or builds a new one. */
   static of(state: ClusterState): Holdings {
     const known = prepared.get(state);
     // The holdings change with later states, so callers cannot share them.

@@ -77,7 +77,10 @@ interface TierNodes {
   readonly withDangling: NodeRecord[];
 }
 
-/** Cached by the map of nodes, because each new index needs the result several times. */
+/**
+ * Data nodes by tier, where the tier "" contains all of them. Cached for each map of nodes, because
+ * each new index needs the result several times.
+ */
 const tiersOf = new WeakMap<ClusterState["nodes"], ReadonlyMap<string, TierNodes>>();
 
 /**

@@ -248,7 +248,8 @@ export class StateParts {
   readonly #templates = new Map<string, Template>();
   readonly #moves = new Map<string, MoveRecord>();
   /**
-   * Shards of the last index. Keys are usually sorted, so the next shard often belongs to it, too.
+   * Caches the shards of the index of the previous shard item. Keys are usually sorted, so the next
+   * shard often belongs to the same index.
    */
   #lastShards: { readonly indexName: string; readonly shards: ShardRecord[] } | undefined;
 
@@ -446,7 +447,7 @@ export function parseSettledShard(text: string): ShardRecord | undefined {
     primaryTerm: Number(term),
     inSync,
     everStarted: true,
-    // `slice` returns an array without spare capacity. An array that grew has space for 16 more.
+    // `slice` returns an array without spare capacity. After `push`, V8 reserves 16 more elements.
     copies: copies.slice(),
     superseded: emptyList,
     lastMoveSeq: Number(move),
@@ -465,7 +466,7 @@ function startedCopy(
   if (allocationId === undefined) return undefined;
   return {
     slot: Number(slot),
-    // A constant, because each match creates a new string.
+    // A shared literal saves memory, because each regex match creates a new string.
     role: role === "primary" ? "primary" : "replica",
     state: "STARTED",
     nodeId: nodeIds.get(nodeId) ?? internNodeId(nodeId),
@@ -480,7 +481,10 @@ function internNodeId(nodeId: string): string {
   return own;
 }
 
-/** Returns new strings. A long substring would keep the whole text in memory. */
+/**
+ * Parses comma-separated JSON strings into new strings, because V8 would keep the whole text in
+ * memory for a long substring.
+ */
 function parseStrings(list: string): readonly string[] {
   try {
     return JSON.parse(`[${list}]`) as readonly string[];

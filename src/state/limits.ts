@@ -33,7 +33,10 @@ export const limits = {
   settingValueLengthMax: 8_192,
   /** 30 days. */
   settingExpiryMsMax: 2_592_000_000,
-  /** History of cluster settings. The length counts names and values. */
+  /**
+   * Limits of the history of cluster settings: its records, and the characters of all names and
+   * values in them.
+   */
   settingsRecordsCountMax: 200,
   settingsRecordsLengthMax: 131_072,
   tierRulesCountMax: 64,
@@ -70,9 +73,9 @@ export const limits = {
   originLengthMax: 128,
   ownerLengthMax: 128,
   reasonLengthMax: 1_024,
-  /** Nodes with an intent need not be registered. */
+  /** Separate from `nodesCountMax`, because a node with an intent need not be registered. */
   intentsCountMax: 10_000,
-  /** If there are more, the one that expired first is removed. */
+  /** At this limit, a new token replaces the one that expired first, or is rejected if none has. */
   tokensCountMax: 1_000,
   tokenNameLengthMax: 255,
   templatesCountMax: 2_000,

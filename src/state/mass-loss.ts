@@ -22,10 +22,10 @@ const windowMs = 60_000;
 const massLossDivisor = 5;
 /** One lost node is never a mass loss, even if it is a fifth of the cluster or a whole zone. */
 const lostCountMin = 2;
-/** Detail that `node.unregister` stores in the copies of a node that was not offline. */
+/** Text that `node.unregister` stores in `detail` of the copies that were still on the node. */
 const unregisteredDetail = "the node unregistered";
 
-/** The copy that a node lost last. */
+/** Time and detail of the loss of a node, taken from its most recently unassigned copy. */
 export type NodeLoss = Pick<UnassignedCopy, "sinceMs" | "detail">;
 
 export function massLossDelayMs(settings: ClusterState["settings"]): number {
@@ -44,8 +44,8 @@ export function isUnassignedByNodeLoss(copy: ShardCopy): copy is UnassignedCopy 
 }
 
 /**
- * Returns true if the replicas of a shard may wait for the end of a mass loss. That requires two
- * assigned copies, so a shard with only one gets a second copy without this wait.
+ * Returns true if the replicas of a shard may wait for the end of a mass loss. The shard must still
+ * have two assigned copies, so a shard with only one gets a second copy without this wait.
  */
 export function canWaitLonger({ settings }: IndexRecord, { copies }: ShardRecord): boolean {
   let count = 0;
@@ -109,7 +109,10 @@ interface LostNode {
   readonly sinceMs: number;
 }
 
-/** Returns the nodes of all windows with at least `countMin` losses. `lost` is sorted by time. */
+/**
+ * Returns the nodes that were lost in any period of `windowMs` with at least `countMin` losses.
+ * `lost` is sorted by time.
+ */
 function lostTogether(lost: readonly LostNode[], countMin: number): string[] {
   const found: string[] = [];
   let first = 0;
@@ -126,8 +129,8 @@ function lostTogether(lost: readonly LostNode[], countMin: number): string[] {
 export type MassLossWait = (index: IndexRecord, shard: ShardRecord, copy: ShardCopy) => boolean;
 
 /**
- * Returns a test for copies that wait because of a mass loss, which also works on followers.
- * `nowMs` is wall clock time. Yields after each index.
+ * Returns a predicate that is true for copies that wait because of a mass loss. It needs only the
+ * state, so followers can use it. `nowMs` is wall clock time. Yields after each index.
  */
 export function* scanMassLoss(
   state: ClusterState,

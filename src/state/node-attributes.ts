@@ -43,7 +43,10 @@ function matchesAny({ attribute, values }: NodeFilter, node: NodeRecord): boolea
   return false;
 }
 
-/** A node has one address, so if several are required, one match is enough. */
+/**
+ * True if the attribute matches every value of the filter. For addresses, one match is enough,
+ * because a node has only one address.
+ */
 function matchesAll(filter: NodeFilter, node: NodeRecord): boolean {
   const { attribute, values } = filter;
   if (addressAttributes.includes(attribute)) return matchesAny(filter, node);

@@ -179,8 +179,8 @@ function checkedMultiFields(name: string, given: unknown): JsonObject {
 }
 
 /**
- * Returns a message if an alias field in `added` does not refer to a field in `all`, which contains
- * `added`.
+ * Returns a message if a field of type `alias` in `added` has an invalid target. `all` is the whole
+ * mapping, including `added`.
  */
 export function aliasProblem(added: MappingTree, all: MappingTree): string | undefined {
   for (const [name, field] of aliasesIn(added, "")) {

@@ -188,8 +188,8 @@ function checkChange(name: string, value: string | null, target: Target): NamedS
     throw settingError(checked, name);
   }
   const { key, row } = checked;
-  // An older release stored this name as a custom setting without effect. Removing that entry must
-  // not reset the field of the same name.
+  // The request removes a custom setting without effect that an older release stored. That must not
+  // reset the field of `IndexSettings` that this name now refers to.
   if (isStored && isField(row)) return asStored;
   if (row?.isFixed === true && value === null) {
     throw settingError(`[${key}] is fixed when an index is created`, name);
@@ -326,7 +326,10 @@ export function changedIndexSettings(
   state: ClusterState,
 ): {
   readonly patch: IndexSettingsPatch;
-  /** Numbers of shards in the request. They must match the index. */
+  /**
+   * The request can give the number of shards as a field and by flat name. The caller must check
+   * that each of these values matches the index.
+   */
   readonly shardCounts: readonly number[];
   readonly warnings: readonly string[];
 } {

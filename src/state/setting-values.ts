@@ -222,8 +222,8 @@ function* entriesOf(
 }
 
 /**
- * Lists are stored with a comma at the end, which distinguishes them from texts, or as JSON if a
- * word contains a comma.
+ * A list is stored as comma-separated words with a trailing comma, which distinguishes it from a
+ * text. If a word is empty or contains a comma, the list is stored as JSON.
  */
 function textOf(value: unknown, name: string): string | null {
   if (value === null) return null;

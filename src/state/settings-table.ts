@@ -29,7 +29,7 @@ export interface OwnedSetting<T = unknown> {
   readonly isFixed?: true;
   /** The masters do not use the setting, except that they send it to data nodes. */
   readonly isForNodes?: true;
-  /** Warning for clients that set it, if the usual one for a setting without effect is unclear. */
+  /** Warning for clients that set this setting, instead of the general "has no effect here". */
   readonly warning?: string;
 }
 

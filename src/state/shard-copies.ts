@@ -150,7 +150,8 @@ export function stepTo(event: MoveEvent, copy: ShardCopy, fromNode: string): Ste
 }
 
 /**
- * Returns a step in which `copy` leaves its node. `toNode` is the node that keeps its role, if any.
+ * Returns a step in which `copy` leaves its node. If a move is cancelled, `toNode` is the source
+ * node, on which the shard stays.
  */
 export function stepFrom(event: MoveEvent, copy: ShardCopy, toNode = ""): Step {
   const { slot, allocationId, nodeId } = copy;
@@ -251,7 +252,8 @@ export function newReplica(slot: number, nowMs: number): UnassignedCopy {
 
 export function withCopy(shard: ShardRecord, copy: ShardCopy): ShardRecord {
   const others = shard.copies.filter((other) => other.slot !== copy.slot);
-  // `toSorted` returns an array without spare capacity. An array that grew has space for 16 more.
+  // `toSorted` returns an array without spare capacity. V8 reserves 16 more elements when one
+  // grows.
   return { ...shard, copies: [...others, copy].toSorted((a, b) => a.slot - b.slot) };
 }
 
@@ -272,7 +274,7 @@ export function withSuperseded(shard: ShardRecord, copy: SupersededCopy): ShardR
   return { ...shard, superseded: superseded.slice(-limits.supersededPerShardCountMax) };
 }
 
-/** Removes an ID from the in-sync set, unless no other copy in the set is active. */
+/** Removes an ID from the in-sync set, but only if another copy in the set is active. */
 function dropInSync(shard: ShardRecord, allocationId: string): ShardRecord {
   const hasOther = shard.copies.some(
     (copy) =>
@@ -315,8 +317,8 @@ export function assignCopy(shard: ShardRecord, old: UnassignedCopy, to: NewCopy)
  * primary starts, and its field `former` records the lost primary.
  *
  * Replicas that were being copied from the lost primary are cancelled, because they may have
- * documents that the new one lacks. If the new primary uses existing files, they are no longer
- * superseded.
+ * documents that the new one lacks. If the new primary uses the existing files of its node, the
+ * copies on that node are removed from `superseded`, so that the files are not deleted.
  */
 export function forcePrimary(shard: ShardRecord, old: UnassignedCopy, to: NewCopy): ShardRecord {
   assert(old.role === "primary" && shard.everStarted, "a started shard's primary is forced");
@@ -425,8 +427,9 @@ export function withoutActive(shard: ShardRecord, loss: Loss): ShardRecord {
 }
 
 /**
- * Takes a copy away from its node. It leaves the in-sync set, unless it was the last active copy.
- * If it was the primary, an active in-sync replica replaces it. A move from or to this copy ends.
+ * Unassigns a copy from its node. The copy leaves the in-sync set, unless it was the last active
+ * copy. If it was the primary, an active in-sync replica replaces it. A move from or to this copy
+ * ends.
  */
 export function loseCopy(shard: ShardRecord, copy: ShardCopy, loss: Loss): ShardRecord {
   switch (copy.state) {
@@ -452,7 +455,9 @@ function loseTarget(shard: ShardRecord, target: InitializingCopy): ShardRecord {
   return withoutCopy(withCopy(shard, startedFrom(source, source.role)), target);
 }
 
-/** Returns the slot of a forced primary to its predecessor, which can still be resumed. */
+/**
+ * Gives the slot of a failed forced primary back to the lost primary, which can still be resumed.
+ */
 function loseForced(
   shard: ShardRecord,
   copy: InitializingCopy,

@@ -40,7 +40,7 @@ export function templateKey(kind: TemplateKind, name: string): string {
 
 const outlines = new WeakMap<Template, TemplateOutline>();
 
-/** Empty for a component. */
+/** Returns the patterns, priority and components of a template. A component template has none. */
 export function outlineOf(template: Template): TemplateOutline {
   const known = outlines.get(template);
   if (known !== undefined) return known;

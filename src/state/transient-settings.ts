@@ -1,8 +1,8 @@
 /**
  * Persistent and transient settings of the cluster. The state has one record of settings, which
- * contains the values in effect. A transient setting has a second entry `transient.NAME`, its mark,
- * which contains the persistent value that it hides. Members of all releases store such entries
- * without using them.
+ * contains the values in effect. For a transient setting, the record has a second entry
+ * `transient.NAME`, called its mark. The mark contains the persistent value that the transient
+ * value overrides. Members of all releases store such entries without using them.
  */
 type Settings = Readonly<Record<string, string>>;
 type Changes = Readonly<Record<string, string | null>>;
@@ -51,7 +51,7 @@ export function settingsInEffect(settings: Settings): Settings {
   return Object.keys(transient).length === 0 ? persistent : { ...persistent, ...transient };
 }
 
-/** Converts changes of both layers to changes of the stored record. */
+/** Converts changes of persistent and transient settings to changes of the stored record. */
 export function layeredChanges(
   settings: Settings,
   changes: { readonly persistent: Changes; readonly transient: Changes },

@@ -10,7 +10,7 @@ import { rejection, type Rejection } from "./outcome.js";
 
 const forbiddenInIndexNames = ["\\", "/", "*", "?", '"', "<", ">", "|", " ", ",", "#", ":"];
 
-/** `where` names the value. `problem` continues the sentence. */
+/** Returns a rejection whose message is `where` (the name of the value) followed by `problem`. */
 export function invalid(where: string, problem: string): Rejection {
   return rejection("invalid_argument", `${where} ${problem}`, { argument: where });
 }
@@ -44,7 +44,10 @@ export function indexNameProblem(kind: "index" | "alias", name: string): Rejecti
   return invalid(where, `has ${String(bytes)} bytes in UTF-8; use at most ${max}`);
 }
 
-/** Checks a reference to an existing index. An impossible name is simply not found later. */
+/**
+ * Checks a reference to an existing index. The rules for new index names do not apply, because a
+ * name that breaks them is later reported as not found.
+ */
 export function indexTargetProblem(target: {
   readonly name: string;
   readonly expectedVersion?: number;
@@ -132,7 +135,9 @@ export function naturalProblem(where: string, value: number): Rejection | undefi
   return integerProblem(where, value, { min: 0, max: Number.MAX_SAFE_INTEGER });
 }
 
-/** Null removes a key. */
+/**
+ * Checks the size, keys and values of a record, where a null value means the removal of its key.
+ */
 export function recordProblem(
   where: string,
   record: Readonly<Record<string, string | null>>,

@@ -50,9 +50,9 @@ import {
 /** A shard on a data node, with all its documents. */
 export interface AdoptedShard {
   readonly nodeId: string;
-  /** ID of the copy on the node, or a new one if the node has none. */
+  /** Allocation ID of the copy, or a new ID if the node has not stored one. */
   readonly allocationId: string;
-  /** Last term on the node, or 0 if the node has none. */
+  /** Last primary term that the node has stored for the shard, or 0 if it has not stored one. */
   readonly primaryTerm: number;
 }
 
@@ -208,7 +208,8 @@ function adoptedHoldersProblem(draft: Draft, { name, shards }: IndexAdopt): Reje
       const text = `${where}: node [${nodeId}] is a ${node.nodeType} node and holds no shards`;
       return rejection("wrong_state", text, details);
     }
-    // A node without `peer_recovery` identifies shards only by name, and keeps deleted files.
+    // A node without `peer_recovery` identifies shards only by name, and keeps the files of deleted
+    // shards.
     const isDeleted =
       !hasCapability(node, "peer_recovery") &&
       isInTombstones(tombstones, { nodeId, shard: number });
@@ -264,8 +265,9 @@ function conflictOf(
 }
 
 /**
- * Rejects a node without `peer_recovery`. It identifies shards only by name, so it would stop any
- * index with this name, and it would keep the files.
+ * Rejects a node without `peer_recovery`. It identifies shards only by name, so an order to delete
+ * the dangling shard would stop that shard of any index with this name, and would not delete the
+ * files.
  */
 function strayHolderProblem(
   draft: Draft,

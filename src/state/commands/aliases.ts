@@ -132,7 +132,10 @@ function actionProblem(action: AliasAction, featureVersion: number): Rejection |
   );
 }
 
-/** Upper case is allowed as in OpenSearch, because no directory has the name of an alias. */
+/**
+ * Unlike index names, aliases may contain upper case, as in OpenSearch, because they are never used
+ * as directory names.
+ */
 export function aliasNameProblem(alias: string, featureVersion: number): Rejection | undefined {
   const allowsUpperCase = isEnabled({ featureVersion }, "aliases");
   return indexNameProblem("alias", allowsUpperCase ? alias.toLowerCase() : alias);

@@ -13,7 +13,7 @@ export interface ClusterInit {
   readonly kind: "cluster.init";
   readonly clusterUuid: string;
   readonly clusterName: string;
-  /** Newest version that all initial members know. Omitted if it is 1. */
+  /** Newest feature version that all initial members know. Omitted if it is 1. */
   readonly featureVersion?: number;
 }
 
@@ -25,8 +25,8 @@ export interface ClusterUpgrade {
 
 /**
  * Moves the cluster between Raft and the Kubernetes API. From then on, the masters on the old
- * backend reject all changes. A move back to the old backend cancels the first move. The proposer
- * checks whether that is still possible.
+ * backend reject all changes. A move back to the old backend cancels the first move. The code that
+ * proposes a move back checks whether the first move can still be cancelled.
  */
 export interface ClusterMove {
   readonly kind: "cluster.move";

@@ -134,9 +134,10 @@ function conflictOf(draft: Draft, index: IndexRecord): Rejection | undefined {
 }
 
 /**
- * Returns an index with the same name that was deleted later and prevents a restore: it can still
- * be restored, or it has files on a running node that also has files of this index. For a request
- * without a UUID, that node would use the wrong files.
+ * Returns the tombstone that prevents restoring the deleted index `uuid`, if there is one. It
+ * belongs to an index with the same name that was deleted later, and that either can still be
+ * restored or has files on a running node that also has files of `uuid`. For a request without a
+ * UUID, such a node would use the files of the wrong index.
  */
 export function laterIndexOf(
   { tombstones, nodes }: ClusterState,

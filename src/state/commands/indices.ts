@@ -268,7 +268,10 @@ function hasHealthyDataNode({ before }: Draft): boolean {
   return false;
 }
 
-/** Marks the primary as `noPlace` now, which saves the leader a separate log entry. */
+/**
+ * Records that no node is allowed for the primary, so that the leader need not propose
+ * `shard.noPlace` afterwards.
+ */
 function withNoPlaceMark(shard: ShardRecord): ShardRecord {
   const primary = primaryOf(shard);
   return primary?.state === "UNASSIGNED" ? withCopy(shard, { ...primary, noPlace: true }) : shard;

@@ -33,7 +33,7 @@ export const mappingCommands: CommandTable<IndexMappings> = {
   },
 };
 
-/** Afterwards, the mapping is stored in OpenSearch's format. */
+/** A changed mapping is stored in OpenSearch's format, even if it originally came over gRPC. */
 function extendMapping(draft: Draft, command: IndexMappings): CommandResult {
   const found = findIndex(draft, command);
   if (!found.found) return rejected(found.why);

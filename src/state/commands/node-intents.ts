@@ -29,9 +29,9 @@ export interface NodeIntentClear {
   readonly kind: "node.intentClear";
   readonly nodeId: string;
   readonly intent: NodeIntentKind;
-  /** The leader sets this when it removes expired intents. */
+  /** If true, the intent is cleared only if it has expired. The leader sets this flag. */
   readonly onlyExpired: boolean;
-  /** 0 = from an operator, valid under any leader. */
+  /** Epoch of the leader that decided, or 0 for an operator's command, which any leader accepts. */
   readonly epoch: number;
 }
 

@@ -60,9 +60,9 @@ export interface NodeRegister {
 export interface NodeUnregister {
   readonly kind: "node.unregister";
   readonly nodeId: string;
-  /** Ignored unless this process is the registered one. */
+  /** If set, the command has no effect unless this process is the registered one. */
   readonly processUuid?: string;
-  /** Rejected unless this is the current registration. */
+  /** If set, the command is rejected unless the node still has this incarnation. */
   readonly incarnation?: number;
 }
 
@@ -75,7 +75,10 @@ export interface NodeVerdict {
   readonly nodeId: string;
   readonly status: NodeStatus;
   readonly reason: string;
-  /** Registration that the leader has judged. The verdict is rejected if there is a newer one. */
+  /**
+   * Incarnation of the node that the leader has judged. The command is rejected if the node has
+   * registered again since then.
+   */
   readonly incarnation: number;
 }
 

@@ -34,7 +34,10 @@ export interface ClusterSettingsUpdate {
   readonly kind: "cluster.settings";
   readonly changes: Readonly<Record<string, string | null>>;
   readonly author?: Author;
-  /** Time until the old values return. Without it, the change cancels earlier expiries. */
+  /**
+   * Time after which the settings return to their permanent values. If omitted, the new values are
+   * permanent, and pending expiries of these settings are cancelled.
+   */
   readonly expiresInMs?: number;
 }
 
@@ -122,7 +125,7 @@ function update(draft: Draft, command: ClusterSettingsUpdate): CommandResult {
   const { changes, author = noAuthor, expiresInMs } = command;
   const targets = new Map<string, Setting>();
   const add = (key: string, value: string | null): void => {
-    // If a temporary value is replaced by another one, the permanent value still returns.
+    // If one temporary value replaces another, the expiry still restores the permanent value.
     const current = settingOf(draft.before, key);
     const permanent = (current.expiry ?? current).value;
     const atMs = draft.context.nowMs + (expiresInMs ?? 0);

@@ -225,7 +225,8 @@ function applyAssignment(draft: Draft, item: Assignment, cause: Cause): ItemResu
   const found = findShard(draft, item);
   if (!found.found) return rejected(found.why);
   const { index, shard } = found;
-  // The same entry may assign the primary and its empty replicas, all based on the same version.
+  // One log entry may assign a primary and its empty replicas. The first assignment changes the
+  // version of the shard, so all are compared with the version before the entry.
   const isEmpty = item.action === "assign" && item.source === "empty";
   const mayShareEntry = isEmpty && isEnabled(draft.before, "emptyReplicas");
   const expected = (mayShareEntry ? shardBefore(draft, item) : undefined) ?? shard;

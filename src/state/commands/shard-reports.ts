@@ -100,14 +100,17 @@ export interface ShardFailedItem extends ShardRef {
   readonly allocationId: string;
   readonly reason: "allocation_failed" | "copy_missing" | "primary_failed";
   readonly detail: string;
-  /** Primary that could not write to the replica. The report is rejected if it is outdated. */
+  /**
+   * Primary that could not write to the replica. The report is rejected unless this is the current
+   * primary, in the current term.
+   */
   readonly byPrimary?: { readonly allocationId: string; readonly primaryTerm: number };
   readonly process?: ReportingProcess;
 }
 
 export interface ShardFailed {
   readonly kind: "shard.failed";
-  /** 0 = from a node, valid under any leader. */
+  /** Epoch of the leader that decided, or 0 for a node's report, which any leader accepts. */
   readonly epoch: number;
   readonly items: readonly ShardFailedItem[];
 }
@@ -123,8 +126,8 @@ export interface ShardCleaned {
 }
 
 /**
- * `hasPlace` is true if the rules allow a node for the unassigned primary of a shard that never
- * started.
+ * A shard that never started, and whose primary is unassigned. `hasPlace` is true if the allocation
+ * rules allow at least one node for that primary.
  */
 export interface NoPlaceItem extends ShardRef {
   readonly expectedShardVersion: number;
@@ -301,8 +304,9 @@ function start(draft: Draft, item: ShardStartedItem): ItemResult {
 }
 
 /**
- * A copy from a peer becomes in-sync, so its report must name the current term: a copy from an
- * earlier primary may lack documents that the current one has acknowledged.
+ * Returns the reason why a copy may not start. A started copy is in-sync, so its report must name
+ * the current primary term: a copy that was recovered from an earlier primary may lack documents
+ * that the current primary has acknowledged.
  */
 function startProblem(
   shard: ShardRecord,
@@ -349,15 +353,15 @@ function fail(draft: Draft, item: ShardFailedItem): ItemResult {
   if (!found.found) return rejected(found.why);
   const { index, shard } = found;
   const { allocationId, reason } = item;
-  // This check comes first. A report about an unknown copy is accepted below, and a former primary
-  // would then wrongly acknowledge its write.
+  // The reporting primary must be checked before the copy, because a report about an unknown copy
+  // is accepted below. A former primary whose report is accepted would wrongly acknowledge a write.
   if (reason === "primary_failed" && !isCurrentPrimary(shard, item.byPrimary)) {
     const text = "only its present primary, in its term, fails a replica";
     return rejected(shardRejection(index, shard, text));
   }
   const copy = copyOfAllocation(shard, allocationId);
   if (copy === undefined) {
-    // A copy that no longer exists is not in-sync, which is what the primary needs.
+    // The primary only needs the copy to be out of the in-sync set, and a removed copy already is.
     if (reason === "primary_failed") return accepted;
     return rejected(noAllocation(index, shard, allocationId));
   }

@@ -16,7 +16,7 @@ export interface TokenSet {
   readonly name: string;
   readonly role: AccessRole;
   readonly hash: string;
-  /** 0 = never. */
+  /** Wall-clock time at which the token expires, or 0 if it never expires. */
   readonly expiresAtMs: number;
   readonly createdBy: string;
   /** Time until which the previous secret is also valid. 0 = it becomes invalid immediately. */
@@ -60,7 +60,7 @@ export const tokenCommands: CommandTable<TokenSet | TokenDelete> = {
   },
 };
 
-/** Names appear in logs and lists, and people type them. */
+/** Allows only simple characters, because names appear in logs and are typed in commands. */
 function nameProblem(name: string): Rejection | undefined {
   const problem = wordProblem("token name", name, limits.tokenNameLengthMax);
   if (problem !== undefined) return problem;

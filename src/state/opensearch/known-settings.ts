@@ -11,7 +11,7 @@ import {
 } from "./index-settings.js";
 import { finalNodeSettings, staticNodeSettings } from "./node-settings.js";
 
-/** `static` index settings can change while the index is closed. */
+/** Time at which a setting can change, as described in index-settings.ts. */
 export type SettingChanges = "dynamic" | "static" | "final" | "private";
 
 export interface KnownSetting {
