@@ -27,7 +27,7 @@ export async function getPath(
     throw new FatalError(refusedExit, `the response has the status ${String(status)}`);
 }
 
-/** If only gRPC ports are known, asks the masters for their HTTP ports. */
+/** If `connection.apis` lists gRPC addresses, asks the masters there for their HTTP ports. */
 async function withHttpPorts(connection: Connection, clock: Clock): Promise<Connection> {
   const { apis, endpoints, timeoutMs = callTimeoutDefaultMs, security } = connection;
   if (apis === undefined) return connection;

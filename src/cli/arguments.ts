@@ -101,8 +101,9 @@ function subjectOf([group, name = ""]: readonly string[]): HelpSubject {
 }
 
 /**
- * Separates positional words from flags. A command can redefine a switch to take a value, as
- * `upgrade check` does with `--wait`. The arguments are then parsed again with its definitions.
+ * Separates positional words from flags. A flag that usually has no value can take one in a single
+ * command, as `--wait` does in `upgrade check`. For such a command, the arguments are parsed a
+ * second time with the flag definitions of that command.
  */
 function split(
   args: readonly string[],
@@ -172,7 +173,9 @@ function checkFlagsAndOperands(command: Command, operands: readonly string[], fl
   if (operands.includes("")) throw usageError("an argument is empty", command);
 }
 
-/** Rejects `--` without a command, which an empty shell variable can cause. */
+/**
+ * Rejects `node rollout --` with nothing after the `--`, which an empty shell variable can cause.
+ */
 function checkDashes(command: Command, operands: readonly string[], args: readonly string[]): void {
   const isEmpty = command.operands[0]?.startsWith("[--") === true && operands.length === 0;
   if (isEmpty && args.includes("--")) throw usageError("COMMAND is missing", command);
@@ -194,7 +197,6 @@ const groupAliases: ReadonlyMap<string, GroupName> = new Map([
   ["peers", "member"],
 ]);
 
-/** Converts the commands `help` and `version` to the flags `--help` and `--version`. */
 function withHelpAsFlag(args: readonly string[]): readonly string[] {
   const [first, ...others] = args;
   return first === "help" || first === "version" ? [...others, `--${first}`] : args;

@@ -32,7 +32,6 @@ export interface BackupDeps {
   readonly disk: Disk;
   readonly self: WritingProcess;
   readonly atExit: (cleanUp: () => void) => void;
-  /** Omitted without a terminal. */
   readonly showProgress?: ((text: string) => void) | undefined;
 }
 

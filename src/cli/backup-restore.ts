@@ -48,7 +48,7 @@ export interface RestoreDeps extends Pick<RunContext, "clock" | "terminal" | "js
   ) => Promise<readonly MasterOutcome[]>;
   /** Returns the owner of a data directory, or undefined if this process runs as that user. */
   readonly otherOwner: (dataDirectory: string) => string | undefined;
-  /** Returns a random positive safe integer. */
+  /** Returns a new member ID: a random positive safe integer. */
   readonly newId: () => number;
   readonly newClusterUuid: () => string;
 }

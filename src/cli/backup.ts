@@ -31,7 +31,9 @@ function backupDeps({ terminal }: CommandContext): BackupDeps {
   };
 }
 
-/** Saves a backup, then reports it to the cluster, which records its last backup. */
+/**
+ * Saves a backup, then reports it to the masters, so that they can record it as the last backup.
+ */
 export async function createReportedBackup(
   options: CreateOptions,
   given: CommandContext,
@@ -64,8 +66,8 @@ async function findMaster(context: CommandContext): Promise<CommandContext> {
 }
 
 /**
- * Prints the state of the running cluster. It is first written to a temporary file, so that a
- * broken connection does not print half of it.
+ * Prints the state of the running cluster. The state is first saved to a temporary file, so that
+ * nothing is printed if the connection breaks halfway.
  */
 export async function exportState(given: CommandContext): Promise<void> {
   const { client, terminal } = given;

@@ -53,7 +53,7 @@ export function isFinal(error: ServiceError): boolean {
   return !unknownOutcomeCodes.includes(code) && !retryableCodes.includes(code);
 }
 
-/** True if this master did not make the change, but another one can. */
+/** True if the called master certainly did not make the change, and another master can. */
 export function canUseOther(error: ServiceError): boolean {
   return isUnsent(error) || ["stopping", "falling_behind"].includes(codeOf(error) ?? "");
 }
@@ -74,7 +74,10 @@ function codeOf(error: ServiceError): string | undefined {
   return error.metadata.get("quidditch-error-code")[0]?.toString();
 }
 
-/** Errors after which a change may have been made, with `undefined` for a missing response. */
+/**
+ * Error codes after which a change may have been made. `undefined` means that the error has no code
+ * from a master, for example because the connection broke.
+ */
 const unknownOutcomeCodes: readonly (string | undefined)[] = [
   undefined,
   "leader_lost",
@@ -90,7 +93,10 @@ const retryableCodes: readonly (string | undefined)[] = [
   "falling_behind",
 ];
 
-/** Advice by error code. Masters omit it, because other clients receive their errors too. */
+/**
+ * Advice for the user, by error code. Masters do not put this advice in their error messages,
+ * because clients other than quidditch-admin receive the same messages.
+ */
 const hints: Readonly<Record<string, string>> = {
   index_not_found: "'quidditch-admin index list' shows the existing ones",
   node_not_found: "'quidditch-admin node list' shows the registered ones",

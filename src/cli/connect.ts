@@ -32,8 +32,8 @@ export async function openConnection(
     if (trouble !== undefined) terminal.err(`warning: ${trouble}`);
     return { ...connection, endpoints, security };
   } catch (thrown) {
-    // The local socket needs no credentials, so the command can run without them. They only serve
-    // optional calls to other masters.
+    // The local socket needs no credentials, so the command can run without them. Credentials are
+    // then only needed for optional calls to other masters.
     if (!socket || !(thrown instanceof FatalError)) throw thrown;
     return { ...connection, endpoints };
   }
@@ -92,7 +92,10 @@ export async function openCredentials(
   return { credentials: dialer, connect: (address) => dialer.connect(address), token };
 }
 
-/** Returns a warning if masters will reject the client certificate, since they send no reason. */
+/**
+ * Returns a warning if masters will reject the client certificate. The client checks this itself,
+ * because a master does not send the reason for a rejection.
+ */
 export async function clientCertificateWarning(
   { tls }: Pick<Connection, "tls">,
   clock: Pick<Clock, "wallMs">,
@@ -117,7 +120,7 @@ export async function unknownCaWarning(
   return problem && problemText({ commands: [], ...problem, path: tls.cert });
 }
 
-/** The error message must not contain anything from the file. */
+/** The file holds a secret, so the error message must not quote its content. */
 async function readToken(path: string): Promise<string> {
   const secret = (await readText(path, { isSecret: true, namedBy: "--token-file" })).trim();
   if (/^qm_[A-Za-z0-9_-]+$/.test(secret)) return secret;

@@ -17,7 +17,11 @@ export function newMemberId(): number {
   return randomInt(1, 2 ** 48 - 1);
 }
 
-/** Locks a data directory, so that no master can start there. @throws FatalError if one runs. */
+/**
+ * Locks a data directory, so that no master can start there.
+ *
+ * @throws FatalError if a master is running there.
+ */
 export async function lockStopped(
   directory: string,
   openKeyValue: OpenKeyValue,
@@ -32,14 +36,16 @@ export async function lockStopped(
 }
 
 /**
- * Returns the owner of the data, if it is not the user with `userId`. The master cannot open files
- * of another user, so a command that writes must run as the owner.
+ * Returns the user name of the owner of the data, or undefined if the owner is `userId` or the
+ * directory does not exist. The master cannot open files of another user, so a command that writes
+ * must run as the owner.
  */
 export function otherOwner(
   dataDirectory: string,
   userId: number | undefined = process.geteuid?.(),
 ): string | undefined {
-  // The directory itself can belong to another user, such as a mounted volume.
+  // Checks the identity file first, because the directory itself can belong to another user, for
+  // example if it is a mounted volume.
   const owner = ownerOf(join(dataDirectory, "identity")) ?? ownerOf(dataDirectory);
   return owner === undefined || owner === userId ? undefined : nameOf(owner);
 }

@@ -116,7 +116,7 @@ function write(path: string, bytes: Uint8Array): void {
 }
 
 /**
- * Changes the log level of each named master, even without a leader.
+ * Changes the log level of the master at each endpoint of the connection. Needs no leader.
  *
  * @throws FatalError if any master did not change it.
  */

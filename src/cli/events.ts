@@ -13,7 +13,10 @@ import type { NodeInfo__Output } from "../net/protocol/gen/quidditch/master/Node
 import type { ShardChange__Output } from "../net/protocol/gen/quidditch/master/ShardChange.js";
 
 interface EventsOptions {
-  /** Defaults to the last `eventsListedDefault` versions. */
+  /**
+   * Cluster version after which events are shown. Undefined shows the last `eventsListedDefault`
+   * versions.
+   */
   readonly since: number | undefined;
   readonly follow: boolean;
 }
@@ -30,7 +33,7 @@ export async function showEvents(
   const newest = await client.look("GetClusterState", {}, callMs);
   const untilVersion = follow ? Infinity : newest.version;
   const cluster = newest.cluster_uuid;
-  // With version 0, the master sends the whole state.
+  // Starts at 1 or later, because for version 0 the master sends the whole state instead of events.
   const startVersion = Math.max(1, since ?? newest.version - eventsListedDefault);
   const range = { wanted: startVersion, newestVersion: newest.version, cluster };
   const first = await firstAvailable(range, client, leftMs);
@@ -79,7 +82,7 @@ async function firstAvailable(
       types.push(type);
       return false;
     });
-    // The next call reports the error.
+    // The caller then starts its own watch, and handles the error if it occurs again.
     if (problem !== undefined) return wanted;
     if (types[0] === "EVENT_TYPE_SNAPSHOT") missing = tried;
     else available = tried;
@@ -126,7 +129,7 @@ function eventLines(
   type: ClusterStateEvent__Output["type"],
   change: ClusterStateChange__Output,
 ): string[] {
-  // Masters of older releases do not send `differences`.
+  // Masters of older releases do not send `differences`, the description of the change as text.
   if (change.differences.length > 0) return change.differences;
   switch (type) {
     case "EVENT_TYPE_INDEX_CREATED":

@@ -20,7 +20,7 @@ export interface GoIndex {
   readonly name: string;
   readonly metadata: IndexMetadata__Output;
   readonly replicasCount: number;
-  /** Node of each shard, or empty if it never had one. */
+  /** Node ID for each shard number, or "" for a shard that never had a node. */
   readonly nodeIds: readonly string[];
 }
 
@@ -38,7 +38,7 @@ export interface GoCluster {
   readonly nodes: readonly GoNode[];
 }
 
-/** A Go master sends the whole state in one message. */
+/** A Go master sends the whole state in one message, so -1 removes the limit on its size. */
 const goChannelOptions: typeof channelOptions = {
   ...channelOptions,
   "grpc.max_receive_message_length": -1,
@@ -116,8 +116,8 @@ export function shardName(indexName: string, shard: number): string {
 type Reply<T> = (error: ServiceError | null, response?: T) => void;
 
 /**
- * Calls Go data nodes. Their document counts start at 0 after each start, so only a search returns
- * the real number.
+ * Calls Go data nodes. The document counts in their statistics are reset to 0 when a node starts,
+ * so only a search returns the real number of documents.
  */
 export class GoDataNodes {
   readonly #deadlineMs: number;

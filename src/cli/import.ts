@@ -225,7 +225,10 @@ async function adopt(
   }
 }
 
-/** Waits for the shards of responding nodes, then lists incomplete indices as `INDEX (NODES)`. */
+/**
+ * Waits until the imported indices are no longer red, except those with a shard on a node that does
+ * not respond. Returns the indices that are still red, as texts of the form `INDEX (NODES)`.
+ */
 async function missingShards(
   indices: readonly IndexOutcome[],
   context: Context,
@@ -248,8 +251,9 @@ async function missingShards(
 }
 
 /**
- * Returns dangling shards as `INDEX (NODES)`. Skips imported shards, which nodes still report as
- * dangling for a moment.
+ * Lists the shards that are on a node but that the cluster does not use (dangling shards), as texts
+ * of the form `INDEX (NODES)`. Skips imported shards, which nodes still report as dangling for a
+ * moment.
  */
 function danglingShards(
   dangling: readonly DanglingShard[],

@@ -285,7 +285,8 @@ function withCounts(line: CommandLine, settings: readonly SettingChange[]): Sett
       const max = isShards ? limits.shardsPerIndexCountMax : Number.MAX_SAFE_INTEGER;
       line.parse(key, value, wholeNumber(isShards ? 1 : 0, max));
     }
-    // A reset keeps the short name, because an older release may have stored the setting under it.
+    // A reset (no value) sends the key as the user typed it, because an older release may have
+    // stored the setting without the prefix `index.`.
     return { key: value === undefined ? setting.key : key, value };
   });
 }

@@ -29,7 +29,10 @@ import { type Column, orDash, renderTable, timeText } from "./table.js";
 const shardsKey = indexFields.numberOfShards.key;
 const replicasKey = indexFields.numberOfReplicas.key;
 
-/** Only used by older masters, which ignore `default_replicas`. */
+/**
+ * Number of replicas that is sent if the user gives none. Only older masters use it, because they
+ * ignore the request field `default_replicas`.
+ */
 const replicasDefault = "1";
 
 export async function listIndices(context: CommandContext): Promise<void> {
@@ -173,8 +176,9 @@ export async function summaryOf(
 }
 
 /**
- * An empty value resets a setting. The number of replicas has its own field, because masters of
- * older releases only read that.
+ * Converts changes to the settings of a request, where the value "" resets a setting. The number of
+ * replicas is not sent in the map `custom`, because masters of older releases only read the field
+ * `number_of_replicas`.
  */
 function toSettings(changes: readonly SettingChange[]): IndexSettings {
   const replicas = changes.find(
@@ -271,7 +275,10 @@ function renderIndexSettings(settings: IndexSettings__Output): string[] {
   return renderTable(columns, rows);
 }
 
-/** True if masters use this entry of `custom`. They ignore keys that have a dedicated field. */
+/**
+ * True if masters use this entry of `IndexSettings.custom`. They ignore an entry whose setting has
+ * its own field in `IndexSettings`, such as the number of shards.
+ */
 function hasEffect(key: string, value: string): boolean {
   const checked = checkSetting("index", key, value);
   if (typeof checked === "string" || checked.key !== key) return false;

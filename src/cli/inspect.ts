@@ -153,7 +153,10 @@ function readIfPossible<T>(
   }
 }
 
-/** Throws the error for a directory without segments, whose log may have been deleted. */
+/**
+ * Throws the error for a directory without log segments. If the directory belongs to a member of a
+ * cluster, the error reports a lost log.
+ */
 function noLog({ directory, dataDirectory }: WalPaths, disk: Disk): never {
   const { formation, wal } = dataPaths(dataDirectory);
   if (directory === wal && disk.stat(formation) !== undefined) refuseLostLog(disk, dataDirectory);

@@ -9,7 +9,7 @@ import { changeCall, say, show, type CommandContext } from "./context.js";
 import { followCallMsMax, followIntervalMs, followTimeoutDefaultMs } from "./limits.js";
 import { MasterClient } from "./master-client.js";
 
-/** Maximum time for the first response, while the masters elect a leader. */
+/** Time for which `cluster move` retries its first call, because an election may be running. */
 const electionMs = 15_000;
 
 export type MoveRequest = { readonly to: "raft" | "kubernetes" } | { readonly cancel: true };
@@ -57,7 +57,8 @@ async function call(
 ): Promise<MoveClusterResponse__Output> {
   const client = new MasterClient(endpoints, clock, connection.security);
   const leftMs = Math.max(1, endMs - clock.monotonicMs());
-  // A cancellation copies the state back before it responds.
+  // `--cancel` gets all the remaining time, because the master copies the state back before it
+  // responds.
   const budgetMs = "to" in request ? Math.min(followCallMsMax, leftMs) : leftMs;
   try {
     return await client.look("MoveCluster", request, budgetMs);

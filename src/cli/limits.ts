@@ -18,7 +18,10 @@ export const masterSilentMs: number = 25_000;
 /** Time that `upgrade check` gives masters to send a heartbeat and to catch up. */
 export const catchUpMs: number = 1_000;
 export const catchUpPollMs = 50;
-/** Lag that `upgrade check` tolerates if a master does not report its position directly. */
+/**
+ * Number of log entries by which a master may lag in `upgrade check`, if the master does not
+ * respond and only the leader reports its lag.
+ */
 export const catchUpEntriesCountMax = 1_000;
 /** Computing a plan takes seconds in a large cluster. */
 export const planTimeoutDefaultMs: number = 60_000;
@@ -35,10 +38,10 @@ export const followCallMsMax: number = 5_000;
 export const progressIntervalMs: number = 5_000;
 
 export const drainTimeoutDefaultMs: number = 86_400_000;
-/** Range of `--expires` for nodes. */
+/** Range of `--expires` in the `node` commands, up to 30 days. */
 export const intentMsMin: number = 1_000;
 export const intentMsMax: number = 2_592_000_000;
-/** Time that copies wait for a node after `node restart`. */
+/** Default time after `node restart` for which the copies of the node are not rebuilt elsewhere. */
 export const restartMsDefault: number = 900_000;
 /** Range of `--expires` for access tokens, up to ten years. */
 export const tokenMsMin: number = 1_000;
@@ -78,7 +81,7 @@ export const importTimeoutDefaultMs: number = 3_600_000;
 export const goCallMs: number = 10_000;
 /** Maximum number of passes of an import, which repeats if the Go master has changed meanwhile. */
 export const importPassesMax = 5;
-/** Maximum time until imported shards can be searched. */
+/** Maximum time that `import` waits for the imported shards to start. */
 export const servedWaitMs: number = 30_000;
 export const removedIdsShownCount = 8;
 /** Validity of certificates. The maximum is the lifetime of the CA certificate. */
@@ -87,19 +90,28 @@ export const certificateDaysMax = 3_650;
 
 export const rolloutLimits = {
   checkIntervalMs: 1_000,
-  /** Time in which the leader notices a stopped node, or starts the next recovery. */
+  /** Time that a rollout gives the leader to notice a stopped node, or to start a recovery. */
   settleMs: 5_000,
-  /** Interval at which a run renews an announcement, to show other runs that it is active. */
+  /**
+   * Interval at which a running `node rollout` (a run) updates one of its restart intents, to show
+   * other runs that it is active.
+   */
   renewIntervalMs: 10_000,
-  /** Time without a renewal after which a run counts as ended. */
+  /** Time without such an update after which a run counts as ended, and another can take over. */
   takeOverMs: 30_000,
-  /** Time in which a node must stop after its command has succeeded. */
+  /** Time in which a node must stop after the command that restarts it has succeeded. */
   stopWaitMs: 120_000,
-  /** Maximum time to wait for a larger set while no recovery completes. */
+  /**
+   * A rollout waits for recoveries that let it restart more nodes at once, but stops waiting if no
+   * recovery completes for this time.
+   */
   largerSetWaitMs: 120_000,
-  /** Time to wait for a second copy, longer than the default delay before copies are rebuilt. */
+  /**
+   * Time to wait for a second copy of a shard, if no node is safe to restart. It is longer than the
+   * default delay before lost copies are rebuilt.
+   */
   secondCopyWaitMs: 90_000,
-  /** Time for which the health can be worse than at the start. */
+  /** A rollout stops if the cluster is less healthy than at its start for this time. */
   worseWaitMs: 60_000,
   leaderWaitMs: 120_000,
   /** The masters check at most this number of nodes in one request. */

@@ -1,6 +1,7 @@
 /**
  * The gRPC client of the commands. It sends a read to one master after the other, until one
- * responds. It sends a change to another master only if the first one certainly did not apply it.
+ * responds. It sends a change to another master only if the previous master certainly did not apply
+ * the change.
  */
 import {
   Client,
@@ -88,7 +89,7 @@ type Services = typeof wire.MasterService.service &
   typeof wire.AllocationAdmin.service &
   typeof wire.AdminService.service;
 
-/** All three services have the same port. */
+/** A master serves all three services on one port, so one client can call all their methods. */
 const methods: Services = Object.assign(
   {},
   wire.MasterService.service,
@@ -122,8 +123,8 @@ export class MasterClient {
   /**
    * Sends a read or another idempotent call to the leader, through any master.
    *
-   * @throws FatalError if the call is rejected, or if no leader responds. The detail `said` has the
-   * error text of a master, if one responded.
+   * @throws FatalError if the call is rejected, or if no leader responds. If a master responded
+   *   with an error, `details.said` has the text of that error.
    */
   async look<M extends IdempotentMethod>(
     method: M,
@@ -193,8 +194,8 @@ export class MasterClient {
   /**
    * Makes a change through a master that responds.
    *
-   * @throws FatalError if it is rejected. The detail `isOutcomeUnknown` is set if it may have been
-   *   made.
+   * @throws FatalError if it is rejected. `details.isOutcomeUnknown` is true if the change may have
+   *   been made.
    */
   async change<M extends ChangeMethod>(
     method: M,

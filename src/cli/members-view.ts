@@ -21,7 +21,7 @@ const columns: readonly Column[] = [
   { title: "LAST SEEN", align: "right" },
 ];
 
-/** This optional column comes last, so that it does not shift the others for scripts. */
+/** This optional column comes last, so that scripts always find the others at the same position. */
 const zoneColumn: Column = { title: "ZONE", align: "left" };
 
 /** In Kubernetes mode, all masters share one log, so the Raft columns are omitted. */

@@ -60,7 +60,7 @@ type Request =
       readonly member_id: number;
       readonly peer_address: string;
     }
-  /** 0 lets the leader choose. */
+  /** With `member_id` 0, the leader chooses its successor. */
   | { readonly method: "TransferLeadership"; readonly member_id: number };
 
 interface Changed {
@@ -118,7 +118,7 @@ async function readMembers(client: MasterClient, budgetMs: number): Promise<Memb
   return learnMembers(client, await client.look("ListMembers", {}, budgetMs));
 }
 
-/** Returns the members of a response. From now on, the client can call them, too. */
+/** Gives the client the addresses of the members in a response, and returns these members. */
 function learnMembers(
   client: MasterClient,
   { members }: Pick<ListMembersResponse__Output, "members">,
@@ -155,7 +155,7 @@ async function sendChange(
   }
 }
 
-/** Returns the member that the request was about, if its change is visible. */
+/** Returns the ID of the affected member if `after` shows the requested change, else undefined. */
 function changedMember(
   request: Request,
   before: Members__Output,
@@ -285,7 +285,8 @@ async function waitUntilVoter(
       throw new FatalError(refusedExit, text);
     }
     const remains = replaced !== 0 && memberIn(view, replaced) !== undefined;
-    // The new member ends as a spare if the old one has lost its vote to a spare in the meantime.
+    // If a spare has taken the vote of the replaced member in the meantime, the new member becomes
+    // a spare instead of a voter.
     const isSpare = replaced !== 0 && member.spare;
     if ((isVoter(member) || isSpare) && !view.is_joint && !remains) {
       const removed = command.name === "replace" ? `; removed ${command.member} permanently` : "";

@@ -35,7 +35,7 @@ export interface IntentOptions {
   /** Default: the user of the program. */
   readonly owner: string | undefined;
   readonly reason: string;
-  /** 0: until it is cancelled. */
+  /** With 0, the intent lasts until it is cancelled. */
   readonly expiresInMs: number;
   readonly wait: boolean;
   /** True with `--future`: the node does not need to be registered yet. */
@@ -114,7 +114,10 @@ async function unknownNodeText(
   return `${text}; the data nodes are ${names.slice(0, namesShownCount).join(", ")}${more}`;
 }
 
-/** An unknown replacement is no error: the copies stay on their node until it joins. */
+/**
+ * Only warns if the replacement node is not registered: the copies stay on the old node until the
+ * replacement joins.
+ */
 async function warnOfNoReplacement(nodeId: string, context: CommandContext): Promise<void> {
   const problem = await unknownNodeText(nodeId, context);
   if (problem === undefined) return;
@@ -389,7 +392,6 @@ function stuckLines(progress: DrainProgress__Output): string[] {
   return more > 0 ? [...lines, `and ${counted(more, "more copy", "more copies")} stuck`] : lines;
 }
 
-/** Describes copies with the same reason and the same solution. */
 function stuckGroupLines(group: readonly StuckCopy__Output[]): string[] {
   const [first] = group;
   if (first === undefined) return [];

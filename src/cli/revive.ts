@@ -31,7 +31,7 @@ export interface ReviveDeps {
   readonly openKeyValue: OpenKeyValue;
   readonly terminal: Terminal;
   readonly otherOwner: (dataDirectory: string) => string | undefined;
-  /** Returns a random positive safe integer. */
+  /** Returns a new member ID: a random positive safe integer. */
   readonly newId: () => number;
   readonly nowMs: () => number;
 }
@@ -67,7 +67,8 @@ export async function revive(
   const directory = resolve(command.path);
   const owner = deps.otherOwner(directory);
   if (owner !== undefined) {
-    // Even a check creates lock files, and the master must be able to open them.
+    // Even without --accept-data-loss, this command creates lock files that the master must open
+    // later.
     const flag = command.acceptDataLoss ? " --accept-data-loss" : "";
     const text =
       `${directory} belongs to ${owner}, and the master cannot open files of another user. Nothing ` +
@@ -108,7 +109,7 @@ export async function revive(
   }
 }
 
-/** Reads the data in the same way as the next start of the member. */
+/** Describes how much data can be recovered, by reading it as the member will at its next start. */
 async function describe(
   directory: string,
   { identity, formation }: OfflineMemberData,

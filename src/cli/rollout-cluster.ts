@@ -27,7 +27,7 @@ export interface RolloutNode {
   readonly nodeId: string;
   readonly host: string;
   readonly zone: string;
-  /** Hash of the process ID, which changes at each restart. */
+  /** Hash of the node's `process_id`, an opaque text that changes at each restart of the node. */
   readonly process: string;
   readonly isHealthy: boolean;
   /** True if the node is healthy and has reported its shards to the current leader. */
@@ -41,7 +41,7 @@ export interface RolloutNode {
 
 /** The parts of the cluster state that one check of a rollout reads. */
 export interface Snapshot {
-  /** Sorted by node ID. A node that was stopped normally is not registered. */
+  /** Sorted by node ID. A node unregisters when it stops normally, so it is missing here. */
   readonly nodes: ReadonlyMap<string, RolloutNode>;
   /** The `reason` of each announced restart, by node ID. */
   readonly restarts: ReadonlyMap<string, string>;
@@ -53,7 +53,10 @@ export interface Snapshot {
 
 export interface Announcement {
   readonly reason: string;
-  /** The call fails if an existing announcement has a reason other than this one or `reason`. */
+  /**
+   * Reason of the announcement that this one may overwrite. The call fails if the node has an
+   * announcement whose reason is neither `replaces` nor `reason`.
+   */
   readonly replaces: string;
   readonly expiresInMs: number;
 }
@@ -77,8 +80,9 @@ export class RolloutCluster {
   }
 
   /**
-   * Reads intents before nodes, because an intent is removed after its node has returned. In the
-   * other order, that node could appear to be down without an intent.
+   * Reads intents before nodes, because an intent is removed after its node has returned. If the
+   * nodes were read first, a node that returns between the two reads would appear to be down
+   * without an intent.
    */
   async snapshot(): Promise<Snapshot> {
     const { client } = this.#context;
@@ -117,7 +121,10 @@ export class RolloutCluster {
     }
   }
 
-  /** Counts the inactive copies of the indices that were created at or before `untilMs`. */
+  /**
+   * Counts the inactive copies of the indices that were created at or before the wall-clock time
+   * `untilMs`. Also returns the creation time of the newest of these indices.
+   */
   async missingCopies(untilMs: number): Promise<{ count: number; newestIndexAtMs: number }> {
     const { client } = this.#context;
     const pages = await this.#pages((token, ms) =>
@@ -187,7 +194,8 @@ export class RolloutCluster {
   }
 
   /**
-   * Retries temporary errors, but only after one success, so that a wrong endpoint fails at once.
+   * Retries temporary errors, but only if an earlier call has succeeded, so that a wrong endpoint
+   * fails at once.
    */
   async #call<T>(send: (budgetMs: number) => Promise<T>): Promise<T> {
     const { clock, client, terminal, endMs = Infinity } = this.#context;

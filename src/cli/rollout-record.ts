@@ -1,7 +1,7 @@
 /**
  * Stores the record of a `node rollout` in the cluster settings, so that another run can continue
- * it. The record lists the processes that ran at the start, so progress needs no writes: a node
- * counts as restarted once it runs a different process.
+ * it. The record names the process that each data node ran at the start. A node counts as restarted
+ * once it runs a different process, so the record needs no update after a restart.
  */
 import { createHash } from "node:crypto";
 
@@ -48,7 +48,11 @@ export function recordChanges(
   return [...changes.values()];
 }
 
-/** @throws FatalError if the settings were edited. */
+/**
+ * Returns the stored record, or undefined if there is none.
+ *
+ * @throws FatalError if the settings do not contain a valid record.
+ */
 export function recordOf(stored: ReadonlyMap<string, string>): RolloutRecord | undefined {
   if (stored.size === 0) return undefined;
   const parts = [...stored.keys()].map((_, part) => stored.get(`${recordPrefix}${String(part)}`));

@@ -27,7 +27,7 @@ export interface WaitStep {
   /** Identifies the reason for waiting, even while the numbers in `text` change. */
   readonly cause: string;
   readonly text: string;
-  /** Error that ends the command if the cause lasts for `afterMs`. */
+  /** Error that ends the command if it has waited `afterMs` for the same `cause`. */
   readonly stop?: { readonly afterMs: number; readonly exit: ExitCode; readonly text: string };
 }
 
@@ -72,7 +72,8 @@ const nodeLeftStep: WaitStep = {
 };
 
 /**
- * Chooses one set of nodes in repeated checks, and tracks the progress of recoveries between them.
+ * Chooses the next set of nodes to restart. The caller repeats `next` until a set is ready, and
+ * this class tracks the progress of recoveries from one call to the next.
  */
 export class RolloutSteps {
   readonly #cluster: RolloutCluster;
@@ -100,7 +101,10 @@ export class RolloutSteps {
     return this.#isRecovering && stalledMs < rolloutLimits.largerSetWaitMs;
   }
 
-  /** Called while nodes are missing: their recoveries start when they return. */
+  /**
+   * Counts recoveries as running now. Called while restarted nodes are still down, because their
+   * recoveries start only when they return.
+   */
   expectRecoveries(): void {
     this.#recoveringAtMs = this.#clock.monotonicMs();
     this.#progressAtMs = this.#recoveringAtMs;
@@ -135,8 +139,8 @@ export class RolloutSteps {
   }
 
   /**
-   * Returns a wait step if more copies are missing than at the start. A safe set need not wait
-   * while recoveries are running.
+   * Returns a wait step if more copies are missing than at the start. Exception: a set that is safe
+   * to stop can restart while recoveries are still running.
    */
   async #missingCopiesStep(
     step: Step,
@@ -170,7 +174,7 @@ export class RolloutSteps {
       const atRisk = advice.nodes.filter((node) => !node.is_safe);
       const together = new Set(advice.together);
       const safe = candidates.filter(({ nodeId }) => together.has(nodeId));
-      // A restart would abort the recoveries that a node sends.
+      // Prefers nodes that send no copies, because a restart would abort those recoveries.
       const idle = safe.filter(({ outgoingCount }) => outgoingCount === 0);
       if (idle.length >= nodesCountMax) {
         return { kind: "restart", nodes: idle.slice(0, nodesCountMax) };

@@ -4,8 +4,9 @@
  * restart intent whose reason contains the ID of the run, and which serves as a lock.
  *
  * Invariant: a run restarts a node only while it holds the node's announcement, and only after a
- * safety check that started after it announced the whole set. The check ignores copies on announced
- * nodes, so if two runs have conflicting sets, it fails for at least one of them.
+ * safety check that started after it announced the whole set. The check treats the copies on all
+ * announced nodes as unavailable. So if the sets of two runs are not safe to stop together, the
+ * check fails for at least one of the runs.
  */
 import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
@@ -48,8 +49,9 @@ export interface RolloutDeps {
 }
 
 /**
- * Prefixes of announcement reasons: for a run with COMMAND, and for a run whose set a script
- * restarts. Only the first kind renews its announcements.
+ * Prefixes of the reason in an announcement. A run with COMMAND uses `runPrefix`, and renews its
+ * announcements. A run without COMMAND uses `scriptPrefix`, prints the set for the user's script to
+ * restart, and exits.
  */
 const runPrefix = "rollout, run ";
 const scriptPrefix = "rollout, script ";
@@ -138,7 +140,6 @@ async function baselineOf(
   };
 }
 
-/** Prints a summary of the rollout, and prompts for confirmation. */
 async function confirmRollout(
   { command, isDryRun }: RolloutOptions,
   { snapshot, stored }: { readonly snapshot: Snapshot; readonly stored: RolloutRecord | undefined },
@@ -224,8 +225,8 @@ class Rollout {
   readonly #lines: ProgressLines;
   readonly #reason: string;
   /**
-   * Announcement reasons that existed when this run started. A new reason shows that another run is
-   * active, because each renewal changes one.
+   * Announcement reasons that existed when this run started. An active run changes a reason at each
+   * renewal, so a reason of another run that is not in this set shows that the other run is active.
    */
   readonly #initialReasons: ReadonlySet<string>;
   #record: RolloutRecord;
@@ -327,7 +328,8 @@ class Rollout {
     const toRestart: RolloutNode[] = [];
     for (const [nodeId, reason] of announced) {
       const node = this.#snapshot.nodes.get(nodeId);
-      // A script does not renew announcements, so only --take-over shows that it has ended.
+      // A script does not renew announcements, so this run cannot detect that the script has ended.
+      // The user must confirm that with --take-over.
       const canTakeOver =
         reason.startsWith(runPrefix) ||
         reason === this.#reason ||
@@ -356,7 +358,11 @@ class Rollout {
     };
   }
 
-  /** Announces the set. If it is then unsafe or not fully held, releases it and returns false. */
+  /**
+   * Announces the restart of each node of the set, then checks the set again. Removes these
+   * announcements and returns false if the set is no longer safe, if a node has restarted
+   * meanwhile, or if this run did not get every announcement.
+   */
   async #announce({ nodes, causesDowntime }: RestartStep): Promise<boolean> {
     const { cluster, options } = this.#run;
     const nodeIds = nodes.map(({ nodeId }) => nodeId);
@@ -451,7 +457,10 @@ class Rollout {
     return "failed";
   }
 
-  /** Changes the reason of one announcement, as a heartbeat for other runs. Its expiry stays. */
+  /**
+   * Changes the reason of one announcement, as a heartbeat for other runs. The announcement still
+   * expires at the monotonic time `endMs`.
+   */
   async #renew(open: readonly Job[], endMs: number): Promise<void> {
     const nodeId = open.map((job) => job.nodeId).find((one) => this.#holds(one));
     const expiresInMs = endMs - this.#nowMs();

@@ -71,7 +71,7 @@ async function runOnline(
   }
 }
 
-/** If no master responded, the certificate of this program is a possible reason. */
+/** If no master responded, returns a warning if the client certificate may be the reason. */
 async function certificateDoubtOf(
   thrown: unknown,
   connection: Connection,

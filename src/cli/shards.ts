@@ -106,12 +106,12 @@ export async function retryShards(
 
 interface MovesOptions {
   readonly shards: NamedShards | undefined;
-  /** Undefined: the newest moves. */
+  /** Cluster version after which moves are shown. Undefined without `--since`. */
   readonly since: number | undefined;
   readonly limit: number;
 }
 
-/** Factor by which each attempt reads more versions than the previous one. */
+/** If `newestMoves` finds too few moves, it searches this many times more cluster versions. */
 const lookBackFactor = 4;
 
 export async function showMoves(command: MovesOptions, context: CommandContext): Promise<void> {
@@ -261,7 +261,7 @@ async function lossConfirmed(
   const call = { budgetMs: callBudgetMs(context), look: checkCommandOf(order) };
   const { answers } = await context.client.change("Reroute", { ...request, dry_run: true }, call);
   const [only] = answers;
-  // The real request will fail and report the reason.
+  // The dry run was rejected, so no prompt is needed: the real request will fail with the reason.
   if (only?.is_accepted !== true) return context;
   const shard = `[${order.indexName}][${String(order.shard)}]`;
   const lost =

@@ -61,7 +61,7 @@ function toProblem({
 }
 
 async function detailsWithoutLeader({ client }: CommandContext): Promise<Details> {
-  // The first call returns the addresses of other masters.
+  // The first call learns the addresses of the other masters, so that the second reaches them too.
   await memberViews(client, ownViewMs);
   const views = await memberViews(client, ownViewMs);
   const newest = [...views].sort((a, b) => b.epoch - a.epoch)[0];
@@ -142,7 +142,7 @@ interface ClusterStatus {
   readonly nodes: readonly { readonly node_id: string; readonly status: string }[];
 }
 
-/** Any other health is red. */
+/** Health values that are not listed here are shown in red. */
 const colours: Readonly<Record<string, Colour>> = { green: "green", yellow: "yellow" };
 
 const headingColours: Readonly<Record<Heading, Colour>> = {
@@ -260,7 +260,10 @@ function severityOf(severity: string): "critical" | "warning" | "info" {
   return severity === "SEVERITY_INFO" ? "info" : "warning";
 }
 
-/** Returns the local view of each master that responds, and adds its members to the client. */
+/**
+ * Returns the local view of each master that responds, and gives the client the addresses of the
+ * members in these views.
+ */
 async function memberViews(
   client: MasterClient,
   budgetMs: number,

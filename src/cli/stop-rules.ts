@@ -8,13 +8,19 @@ export interface MasterFacts {
   /** In Kubernetes mode, true for every master. */
   readonly isVoter: boolean;
   readonly isSilent: boolean;
-  /** True for a spare that is gone. It has no vote, so an upgrade does not wait for it. */
+  /**
+   * True for a spare master that the leader has lost contact with. It has no vote, so an upgrade
+   * does not wait for it.
+   */
   readonly isLostSpare: boolean;
   /** Number of committed entries that the master has not applied. */
   readonly behindCount: number;
   /** Problems of this master that make it unsafe to stop another one. */
   readonly troubles: readonly string[];
-  /** Empty for older releases, undefined if it does not respond. */
+  /**
+   * Release that the master runs: "" if it is too old to report one, undefined if the master does
+   * not respond.
+   */
   readonly release: string | undefined;
 }
 

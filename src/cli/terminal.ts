@@ -11,11 +11,11 @@ export interface Terminal {
   err(line: string): void;
   /** Message that describes the effect of Ctrl-C at this moment. */
   interruptNote: string;
-  /** Omitted without a terminal. */
+  /** Colours a text for stdout. If it is omitted, the text stays plain. */
   readonly paint?: (colour: Colour, text: string) => string;
-  /** Replaces the last progress text. Omitted without a terminal. */
+  /** Replaces the last progress text ("" clears it), if stderr is a terminal. */
   readonly showProgress?: (text: string) => void;
-  /** Omitted without a terminal. */
+  /** Asks a yes/no question. Omitted if stdin is not a terminal, as in scripts. */
   readonly ask?: (question: string) => Promise<boolean>;
 }
 
@@ -93,7 +93,7 @@ export async function askYesNo(
   }: { readonly stdin: NodeJS.ReadableStream; readonly stderr: NodeJS.WritableStream },
 ): Promise<boolean> {
   const lines = createInterface({ input: stdin, output: stderr });
-  // While it reads, readline receives Ctrl-C instead of the process.
+  // While readline waits for input, Ctrl-C sends no signal to the process, so this sends one.
   lines.once("SIGINT", () => process.kill(process.pid, "SIGINT"));
   // After Ctrl-D, `question` never resolves.
   const ended = new Promise<string>((resolve) => {

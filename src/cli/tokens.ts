@@ -6,7 +6,7 @@ import { renderTable, timeText } from "./table.js";
 interface NewToken {
   readonly name: string;
   readonly role: string;
-  /** 0: never. */
+  /** With 0, the token never expires. */
   readonly expiresInMs: number;
   /** Time for which the previous secret stays valid. */
   readonly overlapMs: number;

@@ -32,8 +32,8 @@ import { obstaclesTo, stopOrder, type ClusterFacts, type Obstacle } from "./stop
 export async function finishUpgrade(given: CommandContext): Promise<void> {
   const { client } = given;
   const before = await client.look("GetUpgrade", {}, callBudgetMs(given));
-  // Checked here, because an older leader can accept a feature version that it does not know, and
-  // then exits.
+  // The client checks that all masters support the new feature version, because a leader of an
+  // older release can accept a version that it does not know, and then exits.
   const lacking = before.upgrade?.waits_for ?? [];
   if (lacking.length > 0) throw rejection(lackingText(lacking));
   const question =
@@ -85,7 +85,7 @@ interface CheckResult {
   readonly members: readonly {
     readonly node_id: string;
     readonly is_leader: boolean;
-    /** Omitted if the master does not report it. */
+    /** Omitted if the master does not report its release. */
     readonly release?: string;
   }[];
   readonly obstacles: readonly Obstacle[];
@@ -150,7 +150,10 @@ function reasonsOf({ obstacles }: CheckResult): string {
   return obstacles.map(({ text }) => text).join("\n");
 }
 
-/** Polls briefly, so that masters can send a heartbeat and catch up. */
+/**
+ * Makes one attempt of `upgrade check`. It polls for up to `catchUpMs`, so that masters have time
+ * to send a heartbeat and to catch up.
+ */
 async function check(named: string | undefined, context: CommandContext): Promise<CheckResult> {
   const { clock } = context;
   const startMs = clock.monotonicMs();
@@ -265,8 +268,9 @@ function releaseOf(own: ListMembersResponse__Output | undefined): string | undef
 }
 
 /**
- * Returns the number of committed entries that a member has not applied. If the member does not
- * respond here, the leader's view decides.
+ * Returns the number of committed entries that a member has not applied. `own` is the member's
+ * response to this command. Without it, returns the lag that the leader reports, or 0 if that lag
+ * is at most `catchUpEntriesCountMax`.
  */
 function entriesBehind(
   member: Member__Output,
@@ -311,7 +315,8 @@ function uncheckedText(
   // A leader of an older release does not report the disks.
   const parts = silent.every((one) => one.disk_low !== undefined) ? "" : "disks and ";
   const reasons = silent.map((one) => silenceReason(errors.get(one.grpc_address)));
-  // Suggests a login only if the cause is unknown, because a stopped master needs none.
+  // Suggests a login only if the cause is unknown, because a login does not help if the master is
+  // stopped.
   const why = reasons.includes("")
     ? "no response. Log in with --ca, --cert and --key"
     : [...new Set(reasons)].join("; ");

@@ -9,7 +9,7 @@ export function notifySocketPath(): string | undefined {
   return process.env["NOTIFY_SOCKET"];
 }
 
-/** WatchdogSec of the service unit, or 0. */
+/** `WatchdogSec` of the systemd unit in milliseconds, or 0 if there is no watchdog. */
 export function watchdogMs(): number {
   const waitUs = Number(process.env["WATCHDOG_USEC"] ?? 0);
   return Number.isFinite(waitUs) ? waitUs / 1000 : 0;

@@ -92,8 +92,9 @@ class FileReader {
   }
 
   /**
-   * Returns the pairs of a map, including those that `<<` merges. As in yaml.v3 for Go, the map
-   * itself has priority, then the first merged map. Nested maps are not merged key by key.
+   * Returns the pairs of a map, including those that `<<` merges. As in yaml.v3 for Go, a key in
+   * the map itself overrides a merged key, and an earlier merged map overrides a later one. Nested
+   * maps are not merged key by key.
    */
   #pairsOf(map: YAMLMap, seen: Set<unknown>): Pair[] {
     seen.add(map);
@@ -103,7 +104,7 @@ class FileReader {
       const merged = this.#resolved(value);
       const sources = isSeq(merged) ? merged.items : [merged];
       for (const source of sources.map((one) => this.#resolved(one))) {
-        // Also prevents an endless loop if a map merges itself.
+        // Merges each map only once, which also prevents an endless loop if a map merges itself.
         if (seen.has(source)) continue;
         if (!isMap(source)) {
           this.#problem(offsetOf(key), "<< merges a map or a list of maps, such as <<: *defaults");
@@ -160,7 +161,8 @@ class FileReader {
     const origin = this.#origin(offsetOf(node, parent.offset));
     if (isMap(node)) return { kind: "map", origin };
     if (isSeq(node)) {
-      // Does not descend, because no setting has nested lists and a YAML list can contain itself.
+      // Does not read the items of a nested list, because no setting has nested lists and a YAML
+      // list can contain itself.
       const items = node.items.map((item) =>
         isSeq(this.#resolved(item))
           ? ({ kind: "list", items: [], origin } as const)

@@ -3,7 +3,7 @@ import { assert } from "../base/assert.js";
 
 /** Node IDs and cluster names are part of file names and metric labels. */
 export const nameLengthMax = 128;
-/** Maximum length in the cluster state. */
+/** The cluster state does not accept a longer UUID. */
 export const clusterUuidLengthMax = 64;
 /** More voters would not make the cluster more reliable. */
 export const peersCountMax = 9;
@@ -27,7 +27,10 @@ export const snapshotSizeBytesMin: number = 1024 * 1024;
 export const snapshotSizeBytesMax: number = 4 * 1024 ** 3;
 export const diskLowBytesMin: number = 32 * 1024 * 1024;
 export const diskLowBytesMax: number = 1024 ** 4;
-/** While the log removes old segments, it needs space for new ones. */
+/**
+ * `disk_low_bytes` must be at least the size of this many log segments, because the log needs space
+ * for new segments until it has removed old ones.
+ */
 export const diskLowSegmentsCountMin = 2;
 /** The largest batch must fit in a segment. */
 export const walSegmentSizeBytesMin: number = 16 * 1024 * 1024;

@@ -79,7 +79,8 @@ export function loadConfig(sources: ConfigSources): Invocation {
     return deepFreeze({ kind: "check", ...read, mistakes });
   }
   throwIfProblems(picker.problems);
-  // Only a warning at the start, because an existing member can run with wrong peers.
+  // Unlike `config check`, a starting master only warns, because an existing member can run with
+  // wrong peers.
   if (wrongPeers !== undefined) {
     warnings.push({ event: "config-doubtful", origin: peersOrigin, text: wrongPeers });
   }

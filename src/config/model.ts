@@ -3,7 +3,10 @@ import type { AccessRole } from "../base/access-role.js";
 
 export type LogLevel = "debug" | "info" | "warn" | "error";
 
-/** With `auto`, the master chooses by its data directory, its settings and its environment. */
+/**
+ * With `auto`, the master chooses the mode based on its data
+ * directory, its settings and its environment.
+ */
 export type ControlPlaneMode = "raft" | "kubernetes" | "auto";
 
 /** Access to the Kubernetes API. In a pod, the defaults come from its service account. */
@@ -33,7 +36,7 @@ export interface AuditSettings {
   readonly file: string | undefined;
   /** Size at which the file is renamed and a new one is started. */
   readonly fileBytesMax: number;
-  /** Including the current file. */
+  /** Number of files to keep, including the current file. */
   readonly filesCountMax: number;
   /** Rejects changes that cannot be written to the audit log. */
   readonly isRequired: boolean;

@@ -157,7 +157,8 @@ function pickListener(
   picker: Picker,
 ): ListenerTls {
   const settings = own[name];
-  // Keeps inherited values out of the list of effective settings.
+  // Calls the picker only if the port has its own value, so that values inherited from `tls.*` do
+  // not appear in `picker.effective`.
   const pick = <T, F>(setting: Setting<T>, fallback: F): T | F =>
     picker.originOf(setting) === "default" ? fallback : picker.pick(setting, fallback);
   const keyOf = (file: "caFile" | "certFile" | "keyFile" | "revokedFile"): string =>
@@ -205,8 +206,8 @@ export function pickAudit(picker: Picker): AuditSettings {
 }
 
 /**
- * Default roles of plain-text callers, by the TLS mode of the gRPC port. With `required`, they
- * apply only to an HTTP port that still accepts plain text.
+ * Default roles of plain-text callers, by the TLS mode of the gRPC port. With the mode `required`,
+ * the roles apply only to an HTTP port that still accepts plain text.
  */
 const rolesDefault: Readonly<Record<TlsMode, readonly AccessRole[]>> = {
   off: ["admin"],

@@ -12,7 +12,7 @@ export type ServeInvocation = Extract<Invocation, { kind: "serve" }>;
 export interface Reloaded {
   readonly changed: readonly string[];
   readonly needRestart: readonly string[];
-  /** Only new warnings. */
+  /** Warnings that the previous configuration did not have. */
   readonly warnings: readonly ConfigWarning[];
 }
 

@@ -4,7 +4,10 @@
  */
 import type { Parser } from "./values.js";
 
-/** The first key or variable that is set has priority. Messages use the first key as the name. */
+/**
+ * If several of `keys` are set, the first one in the list is used, and likewise for `env`. Messages
+ * use the first key as the name.
+ */
 export interface Setting<T> {
   readonly keys: readonly string[];
   readonly env: readonly string[];
@@ -19,7 +22,7 @@ export interface Setting<T> {
   readonly more?: string;
   /** Description of the default, for a setting without a fixed `fallback`. */
   readonly without?: string;
-  /** Value for `config/master.yml`, if there is no default. */
+  /** Example value that `config/master.yml` shows for a setting without a default. */
   readonly example?: string;
   /** True if a reload changes the value at once. */
   readonly isReloaded?: true;

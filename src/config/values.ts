@@ -118,7 +118,10 @@ function largestUnit(
   return largestFirst.find(([, size]) => amount % size === 0) ?? ["", 1];
 }
 
-/** Powers of 1024, with and without the i, as in OpenSearch, PostgreSQL and systemd. */
+/**
+ * All units are powers of 1024, so MB means the same as MiB, as in OpenSearch, PostgreSQL and
+ * systemd.
+ */
 const sizeUnitsBytes: Readonly<Record<string, number>> = {
   k: 1024,
   m: 1024 ** 2,

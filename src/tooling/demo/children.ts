@@ -97,8 +97,8 @@ export class Children {
   }
 
   /**
-   * Replaces the watchdog with one that knows the current process IDs. It waits until its stdin
-   * closes, which happens when the demo dies.
+   * Replaces the watchdog with one that knows the current process IDs. The watchdog sends SIGTERM
+   * to these processes when its stdin closes, which happens when the demo dies.
    */
   #replaceWatchdog(): void {
     const previous = this.#watchdog;
@@ -187,7 +187,7 @@ export class ApiServer {
 
   /** Runs the script in a separate process group, so that Ctrl-C leaves no server half started. */
   async #run(verb: string): Promise<void> {
-    // The servers end with this process.
+    // The script stops etcd and the API server when the process in OWNER ends.
     const args = [`OWNER=${String(process.pid)}`, script, verb, this.#directory];
     const child = spawn("env", args, { stdio: ["ignore", "ignore", "pipe"], detached: true });
     const stderrChunks: Buffer[] = [];

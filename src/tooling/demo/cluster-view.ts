@@ -16,7 +16,7 @@ export interface ShardView {
   readonly copies: readonly CopyView[];
 }
 
-/** A process according to the demo. */
+/** A child process of the demo: a master or a data node. */
 export interface ProcessView {
   readonly id: string;
   /** Address of the gRPC API. */

@@ -80,8 +80,9 @@ export interface Placement {
 }
 
 /**
- * Returns the requested directory if it is empty, or has a demo of the same size with free ports.
- * Otherwise, adds a number to its name.
+ * Chooses the directory and the ports. A directory is usable if it is empty, or has an earlier demo
+ * with the same mode and size whose ports are free. Tries the requested name, then that name with
+ * -2, -3 and so on, and returns undefined if none is usable.
  */
 export async function placeDemo(
   requested: DemoArguments,
@@ -116,7 +117,7 @@ export function parsePlan(value: unknown): DemoPlan | undefined {
   const nodes = value["nodes"].map((one: unknown) => parseNode(one));
   if (!masters.every((one) => one !== undefined)) return undefined;
   if (!nodes.every((one) => one !== undefined)) return undefined;
-  // Omitted in plans of earlier releases.
+  // Plans of earlier releases have no `mode`.
   const mode = value["mode"] === "kubernetes" ? "kubernetes" : "raft";
   return { mode, masters, nodes };
 }
@@ -146,7 +147,7 @@ function isPort(value: unknown): value is number {
 type DemoMode = "raft" | "kubernetes";
 
 export interface DemoArguments {
-  /** Ends when the cluster is green. */
+  /** True with `--once`: the demo exits when the cluster is green. */
   readonly once: boolean;
   /** If the directory cannot be used, a number is added to its name. */
   readonly directory: string;

@@ -1,4 +1,7 @@
-/** Prints the output of the demo: redraws one screen on a terminal, and appends lines elsewhere. */
+/**
+ * Prints the output of the demo: redraws one screen on a terminal, and appends lines to a file or
+ * pipe.
+ */
 import { renderChanges, renderScreen, type ClusterView } from "./cluster-view.js";
 
 export interface Output {
@@ -10,7 +13,7 @@ export interface Output {
 
 export interface Terminal {
   show(view: ClusterView, before: ClusterView | undefined): void;
-  /** Adds a permanent line. */
+  /** Adds a message line, which later calls of `show` do not replace. */
   say(line: string): void;
   /** Replaces the lines below the view. */
   footer(lines: readonly string[]): void;
@@ -41,11 +44,11 @@ class Lines implements Terminal {
   }
 
   close(): void {
-    // Files keep all lines.
+    // Output to a file or pipe needs no cleanup.
   }
 }
 
-/** Number of permanent lines on the screen: at most, and at least. */
+/** Range for the number of recent messages on the screen, which depends on the free rows. */
 const messageLinesMax = 8;
 const messageLinesMin = 2;
 
@@ -90,7 +93,7 @@ class Screen implements Terminal {
   }
 
   /**
-   * Returns the view, the permanent lines and the footer. Omits lines that do not fit: a line that
+   * Returns the view, the recent messages and the footer. Omits lines that do not fit: a line that
    * has scrolled away cannot be replaced.
    */
   #linesThatFit(): string[] {

@@ -29,7 +29,10 @@ const programs = [
 /** Parameters of the function that wraps a bundle. run-bundle.cjs passes them. */
 const names = "exports, require, module, __filename, __dirname, __places";
 
-/** Lets modules find files in their original folder, although the bundle is in another one. */
+/**
+ * An esbuild plugin that replaces `import.meta.url` and `__dirname`, so that bundled modules still
+ * find files relative to their original folders.
+ */
 const places = {
   name: "places",
   setup({ onLoad }) {
@@ -63,9 +66,9 @@ const { outputFiles, metafile } = await build({
   target: "node24",
   sourcemap: "external",
   sourcesContent: false,
-  // It contains native code, which cannot be bundled.
+  // This package contains native code, which cannot be bundled.
   external: ["classic-level"],
-  // Modules are strict, and so is the bundle.
+  // ES modules always run in strict mode, so the CommonJS bundle must enable it.
   banner: { js: `(function (${names}) { "use strict";` },
   footer: { js: "})" },
   plugins: [places],
@@ -88,7 +91,6 @@ for (const name of programs) {
   writeFileSync(join(target, `${name}.js`), `require("./${up}run-bundle.js").run(__filename);\n`);
 }
 
-/** Returns the licence texts of the packages that contain these files. */
 function licensesOf(files) {
   const folders = files.map((file) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(file)?.[0]);
   const found = [...new Set(folders.filter((folder) => folder !== undefined))].sort();

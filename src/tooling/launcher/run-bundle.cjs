@@ -12,7 +12,7 @@ const { Script } = require("node:vm");
 const { isMainThread } = require("node:worker_threads");
 const { crc32 } = require("node:zlib");
 
-/** Runs the bundle that belongs to a program file in the same folder. */
+/** Runs the bundle of a program: if `started` is dist/main.js, runs dist/main.bundle.js. */
 exports.run = (started) => {
   nameProcess();
   const path = started.replace(/js$/, "bundle.js");
@@ -34,8 +34,9 @@ exports.run = (started) => {
 };
 
 /**
- * Gives the process the name of its program in `top`, `ps -o comm` and `ss -p`. Node calls the main
- * thread `MainThread` after it has applied `--title`. The kernel keeps 15 characters of the name.
+ * Gives the process the name of its program in `top`, `ps -o comm` and `ss -p`. The title must be
+ * set again, because Node applies `--title` and then renames the main thread to `MainThread`. The
+ * kernel keeps 15 characters of the name.
  */
 function nameProcess() {
   const isTitled = process.execArgv.some((option) => option.startsWith("--title="));
@@ -54,8 +55,8 @@ exports.keepCode = (path, script) => {
 
 /**
  * Returns the code cache of a bundle, or undefined if it is damaged or belongs to another bundle.
- * The checksum is necessary because V8 only compares the length of the bundle. It would run damaged
- * code, or crash.
+ * The checksum is necessary because V8 only compares the length of the bundle. With a damaged
+ * cache, V8 would run wrong code or crash.
  */
 function keptCode(path, bundle) {
   const content = contentOf(`${path}.${process.arch}.cache`);

@@ -10,9 +10,9 @@ import { type Manifest, setTimes, stage } from "./stage.js";
 export interface DebianTarget {
   readonly root: string;
   readonly manifest: Manifest;
-  /** Architecture as in Node.js. */
+  /** Architecture under its Node.js name: `x64` or `arm64`. */
   readonly arch: string;
-  /** Modification time of all files. */
+  /** Modification time of all files, in seconds since 1970. */
   readonly seconds: number;
   readonly isCompressed: boolean;
 }
@@ -74,7 +74,7 @@ export function makeDebianPackage(path: string, folder: string, target: DebianTa
   ]);
   setTimes(folder, seconds);
   mkdirSync(join(path, ".."), { recursive: true });
-  // Higher levels take minutes, and not all Debian tools support zstd.
+  // Uses xz at level 1, because higher levels take minutes and not all Debian tools support zstd.
   const compression = isCompressed ? ["-Zxz", "-z1"] : ["-Znone"];
   const options = ["--root-owner-group", "--uniform-compression", ...compression];
   const made = spawnSync("dpkg-deb", [...options, "--build", folder, path], {
@@ -131,7 +131,6 @@ function md5Sums(folder: string): string {
   return lines.join("");
 }
 
-/** Lists regular files, without symbolic links. */
 function filesBelow(folder: string, below = ""): readonly string[] {
   return readdirSync(join(folder, below), { withFileTypes: true })
     .sort((a, b) => (a.name < b.name ? -1 : 1))

@@ -206,7 +206,7 @@ function entry(term: string, text: string): readonly string[] {
  * Returns the directory of the Node.js package for an architecture. Downloads it to `work` if
  * necessary.
  *
- * @throws an error if there is none.
+ * @throws an error if package-lock.json has no such package, or if the download fails.
  */
 export function pinnedNode(root: string, arch: string, work: string): LicensedPackage {
   const part = nodePackage(root, arch);

@@ -15,7 +15,10 @@ const usage = `usage: npm run package -- [--arch x64|arm64]... [--out DIR] [--un
   --uncompressed  makes large files in less time, for tests`;
 const root = fileURLToPath(new URL("../../../", import.meta.url));
 
-/** Time of the last commit or, without Git, the earliest time that ZIP supports. */
+/**
+ * Returns the time of the last commit in seconds since 1970. Without Git, returns the start of
+ * 1980, the earliest time that ZIP supports.
+ */
 function sourceSeconds(): number {
   const result = spawnSync("git", ["log", "-1", "--format=%ct"], { cwd: root, encoding: "utf8" });
   return result.status === 0 ? Number(result.stdout) : Date.UTC(1980, 0) / 1000;

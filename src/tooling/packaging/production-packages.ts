@@ -1,6 +1,6 @@
 /**
  * Reads the production dependencies from the lock file, and lists their files, licences and bill of
- * materials for the packages.
+ * materials for the tarball and the Debian package.
  */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, extname, join } from "node:path";
@@ -14,7 +14,7 @@ export interface ProductionPackage {
   readonly version: string;
   /** As an SPDX expression. */
   readonly license: string;
-  /** As in npm: `sha512-...`. */
+  /** Checksum in the format of npm: `sha512-...`. */
   readonly integrity: string;
   /** Directories of its dependencies. */
   readonly needs: readonly string[];
@@ -111,8 +111,8 @@ interface Component {
 }
 
 /**
- * A bill of materials in CycloneDX JSON, for scanners. It has no serial number and no time, so
- * equal packages have equal files.
+ * A bill of materials in CycloneDX JSON, for scanners. It has no serial number and no time, so that
+ * two builds of the same sources produce the same file.
  */
 export function billOfMaterials(
   manifest: Manifest,
