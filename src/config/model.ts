@@ -4,8 +4,8 @@ import type { AccessRole } from "../base/access-role.js";
 export type LogLevel = "debug" | "info" | "warn" | "error";
 
 /**
- * With `auto`, the master chooses the mode based on its data
- * directory, its settings and its environment.
+ * With `auto`, the master chooses the mode based on its data directory, its settings and its
+ * environment.
  */
 export type ControlPlaneMode = "raft" | "kubernetes" | "auto";
 
