@@ -49,7 +49,7 @@ export interface Leadership {
 export interface Outbox {
   sendNow: Message[];
   sendAfterPersist: Message[];
-  /** Votes of this member for itself. They count once they are durable. */
+  /** Votes of this member for itself. They count once the batch that contains them is durable. */
   toSelf: VoteResponseMessage[];
   readStates: ReadState[];
   events: RaftEvent[];
@@ -155,13 +155,12 @@ export function sendAfterPersist(core: Core, message: Message): void {
   core.outbox.sendAfterPersist.push(message);
 }
 
-/** Queues a diagnostic event for the logger. */
 export function emit(core: Core, event: string, fields: RaftEvent["fields"]): void {
   assert(core.outbox.events.length <= eventCountMax, "events are bounded");
   if (core.outbox.events.length < eventCountMax) core.outbox.events.push({ event, fields });
 }
 
-/** Returns the position of the first entry. */
+/** Appends the payloads to the log, and returns the position of the first new entry. */
 export function appendAsLeader(
   core: Core,
   payloads: readonly Pick<Entry, "kind" | "data">[],

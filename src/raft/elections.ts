@@ -74,12 +74,13 @@ function askForVotes(core: Core, kind: "vote" | "preVote", reason: CampaignReaso
 }
 
 /**
- * Adopts the commit position from a rejection, if both logs have the same term there. A committed
- * entry is committed in every term.
+ * Adopts the commit position from a rejected vote request, if both logs have the same term at that
+ * position. The term of the message does not matter, because a committed entry stays committed.
  *
  * Example: a leader commits its own removal and steps down before the others learn of the commit.
- * They still need its vote, but it rejects them because its log is longer. With its commit
- * position, they end their campaigns, apply the removal, and no longer need that vote.
+ * The others still need its vote, but it rejects their requests because its log is longer. Once
+ * they have its commit position, they end their campaigns, apply the removal, and no longer need
+ * that vote.
  */
 export function learnCommit(core: Core, message: VoteResponseMessage): void {
   const { commit = 0, commitTerm = 0 } = message;

@@ -114,8 +114,9 @@ function peersOf(progress: ReadonlyMap<MemberId, Progress>, self: MemberId): rea
  * Updates the leader after a membership change. The new quorum may commit entries and confirm
  * reads.
  *
- * New members get a probe immediately. Otherwise the entry that leaves a joint configuration could
- * be sent to a log that ends before the change.
+ * New members get a probe immediately. Otherwise, the first append to a new member could already
+ * carry the entry that leaves the joint configuration, while that member's log ends before the
+ * change.
  */
 export function onMembershipSwitched(core: Core): void {
   const leadership = leadershipOf(core);
@@ -182,7 +183,7 @@ function confirmQuorumActive(core: Core): boolean {
   return true;
 }
 
-/** Messages for other roles are outdated, and are ignored. */
+/** Handles a message on the leader. Messages for followers or candidates are ignored. */
 export function stepLeader(core: Core, message: Message): void {
   assert(core.role === "leader", "the message is for a leader");
   assert(message.to === core.memberId, "the message is for this member");
@@ -260,8 +261,9 @@ export function proposeChange(core: Core, change: MembershipChange): ProposeResu
 }
 
 /**
- * Leaves a joint configuration with automatic leave, once its entry is applied. The entry is never
- * rejected for its size, because nothing else can end a joint configuration.
+ * Appends the entry that leaves a joint configuration, if `autoLeave` is set and the entry that
+ * started the configuration is applied. The new entry is exempt from `uncommittedBytesMax`, because
+ * nothing else can end a joint configuration.
  */
 export function maybeLeaveJoint(core: Core): void {
   const leadership = leadershipOf(core);

@@ -31,7 +31,7 @@ export const membershipContextBytesMax: number = 64 * kibibyteBytes;
  */
 export const snapshotOfferElectionTimeoutCount = 3;
 
-/** `random` is for election timeouts. */
+/** The core uses `random` to choose its election timeouts. */
 export function defaultRaftConfig(memberId: MemberId, random: Random): RaftConfig {
   const config: RaftConfig = {
     memberId,

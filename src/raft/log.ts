@@ -6,7 +6,9 @@ import { assert, assertDefined } from "../base/assert.js";
 import { batchOutstandingCountMax, compactedLogBytesMax } from "./limits.js";
 import type { Entry, RestoredState, SnapshotMeta, VoteResponseMessage } from "./types.js";
 
-/** The highest position at which two logs can agree. Its term is 0 if unknown. */
+/**
+ * The highest position at which two logs can agree, and the term of the entry there (0 if unknown).
+ */
 export interface LogHint {
   readonly logIndex: number;
   readonly term: number;
@@ -178,7 +180,7 @@ export class RaftLog {
     }
   }
 
-  /** Lower positions are ignored. */
+  /** Raises the commit position to `logIndex`, unless it is already higher. */
   commitTo(logIndex: number): void {
     assert(logIndex <= this.lastLogIndex, "only entries in the log can be committed");
     assert(this.#commit >= this.#applied, "applied entries are committed");
@@ -241,7 +243,10 @@ export class RaftLog {
     this.#baseTerm = term;
   }
 
-  /** Returns the position to compact to so that `bytesMax` remain, but at most `endMax`. */
+  /**
+   * Returns the position up to which entries must be removed so that at most `bytesMax` payload
+   * bytes remain. The position does not exceed `endMax`.
+   */
   #baseWithin(bytesMax: number, endMax: number): number {
     let excessBytes = this.#bytes - bytesMax;
     let base = this.#baseLogIndex;
@@ -279,7 +284,10 @@ export class RaftLog {
     return { snapshot, entries };
   }
 
-  /** Returns the next batch that is durable at `mark`, or undefined. */
+  /**
+   * Marks the oldest outstanding batch as durable and returns it. Returns undefined if no
+   * outstanding batch has a mark up to `mark`.
+   */
   completeBatch(mark: number): Batch | undefined {
     const batch = this.#durability.complete(mark);
     if (batch?.snapshot === undefined) return batch;
@@ -337,7 +345,10 @@ interface Batch {
   readonly mark: number;
   readonly snapshot: SnapshotMeta | undefined;
   readonly toSelf: readonly VoteResponseMessage[];
-  /** Last position of the batch that the log still has unchanged. 0 = none. */
+  /**
+   * Position up to which the log is durable once this batch is, or 0 if the batch has neither
+   * entries nor a snapshot.
+   */
   validTo: number;
 }
 

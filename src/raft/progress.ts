@@ -28,7 +28,10 @@ export class Inflights {
     return this.#bytes;
   }
 
-  /** One append can exceed the byte limit, so that a large entry can be sent. */
+  /**
+   * True if no further append may be sent. The last append can take the total above the byte limit,
+   * so that a large entry can be sent.
+   */
   get full(): boolean {
     return this.#count === this.#countMax || this.#bytes >= this.#bytesMax;
   }
@@ -88,7 +91,10 @@ export class Progress {
   #pendingSnapshotLogIndex = 0;
   /** Set after a probe, and when the window is full. A heartbeat response resets it. */
   #appendsPaused = false;
-  /** Last commit position sent to the member. The member may lack entries up to there. */
+  /**
+   * Last commit position sent to the member. It can be higher than the last entry that the member
+   * has.
+   */
   #sentCommit = 0;
 
   constructor(start: ProgressStart) {

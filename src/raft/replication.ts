@@ -80,7 +80,10 @@ function offerSnapshot(core: Core, progress: Progress): boolean {
   return true;
 }
 
-/** Sends new entries to each peer, or else a higher commit position. */
+/**
+ * Sends new entries to each peer. A peer that gets no entries receives an empty append if that
+ * raises its commit position.
+ */
 export function flushAppends(core: Core): void {
   const leadership = leadershipOf(core);
   assert(leadership.appendsWanted, "appends were requested");
@@ -131,7 +134,10 @@ export function flushReads(core: Core): void {
   assert(!reads.roundWanted, "the round covers every waiting read");
 }
 
-/** Picks just enough responsive followers for a quorum. Undefined means that all are needed. */
+/**
+ * Picks just enough responsive followers for a quorum. Returns undefined if the heartbeats must go
+ * to all peers.
+ */
 function quorumOfReads(core: Core): readonly Progress[] | undefined {
   const { voters, votersOutgoing } = core.membership;
   const { reads, peers } = leadershipOf(core);
@@ -254,8 +260,8 @@ function resumeAfterAcknowledgement(core: Core, progress: Progress): void {
 
 /**
  * Calculates the next position to probe from the terms in both logs, so that each term needs at
- * most one probe (Raft paper, end of 5.3). A member that rejects the first position has no
- * configuration, and needs a snapshot.
+ * most one probe (Raft paper, end of 5.3). A member that rejects even the first entry of the log
+ * has no configuration, and needs a snapshot.
  */
 function onAppendRejected(core: Core, progress: Progress, message: AppendResponseMessage): void {
   assert(message.from === progress.member, "the progress is the sender's");
@@ -277,7 +283,10 @@ function onAppendRejected(core: Core, progress: Progress, message: AppendRespons
   sendAppend(core, progress, "send");
 }
 
-/** A response shows that the member is reachable, so the leader repeats what may have been lost. */
+/**
+ * A response shows that the member is reachable, so the leader resends appends or a snapshot offer
+ * that may have been lost.
+ */
 export function onHeartbeatResponse(
   core: Core,
   progress: Progress,

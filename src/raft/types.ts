@@ -52,7 +52,10 @@ export interface MembershipStep {
 
 /** Without steps and with the transition `auto`, the change leaves a joint configuration. */
 export interface MembershipChange {
-  /** `auto` = simple if possible, otherwise joint with automatic leave. */
+  /**
+   * With `auto`, a change of one step needs no joint configuration, and a larger change enters one
+   * that the leader leaves automatically.
+   */
   readonly transition: "auto" | "jointImplicit" | "jointExplicit";
   readonly steps: readonly MembershipStep[];
   /** Data for the driver, such as addresses of new members. The core does not read it. */
@@ -99,7 +102,10 @@ export interface VoteMessage extends MessageBase {
   readonly kind: "vote" | "preVote";
   readonly lastLogIndex: number;
   readonly lastLogTerm: number;
-  /** True during a transfer of leadership. Voters then respond although they have a leader. */
+  /**
+   * True during a transfer of leadership. Voters then respond even if their current leader is
+   * active.
+   */
   readonly transfer: boolean;
 }
 /** MsgVoteResp and MsgPreVoteResp. */
@@ -108,13 +114,16 @@ export interface VoteResponseMessage extends MessageBase {
   readonly reject: boolean;
   /**
    * If rejected, the commit position of the sender, and the term of the entry there. The candidate
-   * may have the entry of a membership change without knowing that it is committed. Omitted or 0 =
-   * unknown.
+   * may have the entry of a membership change without knowing that it is committed. Both are
+   * omitted or 0 if unknown.
    */
   readonly commit?: number;
   readonly commitTerm?: number;
 }
-/** MsgHeartbeat and MsgHeartbeatResp. `readRound` is the context of ReadIndex. 0 = none. */
+/**
+ * MsgHeartbeat and MsgHeartbeatResp. `readRound` is the number of the round that confirms waiting
+ * reads (read-index.ts), or 0 if no read is waiting.
+ */
 export interface HeartbeatMessage extends MessageBase {
   readonly kind: "heartbeat";
   readonly commit: number;
@@ -183,7 +192,7 @@ export interface ReadState {
 /** A learner is a follower that is not in `voters`. */
 export type Role = "follower" | "preCandidate" | "candidate" | "leader";
 
-/** A Ready contains it only if it has changed. */
+/** State that is not stored on disk. A Ready contains it only if it has changed. */
 export interface SoftState {
   readonly role: Role;
   readonly leader: MemberId;
@@ -243,7 +252,10 @@ export interface RestoredState {
 
 export interface RaftConfig {
   readonly memberId: MemberId;
-  /** A follower without a leader campaigns after a random time of one to two times this number. */
+  /**
+   * A follower without a leader campaigns after a random number of ticks between this value and
+   * twice this value.
+   */
   readonly electionTimeoutTicks: number;
   readonly heartbeatTicks: number;
   readonly preVote: boolean;
