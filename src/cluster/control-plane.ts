@@ -38,13 +38,16 @@ export interface Proposed {
 }
 
 export interface LeaderView {
-  /** Increases with each new leader, like a Raft term. 0 before the first. */
+  /** Increases with each new leader, like a Raft term. 0 before the first leader is elected. */
   readonly epoch: number;
   /** Empty if there is no leader. */
   readonly nodeId: string;
   /** host:port of the leader's gRPC API, or empty. */
   readonly grpcAddress: string;
-  /** Time at which this leader created its first entry, by its own clock. 0 if unknown. */
+  /**
+   * Time at which this leader created its first entry, in milliseconds since the Unix epoch, as
+   * returned by `nowMs` on that leader. 0 if unknown.
+   */
   readonly electedAtMs: number;
   /** True if this member is the leader and has applied the first entry of its epoch. */
   readonly isSelf: boolean;
@@ -81,7 +84,10 @@ export interface ReadView {
   readonly stale: boolean;
 }
 
-/** "linearizable" returns the newest version; "local" returns the applied one. */
+/**
+ * "linearizable" returns the newest version; "local" returns the last version that this member has
+ * applied, which may be older.
+ */
 export type Consistency = "linearizable" | "local";
 
 /** Events for a watcher, in log order. */
@@ -89,14 +95,17 @@ export interface WatchSink {
   /** The first delta follows `fromVersion`. */
   onDelta(delta: StateDelta): void;
   /**
-   * Replaces all earlier events. Sent if the history is too short or a snapshot has replaced the
-   * state.
+   * Replaces all earlier events. Sent if the history of recent versions does not reach back to
+   * `fromVersion`, or if a snapshot has replaced the state.
    */
   onSnapshot(state: ClusterState): void;
   onEnd(): void;
 }
 
-/** A {@link WatchSink} for watches that resume: versions from the history have no full state. */
+/**
+ * A {@link WatchSink} for watches that start at an earlier version. The deltas of past versions
+ * contain the changes, but not the full state.
+ */
 export interface ResumingSink extends Omit<WatchSink, "onDelta"> {
   onDelta(delta: PastDelta): void;
 }
@@ -118,15 +127,16 @@ export interface ControlPlane {
   propose(command: Command, options: ProposeOptions): Promise<Proposed>;
   /**
    * @throws MasterError `no_leader`, `deadline`, `stopping`; `falling_behind` if this member cannot
-   *   receive new versions and another one must be used; `wrong_state` if the cluster has moved
-   *   away.
+   *   receive new versions and the caller must use another member; `wrong_state` if the cluster has
+   *   moved to the other backend.
    */
   read(consistency: Consistency, options: CallOptions): Promise<ReadView>;
   local(): ReadView;
   /**
-   * Delivers every version after `fromVersion` once and in order. Undefined starts at the current
-   * version. 0, or a version older than the history, starts with a snapshot. The sink is called
-   * synchronously while entries are applied, so it must not block or throw.
+   * Delivers every version after `fromVersion` once and in order. If `fromVersion` is undefined,
+   * the watch starts at the current version. If it is 0 or older than the history of recent
+   * versions, the watch starts with a snapshot. The sink is called synchronously while entries are
+   * applied, so it must not block or throw.
    *
    * @throws MasterError `stopping`, or `falling_behind` if this member cannot receive new versions.
    */

@@ -25,15 +25,16 @@ export const readRoundsMax = 8;
 export const readRoundPauseMs = 5;
 export const storeFlushDelayMs = 50;
 /**
- * Log entries that stay in memory before a snapshot, so that a slightly slower follower does not
- * need the snapshot.
+ * Number of log entries up to the position of a snapshot that stay in memory after compaction, so
+ * that a slightly slower follower does not need the snapshot.
  */
 export const compactionTrailingEntries = 2000;
 /** Maximum number of pages that reading-worker.ts may send before the main thread handles them. */
 export const pagesAheadCountMax = 8;
 /**
- * Size of V8's young generation in that worker. Its strings live until the main thread has received
- * their page. With a smaller heap, each garbage collection would copy them again.
+ * Size of V8's young generation in reading-worker.ts. The worker's strings live until the main
+ * thread has received their page. With a smaller heap, each garbage collection would copy them
+ * again.
  */
 export const readingYoungMegabytesMax = 32;
 /** Delay after a snapshot that did not fit on the disk. */
@@ -71,9 +72,14 @@ export const syncSlowMs: number = 1000;
 /** A log sync that takes longer ends the process. */
 export const syncStalledMs: number = 10_000;
 export const syncWatchIntervalMs = 250;
-/** If two checks of the disk are further apart, the process was paused. */
+/**
+ * If two checks of the log's sync time are further apart than this, the process counts as paused.
+ */
 export const syncWatchGapMs: number = 4 * syncWatchIntervalMs;
-/** Number of peers whose starts are remembered. Larger than any cluster. */
+/**
+ * Number of peers whose last process start a member remembers (boot-ledger.ts). Larger than any
+ * cluster.
+ */
 export const bootPeersMax = 64;
 /**
  * Number of recent starts whose nonces a member sends to its peers (boot-ledger.ts). A peer that
@@ -87,9 +93,15 @@ export const selfCheckIntervalMs = 1000;
  * once it has caught up.
  */
 export const comparedChecksCount = 20;
-/** Number of positions with a known state hash. It must exceed the entries between two reports. */
+/**
+ * Number of recent log positions for which a member can compute its state hash (self-check.ts). It
+ * must exceed the number of entries that are applied between two self-checks.
+ */
 export const comparedPositionsCount: number = 16_384;
-/** Number of changed records that stay in memory for these hashes. The oldest are dropped first. */
+/**
+ * Number of changed records that stay in memory so that the hashes of those positions can be
+ * computed. The oldest are dropped first.
+ */
 export const comparedChangesMax = 131_072;
 export const rememberedReportsCount = 8;
 /**
@@ -103,7 +115,10 @@ export const reportFreshMs: number = 5 * selfCheckIntervalMs;
 export const diskEnoughPercent: number = 150;
 /** Below this percentage of `disk_low_bytes`, a follower always rejects log entries. */
 export const diskCriticalPercent: number = 50;
-/** Maximum lag of a member that can become the leader immediately. */
+/**
+ * Maximum number of entries that a member may lack to be a preferred target of a leadership
+ * transfer.
+ */
 export const successorLagEntriesMax = 1000;
 /**
  * Number of past log positions that a leader remembers, to report the lag of members in seconds.
@@ -123,12 +138,18 @@ export const rejoinBudgetMs = 5000;
 export const clusterMembersMax = 9;
 /** Maximum lag of a learner that becomes a voter. */
 export const promoteLagEntriesMax: number = 1000;
-/** Number of checks for which a learner must keep up before it becomes a voter. */
+/**
+ * Number of consecutive checks (one per `memberCheckIntervalMs`) for which a learner must keep up
+ * before it becomes a voter.
+ */
 export const steadyChecksMin: number = 5;
-/** Limit for that number, which doubles each time the learner falls behind. */
+/**
+ * The number of checks required of a spare doubles each time it falls behind. This is the limit if
+ * automatic replacement of lost members is off.
+ */
 export const steadyChecksMax: number = 600;
 export const memberCheckIntervalMs: number = 1000;
-/** Automatic changes never leave fewer voters. */
+/** Automatic membership changes never reduce the number of voters below this. */
 export const automaticVotersMin = 3;
 export const newcomerProbeTimeoutMs = 2000;
 /** Interval between probes of known addresses without a connection. */
@@ -140,7 +161,10 @@ export const addressCheckIntervalMs = 1000;
 /** Time limit of an operation on members if the caller sets none. */
 export const administerBudgetMs: number = 30_000;
 export const administerRetryMs = 50;
-/** A leader logs a warning if cluster time is this far ahead of its clock. */
+/**
+ * A leader logs a warning if the time that it stamps on entries (`ClusterTime`) is this far ahead
+ * of its clock.
+ */
 export const timeAheadMs = 60_000;
 /** Maximum time that a leader waits for its successor during an operation on members. */
 export const successorWaitMs = 3000;

@@ -40,12 +40,15 @@ export interface MemberView {
   /** Member that this learner replaces when it is promoted, or 0. */
   readonly replaces: number;
   /**
-   * True for a standby learner that can replace a lost voter. With `promotes`, it was a voter, and
-   * gets its vote back after it has caught up.
+   * True for a standby learner that can replace a lost voter. If `promotes` is also true, the spare
+   * is a former voter, and gets its vote back after it has caught up.
    */
   readonly spare?: boolean;
   readonly zone?: string | undefined;
-  /** The term and the log positions come from the member's last report, or are 0. */
+  /**
+   * The term and the log positions come from the member's last periodic report. They are 0 if there
+   * is no report yet.
+   */
   readonly term: number;
   readonly lastLogIndex: number;
   readonly commitLogIndex: number;
@@ -171,9 +174,9 @@ export interface UpgradeAdmin {
 }
 
 export interface RewrittenLog {
-  /** Position of its last entry. */
+  /** Position of the last entry of the rewritten log. */
   readonly position: number;
-  /** Version of the state at its start. */
+  /** Version of the state at the start of the rewritten log. */
   readonly version: number;
 }
 
@@ -246,7 +249,7 @@ export interface ClusterMember {
   readonly admin: MemberAdmin;
   readonly upgrade: UpgradeAdmin;
   readonly backups: BackupAdmin;
-  /** Absent if each member has its own log. */
+  /** Present only if the log is in the Kubernetes API. On Raft, each member has its own log. */
   readonly log?: LogAdmin;
   /** Empty until it is known. */
   readonly clusterUuid: string;

@@ -17,7 +17,7 @@ export function nameCluster(
   options: {
     readonly clusterName: string;
     readonly clusterUuid: () => string;
-    /** Newest version that all initial members support. Absent = 1. */
+    /** Returns the newest feature version that all initial members support. The default is 1. */
     readonly featureVersion?: () => number | undefined;
     readonly log: Logger;
     readonly clock: Clock;

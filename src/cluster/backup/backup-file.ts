@@ -121,7 +121,10 @@ export function backupName(of: {
   return `${cluster}-${time}-v${String(of.version)}.backup`;
 }
 
-/** Adds a number if the path exists, because two clusters may have the same name. */
+/**
+ * Appends a number to the file name if the path exists, because two clusters may have the same
+ * name.
+ */
 export function unusedBackupPath(disk: Disk, folder: string, name: string): string {
   let path = join(folder, name);
   for (let next = 2; disk.stat(path) !== undefined; next += 1) {

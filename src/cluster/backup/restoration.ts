@@ -2,8 +2,9 @@
  * Implements `backup restore`: writes a verified backup into `set-aside/` of an empty data
  * directory, as if a previous identity of the member had left it there. The next start of the
  * member restarts the cluster from it (raft/recovery/revival.ts). The identity is written first, so
- * that a start after an interruption fails instead of treating the directory as empty. A backup can
- * also be restored as a test copy, which has another UUID, no other masters and no data nodes.
+ * that after an interrupted restore, the member fails to start instead of treating the directory as
+ * empty. A backup can also be restored as a test copy, which has another UUID, no other masters and
+ * no data nodes.
  */
 import { newShard } from "../../state/shard-copies.js";
 import { join } from "node:path";

@@ -6,7 +6,8 @@
  *   f64 tag member, f64 tag boot, f64 tag sequence, 22 bytes uuid, origin (UTF-8), payload
  *
  * Integers are big-endian; f64 holds safe integers. A member that reads an unknown version or kind
- * stops before it applies the entry, because it must never reject an entry that others apply.
+ * stops before it applies the entry, because its state would diverge if it skipped an entry that
+ * other members apply.
  */
 import { canonicalCommand, decodeCommand } from "../../state/commands.js";
 import { assert } from "../../base/assert.js";

@@ -79,7 +79,10 @@ export function comparablePosition(machine: Machine): ComparablePosition {
   return { logIndex, readHash: () => comparableHash({ hash: readHash(), directory }) };
 }
 
-/** Encoded directories. Members rarely change, and their names are the longest part of the text. */
+/**
+ * Cache of the JSON for each list of members. The list rarely changes, and it is the longest part
+ * of the text that `encodeMeta` returns.
+ */
 const directoryParts = new WeakMap<Directory, string>();
 
 /** `membership` stays at the top level of the JSON, where release 0.1.0 reads it. */
@@ -95,8 +98,8 @@ export function encodeMeta(meta: MachineMeta): string {
 }
 
 /**
- * Returns undefined if the text is invalid. Release 0.1.0 wrote no directory: its members are the
- * founders.
+ * Returns undefined if the text is invalid. Text from release 0.1.0 has no names and addresses of
+ * members, so these are taken from `founders` (the initial members).
  */
 export function decodeMeta(
   text: string,
@@ -187,7 +190,10 @@ export function decodeItemLine(line: string): Item | undefined {
   return typeof key === "string" && typeof text === "string" ? [key, text] : undefined;
 }
 
-/** Returns an error message if the parts do not match. */
+/**
+ * Returns an error message if the items could not be decoded, or if their hash differs from the one
+ * in `meta`.
+ */
 export function buildMachineState(
   at: { readonly logIndex: number; readonly term: number },
   meta: MachineMeta,
@@ -229,8 +235,8 @@ export function* itemLines(
 }
 
 /**
- * Decodes the chunks of {@link itemLines}. Throws the error that `unreadable` creates from a
- * reason.
+ * Decodes the chunks of {@link itemLines}. If a line is invalid or cut off, calls `unreadable` with
+ * the reason and throws the error that it returns.
  */
 export async function* itemPages(
   chunks: AsyncIterable<Uint8Array>,

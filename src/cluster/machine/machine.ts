@@ -50,7 +50,7 @@ export interface MachineState {
   /** Hash over all items of the state. A getter computes it on demand. */
   readonly hash: string;
   readonly leader: EpochLeader;
-  /** Time stamp of the last entry. It never decreases. */
+  /** Time stamp of the last entry, in milliseconds since the Unix epoch. It never decreases. */
   readonly timeMs: number;
   readonly directory: Directory;
 }
@@ -112,7 +112,7 @@ export class Machine {
 
   /**
    * Passes changed items to `sink` when the hash is read, or when many have changed. After the hash
-   * of the current state is read, the sink has all changes.
+   * of the current state is read, the sink has received all changes so far.
    */
   onItems(sink: ItemSink): void {
     this.#hash.onItems(sink);
@@ -126,9 +126,10 @@ export class Machine {
   }
 
   /**
-   * Computes the outcome of an entry that is not committed yet, if it would be the next one.
-   * {@link applyEntry} uses the outcome if the same entry is applied to the same state. Commands
-   * about nodes can change thousands of shards and are not prepared.
+   * Computes the outcome of an entry that is not committed yet, if it would be the next one. {@link
+   * applyEntry} uses the outcome if the same entry is applied to the same state. Commands about
+   * indices and shards are the only ones that are prepared, because commands about nodes can change
+   * thousands of shards.
    */
   prepare(entry: Entry): void {
     const { logIndex, data, kind } = entry;
@@ -284,8 +285,9 @@ interface Segment {
 
 /**
  * Hash over all items of the state. It is computed on demand instead of after each entry, so that
- * an item that changes often is encoded and hashed once. The store receives the changed items at
- * the same time. The hash of an earlier version remains available through its reader.
+ * an item that changes often is encoded and hashed once. Each computation also passes the changed
+ * items to the sink, which writes them to the state store. A function returned by `reader` yields
+ * the hash of the version at which it was created, even after later changes.
  */
 class RollingHash {
   readonly #h: TextHash;
@@ -303,7 +305,10 @@ class RollingHash {
     this.#sink = sink;
   }
 
-  /** Starts over with the hash of another state. The caller stores its items. */
+  /**
+   * Starts over with the hash of another state. The sink does not receive the items of that state,
+   * so the caller must store them.
+   */
   restart(hash: StateHash): void {
     this.#segment = beginAt(hash);
     this.#changesCount = 0;
@@ -373,7 +378,7 @@ export class ClusterTime {
     this.#seenAtMs = this.#clock.monotonicMs();
   }
 
-  /** Difference between cluster time and the clock of this member. */
+  /** Milliseconds by which cluster time is ahead of the wall clock of this member. */
   get aheadMs(): number {
     return this.nowMs() - Math.floor(this.#clock.wallMs());
   }
@@ -391,8 +396,9 @@ type Lived = Pick<MachineState, "cluster" | "leader">;
 
 /**
  * Returns true if masters on the backend `home` (Raft or Kubernetes) may append an entry of this
- * kind. Both backends can hold the log during a move. The state records the backend of the cluster
- * (`cluster.move`), and the first entry of each leader records the backend of that leader.
+ * kind. While the cluster moves between the backends, masters on both can have the log. Two facts
+ * decide: the backend of the cluster, which the command `cluster.move` sets, and the backend of the
+ * last leader, which its first entry records.
  *
  * A new leader may start on the backend of the cluster or on that of the last leader. Commands may
  * be appended only on the backend of the last leader. After a move, the state machine ignores

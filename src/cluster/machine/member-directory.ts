@@ -49,7 +49,7 @@ export interface RecordChange {
   readonly address?: string;
   readonly replaces?: MemberId;
   readonly spare?: boolean;
-  /** Empty removes the zone. */
+  /** An empty string removes the zone. */
   readonly zone?: string;
 }
 
@@ -64,8 +64,8 @@ export interface MembershipNote {
 
 /**
  * Format versions of {@link MembershipNote}. Version 2 can have several record changes, spares and
- * zones. It is written only where version 1 is not enough, so that members without the feature
- * `spares` can read all other entries.
+ * zones. It is written only if version 1 cannot express the change, so that members without the
+ * feature `spares` can read all other entries.
  */
 const noteVersions = { oneChange: 1, spares: 2 } as const;
 

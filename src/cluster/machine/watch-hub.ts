@@ -128,8 +128,8 @@ function weightOf(delta: PastDelta): number {
 }
 
 /**
- * Estimates the bytes of an index change, most of which are often mappings. Versions of an index
- * that share a mapping count it once.
+ * Estimates the bytes of an index change, most of which are often mappings. Mappings and aliases
+ * count only if the change replaces them, because otherwise both versions share the same object.
  */
 function weightOfIndex(before: IndexRecord | undefined, after: IndexRecord | undefined): number {
   let bytes = (after?.shards.length ?? 0) * changeBytesEstimate;

@@ -16,7 +16,10 @@ import type { MachineState } from "../machine/machine.js";
 export interface SnapshotPolicy {
   readonly entriesCount: number;
   readonly logBytes: number;
-  /** Entries before a snapshot that stay in memory (default: `compactionTrailingEntries`). */
+  /**
+   * Number of entries up to the position of a snapshot that stay in memory after compaction
+   * (default: `compactionTrailingEntries`).
+   */
   readonly trailingEntries?: number;
 }
 
@@ -34,9 +37,11 @@ export interface MemberOptions {
   readonly peers: readonly string[];
   /** UUID of the only cluster that this member may belong to, if configured. */
   readonly clusterUuid: string | undefined;
-  /** With an empty data directory: waits until the cluster of `peers` adds this member. */
+  /** If true, a member with an empty data directory waits until the cluster of `peers` adds it. */
   readonly join: boolean;
-  /** With `join`: requests to be added as a spare (a standby learner). */
+  /**
+   * If this and `join` are true, the member requests to be added as a spare (a standby learner).
+   */
   readonly joinsAsSpare?: boolean;
   readonly tickMs: number;
   readonly electionTimeoutTicks: number;

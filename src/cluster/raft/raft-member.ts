@@ -107,7 +107,10 @@ export class RaftMember implements ClusterMember {
   #restoring: Promise<unknown> = Promise.resolve();
   #savingAddresses: Promise<void> = Promise.resolve();
   #hasAppliedRemoval = false;
-  /** The other members have confirmed the removal, or this release is too old. */
+  /**
+   * True once the other members reject this member for good, because it was removed or its release
+   * is too old.
+   */
   #isRejected = false;
 
   private constructor(
@@ -355,8 +358,8 @@ export class RaftMember implements ClusterMember {
   }
 
   /**
-   * A removed member stops serving immediately. It continues to vote until its peers reject it:
-   * they have durably recorded the removal then, and do not need its vote.
+   * A removed member stops serving immediately. It continues to vote until its peers reject it: a
+   * rejection shows that the peer has durably recorded the removal and no longer needs this vote.
    */
   #onMembersChanged({ removed, members }: Directory): void {
     this.#saveAddresses(members.map(({ address }) => address));

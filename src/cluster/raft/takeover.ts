@@ -111,7 +111,10 @@ class FollowingCopy implements FollowedCluster {
   readonly #self: PeerAddress;
   readonly #options: MemberOptions;
   readonly #deps: TakeoverDeps;
-  /** State from which the copy starts. Replaced if entries were missed. */
+  /**
+   * State from which the copy starts. `begin` sets a new one if entries of the Kubernetes log were
+   * missed.
+   */
   #base: MachineState | undefined;
   #openedCopy: TakenCluster | undefined;
   /** Entries that the copy has not received yet, and the epoch of the last one. */

@@ -335,7 +335,7 @@ export class LeaderAdmin {
   }
 
   /**
-   * The reachable voter with the longest log. A member with a nearly full disk would transfer
+   * The reachable voter with the longest log. A voter with a nearly full disk would transfer
    * leadership again, so it is selected only if every member with enough space lags too far.
    */
   successor(): MemberId | undefined {

@@ -80,7 +80,8 @@ export class MemberFinder {
     const memberIds = new Set([selfId, ...members.map(({ memberId }) => memberId)]);
     const addresses = members.map((one) => one.address);
     for (const address of new Set([...peers, ...others.map((one) => one.address)])) {
-      // A removed member may return there with an empty disk.
+      // The address of a removed member is probed again, because a process with an empty disk may
+      // start there.
       const isFound = this.#memberIdsAt.get(address)?.every((id) => memberIds.has(id)) === true;
       if (isFound || connectedAddresses.has(comparableAddress(address))) continue;
       this.#probe(address, addresses).catch(this.#deps.onFatal);

@@ -162,7 +162,8 @@ export class RaftMemberAdmin implements MemberAdmin {
     }
     const { replica, leaderAdmin, transport, clusterUuid } = parts;
     const { leader, term } = replica.driver.softState;
-    // The member may have moved, so that another one uses the address in the log.
+    // Prefers the address of the open connection: the leader may have moved, and another member may
+    // now use its recorded address.
     const address = transport.connectedAt(leader) ?? replica.roster.addressOf(leader);
     if (leader !== replica.identity.memberId && address === undefined) {
       return noLeader("no leader is known");
@@ -183,7 +184,7 @@ export class RaftMemberAdmin implements MemberAdmin {
         lost(MasterError.from(thrown).message);
       });
       if (leader === replica.identity.memberId) return () => undefined;
-      // A leader that hangs never responds, even if there is a new leader.
+      // Stops waiting when the leader changes, because a leader that hangs never responds.
       return replica.onProgress(() => {
         const now = replica.driver.softState;
         if (now.leader !== leader || now.term !== term) lost("the leader changed");

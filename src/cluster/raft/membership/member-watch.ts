@@ -35,7 +35,7 @@ export class MemberWatch {
     return this.#members;
   }
 
-  /** A late check counts as one, however much time has passed. */
+  /** Each call counts as one check, however much time has passed since the previous call. */
   check(
     observed: readonly Observation[],
     cluster: {
@@ -90,7 +90,8 @@ function nextCounts(
 ): Counts {
   const { isAway, keepsUp, isJoining } = now;
   const { steadyChecks, interruptionsCount, joiningChecks } = before;
-  // Without this cap, a member that has returned would need as long to recover as it was absent.
+  // Without this cap, the count of a member that has returned would take as long to fall to 0 as
+  // the member was absent.
   const awayChecks = keepsUp ? Math.min(before.awayChecks, lostAfterChecks) : before.awayChecks;
   const change = isAway ? 1 : keepsUp ? -1 : 0;
   return {

@@ -148,7 +148,8 @@ export function planRejoin(
     return { kind: "refuse", code: "wrong_state", message };
   }
   const add = recordFor(view, { ...newcomer, nodeId }, peerAddress);
-  // The new identity may be replaced itself before it has joined.
+  // An earlier rejoin may have added a learner that is not promoted yet. If it has the same
+  // address, the new identity replaces that learner.
   const earlier = directory.members.find((member) => member.replaces === memberId);
   if (earlier === undefined) return placeInStead(view, old, add);
   if (isSame(earlier.address, peerAddress)) return placeInStead(view, earlier, add);
@@ -228,8 +229,9 @@ export function planRemove(view: PlanView, memberId: MemberId): Plan {
 }
 
 /**
- * Makes a learner a voter. If it replaces a member, removes that member in the same step. If that
- * member has lost its vote in the meantime, the learner replaces it but stays a learner.
+ * Makes a learner a voter. If the learner replaces an old member, the same change removes the old
+ * member. If the old member has lost its vote in the meantime, it is still removed, but the learner
+ * stays a learner.
  */
 export function planPromotion(view: PlanView, record: MemberRecord): Plan {
   const { directory, selfId } = view;
@@ -261,7 +263,9 @@ export function planPromotion(view: PlanView, record: MemberRecord): Plan {
   };
 }
 
-/** Removes the learner `old` and passes its promotion settings to its replacement. */
+/**
+ * Removes the learner `old` and copies its `promotes`, `replaces` and `spare` to its replacement.
+ */
 function takePlace(view: PlanView, { memberId }: MemberRecord, old: MemberRecord): Plan {
   const { promotes, replaces, spare = false } = old;
   const [from, to] = [old.memberId, memberId].map((id) => labelOf(view.directory, id));

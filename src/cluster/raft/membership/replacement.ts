@@ -5,8 +5,8 @@
  *
  * Rules 1 to 3 can prevent every change. Of rules 4 to 8, the first that applies decides:
  *
- * 1. No change during another one, or before all members support spares. A joining member that does
- *    not keep up blocks changes for at most `lostAfterChecks`.
+ * 1. No change while another membership change runs, or before the feature `spares` is active. A
+ *    joining member that does not keep up blocks changes for at most `lostAfterChecks`.
  * 2. No change during a rolling upgrade, because the masters then stop one after the other.
  * 3. The members that keep up are a majority of the voters before and after the change.
  * 4. Swap: a steady spare (one that has kept up long enough) takes the vote of a lost member.
@@ -52,14 +52,16 @@ export interface ObservedMember {
   /** Last log position that it has confirmed. */
   readonly match: number;
   readonly isDiskLow: boolean;
-  /** Undefined if the member has not reported it. */
+  /** Software release of the member, or undefined if the member has not reported it. */
   readonly release: string | undefined;
 }
 
-/** The input of {@link nextChange}. */
 export interface ReplacementInput {
   readonly view: PlanView;
-  /** Number of checks after which an absent member is lost. With 0, only rule 7 makes changes. */
+  /**
+   * Number of checks after which an absent member is lost. 0 turns the replacement of lost members
+   * off, so that only rule 7 makes changes.
+   */
   readonly lostAfterChecks: number;
   readonly isBusy: boolean;
   /** Number of checks since the voters last changed, or since the term began. */
@@ -185,7 +187,10 @@ function compareRanks(a: readonly number[], b: readonly number[]): number {
   return at < 0 ? 0 : (a[at] ?? 0) - (b[at] ?? 0);
 }
 
-/** Rule 5. Removing one of an odd number of voters would gain nothing. */
+/**
+ * Rule 5. Demotes two voters if their number is odd, because demoting one would not lower the
+ * quorum.
+ */
 function shrink(sight: ReplacementInput, members: readonly Member[]): Found | undefined {
   const votersCount = members.filter(({ isVoter }) => isVoter).length;
   const count = votersCount % 2 === 0 ? 1 : 2;

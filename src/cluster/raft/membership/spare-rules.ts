@@ -33,7 +33,10 @@ export function planSwap(view: PlanView, from: MemberRecord, to: MemberRecord): 
   return planOf(view, { what, steps, set, subject: to });
 }
 
-/** If the cluster has the maximum number of members, returns the spare that is lost the longest. */
+/**
+ * If the cluster has the maximum number of members, returns the lost spare that has been absent for
+ * the longest time.
+ */
 export function lostSpareToReplace(
   { members }: Directory,
   absences: ReadonlyMap<MemberId, { readonly isAway: boolean; readonly awayChecks: number }>,

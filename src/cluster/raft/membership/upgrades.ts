@@ -26,9 +26,15 @@ export interface UpgradesDeps {
 
 export class Upgrades {
   readonly #deps: UpgradesDeps;
-  /** Newest version that this member has appended as the leader, and the term. */
+  /**
+   * Newest feature version whose upgrade command this member has appended as the leader, and the
+   * term in which it did so.
+   */
   #appended = { term: 0, featureVersion: 1 };
-  /** Nonce of the last rejected process of each member, so that each is logged once. */
+  /**
+   * Nonce of the last rejected process of each member, so that the rejection is logged once per
+   * process.
+   */
   readonly #rejectedNonces = new Map<MemberId, number | undefined>();
 
   constructor(deps: UpgradesDeps) {
@@ -71,8 +77,8 @@ export class Upgrades {
   }
 
   /**
-   * Returns a rejection, or undefined if the upgrade is allowed. In that case, it raises
-   * {@link required}, because the caller appends the command next.
+   * Returns a rejection, or undefined if the upgrade is allowed. If it is allowed, this method
+   * raises {@link required}, because the caller appends the command next.
    */
   refuse(featureVersion: number): Extract<ForwardResult, { accepted: false }> | undefined {
     const rejection = (

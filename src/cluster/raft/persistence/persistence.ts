@@ -39,8 +39,9 @@ interface SnapshotSize {
 
 /**
  * After enough log entries, a snapshot is written in the background: the state is immutable, so new
- * entries can be applied meanwhile. The state store follows with a short delay. The log can be
- * shortened even if the store is older than the snapshot, because a restart then uses the snapshot.
+ * entries can be applied meanwhile. Changes are written to the state store after a short delay. The
+ * log can be shortened even if the store is older than the snapshot, because a restart then uses
+ * the snapshot.
  */
 export class Persistence {
   readonly #deps: PersistenceDeps;
@@ -49,7 +50,10 @@ export class Persistence {
   #bytesSince = 0;
   #lastSnapshot: SnapshotSize;
   #isLastDamaged = false;
-  /** Earliest time for the next snapshot: delayed after a full disk, infinite after `close`. */
+  /**
+   * Earliest monotonic time for the next snapshot. It is in the future after a snapshot failed on a
+   * full disk, and infinite after `close`.
+   */
   #nextTryMs = Number.NEGATIVE_INFINITY;
   #taking: Promise<void> | undefined;
   #installed: { readonly state: MachineState; readonly mark: AppliedMark } | undefined;
@@ -126,8 +130,8 @@ export class Persistence {
   }
 
   /**
-   * The log has recorded the snapshot, so the store can follow. If the store were first, a crash
-   * could leave it ahead of the log.
+   * Rewrites the state store from the leader's snapshot, now that the log has recorded that
+   * snapshot. If the store were written first, a crash could leave it ahead of the log.
    */
   onInstallDurable(): void {
     const installed = this.#installed;
@@ -237,7 +241,7 @@ export class StoreWriter {
   readonly #clock: Clock;
   readonly #markOf: () => AppliedMark;
   readonly #onError: (error: unknown) => void;
-  /** A changed key is in exactly one of these two. */
+  /** A changed key is either in `#puts` or in `#deletes`, never in both. */
   #puts = new Map<string, string>();
   #deletes = new Set<string>();
   #dirty = false;
@@ -297,7 +301,7 @@ export class StoreWriter {
    */
   async close(): Promise<void> {
     this.#closed = true;
-    // After a running replacement, the changes since then can be written.
+    // Waits for a running `replaceAll`, because no changes can be written before it has finished.
     await this.#writing.catch(() => undefined);
     await this.flush({ sync: true });
   }

@@ -46,9 +46,15 @@ export interface SavedStates {
   readonly stored: MachineState | undefined;
   /** Newest valid snapshot, with its decoded state only if the state store is older. */
   readonly snapshot: (SavedSnapshot & Partial<RestoredSnapshot>) | undefined;
-  /** Reason why nothing newer is usable, for the error message. */
+  /**
+   * Reasons why the state store or snapshots could not be used, for the error message if no state
+   * can be restored.
+   */
   readonly lacking: string;
-  /** Positions that other files have recorded. A log that ends before one has lost entries. */
+  /**
+   * Log positions that files outside the log have recorded. If the log ends before such a position,
+   * it has lost entries.
+   */
   readonly witnesses: readonly LogWitness[];
 }
 
@@ -76,7 +82,9 @@ export class Stores {
     return this.#newest;
   }
 
-  /** Logs damaged data instead of throwing. */
+  /**
+   * Reads the state store and the newest valid snapshot. Damaged files are skipped with a warning.
+   */
   async load(): Promise<SavedStates> {
     const doubts: string[] = [];
     const stored = await this.#loadStore(doubts);
@@ -222,7 +230,7 @@ function baseSnapshot(saved: SavedStates["snapshot"], empty: MachineState): Snap
   return { logIndex, term, membership };
 }
 
-/** Messages of the thread: pages with alternating keys and values, then one summary. */
+/** Messages from reading-worker.ts: pages with alternating keys and values, then one summary. */
 export type ReadingReply =
   | { readonly kind: "page"; readonly texts: readonly string[] }
   | { readonly kind: "read"; readonly record: AppliedRecord; readonly hash: string }

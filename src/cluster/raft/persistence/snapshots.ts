@@ -241,7 +241,8 @@ export class SnapshotReceiver {
     const { snapshot, from } = message;
     const pieces = transport.fetchSnapshot(from, snapshot);
     const state = await receiveSnapshot(snapshots, snapshot, { ...this.#deps, pieces });
-    // The core uses the membership of the offer, and all other parts use that of the snapshot.
+    // The Raft core takes the membership from the leader's message, and the state machine takes it
+    // from the snapshot file, so both must be equal.
     const offered = textOf(snapshot.membership);
     if (offered !== textOf(state.directory.membership)) {
       throw new MasterError(

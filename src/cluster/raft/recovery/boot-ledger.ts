@@ -6,8 +6,8 @@
  * count, or with another nonce for the remembered start, has lost votes and acknowledged entries.
  * It is always rejected, because it must not use its ID again.
  *
- * A delayed connection from an earlier process of a peer is rejected too, which does not affect its
- * current process. Peers that do not count their starts are accepted.
+ * A delayed connection from an earlier process of a peer is rejected too, but that does not affect
+ * the peer's current process. Peers that do not count their starts are accepted.
  */
 import { assert } from "../../../base/assert.js";
 import { exitCode, FatalError } from "../../../base/errors.js";
@@ -86,7 +86,10 @@ export class BootLedger {
     return new BootLedger(own, peers, { ...deps, path });
   }
 
-  /** Replaces a damaged file, if no other member depends on the count. */
+  /**
+   * Replaces a damaged file and restarts the count at 1. Call it only if there is no other member
+   * that could remember a higher count.
+   */
   static beginAnew(
     directory: string,
     nonce: number,
@@ -99,8 +102,9 @@ export class BootLedger {
   }
 
   /**
-   * Returns false if a connecting peer runs on an old copy of its disk. New starts are written in
-   * the background; a crash right afterwards loses them.
+   * Returns false if a connecting peer runs on an old copy of its disk. A new start of the peer is
+   * written to disk in the background, so a crash of this member right afterwards can lose that
+   * record.
    */
   admits(memberId: MemberId, boot: PeerBoot): boolean {
     const known = this.#peers.get(memberId);

@@ -1,7 +1,7 @@
 /**
  * Reads and writes the cluster record (`FormationRecord`): the UUID and the initial members of the
  * cluster that a data directory belongs to. A starting member checks its configuration against it,
- * and the record takes precedence.
+ * and uses the record if the two differ.
  */
 import { exitCode, FatalError } from "../../../base/errors.js";
 import { areSameAddresses } from "../../../base/host-port.js";

@@ -2,7 +2,7 @@
  * Decides if a member may use its data directory, at the start and while it runs. Data is damaged
  * if the log may have lost acknowledged entries or votes, or if the directory is an old copy. A
  * member with damaged data must not communicate under its ID; healing.ts describes how it returns.
- * Without peers it cannot recover, so the start fails.
+ * Without peers, such a member cannot recover, so the start fails.
  */
 import {
   finishIdentityReplacement,
@@ -93,8 +93,8 @@ export function openDataDirectory(
 }
 
 /**
- * Marks the directory as damaged if the log failed to open for that reason and peers are known.
- * Returns undefined for every other error.
+ * Marks the directory as damaged if the log failed to open because its end may have lost
+ * acknowledged entries, and if peers are known. Returns undefined for every other error.
  */
 export function markSuspectTail(
   thrown: unknown,
@@ -113,7 +113,7 @@ export function markSuspectTail(
  * the directory again.
  *
  * @throws FatalError 79 if the cluster has removed this member, if the member runs elsewhere, or if
- *   too much data was moved aside before.
+ *   earlier recoveries have left too much data in `set-aside/`.
  * @throws MasterError `stopping` if the process stops meanwhile.
  */
 export async function healDirectory(

@@ -49,7 +49,10 @@ export class FoundingDelay {
     this.#clock = clock;
   }
 
-  /** Returns true once an existing cluster would have probed one of the founders. */
+  /**
+   * Returns true once the founders have been the same for `foundingDelayMs`. An existing cluster
+   * would have probed one of them by then.
+   */
   hasPassed(memberIds: readonly number[]): boolean {
     const founders = memberIds.join();
     const nowMs = this.#clock.monotonicMs();

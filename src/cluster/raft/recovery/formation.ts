@@ -45,7 +45,10 @@ export type FormationStep =
   | {
       readonly kind: "wait";
       readonly why: string;
-      /** Addresses of empty clusters of one, which are invited. */
+      /**
+       * Addresses of members that are alone in an empty cluster, and must be invited to found a
+       * cluster with this member.
+       */
       readonly invites?: readonly string[];
       /** True to wait until the cluster adds this member. */
       readonly joins?: boolean;
@@ -72,7 +75,7 @@ export interface FormingMember {
   readonly clusterUuid: string | undefined;
 }
 
-/** Result for one probed member of a cluster. */
+/** The step that follows from the response of one peer that belongs to a cluster. */
 interface PeerVerdict {
   readonly address: string;
   readonly formation: FormationRecord;
@@ -530,8 +533,9 @@ export async function findCluster(
   const requests: Promise<void>[] = [];
   let last: { readonly place: string; readonly stop: AbortController } | undefined;
   /**
-   * Starts a request for admission. It cancels an earlier one for another target, which may be
-   * gone.
+   * Starts a request for admission. `place` names the goal: to replace a certain member, or to
+   * become a spare. An earlier request with another goal is cancelled, because the member that it
+   * would replace may no longer exist.
    */
   const request = (place: string, send: (deps: AdmissionDeps) => Promise<void>): void => {
     if (last?.place === place) return;

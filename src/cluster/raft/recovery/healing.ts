@@ -43,7 +43,7 @@ export function decideHealing(probed: readonly ProbedAddress[], old: DependentMe
     answering.push(address);
     if (answer.leaderEpoch === 0) continue;
     if (answer.removed.includes(old.memberId)) return { kind: "removed", leader: address };
-    // A new leader may not have applied all members yet.
+    // A new leader may not have applied all membership changes yet.
     if (!answer.members.some(({ memberId }) => memberId === old.memberId)) continue;
     const support = supportOf(answer, probed, old);
     if (support.missingCount > 0) {

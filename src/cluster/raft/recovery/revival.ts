@@ -194,7 +194,10 @@ async function restartCluster(
   return isRevived ? formation : undefined;
 }
 
-/** Hashing a large state takes seconds, so it is computed once at the end. */
+/**
+ * A state without its hash. Hashing a large state takes seconds, so the hash is computed once,
+ * after all changes.
+ */
 type Unhashed = Omit<MachineState, "hash">;
 
 /** Marks the state as stored in Raft, because a backup may come from the Kubernetes API. */
@@ -214,7 +217,8 @@ async function reconcileWithDataNodes(
   if (compareWithDataNodes === undefined) return state;
   const leader = { clusterUuid: state.cluster.clusterUuid, epoch: state.term };
   const { cluster, epoch } = await compareWithDataNodes(state.cluster, leader, { onWait, signal });
-  // Members that followed a later leader may have more log entries too.
+  // If the data nodes know a higher epoch, the log position rises by the same amount, because
+  // members that followed that leader may also have more log entries.
   return { ...state, cluster, term: epoch, logIndex: state.logIndex + epoch - state.term };
 }
 

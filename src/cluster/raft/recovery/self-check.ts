@@ -100,7 +100,7 @@ export class SelfCheck {
     this.#compareAt(report.hashLogIndex);
   }
 
-  /** Empty if the status is unknown. */
+  /** Returns an empty object if the member has not reported its disk status. */
   diskOf(member: MemberId): Partial<MemberDisk> {
     const { disk, view } = this.#deps;
     if (member !== view().memberId) return this.#disks.get(member) ?? {};
@@ -318,7 +318,7 @@ export class StateHashes {
     this.#self = self;
   }
 
-  /** Positions that are skipped are never compared. */
+  /** Records the hash at `logIndex`. Positions that a snapshot has skipped are never compared. */
   onApplied(logIndex: number, source: HashSource): void {
     assert(logIndex >= this.#last.logIndex, "what is applied only grows");
     const at = new OwnHash(logIndex, source);
@@ -332,7 +332,7 @@ export class StateHashes {
     }
   }
 
-  /** Drops all positions before this one, except the last position. */
+  /** Drops the hashes of all positions before `logIndex`, but always keeps the newest hash. */
   forgetBefore(logIndex: number): void {
     for (const known of this.#own.values()) {
       if (known.logIndex >= logIndex || known === this.#last) return;

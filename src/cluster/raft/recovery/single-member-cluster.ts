@@ -35,8 +35,8 @@ export function holdsNothing({ cluster, directory }: MachineState, selfId: Membe
 }
 
 /**
- * Like {@link holdsNothing}, but after the whole log is applied. A single voter has acknowledged
- * every entry.
+ * Like {@link holdsNothing}, but after the whole log is applied. In a cluster with one voter, any
+ * entry in the log may have been acknowledged to a client.
  */
 export function isEmptyAfterReplay(
   applied: MachineState,

@@ -233,7 +233,7 @@ export class DiskWatch {
   }
 }
 
-/** "critical" includes "low". */
+/** "room" means enough free space. A "critical" disk also counts as low. */
 type DiskLevel = "room" | "low" | "critical";
 
 /** Has hysteresis: a disk leaves the level "low" only well above `lowBytes`. */
@@ -345,7 +345,7 @@ export class WalWatchdog {
   #warned = false;
   #handing = false;
   #lastCheckMs: number;
-  /** Time at which the process last continued after a pause. */
+  /** Monotonic time at which the process last continued after a pause. */
   #resumedMs = Number.NEGATIVE_INFINITY;
 
   constructor(

@@ -51,9 +51,10 @@ export interface DriverEvents {
   /** The installed snapshot is durable. No entry has been applied since `onInstalled`. */
   onInstallDurable(): void;
   /**
-   * Membership changes up to `logIndex` are applied, and the log durably records their commit.
-   * Other members must not learn of a change earlier: they would reject a removed member, which
-   * then shuts down. If this member lost the commit in a crash, it would still need that vote.
+   * Membership changes up to `logIndex` are applied, and the log durably records their commit. The
+   * transport must not use the new members earlier, because it rejects a removed member, which then
+   * shuts down. If this member then lost the commit position in a crash, it would return to the old
+   * configuration and could need the vote of the removed member.
    */
   onMembershipDurable(logIndex: number): void;
   onReadState(answer: ReadState): void;
@@ -138,9 +139,12 @@ export class Driver {
   #durableMembershipLogIndex = 0;
   /** State of the offered snapshot. Set only while `installSnapshot` runs. */
   #snapshotState: MachineState | undefined;
-  /** Last successful append response, or undefined if the leader needs the next one in any case. */
+  /**
+   * Last successful append response that was sent, so that an identical one can be skipped.
+   * Undefined if the next response must be sent even if it is identical.
+   */
   #lastAppendResponse: AppendResponseMessage | undefined;
-  /** The core as of the previous tick. */
+  /** State of the Raft core at the previous tick, for the check of invariants. */
   #lastView: RaftView | undefined;
   #tickTimer: TimerHandle | undefined;
   #combineTimer: TimerHandle | undefined;
@@ -379,7 +383,8 @@ export class Driver {
   #expediteChanges({ entries, committed }: Ready): void {
     const isChange = ({ kind }: Entry): boolean => kind === "membership";
     this.#expedite(entries.findLast(isChange));
-    // An earlier leader may have appended a change, also behind the entries that fit in this batch.
+    // If this batch ends with an entry of an earlier leader and more batches follow, one of them
+    // may contain a membership change. So the commit of that entry is sent without delay too.
     const last = committed.at(-1);
     const hasMore =
       last !== undefined && last.term < this.#softState.term && this.#deps.node.hasReady();
@@ -571,7 +576,10 @@ export class WriteTimer {
     if (this.#stage === "commit" && logIndex >= this.#logIndex) this.#end("commit", "apply");
   }
 
-  /** Drops the measurement if a snapshot has reached this position first. */
+  /**
+   * Drops the measurement if the position is applied before the stage "apply" has begun, for
+   * example through a snapshot.
+   */
   onApplied(logIndex: number): void {
     if (this.#stage === undefined || logIndex < this.#logIndex) return;
     if (this.#stage === "apply") this.#end("apply", undefined);
@@ -613,12 +621,19 @@ export class CommitNotices {
     this.#awaited.set(member, range);
   }
 
-  /** Call this when the leader changes: no member waits for this one any more. */
+  /**
+   * Call this when the leader changes: other members then no longer wait for commit positions from
+   * this member.
+   */
   forgetAwaited(): void {
     this.#awaited.clear();
   }
 
-  /** Removes the messages to delay. Adds delayed messages for the same receivers. */
+  /**
+   * Returns the messages to send now, and holds back those that only report a commit position. A
+   * message that was held back earlier is added before the next message to its receiver, unless
+   * that is an append.
+   */
   filter(messages: readonly Message[]): readonly Message[] {
     const going: Message[] = [];
     for (const message of messages) {

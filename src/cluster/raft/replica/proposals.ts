@@ -92,7 +92,7 @@ const transientCodes: ReadonlySet<string> = new Set<ErrorCode>(["not_leader", "n
 /** The proposals of this member that wait for their result. */
 export class Proposals {
   readonly #clock: Clock;
-  /** By the sequence number in the tag. */
+  /** Waiting calls, keyed by the sequence number in their tag. */
   readonly #calls = new Map<number, WaitingCall>();
   readonly #leaderListeners = new Set<() => void>();
   #sequence = 0;
@@ -161,7 +161,8 @@ export class Proposals {
       const tagged = { epoch: leader.epoch, command, tag, origin: options.origin };
       const result = await this.#send(tagged, leader, call);
       isConfirmed = result === "accepted";
-      // If an earlier attempt may have succeeded, a rejection of this one means nothing.
+      // If an earlier attempt may have succeeded, a rejection of this attempt does not prove that
+      // the proposal has failed.
       if (result === "accepted" || result === "unknown" || mayBeAppended) continue;
       throwUnlessTransient(result, options);
       reset(call);
@@ -344,7 +345,7 @@ export interface RouteDeps {
 export class LeaderRoute {
   readonly #identity: MemberIdentity;
   readonly #deps: RouteDeps;
-  /** Adds details that only the leader has to a command before it enters the log. */
+  /** Completes a command before it enters the log, with details that only the leader knows. */
   complete: (command: Command) => Command = (command) => command;
   #appendedTags = new AppendedTags(rememberedTagsMax);
 
@@ -437,7 +438,8 @@ export class LeaderRoute {
   }
 
   /**
-   * Appends the first entry of a new leader. Once it is applied, all earlier entries are decided.
+   * Appends the first entry of a new leader. Once it is applied, every proposal of an earlier epoch
+   * is either applied or lost.
    */
   #startEpoch(epoch: number): void {
     const { driver, logger, newUuid, time } = this.#deps;
@@ -471,9 +473,10 @@ function rejection(code: ErrorCode, message: string): Rejection {
 
 /**
  * Tags of the proposals that a leader has appended in its epoch, so that a repeated one is not
- * appended twice. It remembers a limited number exactly. For older ones, it remembers the highest
- * sequence number of each process, and treats all lower ones as appended. The sender then learns
- * the result when the entry is applied, or that it is unknown, but the proposal never runs twice.
+ * appended twice. It stores the newest `countMax` tags. Of older tags, it keeps only the highest
+ * sequence number of each sending process, and treats all numbers up to that one as appended. If
+ * such a proposal was in fact never appended, its sender times out with an unknown outcome, but no
+ * proposal runs twice.
  */
 export class AppendedTags {
   readonly #countMax: number;

@@ -1,6 +1,6 @@
 /**
- * Implements {@link ControlPlane} on Raft. Calls that arrive before the member has found its
- * cluster wait within their time limit.
+ * Implements {@link ControlPlane} on Raft. If a call arrives before the member has found its
+ * cluster, the call waits for that until its deadline.
  */
 import type { Clock } from "../../../base/clock.js";
 import { MasterError } from "../../../base/errors.js";

@@ -1,8 +1,8 @@
 /**
  * Implements linearizable reads with Raft's read index. Waiting reads share one request to the
  * leader, called a round. The reads continue once this member has applied the log up to the
- * returned index. If there is no response, the request is repeated with the same ID. The first
- * response counts, because every request was sent after the reads had arrived.
+ * returned index. If there is no response, the request is repeated with the same ID. A response to
+ * any of these attempts is valid, because all of them were sent after the reads had arrived.
  */
 import type { Clock, TimerHandle } from "../../../base/clock.js";
 import { MasterError } from "../../../base/errors.js";
@@ -40,14 +40,17 @@ export class Reads {
   #nextId = 0;
   readonly #budgets = new Set<Budget>();
   #retryTimer: TimerHandle | undefined;
-  /** Start of the last round. */
+  /** Monotonic time at which the last round started. */
   #startedMs = Number.NEGATIVE_INFINITY;
   #pauseTimer: TimerHandle | undefined;
   #stopped = false;
   #waitingCount = 0;
   #queued: Batch = new Set();
   readonly #rounds = new Map<number, Round>();
-  /** By the log position that must be applied. No batch is empty. */
+  /**
+   * Confirmed reads, keyed by the log position that must be applied before they continue. No batch
+   * is empty.
+   */
   readonly #waitingApply = new Map<number, Batch>();
 
   constructor(clock: Clock) {
@@ -110,8 +113,9 @@ export class Reads {
   }
 
   /**
-   * Calls `onSafe` once the applied state includes all earlier writes, or never. If the caller
-   * stops waiting, it must call the returned function, which removes the read.
+   * Calls `onSafe` once the applied state includes all earlier writes, which may never happen
+   * without a leader. If the caller stops waiting, it must call the returned function, which
+   * removes the read.
    */
   request(onSafe: () => void): () => void {
     const waiter: Waiter = { onSafe, batch: undefined };

@@ -165,7 +165,6 @@ export class Replica implements DriverEvents {
     return this.#deps.machine.commands;
   }
 
-  /** The applied list of members. */
   get directory(): Directory {
     return this.#deps.machine.state.directory;
   }
@@ -226,7 +225,7 @@ export class Replica implements DriverEvents {
     return view;
   }
 
-  /** The last members that the log has durably recorded. */
+  /** The newest list of members that the log has durably recorded. */
   get settled(): SettledDirectory {
     return this.#settled;
   }
@@ -439,9 +438,9 @@ export class Failover {
   }
 
   /**
-   * Schedules an election, also the first one of a new cluster. `rank` is the number of members
-   * that campaign before this one. A random delay alone would too often let two members split the
-   * vote, and the retry is slow.
+   * Schedules a campaign of this member, after the loss of the leader or at the start of a new
+   * cluster. `rank` is the number of members that campaign before this one. A random delay alone
+   * would too often let two members split the vote, and the retry is slow.
    */
   onLeaderLost(rank: number): void {
     this.#host.forgetLeader();
