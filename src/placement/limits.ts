@@ -27,9 +27,9 @@ export const limits = {
    * `highWorkloadRatio`, so that noise does not cause moves.
    */
   fairWorkloadRatio: 1.1,
-  /** Above this multiple of the mean, a node whose busy copies cannot move sheds other copies. */
+  /** Above this multiple of the mean, a node also gives up copies that are not busy. */
   trimmedWorkloadRatio: 1.25,
-  /** Minimum fraction of the node's excess workload that each of those copies must cause. */
+  /** Such a copy moves only if it causes at least this fraction of the node's excess workload. */
   trimmedCopyRatioMin: 0.05,
   /**
    * Above this multiple of the mean, a node may exchange copies even if that overloads the other
@@ -37,18 +37,19 @@ export const limits = {
    */
   urgentWorkloadRatio: 1.3,
   /**
-   * The target of a move must stay below the source's old workload by this fraction of the mean.
+   * After a move, the workload of the target must be lower than that of the source before the move,
+   * by at least this fraction of the mean.
    */
   workloadGainRatioMin: 0.1,
   /**
-   * A copy is busy if it reaches this fraction of the workload of the mean node, or of a typical
-   * copy.
+   * A copy is busy if its workload reaches the first fraction of the mean workload of a node, or
+   * the second fraction of the workload of a typical copy.
    */
   busyCopyOfNodeRatio: 0.02,
   busyCopyOfTypicalRatio: 0.1,
   /**
-   * Weight of the expected workload of new shards. Measured workloads have the weight 1, because
-   * they often end when new indices take over.
+   * Weight of the expected workload of new shards. Measured workloads have only the weight 1,
+   * because they often end when traffic shifts to new indices.
    */
   newWorkloadWeight: 3,
   expectedMsPerSecMin: 1,
@@ -69,8 +70,8 @@ export const limits = {
   reliefCopiesCountMax: 16,
   reliefMovesCountMax: 128,
   /**
-   * Random trials of that search: for each pair of copy and node, and in total. These take about 30
-   * ms.
+   * Random trials of that search: for each pair of copy and node, and in total. The maximum total
+   * takes about 30 ms.
    */
   reliefTrialsPerPairCount: 40,
   reliefTrialsCountMax: 200_000,
@@ -78,7 +79,7 @@ export const limits = {
   reliefRoundsCount: 50,
   /** Maximum number of copies of an index that are placed by the entry that creates it. */
   copiesPlacedAtCreationCountMax: 200,
-  /** Mean size of copies from which the planner also balances bytes. */
+  /** If the mean copy is smaller than this, sizes count less in the balance of the planner. */
   weighedBytesMin: 67_108_864,
   assignmentsPerCommandCountMax: 1_000,
   /**
@@ -86,7 +87,7 @@ export const limits = {
    * milliseconds.
    */
   evaluationsPerPlanCountMax: 2_000,
-  /** Number of nodes whose costs can be compared in the time of one check. */
+  /** Comparing the costs of this many nodes counts as one check of a copy and a node. */
   costsPerUnitCount: 4,
   /** Maximum number of steps of a desired placement that one allocator run checks. */
   movesPerPlanCountMax: 500,
@@ -148,16 +149,16 @@ export const limits = {
    * milliseconds.
    */
   snapshotPortionItemsCountMax: 500,
-  /** Work per call of `Planner.step` in a simulation. */
+  /** Visits of a copy or node per call of `Planner.step` in a simulation. */
   searchUnitsPerStepCountMax: 100_000,
   /**
    * Maximum work of the search for nodes that may restart together. At this limit, it returns the
    * best set so far.
    */
   restartSearchStepsCountMax: 1_000_000,
-  /** Work of a search between two checks of the clock. This takes less than 1 ms. */
+  /** Visits of a copy or node between two checks of the clock. This takes less than 1 ms. */
   unitsPerCheckCount: 20_000,
-  /** Work of one slice if the planner shares its thread. This takes about 2 ms. */
+  /** Visits of a copy or node per slice if the planner shares its thread. This takes about 2 ms. */
   unitsPerSliceCount: 60_000,
   /**
    * Number of slices after which a planner that shares its thread returns its first interim plan.
@@ -191,17 +192,22 @@ export const limits = {
   /** Maximum number of moves per cause in one plan. The next plan contains the others. */
   relocationsListedCountMax: 50_000,
   /**
-   * An index caches its counts per node if the cluster has at most this many nodes per copy of it.
+   * The planner caches the copies per node of an index if the number of nodes is at most this
+   * multiple of the index's number of copies.
    */
   nodesPerCopyCountMax: 2,
   /** Maximum number of passes over all indices in one plan. */
   passesPerPlanCountMax: 64,
   swapsPerPlanCountMax: 10_000,
   /**
-   * The tolerated difference between the primaries of two nodes grows by 1 per this many primaries.
+   * The tolerated difference between the primaries of two nodes grows by 1 for every this many
+   * primaries on the node that has the most.
    */
   primariesPerIdleGapCount: 40,
-  /** Maximum work that one plan spends to even out the total number of primaries per node. */
+  /**
+   * Maximum number of copies that one plan visits to even out the total number of primaries per
+   * node.
+   */
   evenTotalsUnitsCountMax: 100_000,
   /** Maximum number of nodes that one search for a chain of role changes visits. */
   roleVisitsCountMax: 32,

@@ -7,7 +7,8 @@
  * - `fill` evens out the nodes that are still above or below the average.
  * - `any` allows any move that lowers the sum in objective.ts.
  *
- * Copies that the plan has placed anyway come first, because another node for them costs nothing.
+ * Copies that the plan already places or moves are balanced first, because choosing another target
+ * for them adds no move. For node numbers, cells and `at`, see cells.ts.
  */
 import {
   bits,
@@ -64,7 +65,8 @@ class Balancer {
   movesCount = 0;
   /**
    * True after a copy has moved to a node below the average. Then, differences between the other
-   * nodes are left to a later plan, because further moves to the new node may remove them.
+   * nodes are left to a later plan, because further moves to the node below the average may remove
+   * these differences.
    */
   #isFilling = false;
   readonly #draft: PlacementDraft;
@@ -275,7 +277,7 @@ class Balancer {
       let gain = draft.gain(from, size) - draft.cost(target, size);
       if (gain < gainMin) continue;
       isHopeless = false;
-      // Of equally good moves, choose a small copy and no primary. Large copies that stay can later
+      // Of equally good moves, prefer a small copy and a replica. Large copies that stay can later
       // even out the sizes of other nodes.
       gain -= tieBreak * size;
       if ((int(index.cells, at + flagsAt) & cellBits.primary) !== 0) gain -= tieBreak;
@@ -320,5 +322,7 @@ function evenShare(draft: PlacementDraft, { settings }: IndexColumns): number {
   return copies / Math.max(1, draft.indexRules.eligible.length);
 }
 
-/** So small that it matters only between equal gains. */
+/**
+ * Penalty for moving a large copy or a primary, so small that it only decides between equal gains.
+ */
 const tieBreak = 1e-6;

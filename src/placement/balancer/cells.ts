@@ -1,7 +1,9 @@
 /**
  * The planner stores each shard copy as a cell of four integers, so that a million copies take only
  * a few megabytes, and whole indices can be handed to another thread without copying. A copy that
- * is moving has one cell, at its target. Its source is an {@link Extra}.
+ * is moving has one cell, at its target. Its source is an {@link Extra}. In this folder, `at` is
+ * the position of a copy's cell in the array `cells` of its index, and nodes are given by the
+ * numbers that {@link Packer} assigns.
  */
 import { assert } from "../../base/assert.js";
 import {
@@ -16,17 +18,22 @@ import type { FeedItem } from "./planner-port.js";
 /** Integers per cell. The constants that end in `At` are their offsets. */
 export const cellWidth = 4;
 /**
- * The home of a copy: the number of the node that it is on, is moving to, or will return to. -1
- * means none.
+ * Offset of the copy's current node (`home` in the code): the number of the node that it is on, is
+ * moving to, or will return to. The number -1 means no node.
  */
 export const currentNodeAt = 0;
-/** Number of the node on which the current plan puts the copy. -1 means none. */
+/**
+ * Offset of the number of the node on which the plan puts the copy. The number -1 means no node.
+ */
 export const plannedNodeAt = 1;
 export const slotAt = 2;
-/** Contains the state and {@link cellBits}. */
+/** Offset of the flags, which combine one of {@link cellStates} with {@link cellBits}. */
 export const flagsAt = 3;
 
-/** State of a cell, in the lowest bits of its flags. */
+/**
+ * State of a cell, in the lowest bits of its flags. `none` marks an unused cell, and `underWay` an
+ * initializing copy.
+ */
 export const cellStates = { none: 0, unassigned: 1, underWay: 2, started: 3 } as const;
 const stateBits = 3;
 

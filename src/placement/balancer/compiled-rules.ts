@@ -35,9 +35,9 @@ import type { Model } from "./model.js";
 
 /** A label over whose values the copies of a shard are spread. */
 export interface SpreadLabel {
-  /** Number of the value of each node, or -1. */
+  /** By node number: a number that stands for the node's label value, or -1 if it has none. */
   readonly valueOf: Int32Array;
-  /** Number of values, including forced ones. */
+  /** Number of different values, including those in the setting `awareness.force`. */
   readonly valuesCount: number;
 }
 
@@ -67,7 +67,7 @@ export interface IndexRules {
 export class CompiledRules {
   readonly settings: AllocationSettings;
   readonly nodesCount: number;
-  /** Number of the tier of each node that takes part in balancing, or -1. */
+  /** By node number: the number of its tier, or -1 if the node takes no part in balancing. */
   readonly tierOf: Int32Array;
   readonly tiersCount: number;
   /** Number of the host of each node, for `same_shard.host`. */

@@ -123,8 +123,8 @@ export class IndexColumns {
   }
 
   /**
-   * Returns the end of the last move of a copy of the shard, to this node or to any. It uses the
-   * clock of the state's timestamps.
+   * Returns the wall-clock time at which the last move of a copy of the shard ended, or -Infinity
+   * if none is recorded. With `toNode`, only moves to this node count.
    */
   movedAtMs(shard: number, toNode?: string): number {
     let lastMs = -Infinity;
@@ -226,7 +226,7 @@ const none: readonly Extra[] = [];
 
 class NodeCounts {
   readonly of: Int32Array;
-  /** Number of nodes by count, excluding those that have 0. */
+  /** Element n is the number of nodes whose count is n. Element 0 has no meaning. */
   readonly #nodesWith: number[] = [0];
   #most = 0;
 
@@ -279,7 +279,7 @@ export class Spread {
     if (isPrimary) this.primaries.add(node, sign);
   }
 
-  /** Counts all cells where the plan places them. */
+  /** Counts each copy in `cells` on its planned node. */
   count(cells: Int32Array): void {
     for (let at = 0; at < cells.length; at += cellWidth) {
       const wanted = int(cells, at + plannedNodeAt);
@@ -309,8 +309,8 @@ interface CellRef {
 
 /**
  * Returns true if no copy of the shard is on the node, or will be. The steps of a plan run in any
- * order, so this, `isFreeOf` and `countOthersWithLabel` count both the current and the future node of a
- * copy.
+ * order, so this function, `isFreeOf` and `countOthersWithLabel` count both the current and the
+ * future node of a copy.
  */
 export function isFree({ index, at }: CellRef, node: number): boolean {
   const { cells, stride } = index;
@@ -359,7 +359,7 @@ export function countOthersWithLabel(cell: CellRef, valueOf: Int32Array, value: 
   });
 }
 
-/** Returns the node that has the primary or, if none has, will get it. -1 means none. */
+/** Returns the node of the primary, or its planned node if it is unassigned. -1 means no node. */
 export function sourceOf(index: IndexColumns, shard: number): number {
   for (const extra of index.extrasOf(shard)) {
     if (extra.kind === "leaving_primary") return extra.node;
@@ -375,7 +375,7 @@ export function sourceOf(index: IndexColumns, shard: number): number {
   return -1;
 }
 
-/** Any unassigned primary counts as new, because the planner places no others. */
+/** Any unassigned primary counts as new, because the planner places only new primaries. */
 export function isNewPrimary(flags: number): boolean {
   return stateOf(flags) === cellStates.unassigned && (flags & cellBits.primary) !== 0;
 }

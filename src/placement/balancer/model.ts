@@ -1,6 +1,7 @@
 /**
- * The planner's copy of the cluster state and of the leader's statistics: indices as cells, and
- * nodes with sums over their copies. Each change updates only the sums that it affects.
+ * The planner's copy of the cluster state and of the leader's statistics: indices as cells (see
+ * cells.ts), and nodes with sums over their copies. Each change updates only the sums that it
+ * affects.
  */
 import { assert, assertDefined } from "../../base/assert.js";
 import { PersistentMap } from "../../base/persistent-map.js";
@@ -27,7 +28,6 @@ export class Model {
   readonly nodes: NodeColumns = new NodeColumns();
   readonly #indices = new Map<string, IndexColumns>();
   #sorted: readonly IndexColumns[] | undefined;
-  /** Deleted indices by UUID. */
   readonly #tombstones = new Map<string, Tombstone>();
   readonly #tombstonesByName = new Map<string, readonly Tombstone[]>();
   readonly #dangling = new Map<string, string[]>();
@@ -284,7 +284,7 @@ export class Model {
     if (state === cellStates.unassigned) index.unassignedCount += sign;
     if (home < 0) return;
     if (index.spread !== undefined) {
-      // The counts do not contain new nodes, so they are rebuilt when they are needed.
+      // `spread` has no entry for a node that was added later, so it is dropped and rebuilt on use.
       if (home >= index.spread.nodesCount) index.spread = undefined;
       else index.spread.add(home, sign, (flags & cellBits.primary) !== 0);
     }

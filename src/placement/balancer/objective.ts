@@ -11,11 +11,11 @@
  */
 const byteWeight = 0.5;
 /**
- * Weight of the squared number of copies of an index. Too low to cause a move for a difference of
- * one copy.
+ * Weight of the squared number of copies of one index on a node. The weight is so low that a
+ * difference of one copy between two nodes causes no move.
  */
 const spreadWeight = 0.25;
-/** Weight of copies of an index beyond its even share plus one. */
+/** Extra weight of the copies of an index on a node that exceed the even share by more than one. */
 const crowdingWeight = 2.5;
 /** Weight of the squared CPU usage above {@link warmCpuPercent}. */
 const heatWeight = 0.05;
@@ -28,7 +28,10 @@ const heatCostPerCopyMax = 8;
  */
 export const gainMin = 1.5;
 
-/** Exceeds the sum of all other costs, so that such a node is used only if there is no other. */
+/**
+ * Cost of a node that the rules allow but do not prefer. It exceeds the sum of all other costs, so
+ * that such a node is used only if there is no other.
+ */
 export const notPreferredCost = 1e15;
 
 /**
@@ -37,13 +40,15 @@ export const notPreferredCost = 1e15;
 export const overloadCost = 1e6;
 
 /**
- * Factor for the workload of a copy on its new node. Otherwise, a shard that is too busy for any
- * node would move again and again to the one with the lowest other workload.
+ * The workload of a moved copy counts slightly more on its new node, by this factor. Otherwise, a
+ * shard that is too busy for any node would move again and again to the one with the lowest other
+ * workload.
  */
 export const arrivalRatio = 1.05;
 
 /**
- * Excess over a fair workload that justifies a move, and a surcharge while averages are uncertain.
+ * A move is worthwhile if a node exceeds a fair workload by this fraction of the tier's mean. While
+ * the measured averages are uncertain, up to `uncertaintySurcharge` is added.
  */
 const worthwhileExcess = 0.09;
 const uncertaintySurcharge = 0.3;
@@ -51,8 +56,9 @@ const uncertaintySurcharge = 0.3;
 const repeatedMoveExcess = 0.17;
 
 /**
- * Cost of a move that relieves a busy node, for the search in relieving.ts. `workload` is relative
- * to the mean of the tier.
+ * Cost of a move that relieves a busy node, for the search in relieving.ts. `workload` is that of
+ * the copy, as a fraction of the mean workload of the nodes in the tier. `size` is in units of the
+ * mean copy.
  */
 export function workloadMoveCost(
   workload: number,
@@ -81,8 +87,8 @@ export function crowding(indexCopies: number, share: number): number {
 }
 
 /**
- * Cost of a copy that uses `perCopy` percent of the CPU. Limited, because CPU figures are late and
- * inexact: they cause a difference of only a few copies between nodes.
+ * Cost of a copy that uses `perCopy` percent of the CPU. CPU figures are late and inexact, so the
+ * cost is capped to cause a difference of only a few copies between nodes.
  */
 export function heatArrivalCost(cpuPercent: number, perCopy: number): number {
   return Math.min(heatCostPerCopyMax, heatCost(cpuPercent + perCopy) - heatCost(cpuPercent));

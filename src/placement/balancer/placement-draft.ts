@@ -57,7 +57,7 @@ export interface Relocation {
   readonly bytes: number;
   /**
    * For `balance`, the gain of the move. For `must_leave`, the number of other active copies. For
-   * `load`, the relative workload of the busiest node that it helps.
+   * `load`, the workload of the busiest node that the move helps, as a multiple of the tier's mean.
    */
   readonly rank: number;
 }
@@ -90,7 +90,7 @@ export class PlacementDraft {
   /** Number of copies that must leave their node, but that no other node may have. */
   strandedCount = 0;
   readonly swaps: Swap[] = [];
-  /** Placed copies, up to the number that a result lists. */
+  /** Unassigned copies that the plan places, at most `placesListedCountMax` in each list. */
   readonly placedPrimaries: Placed[] = [];
   readonly placedReplicas: Placed[] = [];
   readonly disks: DiskBounds;
@@ -450,7 +450,9 @@ export class PlacementDraft {
     return this.lacksCpu(node);
   }
 
-  /** Returns true if the CPU of the node is busy, unlike those of most nodes for the index. */
+  /**
+   * Returns true if the node's CPU is busy while the mean CPU usage of the index's nodes is low.
+   */
   lacksCpu(node: number): boolean {
     return this.#areNodesCalm && isBusy(this.model.nodes.entries[node]?.heat);
   }
@@ -548,8 +550,8 @@ export class PlacementDraft {
 
 /**
  * Returns the factor that turns bytes into units of about the mean copy. It is a power of two, so
- * that it rarely changes. Small copies count as less than one unit, because their number matters
- * more, and the sizes of new copies are not known yet.
+ * that it rarely changes. The unit is at least `weighedBytesMin`, because the number of small
+ * copies matters more than their size, and the sizes of new copies are not known yet.
  */
 function unitOf(meanBytes: number): number {
   return 2 ** -Math.round(Math.log2(Math.max(meanBytes, limits.weighedBytesMin)));

@@ -3,7 +3,7 @@
  * is scarce. A copy whose node left waits for this node for the `delayed_timeout` of its index, and
  * returns to it if possible. Until then, it counts as a copy on this node, so that no other copy
  * takes its place. A primary that was started before is not placed here: it can only return to a
- * node with its documents.
+ * node with its documents. For node numbers, cells and `at`, see cells.ts.
  */
 import {
   bits,
@@ -21,7 +21,6 @@ import type { IndexColumns } from "./index-columns.js";
 import { limits } from "../limits.js";
 import type { Placed, PlacementDraft } from "./placement-draft.js";
 
-/** `massLossNodeIds` are the nodes for which copies wait longer than `delayed_timeout`. */
 export function* planPlacing(
   draft: PlacementDraft,
   massLossNodeIds: readonly string[] = [],
@@ -90,7 +89,6 @@ function addWithinLimit(list: Placed[], placed: Placed): void {
   if (list.length < limits.placesListedCountMax) list.push(placed);
 }
 
-/** Returns true if the copy waits for its node or returns to it. */
 function waitsOrReturns(
   draft: PlacementDraft,
   index: IndexColumns,
@@ -151,7 +149,7 @@ function choosePrimaryNode(draft: PlacementDraft, index: IndexColumns, primary: 
     const wanted = int(cells, at + plannedNodeAt);
     if (stateOf(flags) !== cellStates.unassigned || wanted < 0 || at === primary) continue;
     const bestNode = int(cells, best + plannedNodeAt);
-    // The counts include the new primary on its current node.
+    // The counts already include the new primary on its planned node, so it is subtracted there.
     const counted = best === primary ? 1 : 0;
     const byIndex = int(primariesHere, wanted) - (int(primariesHere, bestNode) - counted);
     const byTotal = int(primaries, wanted) - (int(primaries, bestNode) - counted);

@@ -2,8 +2,8 @@
  * The interface between the allocator, which assigns copies, and the planner, which searches for
  * the best placement of all copies. In the daemon, the planner has its own thread; see
  * placement/threads/. In simulations, it runs between other work. The planner has its own copy of
- * the state, which the allocator updates. Updates refer to the existing state records, so they are
- * fast to create.
+ * the state, which the allocator updates. Updates share the records of the cluster state instead of
+ * cloning them, so they are fast to create.
  */
 import type { StateDelta } from "../../state/changes.js";
 import type {
@@ -25,8 +25,8 @@ import type {
 /** A change of the planner's data. It replaces earlier values of the same object. */
 export type FeedItem =
   /**
-   * Comes before the changes of a version. Waits of unassigned copies start at `nowMs`, on the
-   * leader's clock.
+   * Comes before the changes of a state version. Copies that become unassigned in this version
+   * start to wait at `nowMs`, on the leader's monotonic clock.
    */
   | { readonly kind: "version"; readonly version: number; readonly nowMs: number }
   | { readonly kind: "settings"; readonly settings: Readonly<Record<string, string>> }
@@ -98,18 +98,18 @@ export interface DesiredMove {
 }
 
 export interface PlanRequest {
-  /** Time on the leader's monotonic clock, for waits of copies. */
+  /** Current time on the leader's monotonic clock, to decide which delays have expired. */
   readonly nowMs: number;
   /** If undefined, the plan ignores workloads and earlier moves. */
   readonly workload?: WorkloadSummary | undefined;
-  /** Nodes for which copies wait longer than `delayed_timeout`. */
+  /** Nodes that were lost at once. Their copies wait for them longer than `delayed_timeout`. */
   readonly massLossNodeIds?: readonly string[];
 }
 
 export interface PlanResult {
-  /** Shared by all results of a request. */
+  /** Number of the search. Its interim results and its final result have the same number. */
   readonly planNo: number;
-  /** Newest version that the planner had when the search started. */
+  /** Newest state version that the planner had when the search started. */
   readonly version: number;
   /** False if a later result contains more moves. */
   readonly isFinal: boolean;
@@ -118,7 +118,8 @@ export interface PlanResult {
   /** Number of copies that must leave their node, but for which there is no other node. */
   readonly strandedCount: number;
   /**
-   * Sum over all nodes of the squared difference from the average number of copies of their tier.
+   * Sum over all nodes of the squared difference between the node's number of copies and the
+   * average of its tier.
    */
   readonly imbalanceBefore: number;
   readonly imbalanceAfter: number;

@@ -28,8 +28,9 @@ import { planRelieving } from "./relieving.js";
 import { planSwapping } from "./swapping.js";
 
 /**
- * The result depends only on the changes and the request, not on time or chance. Copies that are
- * moving count as if they had arrived. The allocator checks the rules again before each step.
+ * The result depends only on the changes and the request, not on a clock or on unseeded random
+ * numbers. Copies that are moving count as if they had arrived. The allocator checks the rules
+ * again before each step.
  */
 export class Planner {
   readonly #model = new Model();
@@ -43,7 +44,7 @@ export class Planner {
   #version = 0;
   #imbalanceBefore = 0;
 
-  /** Ends a running search. */
+  /** Applies changes to the planner's copy of the state, which ends a running search. */
   feed(items: Iterable<FeedItem>): void {
     for (const item of items) {
       for (const packed of this.#packer.pack(item)) this.take(packed);
@@ -115,7 +116,7 @@ export class Planner {
     return counts;
   }
 
-  /** Indices without steps are not checked again until they change. */
+  /** Later plans skip an index for which this plan has no steps, until the index changes. */
   #markIndicesToRecheck(draft: PlacementDraft): void {
     for (const index of this.#model.indices) index.needsCheck = false;
     for (const { index } of draft.relocations) index.needsCheck = true;
@@ -297,7 +298,7 @@ export class PlanRunner {
     this.#isSearching = true;
   }
 
-  /** Ends a running request. */
+  /** Starts a request, which replaces any running one. */
   request(requestNo: number, request: PlanRequest): void {
     assert(requestNo !== this.#request?.requestNo, "each request has another number");
     this.#endSearch();

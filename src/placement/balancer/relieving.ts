@@ -2,7 +2,8 @@
  * The fourth phase of a plan moves busy copies away from nodes with a high workload. A moved shard
  * cannot move again for a long time, so moving its copy off one busy node can prevent moving
  * another copy off a second busy node. Therefore, simulated annealing chooses all moves together.
- * The next phase evens out the numbers of copies again.
+ * The next phase evens out the numbers of copies again. For node numbers, cells and `at`, see
+ * cells.ts.
  */
 import { assertDefined } from "../../base/assert.js";
 import { createRandom, type Random } from "../../base/random.js";
@@ -24,7 +25,8 @@ export function* planRelieving(draft: PlacementDraft): Generator<undefined, unde
   const cells = yield* busiestCells(draft, (index, at, node) => {
     const workload = workloads.ofBusyCopy(index, at, node);
     if (workload === 0 || node < 0) return 0;
-    // Two nodes can have the same busy shards. Then it is not enough to move one copy of each.
+    // Two nodes can have the same busy shards, so that two copies of a shard must move. On a node
+    // far above the mean, only a recent move to this node therefore blocks a copy.
     const toNode = workloads.surplus(node) > 0 ? draft.model.nodes.entry(node).nodeId : undefined;
     return workloads.rests(index, index.shardOf(at), toNode) ? 0 : workload;
   });
@@ -78,7 +80,7 @@ function* shedSmallerCopies(
   return undefined;
 }
 
-/** Ignores the even share of the current index, because the next phase can restore it. */
+/** Lets the node exceed its even share of the index, because the next phase can correct that. */
 function mayReceive(draft: PlacementDraft, at: number, node: number): boolean {
   if (bits(draft.indexRules.mayCome, node) === 0) return false;
   return !draft.lacksCpu(node) && draft.mayCome(at, node);
@@ -119,7 +121,10 @@ function* busiestCells(
   return byNode;
 }
 
-/** Limits a search to the busiest sources, the least busy nodes, and some others. */
+/**
+ * Chooses the nodes for a search: the busiest nodes with movable copies, the least busy nodes, and
+ * random others.
+ */
 function sampleNodes(
   sorted: readonly number[],
   isSource: (node: number) => boolean,
@@ -134,8 +139,8 @@ function sampleNodes(
 }
 
 /**
- * A copy that may move. Nodes are positions in the search's node list, and `home` is the current
- * one. Workloads are relative to the tier's mean.
+ * A copy that may move. Nodes are positions in the search's node list, and `home` is the node that
+ * has the copy now. Workloads are relative to the tier's mean.
  */
 interface Copy {
   readonly cell: BusyCell;
@@ -161,7 +166,10 @@ class ReliefSearch {
   readonly #nodes: readonly number[];
   readonly #mean: number;
   readonly #doubt: number;
-  /** Workload of each node minus the fair workload. A positive value costs its square. */
+  /**
+   * Workload of each node minus the fair workload, as a fraction of the tier's mean. If a value is
+   * positive, its square is added to the cost.
+   */
   readonly #excesses: Float64Array;
   readonly #copies: Copy[] = [];
   readonly #copiesOn: Copy[][] = [];
@@ -217,7 +225,7 @@ class ReliefSearch {
     return undefined;
   }
 
-  /** Adds the moves to the plan, the largest gain first, because few run at the same time. */
+  /** Adds the moves to the plan, the largest gain first, because few moves can run at once. */
   commit(): void {
     if (this.#cost >= 0) return;
     const draft = this.#draft;
@@ -231,8 +239,8 @@ class ReliefSearch {
       for (const step of steps) step.gain = this.#gainOf(step.copy, step.to);
       const step = steps.sort((a, b) => a.gain - b.gain).pop();
       if (step === undefined) return;
-      // A move without a gain is useful only with later moves, which relieve its target. Until they
-      // end, the target can be very busy.
+      // A move without a gain is useful only with later moves, which relieve its target node. Until
+      // those moves end, the target can be very busy.
       const peak = this.#relativeWorkloadOf(step.to) + step.copy.workload;
       rank = Math.min(
         rank,

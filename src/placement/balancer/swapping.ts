@@ -1,8 +1,9 @@
 /**
  * The third phase of a plan changes primary roles, which copies no data. It spreads the primaries
- * of each index evenly, and breaks ties by the total primaries of the nodes. If a node shares no
- * shard with the node that has too few primaries, a chain of role changes can involve other nodes.
- * Only in-sync replicas become primaries.
+ * of each index evenly, and breaks ties by the total primaries of the nodes. If node A has too many
+ * primaries and shares no shard with node C, which has too few, a chain of role changes can help: A
+ * hands a role to B, and B hands another to C. Only in-sync replicas become primaries. For node
+ * numbers, cells and `at`, see cells.ts.
  */
 import { assert } from "../../base/assert.js";
 import {
@@ -121,7 +122,8 @@ function fewestIndexPrimaries(draft: PlacementDraft, { cells }: IndexColumns): n
 }
 
 /**
- * A node hands over roles at `crowded` primaries of the current index, or `totals.many` in total.
+ * A node gives up primary roles if it has at least `crowded` primaries of the current index, or at
+ * least `totals.many` primaries of all indices.
  */
 interface GiverBounds {
   readonly crowded: number;
@@ -224,12 +226,15 @@ class RoleGraph {
   readonly #draft: PlacementDraft;
   #index: IndexColumns | undefined;
   /**
-   * The first shard with a primary on each node, and the next shard after each shard. -1 means
-   * none.
+   * One linked list per node of the shards whose primary is on it: `#first` by node number, and
+   * `#next` by shard number. -1 ends a list.
    */
   readonly #first: Int32Array;
   #next: Int32Array = new Int32Array(0);
-  /** The cell through which the current search reached each node, and the number of that search. */
+  /**
+   * By node number: the cell of the replica through which a search last reached the node, and the
+   * number of that search.
+   */
   readonly #reachedBy: Int32Array;
   readonly #seenInSearch: Int32Array;
   #searchNo = 0;
@@ -258,8 +263,9 @@ class RoleGraph {
 
   /**
    * Moves a primary role from a node to one with too few primaries, through a chain if necessary.
-   * `gapMin` is "index" for primaries of the index, or the minimum difference for primaries of all
-   * indices. Returns false if no such node can be reached.
+   * If `gapMin` is "index", the receiver must have at least two primaries of this index fewer than
+   * `from`. Otherwise, it must have one fewer of this index, and at least `gapMin` fewer in total.
+   * Returns false if no chain reaches such a node.
    */
   handOver(from: number, gapMin: number | "index"): boolean {
     const end = this.#findChain(from, gapMin);

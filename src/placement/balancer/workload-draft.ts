@@ -1,6 +1,7 @@
 /**
  * Tracks the workload (search and write time) of each node while the planner adds steps, and
- * rejects steps that would overload a node.
+ * rejects steps that would overload a node. Workloads are in milliseconds per second. For node
+ * numbers and `at`, see cells.ts.
  */
 import { limits } from "../limits.js";
 import { fairWorkload, highWorkload } from "../rules/workload.js";
@@ -18,8 +19,8 @@ export class WorkloadDraft {
   /** Indices with copies that may become movable later, even if the state does not change. */
   readonly postponed: Set<IndexColumns> = new Set<IndexColumns>();
   /**
-   * While true, busy copies do not move to even out the numbers of copies, because the wait after
-   * such a move would block a later move off a busy node.
+   * While true, busy copies do not move to even out the numbers of copies, because a moved shard
+   * cannot move again for a long time, even if its node becomes too busy.
    */
   sparesBusyCopies = true;
   hasSparedCopies = false;
@@ -40,7 +41,10 @@ export class WorkloadDraft {
     this.updateMeans();
   }
 
-  /** Must be called after copies were placed, or have left nodes outside the tiers. */
+  /**
+   * Recalculates the mean workload of each tier. Must be called after the plan has placed copies,
+   * or has moved them off nodes that take no part in balancing.
+   */
   updateMeans(): void {
     const means = this.#means.fill(0);
     const counts = new Int32Array(means.length);
@@ -72,15 +76,18 @@ export class WorkloadDraft {
   }
 
   /**
-   * Returns the workload above `trimmedWorkloadRatio`. If it is positive, less busy copies also
-   * move.
+   * Returns the amount by which the node exceeds `trimmedWorkloadRatio` times the mean workload. If
+   * the amount is positive, even copies that are not busy may leave the node.
    */
   surplus(node: number): number {
     const ratio = limits.trimmedWorkloadRatio / limits.highWorkloadRatio;
     return this.ofNode(node) - ratio * highWorkload(this.meanAt(node));
   }
 
-  /** Returns the workload of a copy, or 0 if it adds little to the surplus of its node. */
+  /**
+   * Returns the workload of a copy, or 0 if moving it would hardly lower the {@link surplus} of its
+   * node, or if its shard moved recently.
+   */
   ofSurplusCopy(index: IndexColumns, at: number, node: number): number {
     const surplus = this.surplus(node);
     if (surplus <= 0 || this.rests(index, index.shardOf(at))) return 0;
@@ -93,7 +100,10 @@ export class WorkloadDraft {
     return overloadCost * this.excess(node, this.ofBusyCopy(index, at, node));
   }
 
-  /** Returns true if a move for balance would work against the balance of workloads. */
+  /**
+   * Returns true if workloads forbid moving the copy to `node` just to even out the numbers of
+   * copies.
+   */
   overloads(index: IndexColumns, at: number, node: number): boolean {
     const workload = this.ofBusyCopy(index, at, node);
     if (workload > 0 && this.sparesBusyCopies) {
@@ -168,7 +178,6 @@ function copyWorkload(index: IndexColumns, at: number): number {
   return index.workloadOf(index.shardOf(at), int(index.cells, at + flagsAt));
 }
 
-/** Workload that the primary has in addition to that of a replica. */
 function primaryExtraWorkload(index: IndexColumns, shard: number): number {
   return index.workloadOf(shard, cellBits.primary) - index.workloadOf(shard, 0);
 }

@@ -48,7 +48,6 @@ export type Advice =
       readonly kind: "cannot";
       readonly slot: number;
       readonly why: Decision;
-      /** Names the nodes that must return, if any. */
       readonly text: string;
       readonly missingNodes: readonly string[];
     };

@@ -170,7 +170,6 @@ export function freeNodeId(state: ClusterState): string {
   return `${hypotheticalNodePrefix}${String(number)}`;
 }
 
-/** Returns a simulated node with `fencing` and `peer_recovery`. */
 export function hypotheticalNode(
   nodeId: string,
   options: {

@@ -41,7 +41,7 @@ export interface DrainProgress {
   readonly copiesLeft: number;
   /** Unknown sizes count as 0. */
   readonly bytesLeft: number;
-  /** -1 if not recorded. */
+  /** Number of copies on the node when the drain started, or -1 if it was not recorded. */
   readonly copiesAtStart: number;
   readonly bytesAtStart: number;
   /** From 0 to 1. By bytes if they are known, else by copies. */
@@ -170,7 +170,9 @@ class DrainCheck {
     this.waiting.set(code, (this.waiting.get(code) ?? 0) + 1);
   }
 
-  /** Returns the best decision for any node. A `no` that will soon end counts as `throttle`. */
+  /**
+   * Returns the best decision for any node. A `no` whose reason will soon end counts as `throttle`.
+   */
   #bestDecision(question: CopyQuestion): Decision {
     const { nodeId } = question.copy;
     const replacement = this.#view.intentsOf(nodeId).find(({ kind }) => kind === "replace");

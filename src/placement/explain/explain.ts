@@ -42,8 +42,8 @@ export interface NodeWeights {
   readonly bytes: number | undefined;
   readonly heat: NodeHeat | undefined;
   /**
-   * Increase of the imbalance by the copy. The allocator chooses the allowed node with the lowest
-   * cost.
+   * Amount that the copy adds to the imbalance if it is on this node. The allocator chooses the
+   * allowed node with the lowest cost.
    */
   readonly cost: number;
   /** Position among all data nodes by cost, allowed or not. Starts at 1. */
@@ -62,7 +62,7 @@ export interface NodeExplanation {
 export interface WaitingExplanation {
   readonly reason: Extract<ShardCopy, { state: "UNASSIGNED" }>["reason"];
   readonly detail: string;
-  /** Wall-clock time of the leader that recorded it. */
+  /** Time at which the copy became unassigned, on the wall clock of the leader at that time. */
   readonly sinceMs: number;
   readonly failedAttempts: number;
   /**
@@ -91,7 +91,6 @@ export type NextStep =
 export interface CopyExplanation {
   readonly copy: ShardCopy;
   readonly isInSync: boolean;
-  /** Undefined if the copy is assigned. */
   readonly waiting: WaitingExplanation | undefined;
   /** Node-independent decision on placing the copy or, if it is assigned, on rebalancing it. */
   readonly anywhere: Decision;
@@ -99,8 +98,8 @@ export interface CopyExplanation {
   readonly remain: Decision | undefined;
   readonly next: NextStep;
   /**
-   * The node of the copy, then its target, then the others by cost. Limited by
-   * {@link ExplainOptions}.
+   * The node of the copy, then its target, then the other nodes by cost. The list has at most
+   * {@link ExplainOptions.nodesMax} entries.
    */
   readonly nodes: readonly NodeExplanation[];
   readonly nodesCount: number;

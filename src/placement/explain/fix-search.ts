@@ -1,7 +1,7 @@
 /**
  * Searches for the changes that advice.ts recommends. The candidates come from the rules that
- * reject each node, including a hypothetical new node. If a set is not enough, it is extended by
- * changes for the remaining rejections.
+ * reject each node, including a hypothetical new node. If a set of changes is not enough, the
+ * search adds changes for the remaining rejections.
  */
 import { hasCapability, isActive } from "../../state/model.js";
 import { type Change, changeKey, freeNodeId, suppose } from "./changes.js";
@@ -187,7 +187,8 @@ function objectionsTo(question: NodeQuestion): Decision[] | undefined {
 }
 
 /**
- * Returns the set of the first remedy for each rejection, and its variants with one other remedy.
+ * `options` lists the remedies for each rejection. Returns the set that has the first remedy of
+ * each list, and all sets that differ from it in one remedy.
  */
 function combinations(options: readonly (readonly Change[])[]): Change[][] {
   const firsts = options.map((remedies) => remedies.slice(0, 1));
@@ -216,7 +217,7 @@ function subjectOf(change: Change): string {
   return `${change.kind} ${nodeId} ${what}`;
 }
 
-/** `change` was found in a simulation that already contained `known`. */
+/** Combines two changes of the same thing. `change` was found with `known` already applied. */
 function merged(known: Change, change: Change): Change {
   if (known.kind === "setting" && change.kind === "setting") return { ...change, from: known.from };
   if (known.kind === "raise_max_shards" && change.kind === "raise_max_shards") {
@@ -288,15 +289,15 @@ export interface Trial {
   readonly leaderStats: LeaderStats;
   readonly ref: CopyRef;
   /**
-   * Other unassigned copies may need the same capacity, so they are placed before, among or after
-   * the copies of this shard. With `none`, they are ignored.
+   * Other unassigned copies may need the same capacity, so the simulation places them before, among
+   * or after the copies of this shard. With `none`, it ignores them.
    */
   readonly rivals: "before" | "among" | "after" | "none";
 }
 
 /**
- * Other work can run between the steps. The view may change in the meantime, but a running
- * simulation does not.
+ * Other work can run between the steps. The view may change in the meantime, but this does not
+ * affect a running simulation.
  */
 export type Steps<Result> = Generator<undefined, Result>;
 

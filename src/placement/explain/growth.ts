@@ -17,7 +17,7 @@ const samplesPerDayMin = 18;
 
 /** Neither figure changes when copies move, or when nodes join or leave. */
 interface TierUsage {
-  /** Includes unassigned copies. */
+  /** Total size of the shard copies in the tier, including unassigned ones. */
   readonly copiesBytes: number;
   /** Mean size of all other files on a node. */
   readonly otherBytes: number;
@@ -62,12 +62,13 @@ export function trendOf(days: readonly (readonly number[])[], currentBytes: numb
   if (days.length < historyDaysMin) return noTrend;
   const means = days.map((samples) => sum(samples, (bytes) => bytes) / samples.length);
   const steps = means.slice(1).map((mean, day) => (means[day] ?? mean) - mean);
-  // A single import raises two daily steps, so the growth is at most the third largest.
+  // `steps` are the changes of the mean from day to day. A single import can raise two of them, so
+  // the growth is capped at the third largest.
   const third = steps.toSorted((a, b) => b - a)[2] ?? 0;
-  // The mean step is zero if old data is deleted once a week.
+  // The mean step also caps the growth: it is zero if a weekly deletion removes the added data.
   const meanStep = sum(steps, (step) => step) / steps.length;
   const perDayBytes = Math.min(lowerMedian(steps), third, meanStep);
-  // After a large deletion, the old peak does not return.
+  // The usual daily range caps the rise, because an old peak does not return after a deletion.
   const swingBytes = lowerMedian(
     days.map((samples) => Math.max(...samples) - Math.min(...samples)),
   );
@@ -87,7 +88,10 @@ function wholeDays(history: readonly UsageSample[]): UsageSample[][] {
 }
 
 export interface Forecast {
-  /** Twice the span of the history, so 6 to 14 days. The error of the growth adds up each day. */
+  /**
+   * Number of days that the forecast covers: twice the span of the history, so 6 to 14. A longer
+   * forecast would be unreliable, because the error of the estimated growth adds up each day.
+   */
   readonly daysMax: number;
   /** Returns the sizes at the daily peak after a number of days. */
   readonly after: (days: number) => Sizes;

@@ -47,8 +47,8 @@ export function movesOfShard(
 }
 
 /**
- * Returns the records after a version, up to `countMax` per page. For the first page, `cursor` is
- * 0.
+ * Returns the records that are newer than a state version, up to `countMax` per page. For the first
+ * page, `cursor` is 0.
  */
 export function movesSince(
   state: ClusterState,
@@ -86,7 +86,6 @@ function firstSeqAfter(state: ClusterState, version: number, oldest: number): nu
   return low;
 }
 
-/** Returns true if records after `version` may have been overwritten. */
 function mayBeOverwritten(state: ClusterState, version: number, oldest: number): boolean {
   if (oldest === 1) return false;
   const move = moveOf(state, oldest);

@@ -32,7 +32,10 @@ const searchChecksCountMax = 20_000_000;
 /** A prime. Steps of this size visit all nodes, and mix zones whose nodes have similar IDs. */
 const nodeStride = 2_654_435_761;
 
-/** Other reasons follow from the layout of the cluster, such as one copy on each of three nodes. */
+/**
+ * Rejections that mean a lack of capacity. Other rejections follow from the layout of the cluster,
+ * for example if each remaining node already has a copy of the shard.
+ */
 const capacityCodes: ReadonlySet<DeciderCode> = new Set([
   "disk_low_watermark",
   "max_shards",
@@ -59,7 +62,10 @@ export interface Harm {
 
 /** The loss that would cause harm at the earliest date. */
 export interface LossRisk extends Loss, Harm {
-  /** Undefined if the loss does harm now. 0 means at the peak of the daily cycle. */
+  /**
+   * Days until the loss would do harm, or undefined if it would do harm now. 0 means at the next
+   * daily peak of the disk usage.
+   */
   readonly days: number | undefined;
   /** True if the harm is expected: the shards keep a copy in each remaining zone. */
   readonly isExpected: boolean;
@@ -243,7 +249,7 @@ interface Damaged extends IndexAndShard {
 }
 
 interface Scenario {
-  /** The lost nodes are offline in it, but its shards are unchanged. */
+  /** A view in which the lost nodes are offline, but the shard records are unchanged. */
   readonly view: ClusterView;
   /** In the order of the allocator: shards with the fewest active copies first. */
   readonly damaged: readonly Damaged[];
@@ -370,7 +376,10 @@ class Trial {
     return reason;
   }
 
-  /** Returns the next node that passes the test. Awareness is checked once for each group. */
+  /**
+   * Returns the next node that passes the test. Awareness is checked once for each group of nodes
+   * with the same label values.
+   */
   #find(question: CopyQuestion, test: (node: NodeRecord) => boolean): NodeRecord | undefined {
     const { nodes } = eligibleNodes(question);
     const allowed: (boolean | undefined)[] = [];

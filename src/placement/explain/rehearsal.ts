@@ -1,7 +1,7 @@
 /**
  * Carries out a desired placement in a simulation, and records the steps with their costs and
- * risks. The steps of a round run at the same time, as far as the limits for recoveries allow. The
- * hypothetical changes come first; see what-if.ts.
+ * risks. The steps of a round run at the same time, as far as the limits for recoveries allow.
+ * what-if.ts applies the hypothetical changes before the first round.
  */
 import { sortedStrings } from "../../base/sorted.js";
 import type { Assignment } from "../../state/commands/shard-assign.js";

@@ -121,7 +121,7 @@ function fromIndex(index: IndexRecord, key: string): string | undefined {
   return index.settings.tiering.defaultTier;
 }
 
-/** Removing the setting is better than changing it, because the cluster setting then applies. */
+/** Proposes first to remove the setting, so that the cluster setting or the default applies. */
 function enableRemedies(question: CopyQuestion, key: string): readonly Change[] {
   if (key.endsWith(".same_shard.host")) return [setting(question, key, null)];
   return [setting(question, key, null), setting(question, key, "all")];
@@ -166,7 +166,7 @@ function nameableValue(node: NodeRecord, attribute: string): string | undefined 
   return attributeOf(node, attribute);
 }
 
-/** Removing forced values is better than ignoring the label. */
+/** Proposes first to remove `awareness.force` values, then to stop spreading over a label. */
 function awarenessRemedies(question: NodeQuestion): readonly Change[] {
   const { view } = question;
   const { awarenessAttributes } = allocationSettings(view.state.settings);
@@ -184,8 +184,9 @@ function awarenessRemedies(question: NodeQuestion): readonly Change[] {
 }
 
 /**
- * Raises the watermark if it stays below the next one, or frees disk space. Does not change
- * watermarks in bytes or ratios, because an operator calculated them.
+ * Proposes to raise the watermark, at most to the next higher watermark, or to free disk space.
+ * Raises only percentages, because an operator calculated a watermark that is given in bytes or as
+ * a ratio.
  */
 function diskRemedies(question: NodeQuestion, objection: Decision): readonly Change[] {
   const { node, leaderStats, loads, key, view } = question;

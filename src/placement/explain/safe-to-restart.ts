@@ -29,7 +29,7 @@ export interface NodeRestart {
   readonly nodeId: string;
   readonly isSafe: boolean;
   readonly why: string;
-  /** The first shards by name. */
+  /** The first few shards at risk, sorted by index name. */
   readonly shardsAtRisk: readonly ShardAtRisk[];
   readonly shardsAtRiskCount: number;
 }
@@ -41,7 +41,7 @@ export interface RestartAdvice {
   readonly isLargest: boolean;
   /** All candidates, sorted by node ID. */
   readonly nodes: readonly NodeRestart[];
-  /** The first shards without an active copy, by name. */
+  /** The first few shards without an active copy, sorted by index name. */
   readonly alreadyDown: readonly ShardAtRisk[];
   readonly alreadyDownCount: number;
 }
@@ -89,7 +89,6 @@ class RestartCheck {
   readonly #risks: readonly Risks[];
   readonly #held: Uint32Array;
   readonly #down: Risks = { first: [], count: 0 };
-  /** The first shard of each group of candidates. */
   readonly #groups = new Map<string, Group>();
 
   constructor(view: ClusterView, leaderStats: LeaderStats, candidateIds: readonly string[]) {
@@ -179,7 +178,10 @@ class RestartCheck {
     };
   }
 
-  /** Returns the shards that would be down if one more candidate restarted with the set. */
+  /**
+   * By position of a candidate outside `together`: a text that names a shard that would be down if
+   * the candidate also restarted.
+   */
   #conflictsWith(together: ReadonlySet<number>): Map<number, string> {
     const conflicts = new Map<number, string>();
     for (const { holders, indexName, shard } of this.#groups.values()) {
@@ -217,7 +219,10 @@ class RestartCheck {
   }
 }
 
-/** Limits the combinations. Further moving copies of a shard do not count as usable. */
+/**
+ * Limits the combinations that `placementsOf` returns. Further moving copies of a shard do not
+ * count as usable.
+ */
 const movingCopiesCountMax = 4;
 
 /**
@@ -258,9 +263,9 @@ export function largestSet(count: number, groups: readonly (readonly number[])[]
 }
 
 /**
- * Returns an upper bound for the size of the set. Of members that form a group with each other in
- * pairs (a clique), only one can be in the set. Each further disjoint group excludes one more
- * member.
+ * Returns an upper bound for the size of the set. If every two of some members form a group (a
+ * clique), only one of these members can be in the set. Each further disjoint group excludes one
+ * more member.
  */
 function boundOf(count: number, groups: readonly (readonly number[])[]): number {
   const partners = Array.from({ length: count }, () => new Set<number>());
@@ -289,7 +294,10 @@ function boundOf(count: number, groups: readonly (readonly number[])[]): number 
   return bound;
 }
 
-/** Starts with the members of the fewest groups, then replaces one member by two while possible. */
+/**
+ * First adds the members that are in the fewest groups. Then replaces one member by two others for
+ * as long as that is possible.
+ */
 function greedySet(count: number, groups: readonly (readonly number[])[]): number[] {
   const chosen = new ChosenSet(groups);
   const members = Array.from({ length: count }, (_, member) => member);

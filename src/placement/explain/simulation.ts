@@ -10,7 +10,10 @@ import type { CopyQuestion } from "../rules/decision.js";
 import type { DiskFigures, LeaderStats } from "../view/leader-stats.js";
 import { Loads } from "../view/loads.js";
 
-/** Later than any wait. Small enough for exact arithmetic. */
+/**
+ * A monotonic time in milliseconds that is after the end of any wait. It is small enough for exact
+ * arithmetic.
+ */
 const whenAllWaitsAreOver = 2 ** 50;
 
 interface Overrides {
@@ -138,7 +141,10 @@ export class Simulation {
   }
 }
 
-/** All healthy nodes count as ready. They have their copies, except those reported missing. */
+/**
+ * All healthy nodes count as ready. A node counts as having the files of its copies, except for
+ * copies that were reported missing.
+ */
 function simulatedLeaderStats(
   view: ClusterView,
   actual: LeaderStats,

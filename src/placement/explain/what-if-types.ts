@@ -76,7 +76,7 @@ export interface WhatIfPlan {
   readonly id: string;
   readonly version: number;
   readonly hypothetical: Hypothetical;
-  /** The first steps in order, out of `stepsCount`. */
+  /** The first steps in order, up to a limit. `stepsCount` counts all steps. */
   readonly steps: readonly WhatIfStep[];
   readonly stepsCount: number;
   readonly rounds: readonly WhatIfRound[];
@@ -87,7 +87,9 @@ export interface WhatIfPlan {
   readonly imbalanceAfter: number;
   readonly unassigned: readonly WhatIfUnassigned[];
   readonly unassignedCount: number;
-  /** False if the plan reached a limit. */
+  /**
+   * False if the simulation stopped at its limit of rounds or searches, so more steps may follow.
+   */
   readonly isComplete: boolean;
 }
 

@@ -64,7 +64,8 @@ export function planWhatIf(
 
 /**
  * Returns assignments for the first step of each shard. Fails if a shard in the plan has changed,
- * or if the plan depends on nodes that are not registered, or on the loss of nodes that are.
+ * if the plan needs a node that is not registered, or if it assumes the loss of a node that is
+ * still registered.
  */
 export function applyPlan(
   view: ClusterView,
@@ -141,7 +142,7 @@ function applyHypothetical(simulation: Simulation, hypothetical: Hypothetical): 
         version: newestVersion(simulation.view),
       });
       if (!simulation.register(node)) return "invalid tier or labels of an added node";
-      // Even a disk of unknown size fills up.
+      // Also set if the size is unknown (0), so that the simulation counts the bytes that arrive.
       simulation.setDisk(nodeId, { totalBytes: diskBytes, usedBytes: 0 });
     }
   }

@@ -21,8 +21,8 @@ export interface PlanBasis {
 }
 
 /**
- * `dropped`: the step is obsolete. `refused`: a rule forbids it. `wait_all`: all later steps of its
- * kind must wait, too.
+ * `dropped`: the step is obsolete. `refused`: a rule forbids it. `wait_all`: this step and all
+ * later steps in its queue must wait.
  */
 type StepResult = PlannedAssignment | "dropped" | "refused" | "wait" | "wait_all";
 
@@ -263,7 +263,9 @@ export class DesiredMoves {
     };
   }
 
-  /** True if nodes, settings or indices have changed since the plan, so that the move may not help. */
+  /**
+   * True if the cluster has changed since the plan was created, and the move may no longer help.
+   */
   #isUseless(question: CopyQuestion, move: DesiredMove): boolean {
     const { topologyNo, indicesNo } = question.view;
     const hasSameNodes = topologyNo === this.#basis.topologyNo;
@@ -284,7 +286,7 @@ export class DesiredMoves {
     this.#moved.set(name, { topologyNo: view.topologyNo, untilMs });
   }
 
-  /** The entries are sorted by time. */
+  /** Stops at the first entry that stays, because `#moved` is sorted by expiry time. */
   #forgetOld(nowMs: number): void {
     for (const [name, moved] of this.#moved) {
       const isFull = this.#moved.size > limits.movedCopiesCountMax;
@@ -325,7 +327,10 @@ function relocate(
   };
 }
 
-/** Omits new shards in a busy cluster, because the planner lacks their expected workload. */
+/**
+ * Returns the copy in the slot. Returns undefined for a new shard in a busy cluster, because the
+ * planner chose its node without the workload that new shards are expected to cause.
+ */
 function copyToReserve(
   { view, leaderStats }: PlanScope,
   key: string,

@@ -1,7 +1,7 @@
 /**
  * Checks the manual commands of operators about single copies, such as those of `Reroute`, and
- * converts them into assignments for the caller to propose. They may override preferences and
- * delays, but not rules that protect data.
+ * converts them into assignments for the caller to propose. These orders may override preferences
+ * and delays, but not rules that protect data.
  */
 import { counted } from "../../base/counted.js";
 import { type ClusterView, shardKey } from "../view/cluster-view.js";
@@ -217,7 +217,10 @@ export class OperatorOrderChecker {
 /** Reasons for waiting that an order overrides. */
 const overridableDelays: readonly DeciderCode[] = ["delayed", "retry_backoff", "retry_limit"];
 
-/** Rules that an order for a lost primary cannot override. Other rules may move the copy later. */
+/**
+ * Rules that an order for a lost primary cannot override. If the order overrides another rule, the
+ * allocator may move the copy later.
+ */
 const mandatoryRules: readonly DeciderCode[] = [
   "node_status",
   "node_not_reported",
@@ -231,7 +234,7 @@ function mandatoryRejection(
   kind: "stalePrimary" | "emptyPrimary",
 ): Decision | undefined {
   const isMandatory = (code: DeciderCode): boolean =>
-    // A stale primary needs the old files, but they block an empty one.
+    // Old files on the node block only an empty primary, because a stale primary uses them.
     mandatoryRules.includes(code) || (kind === "emptyPrimary" && code === "stale_files");
   return answers.find(({ decision }) => decision.verdict === "no" && isMandatory(decision.code))
     ?.decision;
@@ -244,7 +247,7 @@ function overrideWarning(answers: readonly Answer[]): string {
   return texts.length === 0 ? "" : `overrides these rules: ${texts.join("; ")}`;
 }
 
-/** Cancels the recovery on a node. For a move, this can be the source or the target. */
+/** Cancels the recovery on a node. For a move, `nodeId` can be the source or the target. */
 function cancel(context: OrderContext, nodeId: string): OrderResult {
   const { order, shard } = context;
   const copy = shard.copies.find((one) => one.nodeId === nodeId && one.state !== "UNASSIGNED");

@@ -55,8 +55,9 @@ function findNode(question: CopyQuestion, effort?: Effort): PlaceFound {
 }
 
 /**
- * Returns the best node that the rules allow for a copy. With `effort`, it saves time after a
- * failure: the reason then ignores nodes that the index may not use.
+ * Returns the best node that the rules allow for a copy. If there is none, the result contains the
+ * reason. If `effort` is given, the search for that reason skips the nodes that the index may not
+ * use, to save time.
  */
 export function bestOf(question: CopyQuestion, effort?: Effort): PlaceFound {
   const { view, loads } = question;
@@ -176,8 +177,9 @@ function noteObjection(search: NodeSearch, decision: Decision): void {
 }
 
 /**
- * Returns the more helpful of two reasons for a rejection. A reason that soon ends automatically
- * ranks first, a missing capability before a lack of capacity, and an existing copy last.
+ * Returns the more helpful of two reasons for a rejection. A reason that soon ends automatically is
+ * the most helpful, and `same_shard` is the least helpful. A missing capability ranks before a lack
+ * of capacity.
  */
 export function clearer(one: Decision | undefined, other: Decision): Decision {
   return one === undefined || rank(other) < rank(one) ? other : one;
@@ -201,8 +203,8 @@ const noNodes: Decision = {
 
 /**
  * Reserves a node for an unassigned replica, for example until its primary has started. If the best
- * nodes already have a copy of this shard, another reserved copy may exchange nodes with it, so
- * that the last copies of an index do not end up on full nodes.
+ * nodes already have a copy of this shard, the reservation of another shard may move to one of
+ * them. Otherwise, the last copies of an index would end up on nodes that already have many copies.
  */
 export function reservePlace(
   question: CopyQuestion,
@@ -243,8 +245,9 @@ function isForbidden(question: CopyQuestion, nodeId: string, effort: Effort): bo
 }
 
 /**
- * If a better node than `nodeId` is already used by this shard, moves the reservation of another
- * shard from `nodeId` to that node.
+ * A copy of this shard is about to reserve `nodeId`. If a node with a lower cost is ruled out
+ * because the shard already uses it, moves the reservation of another shard from `nodeId` to that
+ * node.
  */
 function exchangePlaces(
   question: CopyQuestion,
@@ -280,7 +283,10 @@ function exchangePlaces(
   }
 }
 
-/** Returns the node with the lowest cost that has a copy of this shard or is reserved for one. */
+/**
+ * Returns the node with the lowest cost that has a copy of this shard or is reserved for one.
+ * Returns undefined unless that cost is below the cost of `nodeId`.
+ */
 function cheaperNodeOfShard(question: CopyQuestion, nodeId: string): string | undefined {
   const { view, loads, key, index } = question;
   let best: string | undefined;

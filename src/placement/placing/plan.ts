@@ -1,6 +1,6 @@
 /**
- * One run of the allocator: it decides nodes for unassigned primaries, then for replicas, then
- * moves towards the desired placement that the planner (balancer/) has found. Each decision
+ * One run of the allocator: it chooses nodes for unassigned primaries, then for replicas, and then
+ * starts moves towards the desired placement that the planner (balancer/) has found. Each decision
  * contains the version of its shard, so that it is rejected if the shard has changed. A run has at
  * most one decision per shard, because each decision changes this version.
  */
@@ -23,11 +23,11 @@ export interface PlannedBatch {
 
 export interface Plan {
   readonly batches: readonly PlannedBatch[];
-  /** New primaries that no node may have, and those that can be placed again. */
+  /** Changes of the flag `noPlace`, which marks new primaries that no node may have. */
   readonly noPlace: readonly NoPlaceItem[];
   /**
-   * Time at which another run may have decisions without any event, on the leader's monotonic
-   * clock.
+   * Time at which the next wait of a shard ends, on the leader's monotonic clock. Undefined if no
+   * shard waits for a time.
    */
   readonly nextWakeMs: number | undefined;
   /** True if the run reached its limit, so that another one should follow. */
@@ -49,7 +49,7 @@ export function nextDecisions(view: ClusterView, inputs: PlanInputs): Plan {
   const noPlace: NoPlaceItem[] = [];
   const loads = new Loads(view, leaderStats);
   const scope = { view, loads, leaderStats, newId, effort, noPlace };
-  // A desired placement has good nodes for many copies, so these are reserved first.
+  // The planner has already chosen nodes for many unassigned copies. These are reserved first.
   moves?.reservePlaces(scope);
   const decided = placeUnassigned(scope);
   // Unassigned copies come before moves, unless no node can take them.

@@ -32,7 +32,7 @@ export interface PlanScope {
   readonly leaderStats: LeaderStats;
   readonly newId: () => string;
   readonly effort: Effort;
-  /** Receives new primaries that no node may have, and those that can be placed again. */
+  /** Collects changes of the flag `noPlace`, which marks new primaries that no node may have. */
   readonly noPlace: NoPlaceItem[];
 }
 
@@ -45,16 +45,16 @@ export interface PlannedAssignment {
 }
 
 /**
- * Returns assignments for shards that are ready. First, all their replicas get a reserved node, so
- * that replicas can still exchange their nodes. After the check, shards wait in
- * {@link ClusterView.pending}.
+ * Returns assignments for the shards that are due for a check. All their replicas get a reserved
+ * node before any replica is assigned, because reservations can still be exchanged. After the
+ * check, shards wait in {@link ClusterView.pending}.
  */
 export function placeUnassigned(scope: PlanScope): PlannedAssignment[] {
   const { view, effort, noPlace } = scope;
   const decided: PlannedAssignment[] = [];
   const tasks: ShardTask[] = [];
   for (let key = view.pending.next(); key !== undefined; key = view.pending.next()) {
-    // The rest of the limit is for the replicas.
+    // The other half of the limit is for the second loop, which assigns the replicas.
     if (effort.units >= limits.evaluationsPerPlanCountMax / 2) break;
     if (tasks.length >= limits.assignmentsPerCommandCountMax) break;
     effort.units += 1;
@@ -103,7 +103,7 @@ function placeNewShards(scope: PlanScope, index: IndexRecord): PlannedAssignment
     reserveReplicas(task, (key) => tasks.get(key)?.place);
   }
   const replicas = primaries.flatMap(([task, primary]) => placeEmptyReplicas(task, primary));
-  // The index may never be created.
+  // Removes the reservations, because the creation of the index can still fail.
   for (const key of tasks.keys()) scope.view.reserved.forget(key);
   return [...primaries.map(([, primary]) => primary), ...replicas];
 }
@@ -204,8 +204,9 @@ function parkingOf(task: ShardTask, waits: readonly PlaceFound[]): Parking {
 }
 
 /**
- * Returns the node whose recoveries must end: the receiving node, or the one with the primary. If
- * one of them has a free recovery slot, it is offered to other waiting shards.
+ * Returns the node on which a recovery must end: the receiving node, or the node with the primary.
+ * If only one of the two is at its limit, the free slot of the other is offered to other waiting
+ * shards. If neither is, returns {@link anyRecovery}.
  */
 function blockerOf({ scope, place, key }: ShardTask, toNode: string): string {
   const { view, loads } = scope;
@@ -294,7 +295,7 @@ function reasonOf(copy: ShardCopy, toNode: string): string {
 interface NewIndexInputs {
   readonly leaderStats: LeaderStats;
   readonly newId: () => string;
-  /** Copies of indices whose entries are not applied yet. */
+  /** Copies of other new indices, whose log entries are proposed but not applied yet. */
   readonly underWay: Iterable<Placement>;
 }
 
@@ -342,9 +343,10 @@ export function placeNewIndex(
 }
 
 /**
- * Returns an update of the flag `noPlace` if no node may have a new primary, or if one may again.
- * The flag makes the health of the shard red, although no data was lost. Returns undefined while a
- * node has yet to report its shards, or if the shard is red for another reason.
+ * Returns an update that sets the flag `noPlace` if no node may have a new primary, or clears the
+ * flag if a node may have the primary again. The flag makes the health of the shard red, although
+ * no data was lost. Returns undefined while a node has yet to report its shards, or if the shard is
+ * red for another reason.
  */
 function noPlaceUpdate(
   question: CopyQuestion,
@@ -361,8 +363,8 @@ function noPlaceUpdate(
 }
 
 /**
- * Returns the new shards of a cluster without a healthy data node, unless the state already has the
- * flag `noPlace` for them. Checks only changed shards, and a limited number of them. Callers must
+ * For a cluster without a healthy data node, returns updates that set the flag `noPlace` on the new
+ * shards that lack it. Checks only changed shards, and a limited number of them. Callers must
  * repeat the call while `pending` has ready shards.
  */
 export function shardsWithoutNodes(view: ClusterView): readonly NoPlaceItem[] {

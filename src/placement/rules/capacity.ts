@@ -51,7 +51,10 @@ export function decideShardsPerNode({ view, index, node, loads }: NodeQuestion):
   return tooManyShards(nodeId, ofIndex, { limit: indexLimit, indexName: index.name });
 }
 
-/** A copy must leave a node that exceeds these limits even without the copies that are leaving. */
+/**
+ * A copy must leave a node that exceeds a `total_shards_per_node` limit even without the copies
+ * that are leaving.
+ */
 export function decideShardsPerNodeRemain({ view, index, node, loads }: NodeQuestion): Decision {
   const { nodeId } = node;
   const limit = allocationSettings(view.state.settings).totalShardsPerNode;
@@ -205,7 +208,7 @@ export function bytesText(bytes: number): string {
   return `${unit === 0 ? String(amount) : amount.toFixed(1)} ${units[unit] ?? ""}`;
 }
 
-/** Highest watermark that a disk has reached, or `roomy`. */
+/** Highest watermark that a disk has reached, or `roomy` if it is below all of them. */
 export type DiskStage = "roomy" | "low" | "high" | "flood";
 
 export function diskStage(

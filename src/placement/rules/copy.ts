@@ -103,8 +103,8 @@ function failureText({ failedAttempts, detail }: UnassignedCopy): string {
 }
 
 /**
- * Up to half of the exponential backoff depends on the allocation ID, so that copies that failed
- * together are spread out.
+ * Returns an exponential backoff. A hash of the allocation ID shortens it by up to half, so that
+ * copies that failed together are retried at different times.
  */
 export function retryDelayMs(failedAttempts: number, allocationId: string): number {
   const doubledMs = limits.retryBaseMs * 2 ** Math.min(failedAttempts - 1, 16);
@@ -118,9 +118,9 @@ export function retryDelayMs(failedAttempts: number, allocationId: string): numb
 
 /**
  * A replica whose node left waits for this node, because a restart is faster than a new copy. The
- * delay restarts with each new leader, except the longer one after a mass loss. If an operator
- * announced the restart, the replica waits until the announcement expires or is cancelled. The wait
- * ends when the node has returned and reported its shards.
+ * normal delay restarts with each new leader, but the longer delay after a mass loss continues. If
+ * an operator announced the restart, the replica waits until the announcement expires or is
+ * cancelled. The wait ends when the node has returned and reported its shards.
  */
 export function decideDelayed(question: CopyQuestion): Decision {
   const { copy, view, index, shard, key, leaderStats } = question;

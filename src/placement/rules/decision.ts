@@ -63,7 +63,6 @@ export interface Decision {
 /** The only decision with the verdict `yes`, so that callers can compare with it. */
 export const yes: Decision = { verdict: "yes", code: "ok", text: "" };
 
-/** Decision of one rule, with the name of the rule. */
 export interface Answer {
   readonly decider: string;
   readonly decision: Decision;

@@ -23,8 +23,9 @@ import { yes, type Decision, type IndexNodeQuestion } from "./decision.js";
 export const awarenessSetting = "cluster.routing.allocation.awareness.attributes";
 
 /**
- * An index with a tier preference uses the first of its tiers that has a healthy data node. If none
- * has, its copies wait. An index without a preference may use all nodes.
+ * An index with a tier preference uses the first of its tiers that has a healthy data node. If no
+ * tier has such a node, the copies of the index wait. An index without a preference may use all
+ * nodes.
  */
 export function decideStorageTier(question: IndexNodeQuestion): Decision {
   const { view, index, node } = question;
@@ -36,8 +37,9 @@ export function decideStorageTier(question: IndexNodeQuestion): Decision {
 }
 
 /**
- * A copy may stay on a tier that the index prefers to the tier in use: the preferred tier only
- * lacks a healthy node for now, so the copy would have to move back.
+ * If the preferred tier of an index has no healthy node, new copies go to a later tier of its list.
+ * Existing copies may stay on the preferred tier, because they would have to move back when it
+ * recovers.
  */
 export function decideStorageTierRemain(question: IndexNodeQuestion): Decision {
   const { view, index, node } = question;
@@ -141,8 +143,8 @@ export interface EligibleNodes {
 
 /**
  * Returns the healthy data nodes that pass the tier and filters of an index and are not being
- * emptied. Returns the same object until nodes, settings or intents change, so that callers can
- * cache by it.
+ * emptied. Returns the same object until nodes, settings or intents change, so that callers can use
+ * it as a cache key.
  */
 export function eligibleNodes({
   view,
@@ -164,7 +166,6 @@ interface EligibleCache {
   readonly settings: Readonly<Record<string, string>>;
   readonly intents: PersistentMap<NodeIntent>;
   readonly bySettings: WeakMap<IndexSettings, EligibleNodes>;
-  /** By {@link placementClass}. */
   readonly byClass: Map<string, EligibleNodes>;
 }
 

@@ -68,7 +68,10 @@ export function decideNodeIntentRemain({
   return intent === undefined ? yes : rejectedBy(intent);
 }
 
-/** Returns the `replace` intent that keeps a copy of `from` off the node `to`, if any. */
+/**
+ * Returns the `replace` intent that forbids a copy from the node `from` to go to the node `to`, if
+ * any.
+ */
 export function replaceConflict(
   view: ClusterView,
   {

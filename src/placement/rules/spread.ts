@@ -83,7 +83,10 @@ function absentValuesCount(
   return count;
 }
 
-/** Counts the other copies on nodes with this value, excluding those that are leaving. */
+/**
+ * Counts the other copies of the shard on nodes with this label value, excluding those that are
+ * leaving.
+ */
 function othersWith(question: NodeQuestion, attribute: string, value: string): number {
   const { loads, key, view, copy } = question;
   const own = copy.state === "UNASSIGNED" ? "" : copy.nodeId;

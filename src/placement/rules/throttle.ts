@@ -84,8 +84,8 @@ export function decideConcurrentRebalance({ view, loads }: CopyQuestion): Decisi
 
 /**
  * A node without the capability `fencing` may still carry out an order of the previous leader.
- * Until the deadline of such an order, the allocator does not assign the affected copy or use the
- * affected node for it.
+ * Until the deadline of such an order, the allocator does not assign a copy that the order may
+ * create, and gives the node no copies of an index whose shards the order may delete.
  */
 export function decideUnfencedNodeDelay({
   node,

@@ -14,7 +14,10 @@ import type { Loads } from "../view/loads.js";
 import { yes, type CopyQuestion, type Decision } from "./decision.js";
 import { eligibleNodes, type EligibleNodes } from "./node-selection.js";
 
-/** Returns the workload above which copies leave a node in a tier with this mean. */
+/**
+ * Returns the workload above which copies leave a node. `mean` is the mean workload of the nodes in
+ * its tier, in milliseconds per second.
+ */
 export function highWorkload(mean: number): number {
   return Math.max(limits.busyMsPerSecMin, limits.highWorkloadRatio * mean);
 }
@@ -38,8 +41,8 @@ export function causesOfHighWorkload(node: NodeWorkload, mean: number): CopyWork
 
 /**
  * A shard is not rebalanced soon after a move, because workloads change faster than copies can
- * follow them. The history is part of the state, so a new leader continues the wait. With
- * `toNode`, only a move to this node counts.
+ * follow them. The history of moves is part of the cluster state, so a new leader continues the
+ * wait. With `toNode`, only a move to this node counts.
  */
 export function decideMoveCooldown(
   { view, shard, leaderStats }: CopyQuestion,
@@ -58,7 +61,7 @@ export function decideMoveCooldown(
   return { verdict: "no", code: "moved_recently", text };
 }
 
-/** Returns the end of the last move after `sinceMs`, or else `sinceMs`. */
+/** Returns the wall-clock time at which the shard's last move ended, but at least `sinceMs`. */
 function lastMoveMs(
   { moves }: ClusterState,
   shard: ShardRecord,
@@ -77,10 +80,11 @@ function lastMoveMs(
 export type Overload = (node: NodeRecord) => number;
 
 /**
- * Rates the nodes for a copy of a new shard by their excess over a fair workload. Returns undefined
- * if the shard has started before, or if no node was busy recently. Each recently placed copy of a
- * new shard is assumed to cause a multiple of the typical workload. Otherwise, an empty node would
- * get all new shards before the first of them shows a workload.
+ * For a copy of a new shard, returns a function that tells how far a node is expected to exceed
+ * {@link fairWorkload}. Returns undefined if the shard has started before, or if no node was busy
+ * recently. Each recently placed copy of a new shard is assumed to cause a multiple of the typical
+ * workload. Otherwise, an empty node would get all new shards before the first of them shows a
+ * workload.
  */
 export function overloadFor(question: CopyQuestion): Overload | undefined {
   const { shard, loads, leaderStats } = question;
@@ -101,7 +105,7 @@ export function overloadFor(question: CopyQuestion): Overload | undefined {
 interface Sums {
   /** Mean workload of the nodes that report one. */
   readonly mean: number;
-  /** Without the copies in {@link Loads.addedCount}. */
+  /** Copies of new shards that the nodes got recently, excluding {@link Loads.addedCount}. */
   readonly newCopiesCount: number;
 }
 

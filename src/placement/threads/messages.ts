@@ -33,7 +33,7 @@ export interface PlannerReport {
   readonly moves: Int32Array<ArrayBuffer>;
 }
 
-/** Index, shard, slot, source, target, kind, cause. */
+/** Integers per move: index, shard, slot, source, target, kind and cause. */
 const moveWidth = 7;
 const kinds: readonly DesiredMove["kind"][] = ["relocate", "swap", "place"];
 const causes: readonly DesiredMove["cause"][] = ["must_leave", "load", "balance", "place"];

@@ -32,7 +32,6 @@ export class WhatIfThreads {
   /** Runs the callback in the next iteration of the event loop. */
   readonly #defer: (callback: () => void) => void;
   #threadsCount = 0;
-  /** Cancels the running simulation of lost nodes and zones. */
   #lossCheck: AbortController | undefined;
 
   constructor(defer: (callback: () => void) => void) {
@@ -50,7 +49,7 @@ export class WhatIfThreads {
     );
   }
 
-  /** Calculates the moves that would balance these indices, or all if there are none. */
+  /** Calculates the moves that would balance these indices, or all indices if the list is empty. */
   rebalance(
     request: Pick<ThreadRequest, "state"> & { readonly indexNames: readonly string[] },
     signal: CancelSignal,
@@ -61,8 +60,8 @@ export class WhatIfThreads {
   }
 
   /**
-   * Simulates lost nodes and zones. An operator's plan prevents the start of this call, or cancels
-   * it.
+   * Simulates lost nodes and zones. Plans of operators have priority: this call fails if a plan is
+   * running, and is cancelled if one starts.
    */
   async losses(
     request: Pick<ThreadRequest, "state" | "leaderStats"> & {

@@ -27,8 +27,9 @@ interface Unpacking {
 }
 
 /**
- * Sends changes with the next request, or when there are many. Changes are packed, and results
- * unpacked, in parts between other work. There is one thread per leader.
+ * Collects changes, and sends them to the thread with the next request or when many are waiting.
+ * Changes are packed, and results unpacked, in parts between other work. There is one thread per
+ * leader.
  */
 export class WorkerPlanner implements PlannerPort {
   readonly #defer: (callback: () => void) => void;

@@ -114,7 +114,7 @@ export class ClusterView {
   readonly #loads = new Map<string, NodeLoad>();
   readonly #orders = new LoadOrders();
   readonly #observed = new Map<string, Map<number, Observation>>();
-  /** Nodes whose loads are shared with a fork. They are copied before a change. */
+  /** IDs of nodes whose `NodeLoad` is shared with a fork, and must be cloned before a change. */
   readonly #shared = new Set<string>();
   #origin: ClusterView | undefined;
   #dataNodes: readonly NodeRecord[] | undefined;
@@ -162,8 +162,9 @@ export class ClusterView {
   }
 
   /**
-   * Returns a copy for simulations. This takes time for each node, not for each copy. The fork
-   * knows only the pending and unassigned shards that change in it, or that {@link include} adds.
+   * Returns a clone of the view for simulations. The time for this grows with the number of nodes,
+   * not with the number of shards. The fork knows only the pending and unassigned shards that
+   * change in it, or that {@link include} adds.
    */
   fork(): ClusterView {
     const fork = new ClusterView(initialState(), this.#topologyAtMs);
@@ -219,7 +220,7 @@ export class ClusterView {
     return this.#topologyNo;
   }
 
-  /** Number of indices that were created or deleted, or got other settings. */
+  /** Counter that grows when an index is created or deleted, or gets other settings. */
   get indicesNo(): number {
     return this.#indicesNo;
   }
@@ -265,7 +266,10 @@ export class ClusterView {
     return findShardByKey(this.#state, key);
   }
 
-  /** Returns the time at which this leader first saw the copy unassigned for its current reason. */
+  /**
+   * Returns the monotonic time at which this leader first saw the copy unassigned for its current
+   * reason.
+   */
   unassignedSinceMs(key: string, slot: number): number {
     return this.#observationsOf(key)?.get(slot)?.atMs ?? this.#topologyAtMs;
   }
@@ -624,7 +628,6 @@ function willBePrimary(shard: ShardRecord, copy: ShardCopy): boolean {
   return shard.copies.find((other) => other.slot === copy.relocatesSlot)?.role === "primary";
 }
 
-/** Identifies the reason for which a copy is unassigned. */
 function reasonKeyOf(copy: UnassignedCopy): string {
   return `${copy.reason} ${String(copy.failedAttempts)} ${copy.allocationId} ${copy.nodeId}`;
 }

@@ -37,13 +37,16 @@ export interface NodeWorkload {
 
 /** Figures about the workload of a cluster. Plain data, so that threads can receive it. */
 export interface WorkloadSummary {
-  /** Current time, comparable with the times in the cluster state. */
+  /** Current wall-clock time, comparable with the times in the cluster state. */
   readonly timeMs: number;
   /** Workload of a typical busy copy: the mean of all copies, weighted by their workloads. */
   readonly typicalMsPerSec: number;
   /** False while the figures are too new or incomplete to be the reason for a move. */
   readonly isSteady: boolean;
-  /** Uncertainty of the averages: 1 at first, and 0 once they cover their full time window. */
+  /**
+   * Uncertainty of the average workloads: 1 when measuring starts, and 0 once they cover their full
+   * time window.
+   */
   readonly doubt: number;
   /** Nodes that report workloads. */
   readonly nodeIds: readonly string[];
@@ -55,7 +58,10 @@ export interface Workloads {
   ofNode(nodeId: string): number | undefined;
   /** Returns undefined if all copies are idle. */
   ofShard(key: string): ShardWorkload | undefined;
-  /** Returns the number of copies of new shards that the node got recently. Older ones count less. */
+  /**
+   * Returns the number of copies of new shards that the node got recently. A copy counts less as it
+   * gets older.
+   */
   newCopies(nodeId: string): number;
 }
 
@@ -113,11 +119,11 @@ export interface NodeFigures {
   readonly disk: DiskFigures | undefined;
   readonly heat: NodeHeat | undefined;
   /**
-   * Time since the last heartbeat. Before the first one, time since this leader first saw the
-   * process. Undefined for nodes that send no heartbeats.
+   * Time since the last heartbeat. Before the first heartbeat, time since this leader first saw the
+   * node's process. Undefined for nodes that send no heartbeats.
    */
   readonly heartbeatAgeMs?: number | undefined;
-  /** True if this leader has received a heartbeat from its process. */
+  /** True if this leader has received a heartbeat from the node's current process. */
   readonly hasSentHeartbeat?: boolean;
   readonly connectionProblems?: readonly NodeConnectionProblem[];
   readonly workload?: NodeWorkload | undefined;
@@ -157,8 +163,9 @@ export interface LeaderStats {
   /** Returns the keys of all shards for which {@link isRefused} returns true. */
   refusedBy(nodeId: string): Iterable<string>;
   /**
-   * Returns the time until which an order of the previous leader may still arrive, or 0. Only nodes
-   * without the capability `fencing` carry out such orders.
+   * Returns the monotonic time until which an order of the previous leader may still affect this
+   * copy or node, or 0 if none can. Only nodes without the capability `fencing` carry out such
+   * orders.
    */
   unfencedUntilMs(place: {
     readonly nodeId: string;
@@ -169,11 +176,11 @@ export interface LeaderStats {
   /** Returns the bytes of the largest reported copy of a shard, or 0 if they are unknown. */
   shardBytes(key: string): number;
   /**
-   * Returns the mean CPU usage and request rates of the last minutes, or undefined if it is
+   * Returns the mean CPU usage and request rates of the last minutes, or undefined if they are
    * unknown.
    */
   heat(nodeId: string): NodeHeat | undefined;
-  /** Undefined unless a node was busy recently. Without it, decisions ignore workloads. */
+  /** Undefined unless a node was busy recently. If it is undefined, decisions ignore workloads. */
   readonly workloads?: Workloads | undefined;
 }
 

@@ -49,7 +49,6 @@ export class LoadOrder {
     return new LoadOrder(this.#numbered, columns);
   }
 
-  /** Returns the nodes from position `from` up to, but not including, `to`. */
   slice(from: number, to: number): NodeRecord[] {
     const nodes: NodeRecord[] = [];
     for (const number of this.#order.subarray(from, to)) {
@@ -69,8 +68,8 @@ export class LoadOrder {
   }
 
   /**
-   * Adds or removes one copy. It needs only a binary search, but leaves nodes with equal numbers of
-   * copies unsorted. Ignores nodes that are not in the order.
+   * Adds or removes one copy. This method needs only a binary search, but leaves nodes with equal
+   * numbers of copies unsorted. Ignores nodes that are not in the order.
    */
   count(nodeId: string, by: 1 | -1): void {
     const number = this.#numbered.numbers.get(nodeId);
@@ -85,8 +84,8 @@ export class LoadOrder {
   }
 
   /**
-   * Adds or removes any number of copies, and keeps nodes with equal numbers sorted by ID. They
-   * must be sorted before the call, so do not mix this with {@link count}.
+   * Adds or removes any number of copies, and keeps nodes with equal numbers sorted by ID. Such
+   * nodes must already be sorted by ID, so do not mix this with {@link count}.
    */
   countSorted(nodeId: string, by: number): void {
     const number = this.#numbered.numbers.get(nodeId);
@@ -135,11 +134,11 @@ function int(column: Int32Array, at: number): number {
  * needed, because many cancel out: a copy that only changes its state is removed and added again.
  */
 export class LoadOrders {
-  /** By list of nodes. There is a new list when a node or a rule has changed. */
+  /** The key is the array of nodes, which callers replace when a node or a rule changes. */
   readonly #orders = new Map<readonly NodeRecord[], LoadOrder>();
   /**
    * By node ID: copies that were added, minus those that were removed, since the last call of
-   * {@link of}. Never 0.
+   * {@link of}. A node is omitted if the difference is 0.
    */
   readonly #changes = new Map<string, number>();
 

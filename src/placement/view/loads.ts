@@ -1,6 +1,7 @@
 /**
- * Counts the copies on each node during an allocator run, including its decisions so far. Also
- * defines the costs by which the allocator chooses between allowed nodes.
+ * Counts the copies on each node during an allocator run, including the copies that the run has
+ * placed or moved so far. Also defines the costs by which the allocator chooses between allowed
+ * nodes.
  */
 import { assert } from "../../base/assert.js";
 import { hasCapability, type NodeRecord, primaryOf } from "../../state/model.js";
@@ -40,8 +41,8 @@ interface Planned {
 }
 
 /**
- * The loads in a {@link ClusterView}, plus the decisions since. Each allocator run creates its own
- * object. The view stays unchanged, except for reservations.
+ * The loads in a {@link ClusterView}, plus the decisions of the current allocator run. Each
+ * allocator run creates its own object. The view stays unchanged, except for reservations.
  */
 export class Loads {
   readonly #view: ClusterView;
@@ -304,9 +305,9 @@ function addTo(counts: Map<string, number>, name: string, by: number): void {
 
 /**
  * Weights of the imbalance: the sum over all nodes of the squared number of copies, per index and
- * in total. Each move must lower this sum, so balancing ends. Primaries are not part of
- * it, because a change of roles copies no data. An even spread of each index counts slightly more
- * than even totals.
+ * in total. Each move must lower this sum, so balancing ends. The numbers of primaries are not part
+ * of the sum, because a change of roles copies no data. An even spread of each index counts
+ * slightly more than even totals.
  */
 const indexWeight = 5;
 const totalWeight = 4;

@@ -18,27 +18,30 @@ import {
 import { limits } from "../limits.js";
 
 /**
- * Maximum further wait once the missing nodes no longer count as a mass loss, because others have
- * returned. Some nodes start more slowly than others.
+ * When enough nodes have returned, the missing ones no longer count as a mass loss. Copies wait at
+ * most this much longer for the missing nodes, which may just start more slowly.
  */
 export const lateNodeWaitMs = 300_000;
 
 interface Entry extends NodeLoss {
-  /** `sinceMs` on the leader's monotonic clock. */
+  /** Time of the loss on the leader's monotonic clock. `sinceMs` has it as wall-clock time. */
   readonly atMs: number;
   /**
-   * True if a restart was announced. Stays true after that expires, so that the copies are then
-   * rebuilt.
+   * True if a restart was announced. Stays true after the announcement expires, so that the copies
+   * are then rebuilt without the longer wait after a mass loss.
    */
   isAnnounced: boolean;
-  /** Latest end of the wait. Infinite during a mass loss, undefined if never part of one. */
+  /**
+   * Latest end of the wait, on the leader's monotonic clock. Infinite while the node is part of a
+   * mass loss, and undefined if it never was.
+   */
   latestMs: number | undefined;
 }
 
 interface MassLossEnd {
-  /** On the leader's monotonic clock. */
+  /** End of the wait for the node, on the leader's monotonic clock. */
   readonly atMs: number;
-  /** On the clock of the state's timestamps. */
+  /** The same moment as wall-clock time, comparable to the timestamps in the state. */
   readonly timeMs: number;
 }
 
@@ -51,7 +54,7 @@ interface View {
 export class LostNodes {
   readonly #view: View;
   readonly #entries = new Map<string, Entry>();
-  /** End of the longest delay of an index, for each node. */
+  /** By node ID: monotonic time at which the last `delayed_timeout` of its copies ends. */
   readonly #awaitedUntilMs = new Map<string, number>();
   #ends: ReadonlyMap<string, MassLossEnd> = new Map();
   #isChanged = false;
@@ -90,7 +93,10 @@ export class LostNodes {
     return this.#ends.get(nodeId);
   }
 
-  /** Records a newly unassigned copy. `timeMs` is `nowMs` on the clock of the state, or 0. */
+  /**
+   * Records a newly unassigned copy. `nowMs` is the monotonic time. `timeMs` is the wall-clock
+   * time, or 0 to count the node as lost just now.
+   */
   note(indexName: string, copy: UnassignedCopy, nowMs: number, timeMs: number): void {
     const { nodeId, sinceMs, detail } = copy;
     if (!isUnassignedByNodeLoss(copy)) return;
@@ -128,7 +134,7 @@ export class LostNodes {
     this.#ends = ends;
   }
 
-  /** Also removes the entries of nodes that are no longer lost. */
+  /** Returns the lost nodes without an announced restart. Forgets nodes that are no longer lost. */
   #unannounced(): ReadonlyMap<string, Entry> {
     const { state } = this.#view;
     const unannounced = new Map<string, Entry>();

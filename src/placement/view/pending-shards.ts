@@ -9,8 +9,8 @@ import { TimeQueue } from "./time-queue.js";
 /** Conditions under which the allocator checks a waiting shard again. */
 export interface Parking {
   /**
-   * IDs of nodes whose recoveries must end, {@link anyRoom} or {@link anyRecovery}. One of these
-   * events is enough for another check.
+   * Events that each cause another check. An entry is {@link anyRoom}, {@link anyRecovery}, or the
+   * ID of a node on which a recovery must end.
    */
   readonly waitsFor: readonly string[];
   /** Time of the next check, on the leader's monotonic clock, or undefined if no time is known. */
@@ -23,14 +23,17 @@ export const anyRoom = "";
 /** In {@link Parking.waitsFor}: any recovery in the cluster must end. */
 export const anyRecovery = "*";
 
-/** Order of checks. 0: the primary is unassigned. 1 to 3: the number of in-sync copies. */
+/**
+ * Shards with a lower value are checked first. 0: the primary is unassigned. 1 to 3: the number of
+ * in-sync copies, where 3 means three or more.
+ */
 export type Urgency = 0 | 1 | 2 | 3;
 
 interface Entry {
   urgency: Urgency;
   /** Round of the last check, or in which the shard became ready. */
   round: number;
-  /** Number of releases at the time of the last check. */
+  /** Number of calls of `release` before the last check of the shard, or -1 before the first. */
   releasesCount: number;
   waitsFor: readonly string[];
   atMs: number | undefined;
@@ -144,9 +147,9 @@ export class PendingShards {
   }
 
   /**
-   * Offers other shards a recovery slot that a released shard could not use. Skips shards that were
-   * checked since the last release. Otherwise, two shards could pass the slot to each other
-   * forever.
+   * Offers a free recovery slot of the node to other waiting shards, because the shard that
+   * `release` chose could not use it. Skips shards that were checked since the last release.
+   * Otherwise, two shards could pass the slot to each other forever.
    */
   passOn(nodeId: string): void {
     for (const key of this.#waiting.get(nodeId)?.firstFew(limits.releasedPerRoomCountMax) ??
@@ -206,8 +209,8 @@ class KeyQueue {
   readonly #keys = new Set<string>();
   #cursor: Iterator<string> = this.#keys.values();
   /**
-   * The first key, or undefined if it must be searched. All keys before `#cursor` except this one
-   * are deleted.
+   * The first key, or undefined until `first()` finds it. All other keys that `#cursor` has passed
+   * were deleted from the set.
    */
   #first: string | undefined;
 
@@ -246,7 +249,6 @@ class KeyQueue {
     this.#keys.add(key);
   }
 
-  /** Adds a key at the end, or moves it there. */
   addLast(key: string): void {
     this.delete(key);
     this.#keys.add(key);
@@ -260,20 +262,20 @@ class KeyQueue {
 
 interface Reserved {
   copies: number;
-  /** Slots by the key of their shard, by index name. */
+  /** Slot of each reserved copy, by index name and then by shard key. */
   readonly indices: Map<string, Map<string, number>>;
 }
 
 const noneOfIndex: ReadonlyMap<string, number> = new Map();
 
 /**
- * Nodes that are reserved for unassigned copies. They are chosen when a shard is first checked.
- * Copies of one index are placed in many allocator runs, each when its primary has started.
- * Reservations spread them as if one run had placed them all. Reservations affect only the choice
- * of nodes: the rules are checked again before a copy is placed.
+ * Nodes that are reserved for unassigned copies. The allocator chooses these nodes when it first
+ * checks a shard. Copies of one index are placed in many allocator runs, each when its primary has
+ * started. Reservations spread these copies as if one run had placed them all. Reservations affect
+ * only the choice of nodes: the rules are checked again before a copy is placed.
  */
 export class NodeReservations {
-  /** Node IDs by key and slot. */
+  /** ID of the reserved node, by shard key and then by the slot of the copy. */
   readonly #nodeBySlot = new Map<string, Map<number, string>>();
   readonly #nodes = new Map<string, Reserved>();
   readonly #onCount: (nodeId: string, by: 1 | -1) => void;

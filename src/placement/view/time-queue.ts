@@ -26,7 +26,7 @@ export class TimeQueue {
     this.#push({ key, atMs });
   }
 
-  /** Removes and returns the keys up to `nowMs`, earliest first. */
+  /** Removes and returns the keys whose time is `nowMs` or earlier, earliest first. */
   takeDue(nowMs: number): string[] {
     const keys: string[] = [];
     for (let atMs = this.nextMs(); atMs !== undefined && atMs <= nowMs; atMs = this.nextMs()) {
