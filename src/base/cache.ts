@@ -14,7 +14,7 @@ export interface CacheOptions {
 
 interface Entry<T> {
   readonly loading: Promise<T>;
-  /** The last value that was loaded, also while the next one is loading or after that has failed. */
+  /** The last value that was loaded, kept while a reload is running and after it has failed. */
   last: T | undefined;
   /** Monotonic time at which the value expires. Infinity while it is loading. */
   expiresAtMs: number;
@@ -24,7 +24,6 @@ interface Entry<T> {
 export class Cache<T> {
   readonly #clock: Clock;
   readonly #options: Required<CacheOptions>;
-  /** In the order of loading. */
   readonly #entries = new Map<string, Entry<T>>();
 
   constructor(clock: Clock, options: CacheOptions) {
@@ -33,7 +32,7 @@ export class Cache<T> {
   }
 
   /**
-   * `load` receives the expired value, if any. If it fails, all callers that wait for it get its
+   * `load` receives the expired value, if any. If the load fails, all waiting callers get the
    * error, and the next call tries again.
    */
   get(

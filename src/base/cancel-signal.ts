@@ -5,7 +5,10 @@ export interface CancelSignal {
   removeEventListener(type: "abort", listener: () => void): void;
 }
 
-/** Like an AbortController with its signal, but faster, because every call creates one. */
+/**
+ * Like an AbortController with its signal, but faster to create, which matters because every
+ * request needs one.
+ */
 export class Cancellation implements CancelSignal {
   #aborted = false;
   #listeners: Set<() => void> | undefined;

@@ -57,8 +57,8 @@ export const grpcStatus = {
 } as const;
 
 /**
- * FAILED_PRECONDITION means that nothing was changed, because existing Go clients repeat calls with
- * this status. UNAVAILABLE means that the result is unknown.
+ * FAILED_PRECONDITION is used only if nothing was changed, because existing Go clients repeat calls
+ * with this status. UNAVAILABLE means that the result is unknown.
  */
 export const errorTable: Readonly<Record<ErrorCode, ErrorMapping>> = {
   invalid_argument: row(grpcStatus.invalidArgument, 400, "illegal_argument_exception", false),
@@ -176,12 +176,10 @@ export const diskFailure: SystemFailure = {
   exit: exitCode.temporary,
   remedy: "check the disk and its free space, then restart",
 };
-/** The data directory contains files of another user. */
 const deniedFailure: SystemFailure = {
   exit: exitCode.config,
   remedy: "make the user of this process the owner of the data directory and its files (chown -R)",
 };
-/** There is a file instead of a directory, or the reverse. */
 const misplacedFailure: SystemFailure = {
   exit: exitCode.dataRefused,
   remedy:

@@ -29,8 +29,8 @@ export function isJsonNumber(value: unknown): value is number | ExactNumber {
 }
 
 /**
- * Returns 1 for 1.0, as OpenSearch reads it where it expects an integer. Returns any other value
- * unchanged.
+ * Converts a number such as 1.0 to 1, as OpenSearch does where it expects an integer. Returns any
+ * other value unchanged.
  */
 export function asInteger(value: unknown): unknown {
   if (!(value instanceof ExactNumber)) return value;

@@ -30,7 +30,7 @@ export function comparableAddress(address: string): string {
   return `${comparableHost(host)} ${String(port)}`;
 }
 
-/** True if the address means the local host on every machine. */
+/** True if the host of a host:port is `localhost` or a loopback IP address. */
 export function isLoopback(address: string): boolean {
   return /^(localhost|127(\.\d+){3}|0:0:0:0:0:0:0:1) /.test(comparableAddress(address));
 }

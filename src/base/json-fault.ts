@@ -9,7 +9,6 @@ export interface JsonFault {
   /** Counted from 1. */
   readonly column: number;
   readonly text: string;
-  /** True if the fault is inside a nested object or array. */
   readonly isNested: boolean;
 }
 
@@ -80,7 +79,6 @@ class Scan {
     );
   }
 
-  /** Returns the end of the token, or its fault. */
   #token(): number | JsonFault {
     const character = this.#text.charAt(this.#at);
     switch (character) {

@@ -15,8 +15,8 @@ export interface NoLineKeys {
 }
 
 /**
- * error: an operator must act. warn: an operator may have to act. info: rare events. debug: single
- * messages.
+ * error: an operator must act. warn: an operator may have to act. info: rare events. debug: details
+ * such as individual network messages.
  */
 export interface Logger {
   error(fields: LogFields, text: string): void;

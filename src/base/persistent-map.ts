@@ -71,7 +71,6 @@ export class PersistentMap<V> {
     return this.get(key) !== undefined;
   }
 
-  /** The value must not be undefined. */
   set(key: string, value: V): PersistentMap<V> {
     assert(value !== undefined, "undefined means absent");
     const hash = hashOf(key);

@@ -25,7 +25,7 @@ class Alarm implements TimerHandle, BagMember {
   }
 }
 
-/** Each check scans all alarms, so the next one waits 1 ms for this many alarms. */
+/** Each check scans all alarms, so checks are at least 1 ms apart for every 2,000 alarms. */
 const alarmsPerMsCount = 2000;
 
 export class SharedTimer implements Clock {
@@ -108,7 +108,6 @@ export class Bag<Member extends BagMember> {
     this.#members.push(member);
   }
 
-  /** Returns false if it was not in the bag. */
   delete(member: Member): boolean {
     const { bagPosition } = member;
     if (bagPosition < 0) return false;

@@ -27,12 +27,11 @@ export class TokenBucket {
   }
 }
 
-/** If there are more names, the one with the oldest request is dropped. */
+/** Maximum number of buckets. Beyond it, the least recently used bucket is dropped. */
 const namesCountMax = 4_096;
 
 export class TokenBuckets {
   readonly #size: BucketSize;
-  /** The name with the latest request is the last one. */
   readonly #buckets = new Map<string, TokenBucket>();
 
   constructor(size: BucketSize) {
