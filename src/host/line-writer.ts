@@ -75,10 +75,11 @@ const priorities: Readonly<Record<LineLevel, string>> = {
 export type LinePrefix = (level: LineLevel) => string;
 
 /**
- * Returns the priority for the systemd journal, such as `<3>` for errors, if standard error goes
- * there. The journal removes this prefix.
+ * Returns the priority for the systemd journal, such as `<3>` for errors, if standard error goes to
+ * the journal. The journal removes this prefix.
  *
- * @param journalStream Value of JOURNAL_STREAM. After a redirection, it does not match the stream.
+ * @param journalStream Value of JOURNAL_STREAM. If standard error was redirected, this value does
+ * not match it, and lines get no prefix.
  */
 export function journalPrefix(
   journalStream: string | undefined,

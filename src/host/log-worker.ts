@@ -1,4 +1,7 @@
-/** The thread that writes the log. Standard error can block it, but not the main thread. */
+/**
+ * The thread that writes the log. If standard error is full, only this thread blocks, not the main
+ * thread.
+ */
 import { parentPort, workerData } from "node:worker_threads";
 import { assert } from "../base/assert.js";
 import { descriptorTarget, LineWriter } from "./line-writer.js";

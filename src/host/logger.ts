@@ -36,8 +36,8 @@ export function createLineLogger(
 }
 
 /**
- * Formats the lines of a logger and its children. They merge their fields before the call, so that
- * no key is repeated.
+ * Formats the lines of a logger and its children. Each logger merges its bindings with the fields
+ * of a line before it calls `write`, so that no key is repeated.
  */
 class LineFormat {
   readonly sink: LineSink;

@@ -8,7 +8,7 @@
  */
 import { execFile } from "node:child_process";
 
-/** The promises resolve after the first message was sent or has failed. */
+/** Each method resolves after its first message to systemd was sent or has failed. */
 export interface Notifier {
   /** Reports that the master serves its ports, and starts the heartbeats. */
   ready(): Promise<void>;

@@ -13,8 +13,8 @@ const stopSignals: readonly StopSignal[] = ["SIGTERM", "SIGINT", "SIGQUIT"];
 const harmlessSignals = ["SIGUSR1", "SIGUSR2", "SIGALRM"] as const;
 
 /**
- * Calls `onStop` for the first stop signal. Others are ignored: Ctrl-C often arrives twice, from
- * the terminal and from a parent process.
+ * Calls `onStop` for the first stop signal. Later stop signals are ignored: Ctrl-C often arrives
+ * twice, from the terminal and from a parent process.
  *
  * @returns a function that removes the listeners.
  */
@@ -48,7 +48,7 @@ export function ignoreSignals(
   for (const signal of harmlessSignals) source.on(signal, onSignal);
 }
 
-/** Replaces the output of Node.js on standard error. */
+/** Passes the warnings of Node.js to `onWarning` instead of printing them on standard error. */
 export function listenForWarnings(
   onWarning: (warning: Error) => void,
   source: Pick<NodeJS.EventEmitter, "on" | "removeAllListeners"> = process,
