@@ -32,16 +32,10 @@ export function overviewText(group?: GroupName): string {
 
 /** Groups that share a line, so that the overview fits on a screen. */
 const sharedLines: readonly { readonly groups: readonly GroupName[]; readonly text: string }[] = [
-  {
-    groups: ["state", "import"],
-    text: "Two groups, to export the state or import it from a Go master",
-  },
-  {
-    groups: ["wal", "snapshot"],
-    text: "Two groups, to check a write-ahead log or a snapshot on this machine",
-  },
-  { groups: ["tls", "token"], text: "Two groups, for TLS and tokens" },
-  { groups: ["api", "debug"], text: "Two groups, to call the HTTP API or get diagnostics" },
+  { groups: ["state", "import"], text: "Export the state, or import it from the older Go master" },
+  { groups: ["wal", "snapshot"], text: "Check a write-ahead log or a snapshot on this machine" },
+  { groups: ["tls", "token"], text: "Manage certificates and tokens" },
+  { groups: ["api", "debug"], text: "Call the HTTP API, or collect diagnostic data" },
 ];
 
 function groupLines(): string[] {
@@ -64,7 +58,7 @@ function namesOf(group: GroupName): string[] {
 function groupLine(groups: readonly GroupName[], text: string, names: readonly string[]): string[] {
   const both = names.length === 0 ? text : `${text}: ${names.join(" ")}`;
   return wrapped(both.split(" "), lineLengthMax - wordsIndent).map((line, at) => {
-    const before = at === 0 ? `  ${groups.join(" ")}` : "";
+    const before = at === 0 ? `  ${groups.join(", ")}` : "";
     return `${before.padEnd(wordsIndent)}${line}`;
   });
 }

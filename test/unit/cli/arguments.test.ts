@@ -286,7 +286,7 @@ describe("help", () => {
   it("lists all commands by their groups, or those of a group with what they do", () => {
     const lines = overviewText().split("\n");
     for (const { group, name, summary } of commands) {
-      const groups = (line: string): string[] => line.slice(2, 16).split(" ");
+      const groups = (line: string): string[] => line.slice(2, 16).split(/[ ,]+/);
       const at = lines.findIndex((line) => line.startsWith("  ") && groups(line).includes(group));
       const end = lines.findIndex((line, position) => position > at && !/^ {12}/.test(line));
       if (name !== "") expect(lines.slice(at, end).join(" ").split(/[ ,]+/)).toContain(name);
