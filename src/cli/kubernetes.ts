@@ -43,7 +43,8 @@ export async function moveCluster(request: MoveRequest, given: CommandContext): 
       if (response.text !== "" && response.text !== lastText) say(response.text, context);
       lastText = response.text;
     }
-    if (next === "") await pause(clock, followIntervalMs);
+    const leftMs = Math.max(0, context.endMs - clock.monotonicMs());
+    if (next === "") await pause(clock, Math.min(followIntervalMs, leftMs));
   }
   const state = lastText === "" ? "" : ` (${lastText})`;
   const text = `the move has not finished${state}. It continues. Repeat this command to follow it`;

@@ -7,11 +7,16 @@ import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
+import { assert } from "../../../src/base/assert.js";
+import type { Clock } from "../../../src/base/clock.js";
 import { exitCode, FatalError } from "../../../src/base/errors.js";
+import { parseAdminArguments } from "../../../src/cli/arguments.js";
 import { outputForms, type Command, type OutputForm } from "../../../src/cli/command.js";
 import { commands } from "../../../src/cli/commands.js";
 import { withOutputFormat } from "../../../src/cli/forms.js";
-import { runCommandLine } from "../../../src/cli/run.js";
+import { runCommand, runCommandLine } from "../../../src/cli/run.js";
+import { adminVariables } from "../../../src/config/environment.js";
+import { systemClock } from "../../../src/host/system-clock.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { AllocationScene } from "../../support/api/allocation-scene.js";
 import { FakeMemberAdmin } from "../../support/api/fake-member-admin.js";
@@ -109,20 +114,24 @@ const operands: Readonly<Record<string, string>> = {
   "debug log-level": "debug",
 };
 
-/** Runs a command; gives its output, and the error that it ended with. */
-async function run(
-  { group, name, flags }: Command,
-  port: number,
-  options: readonly string[],
-): Promise<{ readonly stdout: readonly string[]; readonly failure: unknown }> {
+function argumentsOf({ group, name, flags }: Command, port: number): readonly string[] {
   const silentPort = String((silent.address() as AddressInfo).port);
   const call = `${group} ${name}`.trimEnd();
   const words = `${call} ${operands[call] ?? ""}`
     .replaceAll("{directory}", directory)
     .replaceAll("{silent}", silentPort);
   const endpoint = flags.includes("endpoint") ? ["--endpoint", `127.0.0.1:${String(port)}`] : [];
+  return [...words.split(" ").filter((word) => word !== ""), ...endpoint];
+}
+
+/** Runs a command. Returns its output, and the error that it ended with. */
+async function run(
+  command: Command,
+  port: number,
+  options: readonly string[],
+): Promise<{ readonly stdout: readonly string[]; readonly failure: unknown }> {
   const terminal = new RecordedTerminal();
-  const args = [...words.split(" ").filter((word) => word !== ""), ...endpoint, ...options];
+  const args = [...argumentsOf(command, port), ...options];
   const failure: unknown = await runCommandLine(args, terminal).then(
     () => undefined,
     (thrown: unknown) => thrown,
@@ -177,10 +186,37 @@ describe("--timeout", () => {
       flags.includes("timeout") && group !== "status" && name !== "restore",
   );
 
-  it("limits every command while no master responds", async () => {
+  beforeAll(async () => {
     const { port } = silent.address() as AddressInfo;
     // Loads the code of every command, which takes time on a busy machine.
     await Promise.all(timed.map((spec) => run(spec, port, ["--timeout", "100ms"])));
+  }, 60_000);
+
+  it("is longer than each pause of a command", async () => {
+    const { port } = silent.address() as AddressInfo;
+    const tooLong: string[] = [];
+    const runs = timed.map(async (command) => {
+      const args = [...argumentsOf(command, port), "--timeout", "400ms"];
+      const after: Clock["after"] = (delayMs, callback) =>
+        systemClock.after(delayMs, () => {
+          if (delayMs > 400) tooLong.push(`${args.join(" ")}: ${delayMs} ms`);
+          callback();
+        });
+      const invocation = parseAdminArguments(args, adminVariables());
+      assert(invocation.kind === "command", "the arguments name a command");
+      const deps = {
+        clock: { ...systemClock, after },
+        terminal: new RecordedTerminal(),
+        userName: "",
+      };
+      await runCommand(invocation, deps).catch(() => undefined);
+    });
+    await Promise.all(runs);
+    expect(tooLong).toEqual([]);
+  });
+
+  it("limits every command while no master responds", async () => {
+    const { port } = silent.address() as AddressInfo;
     const startMs = performance.now();
     const elapsed = await Promise.all(
       timed.map(async (spec) => {
