@@ -106,6 +106,8 @@ export default defineConfig({
         test: {
           ...native,
           name: "clusters",
+          // Hooks start and stop whole clusters.
+          hookTimeout: 60_000,
           include: isFastPart ? fastClusters : clusters,
           exclude: alone,
           maxWorkers: availableParallelism(),

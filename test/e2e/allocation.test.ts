@@ -165,7 +165,8 @@ describe("data nodes that restart", () => {
     const started = await start([[], [], [], []]);
     const { asked, admin } = started;
     await asked.createIndex("docs", { shards: 10, replicas: 1 });
-    const before = await green(asked);
+    // Otherwise, moves for the first balance would count as results of the restarts.
+    const before = await even(started);
     const written = await writeDocuments(started);
     for (const [at, nodeId] of [...started.nodes.keys()].entries()) {
       const node = nodeOf(started, nodeId);
@@ -191,6 +192,16 @@ describe("data nodes that restart", () => {
     await expectReadable(started, written);
   }, 60_000);
 });
+
+/** A drain measures its progress in the bytes that were reported when it started. */
+function sizesKnown({ cluster }: Started): Promise<true> {
+  const url = `http://127.0.0.1:${cluster.place(0).httpPort}/_cat/shards?h=store&bytes=b&format=json`;
+  const areKnown = async (): Promise<true | undefined> => {
+    const rows = (await (await fetch(url)).json()) as readonly { readonly store: string | null }[];
+    return rows.every(({ store }) => Number(store) >= 1_000_000) || undefined;
+  };
+  return eventually("the leader knows the size of each copy", areKnown, 30_000);
+}
 
 interface Sample {
   readonly said: WatchDrainResponse__Output;
@@ -232,6 +243,7 @@ describe("a drain", () => {
     await settled(asked);
     const before = await even(started);
     const written = await writeDocuments(started);
+    await sizesKnown(started);
     const atStart = countOn(before, "n3");
     expect(atStart).toBeGreaterThanOrEqual(6);
     expect(new Set(shardsOf(before).map(({ key }) => indexOf(key)))).toEqual(

@@ -147,7 +147,10 @@ class Documents {
     );
     for (const { shard_id: shard, allocation } of shards) {
       const node = this.#client(allocation?.node_id);
-      await node.put(index, shard, `${index}-${String(shard)}`);
+      // The node learns that its copy is the primary a moment after the master's clients.
+      await eventually("the primary accepts a document", () =>
+        node.put(index, shard, `${index}-${String(shard)}`),
+      );
       node.close();
     }
   }
