@@ -44,8 +44,8 @@ export class Allocator {
   #changedAtMs = -Infinity;
   #rebalancePausedUntilMs = -Infinity;
   /**
-   * Monotonic time since which the leader has delayed `shard.noPlace`, the command that records
-   * that no data node can take a new shard.
+   * Monotonic time at which `#reportMissingNodes` began to wait for a pause in the state
+   * changes. Undefined while it does not wait.
    */
   #missingSinceMs: number | undefined;
   #wakeAtMs: number;
@@ -126,6 +126,10 @@ export class Allocator {
     this.#planner.close();
   }
 
+  /**
+   * Runs while no data node is ready. Proposes `shard.noPlace`, the command that records that no
+   * data node can take a new shard.
+   */
   #reportMissingNodes(nowMs: number): void {
     const isDue = this.#isDue || nowMs >= this.#wakeAtMs;
     if (!isDue || this.#proposing) return;
@@ -136,8 +140,9 @@ export class Allocator {
     this.#missingSinceMs = undefined;
     this.#isDue = false;
     const { view } = this.#session;
-    // A healthy node can take the shards as soon as it is ready. A new cluster enables `noPlace`
-    // shortly after its first election, and that state change triggers this method again.
+    // Proposes nothing if a node is healthy, because it can take the shards once it is ready. The
+    // command also needs the feature `noPlace`, which a new cluster enables shortly after its first
+    // election. That state change runs this method again.
     const hasNode = view.dataNodes.some(({ status }) => status === "healthy");
     if (hasNode || !isEnabled(view.state, "noPlace")) return;
     view.pending.releaseDue(nowMs);
@@ -211,8 +216,9 @@ export class Allocator {
   }
 
   /**
-   * True while placement waits, up to a limit, for the first report of a new node. The node gets no
-   * copies before that report, and copies that are placed elsewhere may never move to it.
+   * True while placement waits for the first report of a new node, at most for `firstReportWaitMs`.
+   * A node gets no copies before that report. Without the wait, the copies would go to other nodes,
+   * and might never move to the new one.
    */
   #awaitsFirstReports(nowMs: number): boolean {
     if (!this.#session.readiness.awaitsReports) {

@@ -314,7 +314,8 @@ export function assignCopy(shard: ShardRecord, old: UnassignedCopy, to: NewCopy)
 
 /**
  * Assigns a new primary although all in-sync copies are lost. They stay in-sync until the new
- * primary starts, and its field `former` records the lost primary.
+ * primary starts, and its field `former` records the lost primary. The shard must have no active
+ * copy.
  *
  * Replicas that were being copied from the lost primary are cancelled, because they may have
  * documents that the new one lacks. If the new primary uses the existing files of its node, the

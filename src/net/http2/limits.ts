@@ -14,7 +14,7 @@ export const windowBytesMax: number = 2 ** 31 - 1;
 /** Maximum encoded size of a header block, with its CONTINUATION frames. */
 export const headerBlockBytesMax: number = 64 * 1024;
 export const continuationsCountMax = 16;
-/** Maximum decoded size of a header, with 32 bytes for each field. */
+/** Maximum decoded size of a header block. Each field counts as its name, value and 32 bytes. */
 export const headerListBytesMax: number = 64 * 1024;
 export const headersCountMax = 128;
 /** Maximum, and default, size of the table for decoding headers. */
@@ -27,7 +27,7 @@ export const repeatedBlockBytesMax = 1024;
 export const requestsAssumedMax = 100;
 export const answerWindowBytes: number = 1024 * 1024;
 export const readBytesMax: number = 64 * 1024;
-/** Maximum size of all requests that wait for a window of the server. */
+/** Maximum total size of the requests that wait for the server to open its flow-control window. */
 export const requestsUnsentBytesMax: number = 128 * 1024 * 1024;
 export const streamIdMax: number = 2 ** 31 - 1;
 
@@ -62,11 +62,11 @@ export const greetingMsMax = 10_000;
 export const headerBlockMsMax = 10_000;
 /** Maximum time for the body of a unary request. */
 export const requestMsMax = 60_000;
-/** Maximum time for which a complete response waits for a window of the client. */
+/** Maximum time that a complete response waits for the client to open its flow-control window. */
 export const answerUnreadMsMax = 60_000;
 /** Time for the client to close a connection after the server has sent its last frame. */
 export const closeMsMax = 2000;
-/** Variation of the maximum age, so that connections do not end at the same time. */
+/** Jitter of the maximum age of a connection, so that connections do not end at the same time. */
 export const ageSpreadPercent = 10;
 
 /**
@@ -83,17 +83,17 @@ export type LimitedFrame =
   "ping" | "settings" | "reset" | "refused" | "windowUpdate" | "emptyData" | "other";
 
 /**
- * Each value is several times that of a busy client. Some clients send a PING for received data to
- * measure latency, and window updates follow received data, too. So sent data increases these two
- * limits; see FrameCounts.
+ * Rate limits for received frames, each several times higher than a busy client needs. A client may
+ * respond to each DATA frame with a PING, to measure latency, and with window updates. FrameCounts
+ * (endpoint.ts) therefore allows more of these two kinds for each DATA frame that the server sends.
  */
 export const frameAllowances: Readonly<Record<LimitedFrame, FrameAllowance>> = {
   ping: { name: "PING", burst: 1000, perSecond: 100 },
   // Clients that measure bandwidth change their window up to ten times a second.
   settings: { name: "SETTINGS", burst: 100, perSecond: 50 },
-  // When a client is cancelled or reaches a deadline, it resets all its streams and may start them
-  // again. So it resets at most as many as the server could have answered. An attack is many times
-  // faster.
+  // After a cancellation or a deadline, a normal client may reset all its streams and start them
+  // again. It resets no more streams than the server could have answered in that time. An attacker
+  // resets streams many times faster.
   reset: { name: "RST_STREAM", burst: 10_000, perSecond: 2000 },
   refused: { name: "refused HEADERS", burst: 2000, perSecond: 1000 },
   windowUpdate: { name: "WINDOW_UPDATE", burst: 10_000, perSecond: 1000 },
@@ -101,8 +101,8 @@ export const frameAllowances: Readonly<Record<LimitedFrame, FrameAllowance>> = {
   other: { name: "PRIORITY or unknown", burst: 1000, perSecond: 100 },
 };
 /**
- * Maximum number of window updates after one DATA frame: for the stream, for the connection, and
- * early ones.
+ * Number of window updates that a client may send for each DATA frame that it receives: one for the
+ * stream, one for the connection, and two as a margin.
  */
 export const windowUpdatesPerDataFrame = 4;
 
