@@ -7,7 +7,6 @@ import type { Mutant } from "./mutant.js";
 /** They take some ten seconds. */
 const seedsMax = 1000;
 
-/** See the file comment. */
 export const coreMutants: readonly Mutant[] = [
   {
     name: "change-before-the-first-commit",
@@ -140,6 +139,14 @@ export const coreMutants: readonly Mutant[] = [
     file: "raft/log.ts",
     find: "const end = Math.min(this.#commit, this.stable);",
     replace: "const end = this.#commit;",
+    seedsMax,
+  },
+  {
+    name: "append-behind-another-term",
+    pitfall: 0,
+    file: "raft/log.ts",
+    find: "if (this.termAt(prevLogIndex) !== prevLogTerm) return undefined;",
+    replace: "if ((this.termAt(prevLogIndex) ?? -1) < 0 * prevLogTerm) return undefined;",
     seedsMax,
   },
 ];

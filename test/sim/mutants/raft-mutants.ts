@@ -229,14 +229,6 @@ export const raftMutants: readonly Mutant[] = [
     seedsMax: soonSeeds,
   },
   {
-    name: "append-behind-another-term",
-    pitfall: 0,
-    file: "raft/log.ts",
-    find: "if (this.termAt(prevLogIndex) !== prevLogTerm) return undefined;",
-    replace: "if ((this.termAt(prevLogIndex) ?? -1) < 0 * prevLogTerm) return undefined;",
-    seedsMax: rareSeeds,
-  },
-  {
     name: "who-is-cut-off-deposes-the-leader",
     pitfall: 28,
     file: "raft/elections.ts",
