@@ -9,6 +9,7 @@ import {
   formerPrimaries,
   hasCapability,
   isActive,
+  moveKey,
   type ClusterState,
   type DanglingShard,
   type IndexRecord,
@@ -75,6 +76,10 @@ export function shardDispositionOf(context: NodeContext, entry: ReportedShard): 
         candidate.nodeId === node.nodeId && fits(entry.allocationId, candidate.allocationId),
     );
     if (old !== undefined) return supersededFate(context, { index, shard }, old);
+    if (wasCancelled(context, entry, shard)) {
+      const late = { nodeId: node.nodeId, allocationId: entry.allocationId };
+      return supersededFate(context, { index, shard }, late);
+    }
   }
   if (mayBeForeign(node, entry)) return { kind: "dangling" };
   const deletion = context
@@ -158,6 +163,26 @@ function isFormerPrimary({ node }: NodeContext, entry: ReportedShard, shard: Sha
   return formerPrimaries(shard).some(
     (former) => former.nodeId === node.nodeId && fits(entry.allocationId, former.allocationId),
   );
+}
+
+/**
+ * An order to create a copy can arrive after the copy was cancelled and removed from `superseded`.
+ * As a dangling shard, it would keep all copies of its index away from the node.
+ */
+function wasCancelled(
+  { state, node }: NodeContext,
+  { allocationId }: ReportedShard,
+  shard: ShardRecord,
+): boolean {
+  if (allocationId === "" || shard.inSync.includes(allocationId)) return false;
+  for (let seq = shard.lastMoveSeq; ;) {
+    const move = state.moves.get(moveKey(seq));
+    if (move?.seq !== seq) return false;
+    if (move.allocationId === allocationId) {
+      return move.event === "cancelled" && move.fromNode === node.nodeId;
+    }
+    seq = move.previous;
+  }
 }
 
 /** A superseded (replaced) copy is deleted after another in-sync copy has started. */

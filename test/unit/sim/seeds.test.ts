@@ -25,6 +25,10 @@ describe("the simulator", () => {
     120_000,
   );
 
+  it("finds nothing in seed 424, where a cancelled replica is created late", async () => {
+    expect((await modes.raft.simulate(424, new Set())).violation).toBeUndefined();
+  });
+
   // 971: an empty disk meets only a member without spares. 983: members change on a full disk.
   it.each([971, 983])("finds nothing in seed %i with lost masters", async (seed) => {
     const { violation } = await modes["lost-masters"].simulate(seed, new Set());

@@ -1,0 +1,45 @@
+/** A node creates a copy late, after its cancellation, when the state no longer lists it. */
+import { expect, it } from "vitest";
+
+import type { ReportedShard } from "../../../src/data-nodes/data-node.js";
+import { shardDispositionOf } from "../../../src/data-nodes/shard-fate.js";
+import { createIndex, pictureOf, reported } from "../../support/data-nodes/pictures.js";
+import { nodeOffline } from "../../support/state/commands.js";
+import { TestCluster } from "../../support/state/test-cluster.js";
+
+/** The replica on n2 was cancelled, its slot is on n3, and n2 has confirmed that it has no files. */
+function afterCancellation(): { readonly cluster: TestCluster; readonly late: ReportedShard } {
+  const cluster = TestCluster.withNodes(3);
+  createIndex(cluster, "logs", { numberOfReplicas: 1 });
+  cluster.assign("logs", 0, "n1");
+  cluster.start("logs", 0);
+  const allocationId = cluster.assign("logs", 1, "n2");
+  cluster.ok(cluster.decide("logs", { action: "cancel", slot: 1 }));
+  cluster.assign("logs", 1, "n3");
+  const copy = { ...cluster.ref("logs"), allocationId };
+  const { epoch } = cluster;
+  cluster.ok({ kind: "shard.cleaned", epoch, nodeId: "n2", superseded: [copy], tombstones: [] });
+  expect(cluster.shard("logs").superseded).toEqual([]);
+  return { cluster, late: reported("logs", 0, copy) };
+}
+
+function kindOn(cluster: TestCluster, nodeId: string, entry: ReportedShard): string {
+  return shardDispositionOf(pictureOf(cluster, nodeId, [entry]), entry).kind;
+}
+
+it.each(["initializing", "started"] as const)("deletes the copy if it is %s", (phase) => {
+  const { cluster, late } = afterCancellation();
+  expect(kindOn(cluster, "n2", { ...late, phase })).toBe("delete");
+});
+
+it("keeps the copy while no in-sync copy is active", () => {
+  const { cluster, late } = afterCancellation();
+  cluster.ok(nodeOffline("n1"));
+  expect(kindOn(cluster, "n2", late)).toBe("keep");
+});
+
+it("leaves a copy dangling if the history has no cancellation of it on this node", () => {
+  const { cluster, late } = afterCancellation();
+  expect(kindOn(cluster, "n2", { ...late, allocationId: "unknown" })).toBe("dangling");
+  expect(kindOn(cluster, "n1", late)).toBe("dangling");
+});
