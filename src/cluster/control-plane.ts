@@ -52,8 +52,8 @@ export interface LeaderView {
   /** True if this member is the leader and has applied the first entry of its epoch. */
   readonly isSelf: boolean;
   /**
-   * Set after `cluster move` has moved the state to the other backend. This member then reports no
-   * leader, and `local` reads return the last applied state.
+   * New backend (Raft or Kubernetes) of the state, set after `cluster move` has moved it there.
+   * This member then reports no leader, and `local` reads return the last applied state.
    */
   readonly movedTo?: Home;
 }
@@ -118,7 +118,7 @@ export interface Subscription {
 export interface ControlPlane {
   /**
    * Commits a command and waits until this member has applied it. If the state machine rejects the
-   * command, the result says so.
+   * command, the call does not throw, but returns the rejection in `result`.
    *
    * @throws MasterError `no_leader`, `stopping`, `overloaded`, `falling_behind` (nothing was
    *   proposed), `leader_lost`, `deadline` (the outcome is unknown), `not_leader` (only with

@@ -9,7 +9,10 @@ export const commitNoticeDelayMs: number = 5;
 export const waitingProposalsMax: number = 20_000;
 /** A member rejects new reads while this many are waiting. */
 export const waitingReadsMax = 50_000;
-/** Number of proposal IDs that a leader remembers to detect retries; see {@link AppendedTags}. */
+/**
+ * Number of proposal IDs that a leader remembers to detect retries; see `AppendedTags` in
+ * proposals.ts.
+ */
 export const rememberedTagsMax: number = 100_000;
 /** Maximum size of an encoded command. */
 export const commandBytesMax: number = 1024 * 1024;
@@ -19,8 +22,8 @@ export const proposalRetryMs = 20;
 export const readRetryMs = 300;
 export const readRoundsMax = 8;
 /**
- * Minimum delay between two read index requests while the first has no response. A busy member
- * batches its reads this way, but does not wait for a whole round trip on a slow network.
+ * Minimum delay before the next read index request while an earlier one has no response. A busy
+ * member batches its reads this way, but does not wait for a whole round trip on a slow network.
  */
 export const readRoundPauseMs = 5;
 export const storeFlushDelayMs = 50;
@@ -37,7 +40,7 @@ export const pagesAheadCountMax = 8;
  * again.
  */
 export const readingYoungMegabytesMax = 32;
-/** Delay after a snapshot that did not fit on the disk. */
+/** Delay before the next attempt if a snapshot did not fit on the disk. */
 export const snapshotRetryMs: number = 60_000;
 /** Delay between the candidacies of two members after the leader's connection was lost. */
 export const failoverTurnMs: number = 25;
@@ -50,7 +53,8 @@ export const failoverSpreadMs = 50;
 /** Delay before the next candidacy after a split vote. */
 export const failoverRetryMs = 150;
 /**
- * Maximum number of candidacies after a lost connection. Then the normal election timeout applies.
+ * Maximum number of early candidacies after the connection to the leader was lost. Then the normal
+ * election timeout applies.
  */
 export const failoverAttemptsMax = 4;
 export const foundersCheckIntervalMs = 50;
@@ -58,7 +62,7 @@ export const formationProbeIntervalMs = 250;
 export const formationReminderMs = 30_000;
 export const formationProbeTimeoutMs = 1000;
 /**
- * Time that the founders (initial members) wait before they create a cluster. If one exists
+ * Time that the founders (initial members) wait before they create a cluster. If a cluster exists
  * already, its members probe each founder at least twice in this time.
  */
 export const foundingDelayMs: number = 1000;
@@ -82,15 +86,17 @@ export const syncWatchGapMs: number = 4 * syncWatchIntervalMs;
  */
 export const bootPeersMax = 64;
 /**
- * Number of recent starts whose nonces a member sends to its peers (boot-ledger.ts). A peer that
- * missed fewer starts can still detect an old copy of the disk.
+ * Number of recent process starts whose nonces (random IDs) a member sends to its peers
+ * (boot-ledger.ts). A peer that missed fewer starts can still detect that the member runs on an old
+ * copy of its disk.
  */
 export const bootNoncesMax = 64;
 export const selfCheckIntervalMs = 1000;
 /**
- * Number of self-checks after which the state hash of a position is dropped. The leader selects a
- * new position at each check, so only a slow member needs an older one. That member is compared
- * once it has caught up.
+ * Number of self-checks (self-check.ts) after which a member drops the state hash of a log
+ * position. Members compare their hashes at a position that the leader selects at each check, so
+ * only a slow member reports an older position. The hash of that member is compared once it has
+ * caught up.
  */
 export const comparedChecksCount = 20;
 /**
@@ -99,14 +105,14 @@ export const comparedChecksCount = 20;
  */
 export const comparedPositionsCount: number = 16_384;
 /**
- * Number of changed records that stay in memory so that the hashes of those positions can be
- * computed. The oldest are dropped first.
+ * Number of changed records that stay in memory so that the state hashes of recent log positions
+ * can be computed. The oldest are dropped first.
  */
 export const comparedChangesMax = 131_072;
 export const rememberedReportsCount = 8;
 /**
- * Number of consecutive self-checks with different states, but no majority, before an error is
- * logged.
+ * An error is logged after this many consecutive self-checks in which members have different state
+ * hashes and no hash has a majority.
  */
 export const undecidedChecksCount = 3;
 /** Time for which the disk status in a peer's report is valid. */
@@ -129,8 +135,9 @@ export const healingReminderMs = 10_000;
 /** Time that `cluster revive` waits for other members before one member restarts the cluster. */
 export const revivalPatienceMs = 10_000;
 /**
- * A restarted cluster skips this many terms, log positions and versions after the highest known
- * one. The lost members cannot have used any of the new numbers.
+ * After `cluster revive` or a restore from a backup, the term, the log position and the version of
+ * the state each jump ahead by this number. The lost members cannot have used any of the new
+ * numbers.
  */
 export const revivalGapCount = 1_000_000_000;
 export const rejoinBudgetMs = 5000;
@@ -144,8 +151,9 @@ export const promoteLagEntriesMax: number = 1000;
  */
 export const steadyChecksMin: number = 5;
 /**
- * The number of checks required of a spare doubles each time it falls behind. This is the limit if
- * automatic replacement of lost members is off.
+ * Maximum number of consecutive checks for which a spare (a standby learner) must keep up, if
+ * automatic replacement of lost members is off. The required number starts at `steadyChecksMin` and
+ * doubles each time the spare falls behind.
  */
 export const steadyChecksMax: number = 600;
 export const memberCheckIntervalMs: number = 1000;
@@ -171,7 +179,7 @@ export const successorWaitMs = 3000;
 
 /** Number of versions kept for watchers that resume. */
 export const historyVersionsMax = 20_000;
-/** Estimated size of the history kept for watchers that resume. */
+/** Maximum estimated size of the history kept for watchers that resume. */
 export const historyBytesMax: number = 64 * 1024 * 1024;
 /** Number of changed records that are hashed and stored as one batch. This takes a few ms. */
 export const unhashedChangesMax = 500;
@@ -179,13 +187,17 @@ export const unhashedChangesMax = 500;
 export const collectedItemsPerIterationCount = 500;
 /** Target size of a snapshot chunk. Encoding one takes about 2 ms. */
 export const snapshotChunkBytes: number = 32 * 1024;
-/** Speed of `ClusterTime` while it is ahead of the wall clock. It loses about an hour per day. */
+/**
+ * Speed of the time that is stamped on entries (`ClusterTime`) while it is ahead of the wall clock.
+ * The difference shrinks by about an hour per day.
+ */
 export const paceAheadPercent = 96;
 /** Maximum size of an entry whose result `Machine.prepare` computes before the commit. */
 export const preparedBytesMax: number = 64 * 1024;
 
 /** A backup file is synced after this many bytes, so that the last sync is short. */
 export const backupSyncEveryBytes: number = 8 * 1024 * 1024;
+/** Size of the buffer with which `backup restore` copies a backup file. */
 export const copiedBytesMax: number = 1024 * 1024;
 
 assert(failoverJitterMs < failoverTurnMs, "the random part does not reorder members");

@@ -16,8 +16,8 @@ export const placeholderIdMin: number = 2 ** 48;
 export const noClusterYetPrefix = "this member is in no cluster yet: ";
 
 /**
- * True for the placeholder that a restored cluster keeps for a former member. A process with the
- * same name and an empty disk replaces it.
+ * True for the placeholder that a restored cluster keeps for a former member. A master with the
+ * same node ID and an empty disk replaces the placeholder.
  */
 export function isPlaceholderId(memberId: number): boolean {
   return memberId >= placeholderIdMin;
@@ -75,7 +75,7 @@ export interface MembersView {
   readonly isJoint: boolean;
   /** IDs of removed members, ascending. They are never used again. */
   readonly removed: readonly number[];
-  /** The last and the next automatic change, as sentences. */
+  /** Sentences for operators about the last and the next automatic membership change. */
   readonly automaticChanges?: readonly string[];
   /**
    * True if a voter is lost, and is not replaced because the members run different releases. Known
@@ -140,7 +140,10 @@ export interface UpgradeObstacle {
   readonly knows: number | undefined;
 }
 
-/** Active and possible feature versions. state/versions.ts lists their contents. */
+/**
+ * The active feature version of the cluster, and the newest one that it could use. A feature
+ * version enables new commands and fields, which state/versions.ts lists.
+ */
 export interface UpgradeView {
   readonly featureVersion: number;
   /** Newest version that any member supports. */
@@ -255,7 +258,7 @@ export interface ClusterMember {
   readonly clusterUuid: string;
   readonly foundingFeatureVersion: number;
   /**
-   * Message that says why this member cannot serve requests. Undefined while it serves or starts.
+   * Reason why this member cannot serve requests, or undefined while it serves or starts normally.
    */
   readonly waitsBecause: string | undefined;
   /** Opens the Raft port, if there is one. */
@@ -271,6 +274,7 @@ export interface ClusterMember {
    * `waitMs`.
    */
   handOver(waitMs: number): Promise<void>;
+  /** Rejects all waiting and new calls during a shutdown, while responses can still be sent. */
   endCalls(): void;
   close(): Promise<void>;
 }
@@ -304,11 +308,11 @@ export interface SelfCheckFigures {
 /** Outcomes of writes to the log in the Kubernetes API. */
 export interface WriteFigures {
   readonly writtenCount: number;
-  /** Another master had already written the position. */
+  /** Writes to a log position that another master had already written. */
   readonly takenCount: number;
-  /** The server rejected the request. */
+  /** Writes that the API server rejected. */
   readonly refusedCount: number;
-  /** There was no response. */
+  /** Writes without a response. */
   readonly unknownCount: number;
   /** Includes snapshots. */
   readonly writtenBytes: number;

@@ -9,7 +9,7 @@ import type { Command } from "../state/commands.js";
 import type { ControlPlane, LeaderView } from "./control-plane.js";
 
 const proposalTimeoutMs = 5000;
-/** A failed attempt is repeated only while this member leads. */
+/** Delay before a failed proposal is repeated, if this member still leads in the same epoch. */
 const retryMs = 1000;
 
 export function nameCluster(
@@ -40,7 +40,7 @@ export function nameCluster(
       kind: "cluster.init",
       clusterName,
       clusterUuid: clusterUuid(),
-      // Founders with older releases do not know this field.
+      // Initial members with older releases do not know this field.
       ...(featureVersion === 1 ? {} : { featureVersion }),
     };
     const deadlineMs = clock.monotonicMs() + proposalTimeoutMs;

@@ -41,7 +41,10 @@ export interface Leadership {
   pendingMembershipLogIndex: number;
   /** Payload bytes that were proposed in this leadership and are not committed. */
   uncommittedBytes: number;
-  /** True if members may lack entries or the commit position. The next Ready sends them. */
+  /**
+   * True if members may lack entries or the commit position. The next `Ready` (a batch of effects
+   * for the driver, see types.ts) contains appends for them.
+   */
   appendsWanted: boolean;
   ageTicks: number;
 }
@@ -55,7 +58,10 @@ export interface Outbox {
   events: RaftEvent[];
 }
 
-/** Contents of the last Ready, so that the next one contains only changes. */
+/**
+ * Sequence number (`mark`) and states of the last Ready, so that the next one contains only
+ * changes.
+ */
 export interface Reported {
   mark: number;
   hardState: HardState;
@@ -135,7 +141,10 @@ export function isPromotable(core: Core): boolean {
   return isVoter(core.membership, core.memberId) && !core.log.installing;
 }
 
-/** True if an entry of the current term is committed. Only then is `commit` up to date. */
+/**
+ * True if an entry of the current term is committed. Only then does a new leader know the highest
+ * committed position.
+ */
 export function hasCommittedInTerm(core: Core): boolean {
   assert(core.role === "leader", "only a leader knows if it has committed an entry in its term");
   return core.log.commit >= leadershipOf(core).firstLogIndex;

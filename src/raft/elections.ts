@@ -94,7 +94,7 @@ export function learnCommit(core: Core, message: VoteResponseMessage): void {
   }
 }
 
-/** Responses to earlier campaigns are ignored. */
+/** Counts a vote or pre-vote, unless it responds to an earlier campaign. */
 export function onVoteResponse(core: Core, message: VoteResponseMessage): void {
   assert(core.role !== "leader", "a leader has finished counting");
   const expected = core.role === "candidate" ? "voteResponse" : "preVoteResponse";
@@ -122,8 +122,8 @@ export function isInLease(core: Core): boolean {
 }
 
 /**
- * The response waits until the vote is durable. Learners vote too, because the candidate may know
- * of their promotion before they do.
+ * Grants or rejects a vote, and holds the response until the vote is durable. Learners vote too,
+ * because the candidate may know of their promotion before they do.
  */
 export function onVoteRequest(core: Core, message: VoteMessage): void {
   assert(message.term >= core.term, "an old request was refused before");
@@ -141,8 +141,8 @@ export function onVoteRequest(core: Core, message: VoteMessage): void {
 }
 
 /**
- * A grant has the requested term, because a pre-vote is for a future term. A rejection has the term
- * of this member, so that an outdated candidate can update its term.
+ * A granted vote carries the term of the request, because a pre-vote is for a future term. A
+ * rejection carries the term of this member, so that an outdated candidate can update its term.
  */
 export function answerVote(core: Core, message: VoteMessage, answer: "grant" | "reject"): void {
   const reject = answer === "reject";

@@ -92,9 +92,9 @@ function onAppend(core: Core, message: AppendMessage): void {
 }
 
 /**
- * Rejects an append with the highest position at which both logs can agree. A new member without a
- * configuration rejects even the first entry: the initial members are not in the log, so it needs a
- * snapshot.
+ * Rejects an append, and sends the leader a hint: the highest position at which both logs can
+ * agree. A new member without a configuration rejects even the first entry: the initial members are
+ * not in the log, so it needs a snapshot.
  */
 function rejectAppend(core: Core, message: AppendMessage): void {
   const { log } = core;
@@ -115,8 +115,8 @@ function rejectAppend(core: Core, message: AppendMessage): void {
 }
 
 /**
- * If the commit position is beyond the end of the log, this member has lost entries that it had
- * acknowledged. It then sends no response, and records an event.
+ * If the heartbeat's commit position is beyond the end of this member's log, this member has lost
+ * entries that it had acknowledged. It then sends no response, and records an event.
  */
 function onHeartbeat(core: Core, message: HeartbeatMessage): void {
   const { log } = core;

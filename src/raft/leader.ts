@@ -53,7 +53,7 @@ type Payload = Pick<Entry, "kind" | "data">;
 
 const emptyPayload: Payload = { kind: "normal", data: new Uint8Array(0) };
 
-/** The commit of the leader's first, empty entry also commits all earlier entries. */
+/** A new leader appends an empty entry, whose commit also commits all earlier entries. */
 export function becomeLeader(core: Core): void {
   assert(core.role === "candidate", "only a candidate is elected");
   assert(core.vote === core.memberId, "a candidate voted for itself");
@@ -114,9 +114,9 @@ function peersOf(progress: ReadonlyMap<MemberId, Progress>, self: MemberId): rea
  * Updates the leader after a membership change. The new quorum may commit entries and confirm
  * reads.
  *
- * New members get a probe immediately. Otherwise, the first append to a new member could already
- * carry the entry that leaves the joint configuration, while that member's log ends before the
- * change.
+ * The leader sends each new member an append immediately, to find out where its log ends.
+ * Otherwise, the first append to a new member could already carry the entry that leaves the joint
+ * configuration, while that member's log ends before the change.
  */
 export function onMembershipSwitched(core: Core): void {
   const leadership = leadershipOf(core);

@@ -9,16 +9,22 @@ import type { MemberId, RaftConfig } from "./types.js";
 const kibibyteBytes = 1024;
 const mebibyteBytes = 1024 * kibibyteBytes;
 
-/** Maximum number of diagnostic events in one Ready. Further ones are dropped. */
+/**
+ * Maximum number of diagnostic events in one `Ready` (a batch of effects for the driver). Further
+ * ones are dropped.
+ */
 export const eventCountMax = 1024;
 
 /** The leader rejects new reads while this many are waiting. */
 export const readWaitingCountMax = 65_536;
 
-/** Maximum number of batches that are not durable yet. Exceeding it fails an assertion. */
+/** Maximum number of `Ready` batches that are not durable yet. Exceeding it fails an assertion. */
 export const batchOutstandingCountMax = 1_048_576;
 
-/** Payload bytes that stay in memory after a compaction, for followers that are slightly behind. */
+/**
+ * A compaction keeps some entries for followers that are slightly behind, but drops those that the
+ * snapshot covers until at most this many payload bytes stay in memory.
+ */
 export const compactedLogBytesMax: number = 16 * mebibyteBytes;
 
 export const membershipStepCountMax = 64;

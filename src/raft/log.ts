@@ -22,8 +22,8 @@ export interface PersistRequest {
 const noEntries: readonly Entry[] = [];
 
 /**
- * Invariant: applied <= handedOut <= commit <= last. Also base <= applied, unless a snapshot is
- * being installed.
+ * Invariant: applied <= handedOut <= commit <= lastLogIndex. Also baseLogIndex <= applied, unless a
+ * snapshot is being installed.
  */
 export class RaftLog {
   readonly #durability: Durability;
@@ -85,7 +85,6 @@ export class RaftLog {
     return this.#durability.stable;
   }
 
-  /** Payload bytes in memory. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -270,7 +269,10 @@ export class RaftLog {
     return snapshotWaits || this.#durability.next <= this.lastLogIndex;
   }
 
-  /** Returns the changes for the disk, and records them as batch `mark`. */
+  /**
+   * Returns the changes that the driver must write, and records them as the batch with the sequence
+   * number `mark`. `toSelf` are this member's own votes, which count once that batch is durable.
+   */
   takeToPersist(mark: number, toSelf: readonly VoteResponseMessage[]): PersistRequest {
     const snapshot = this.#installingHandedOut ? undefined : this.#installing;
     const from = this.#durability.next;

@@ -168,7 +168,7 @@ function draftOf(membership: Membership): Draft {
   return draft;
 }
 
-/** Returns false if there are no voters left. Steps for member 0 are skipped. */
+/** Returns false if there are no voters left. Steps for {@link noMember} are skipped. */
 function applySteps(draft: Draft, steps: readonly MembershipStep[]): boolean {
   for (const step of steps) {
     if (step.member === noMember) continue;
@@ -260,10 +260,10 @@ export function isEncodable(change: MembershipChange): boolean {
 }
 
 /**
- * Each change has exactly one encoding.
+ * Encodes a change as the data of a log entry, with exactly one encoding for each change.
  *
- * In big endian: version (1 byte), transition (1), number of steps (2), steps (kind 1, member 8),
- * length of the context (4), context.
+ * Fields with their sizes in bytes, big-endian: version (1), transition (1), number of steps (2),
+ * kind (1) and member ID (8) of each step, length of the context (4), context.
  */
 export function encodeMembershipChange(change: MembershipChange): Uint8Array {
   assert(isEncodable(change), "a membership change is within its bounds");

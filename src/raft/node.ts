@@ -206,7 +206,7 @@ export class RaftNode implements RaftNodeApi {
   }
 }
 
-/** True if a Ready would contain more than events. */
+/** True if there are effects for the driver; diagnostic events alone do not count. */
 function hasReady(core: Core): boolean {
   const { outbox, log } = core;
   if (outbox.sendNow.length > 0 || outbox.sendAfterPersist.length > 0) return true;
@@ -252,8 +252,8 @@ function takeReady(core: Core): Ready {
 }
 
 /**
- * Once a batch is durable, this member's own vote and entries in it count towards the quorum. A
- * snapshot in it counts as applied.
+ * Handles the Ready batches up to number `mark`, which are now durable. This member's own vote and
+ * entries in them count towards the quorum, and a snapshot in them counts as applied.
  */
 function onPersisted(core: Core, mark: number): void {
   const { log } = core;

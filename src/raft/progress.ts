@@ -4,7 +4,7 @@ import type { MemberId, ProgressView } from "./types.js";
 
 /**
  * The window of unacknowledged appends, limited by number and bytes. A ring buffer holds the last
- * position and the size of each.
+ * log position and the payload bytes of each append.
  */
 export class Inflights {
   readonly #countMax: number;
@@ -128,7 +128,8 @@ export class Progress {
   }
 
   /**
-   * If a snapshot is pending, probing starts after it, because the member may have installed it.
+   * If a snapshot was offered, probing starts after the position of that snapshot, because the
+   * member may have installed it.
    */
   becomeProbe(): void {
     const behind = Math.max(this.#match, this.#pendingSnapshotLogIndex);
@@ -193,7 +194,9 @@ export class Progress {
     return commit > this.#sentCommit && this.#sentCommit < this.#next - 1;
   }
 
-  /** Returns false if the acknowledgement contains nothing new. */
+  /**
+   * Raises `match` to the acknowledged `logIndex`, and returns false if it was already that high.
+   */
   maybeUpdate(logIndex: number): boolean {
     if (logIndex <= this.#match) return false;
     this.#match = logIndex;
@@ -203,7 +206,10 @@ export class Progress {
     return true;
   }
 
-  /** Returns false if the rejection is outdated. */
+  /**
+   * Lowers `next` after the member has rejected the append that follows position `rejected`.
+   * Returns false if the rejection is outdated.
+   */
   maybeDecrementTo(rejected: number, hintLogIndex: number): boolean {
     assert(this.#state !== "snapshot", "rejections are void while a snapshot is pending");
     if (this.#state === "replicate") {

@@ -5,7 +5,9 @@
 import { assert, assertDefined } from "../base/assert.js";
 import type { MemberId } from "./types.js";
 
-/** Returns the last position that a member has acknowledged. Undefined counts as 0. */
+/**
+ * Returns the last position that a member has acknowledged. Callers treat undefined as position 0.
+ */
 export type AckedOf = (member: MemberId) => number | undefined;
 
 /** Returns the vote of a member, or undefined if it has not responded. */

@@ -73,7 +73,7 @@ export class ReadQueue {
     for (const request of held) this.add(request, logIndex);
   }
 
-  /** Returns the round for the next heartbeats, or 0 if no read is waiting. */
+  /** Returns the round number for the next heartbeats, or 0 if no read is waiting. */
   beginRound(): number {
     if (this.#waiting.length === 0) return 0;
     if (this.roundWanted) this.#round += 1;

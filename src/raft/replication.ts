@@ -18,8 +18,8 @@ export type EmptyAppend = "send" | "skip";
 
 /**
  * Sends one append, or offers a snapshot if the entries were compacted. Returns false if nothing
- * was sent. If too many appends are in flight, it sends one without entries: the follower rejects
- * that if earlier ones were lost.
+ * was sent. If too many appends are in flight, the append has no entries, and is sent only if
+ * `empty` is "send". The follower rejects it if earlier appends were lost.
  */
 export function sendAppend(core: Core, progress: Progress, empty: EmptyAppend): boolean {
   assert(core.role === "leader", "only a leader replicates");
@@ -96,8 +96,8 @@ export function flushAppends(core: Core): void {
 
 /**
  * The commit position in a heartbeat is at most the position that the receiver has acknowledged,
- * because its later entries may differ from the leader's. In a cluster of one, waiting reads are
- * confirmed immediately.
+ * because the receiver's later entries may differ from the leader's. In a cluster of one, waiting
+ * reads are confirmed immediately.
  */
 export function broadcastHeartbeat(core: Core): void {
   sendHeartbeats(core, leadershipOf(core).peers);

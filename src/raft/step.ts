@@ -10,7 +10,7 @@ import { stepLeader } from "./leader.js";
 import { noMember } from "./types.js";
 import type { AppendMessage, MemberId, Message } from "./types.js";
 
-/** Impossible messages are ignored and recorded as an event. */
+/** Malformed or misaddressed messages are ignored and recorded as a diagnostic event. */
 export function onMessage(core: Core, message: Message): void {
   const problem = ignoreReason(core, message);
   if (problem !== undefined) {
@@ -38,8 +38,8 @@ export function stepInTerm(core: Core, message: Message): void {
 }
 
 /**
- * A higher term ends the current role, except for pre-votes. Returns false for a vote request that
- * must be ignored because the leader is active.
+ * A message with a higher term makes this member a follower, unless it requests or grants a
+ * pre-vote. Returns false for a vote request that must be ignored because the leader is active.
  */
 function onNewTerm(core: Core, message: Message): boolean {
   switch (message.kind) {

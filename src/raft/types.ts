@@ -33,7 +33,7 @@ export interface HardState {
   readonly commit: number;
 }
 
-/** A configuration. All lists are sorted (etcd's ConfState). */
+/** A Raft configuration, like etcd's ConfState, with all lists sorted by ID. */
 export interface Membership {
   readonly voters: readonly MemberId[];
   /** The outgoing half of a joint configuration, or empty. */
@@ -54,7 +54,8 @@ export interface MembershipStep {
 export interface MembershipChange {
   /**
    * With `auto`, a change of one step needs no joint configuration, and a larger change enters one
-   * that the leader leaves automatically.
+   * that the leader leaves automatically. `jointImplicit` always enters such a configuration, and
+   * `jointExplicit` enters one that only a later change leaves.
    */
   readonly transition: "auto" | "jointImplicit" | "jointExplicit";
   readonly steps: readonly MembershipStep[];
@@ -72,7 +73,7 @@ export interface SnapshotMeta {
 interface MessageBase {
   readonly from: MemberId;
   readonly to: MemberId;
-  /** Term of the sender. 0 for forwarded requests. */
+  /** Term of the sender, or 0 in `readIndex` and `transferLeader`, which followers forward. */
   readonly term: number;
 }
 
@@ -335,11 +336,10 @@ export interface RaftNodeApi {
   proposeMembership(change: MembershipChange): ProposeResult;
   /**
    * Requests a position for a linearizable read. The response is in `Ready.readStates`. There may
-   * be none if the leader is lost, so the caller must repeat the request with a new ID after a
-   * timeout.
+   * be none if the leader is lost, so the caller must repeat the request after a timeout.
    */
   readIndex(requestId: number): ProposeResult | { readonly ok: true };
-  /** `softState` shows when the transfer is complete. */
+  /** Starts a transfer, which is complete when `Ready.softState` names the new leader. */
   transferLeadership(to: MemberId): { readonly ok: boolean; readonly reason?: Refusal };
   hasReady(): boolean;
   ready(): Ready;

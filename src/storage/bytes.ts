@@ -31,7 +31,7 @@ export function getUint64(view: DataView, offset: number): number {
   return high * wordRange + view.getUint32(offset, true);
 }
 
-/** CRC-32. For the same bytes, different seeds never give the same sum. */
+/** CRC-32. For the same bytes, different seeds (initial values) never give the same checksum. */
 export function checksum(bytes: Uint8Array | string, seed: number): number {
   return crc32(bytes, seed);
 }
@@ -41,7 +41,7 @@ export function hex32(value: number): string {
   return `0x${(value >>> 0).toString(16).padStart(8, "0")}`;
 }
 
-/** Always 16 digits, so that names sort like numbers. */
+/** Always 16 hexadecimal digits, so that file names sort like their numbers. */
 export function hex64(value: number): string {
   assert(Number.isSafeInteger(value) && value >= 0, "a name contains safe integers");
   const text = value.toString(16).padStart(16, "0");

@@ -30,7 +30,6 @@ export interface Identity {
   readonly nodeId: string;
   /** In milliseconds since the Unix epoch. Only for display. */
   readonly createdMs: number;
-  /** The previous identity that this member replaces, if any. */
   readonly replaces?: PreviousIdentity | undefined;
   /**
    * Name of the directory below `set-aside/` from whose data this member must restart its cluster.
@@ -69,12 +68,13 @@ export interface Formation {
   /** Members at the start of the cluster. Later changes are in the log. */
   readonly members: readonly FoundingMember[];
   /**
-   * Last known addresses of the members, for the first contact. Omitted = the founding addresses.
+   * Last known addresses of the members, to find them without the log (default: those in
+   * `members`).
    */
   readonly hints?: readonly string[] | undefined;
-  /** True if this member has had a log. Omitted = unknown. */
+  /** True once this member has created its log, and absent if that is not known. */
   readonly logCreated?: boolean | undefined;
-  /** Newest feature version that all founders know. Omitted = 1. */
+  /** Newest feature version (state/versions.ts) that all founding members support (default: 1). */
   readonly featureVersion?: number | undefined;
 }
 
@@ -190,7 +190,7 @@ export function forgetRevival(disk: Disk, directory: string, nodeId: string): vo
   assert(readIdentity(disk, directory)?.revives === undefined, "an ended revival reads back");
 }
 
-/** Records that the data written from now on is a copy of a cluster on the Kubernetes API. */
+/** Sets `arrives`: data written from now on is a copy of a cluster on the Kubernetes API. */
 export function markTakeoverStarted(disk: Disk, directory: string): void {
   assert(!isFormed(disk, directory), "a member of a cluster does not take over another one");
   const identity = assertDefined(readIdentity(disk, directory), "it is formatted");
@@ -332,8 +332,8 @@ function refuseOrphanedData(disk: Disk, paths: DataPaths): void {
 const goMasterLogs = ["raft/raft-log.db", "raft/raft/raft-log.db"];
 
 /**
- * A new member next to the data of a Go master would start an empty cluster. That cluster would be
- * green, although the shards on the data nodes would be missing.
+ * A new member next to the data of a Go master would start an empty cluster. Its health would be
+ * green, although it would know none of the shards on the data nodes.
  */
 function refuseGoMaster(disk: Disk, { directory, identity }: DataPaths): void {
   assert(

@@ -49,7 +49,7 @@ export interface Disk {
   close(file: FileId): void;
   /** Reads up to `target.byteLength` bytes. It returns fewer only at the end of the file. */
   pread(file: FileId, target: Uint8Array, position: number): number;
-  /** Never writes only a part of `source`. */
+  /** Returns only after all of `source` is written. */
   pwrite(file: FileId, source: Uint8Array, position: number): void;
   /** Makes the contents and the length of the file durable. */
   fdatasync(file: FileId): void;
@@ -123,8 +123,8 @@ export function systemCode(thrown: unknown): string {
 }
 
 /**
- * Returns the FatalError for a failed write, sync or rename. A restart may help, depending on the
- * system code. Other errors are returned unchanged.
+ * Returns the FatalError for a failed write, sync or rename. Its exit code depends on the system's
+ * error code, such as ENOSPC. A FatalError, or an error without such a code, is returned unchanged.
  */
 export function writeFailure(what: string, path: string, thrown: unknown): unknown {
   const code = systemCode(thrown);

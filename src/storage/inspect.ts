@@ -1,7 +1,8 @@
 /**
- * Inspects a log or a snapshot for the offline commands of quidditch-admin. It reports the
- * contents, the damage, and the decision that recovery would make. Unlike recovery, it continues
- * after a problem, because the data after the damage shows how much is missing. It never writes.
+ * Inspects a write-ahead log or a snapshot for the offline commands of quidditch-admin. It reports
+ * the contents, the damage, and the decision that recovery would make. Unlike recovery, it
+ * continues after a problem, because the data after the damage shows how much is missing. It never
+ * writes.
  */
 import { basename, join } from "node:path";
 
@@ -33,7 +34,7 @@ import { readSnapshot } from "./snapshot/snapshot-reader.js";
 import { snapshotId } from "./snapshot/snapshot-store.js";
 
 export interface Finding {
-  /** Kind of the problem, as in the recovery table. */
+  /** Kind of the problem; wal/recovery-table.ts explains the kinds for a log. */
   readonly fact: string;
   readonly file: string;
   readonly offset: number;
@@ -46,6 +47,7 @@ export interface Finding {
 
 export interface WalVerdict {
   readonly decision: RecoveryDecision;
+  /** Name of the matching row in wal/recovery-table.ts. */
   readonly row: string;
   readonly findings: readonly Finding[];
   readonly segmentCount: number;
@@ -68,7 +70,7 @@ export interface WalInspection extends WalVerdict {
 }
 
 export interface WalClaims {
-  /** Expected owner of the log. Undefined = the owner of its first segment. */
+  /** Expected owner of the log. If undefined, the owner of its first segment (file) is expected. */
   readonly identity: WalIdentity | undefined;
   /** Positions that the log must contain, because other files record them as durable. */
   readonly witnesses: readonly LogWitness[];
@@ -197,7 +199,9 @@ interface InspectedBatch {
   /** An installed snapshot, which replaces everything before it. */
   readonly snapshot: LogMarker | undefined;
   readonly floorLogIndex: number | undefined;
-  /** True if its number and chain value continue those of the previous batch. */
+  /**
+   * True if its number and chained checksum (wal/batch.ts) continue those of the previous batch.
+   */
   readonly isChained: boolean;
 }
 
@@ -492,7 +496,7 @@ function clusterFindings(file: string, header: SnapshotHeader, uuid?: string): F
   return [{ fact: "snapshotForeign", file, offset: 0, expected, actual }];
 }
 
-/** A member cannot use a snapshot under the name of another position. */
+/** A member rejects a snapshot if its file name and its header have different log positions. */
 function nameFindings(file: string, header: SnapshotHeader): Finding[] {
   const id = snapshotId(header);
   const name = basename(file);

@@ -1,6 +1,7 @@
 /**
- * Assertions that the storage code shares, for values that this process creates. Data from a disk
- * is never asserted: its readers report damage instead.
+ * Assertions that the storage code shares, for values that this process creates. They are not used
+ * on unchecked data from a disk, because readers must report damage instead of failing an
+ * assertion.
  */
 import { assert } from "../base/assert.js";
 import { sectorBytes } from "./limits.js";

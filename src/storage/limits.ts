@@ -1,4 +1,8 @@
-/** Limits of queues, batches and files in storage. File formats have their own constants. */
+/**
+ * Limits of the write-ahead log (WAL), snapshots and the state store. The WAL consists of files
+ * called segments, a segment of batches that are synced as one, and a batch of records that hold
+ * log entries.
+ */
 import { assert } from "../base/assert.js";
 
 /**
@@ -15,8 +19,8 @@ export const walBatchBytesMax: number = 16 * 1024 * 1024;
 export const walRecordBytesMax: number = 4 * 1024 * 1024;
 
 /**
- * Maximum size of a record with several entries, and of a batch with several records. Encoding it
- * blocks the main thread for about 3 ms. Larger appends are divided into several records.
+ * Maximum size of a record with several entries, and of a batch with several records. Encoding this
+ * much blocks the main thread for about 3 ms. Larger appends are divided into several records.
  */
 export const walMergedBytesMax: number = 1024 * 1024;
 
@@ -33,7 +37,7 @@ export const walReadWindowBytes: number = 1024 * 1024;
 /** Maximum number of appends that are not durable yet. The Raft driver stays far below it. */
 export const walQueuedAppendsCountMax = 65_536;
 
-/** A large append has several records. */
+/** Higher than the limit of appends, because a large append has several records. */
 export const walQueuedRecordsCountMax: number = 2 * walQueuedAppendsCountMax;
 
 /** Upper bounds of the histogram buckets for sync durations. A last bucket counts longer syncs. */
@@ -76,7 +80,10 @@ export const stateReadAheadBytes: number = 1024 * 1024;
 /** Size of the changes that LevelDB keeps in memory before it writes a table. */
 export const stateWriteBufferBytes: number = 16 * 1024 * 1024;
 
-/** At this number of previous identities, an operator must remove some from `set-aside/`. */
+/**
+ * Maximum number of previous identities whose data is kept in `set-aside/` (set-aside.ts). At this
+ * number, an operator must delete some before the member can get another identity.
+ */
 export const setAsideCountMax = 5;
 
 assert(walEntryBytesMax < walRecordBytesMax, "an entry fits into a record");

@@ -43,9 +43,9 @@ const diskProblems = [
 /**
  * Takes the lock in `lockDirectory`, which is created if it is missing.
  *
- * @throws FatalError (data refused) if another process has it. The error is not temporary: that
- * process is running, and a restart loop would hide that two processes are configured with one
- * directory.
+ * @throws FatalError (data refused) if another process has the lock. The error is not temporary:
+ *   the other process keeps running, and automatic restarts of this one would hide that both are
+ *   configured with the same directory.
  */
 export async function acquireProcessLock(
   lockDirectory: string,

@@ -1,7 +1,7 @@
 /**
- * The format in which state-store.ts keeps the items of the cluster state. Each item is sealed: its
- * value starts with a checksum of the key and the value. Another record contains the applied
- * position and the number of items.
+ * The format in which state-store.ts keeps the items (key-value pairs) of the cluster state. Each
+ * item is sealed: its value starts with a checksum of the key and the value. One more record, under
+ * `appliedKey`, contains the applied position and the number of items.
  */
 import { assert, assertDefined } from "../base/assert.js";
 import { checksum } from "./bytes.js";
@@ -38,18 +38,19 @@ export interface AppliedRecord {
 
 /** One read of all items in the store. */
 export interface ItemPass {
-  /** Throws {@link failure} if the items cannot be read, or have changed. */
+  /** Throws {@link failure} if the items cannot be read or are damaged. */
   pages(): AsyncIterable<readonly KeyValuePair[]>;
   readonly failure: unknown;
-  /** The stored record, after all items were read. */
+  /** The record under `appliedKey`, available after all items were read. */
   readonly record: AppliedRecord;
-  /** The hash of the items, if the caller has computed it during the pass. */
+  /** The hash of the items, if this pass computes it, available after all items were read. */
   readonly hash?: string;
 }
 
 /**
- * Checks each item, and their number at the end. With `isHashed`, the checksums of items are
- * skipped, because the caller computes and compares the hash of all items.
+ * Reads the items, checks the checksum of each, and checks their number at the end. With
+ * `isHashed`, the checksums of items are skipped, because the caller computes and compares the hash
+ * of all items.
  */
 export class ItemReading implements ItemPass {
   readonly #store: KeyValueStore;

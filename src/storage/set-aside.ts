@@ -45,7 +45,7 @@ const foundedAloneReason = "founded-alone";
 export interface IdentityReplacementPlan {
   /** Part of the name of the directory below `set-aside/`. */
   readonly reason: SuspicionReason | typeof revivalReason | typeof foundedAloneReason;
-  /** In milliseconds since the Unix epoch. Part of the same name. */
+  /** In milliseconds since the Unix epoch. Also part of the name of that directory. */
   readonly nowMs: number;
   readonly identity: Identity;
 }
@@ -64,8 +64,8 @@ const rebirthKind: SmallFileKind = {
 /**
  * Returns the new path of the old data.
  *
- * @throws FatalError 79 if there are too many previous identities; 75 if the disk fails. The next
- * start then completes the replacement.
+ * @throws FatalError 79 if there are too many previous identities; 75 if the disk fails. If the
+ *   plan was already written, the next start completes the replacement.
  */
 export function replaceIdentity(
   disk: Disk,
@@ -114,7 +114,7 @@ export function finishIdentityReplacement(disk: Disk, directory: string): void {
   disk.syncDirectory(directory);
 }
 
-/** Everything that belongs to one identity. The lock belongs to the directory. */
+/** Paths that belong to one identity, which excludes the lock of the data directory. */
 function partsOf(paths: DataPaths): readonly string[] {
   const { identity, formation, boots, suspect, wal, snapshots, state } = paths;
   const parts = [wal, snapshots, state, formation, boots, suspect, identity];

@@ -12,7 +12,10 @@ import { assertSize } from "./invariants.js";
 import { smallFileBytesMax } from "./limits.js";
 
 export interface SmallFileKind {
-  /** Name for operators. The file stores a checksum of it, so that kinds cannot be confused. */
+  /**
+   * Name for operators. The file stores a checksum of it, so that a file of another kind is
+   * rejected.
+   */
   readonly name: string;
   /** The version to write, and the highest one that this release reads. */
   readonly version: number;
@@ -116,7 +119,7 @@ export function damaged(
   return new FatalError(exitCode.dataRefused, text, { file: path, offset });
 }
 
-/** True if the error means damage, and not a newer version. */
+/** True if an error of {@link readSmallFile} means a damaged file, not one of a newer version. */
 export function isDamage(thrown: unknown): thrown is FatalError {
   return thrown instanceof FatalError && thrown.details["offset"] !== undefined;
 }

@@ -1,6 +1,7 @@
 /**
  * Keeps the applied state of a Raft member in a key-value store, so that a restart need not replay
- * the log. A batch contains the changed items and the applied position.
+ * the log. Each write is one batch with the changed items (key-value pairs of the state) and the
+ * applied log position.
  *
  * LevelDB may not notice damage, so each value has a checksum, the number of items is stored, and
  * the hash of the state is compared. If anything is wrong, the store is not used, and the member
@@ -43,8 +44,8 @@ export type ItemSource =
   Iterable<readonly [string, string]> | AsyncIterable<readonly [string, string]>;
 
 /**
- * Reads all items page by page, and returns the hash of the state. The result counts only if {@link
- * StateStore.load} accepts the items.
+ * Reads all items page by page, and returns the hash of the state. The caller may use the items
+ * only if {@link StateStore.load} accepts the items.
  */
 export type GatherItems = (items: Pick<ItemPass, "pages" | "hash">) => Promise<string>;
 
@@ -231,7 +232,7 @@ export class StateStore {
   }
 
   /**
-   * After a crash, the store contains either the old or the new state.
+   * Replaces all items atomically: after a crash, the store contains the old or the new state.
    *
    * @throws FatalError (temporary) if the disk has failed.
    */
@@ -354,7 +355,9 @@ export class StateStore {
     return doubt;
   }
 
-  /** Marks the contents as valid, until the machine restarts. */
+  /**
+   * Records in `session` that the contents are valid for as long as the machine does not reboot.
+   */
   async #trust(): Promise<void> {
     assert(this.#store !== undefined, "an open store is trusted");
     await this.#writeSession({ clean: false });
@@ -386,7 +389,9 @@ export class StateStore {
     return isLarge ? readLarge(path) : new ItemReading(content, { isHashed: false });
   }
 
-  /** Higher than all existing directories, even if the file `current` is wrong. */
+  /**
+   * Returns a number above those of all existing generations, even if the file `current` is wrong.
+   */
   #nextGeneration(): number {
     const { disk, directory } = this.#options;
     assert(this.#isBusy, "replacing excludes everything else");
@@ -421,7 +426,10 @@ export class StateStore {
   }
 }
 
-/** Writes all items and closes the store. Reopening it moves LevelDB's log to synced tables. */
+/**
+ * Writes all items, closes the store and returns their number. The caller must reopen the store,
+ * which makes LevelDB move the items from its own log to synced tables.
+ */
 async function fillGeneration(
   content: KeyValueStore,
   items: ItemSource,

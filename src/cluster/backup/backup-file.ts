@@ -84,7 +84,7 @@ export class BackupFile {
     }
   }
 
-  /** Deletes the file, unless it has its final name. */
+  /** Deletes the temporary file, unless `publish` has renamed it. */
   discard(): void {
     this.#close();
     if (this.#disk.stat(this.path) !== undefined) this.#disk.unlink(this.path);
@@ -141,9 +141,10 @@ interface Removals {
 }
 
 /**
- * Deletes the oldest backups of a cluster, keeping the newest `keepCount`. Only files whose content
- * belongs to this cluster count. Other masters may use the same folder, so missing files are no
- * error. Failures are only reported, because the new backup is already complete.
+ * Deletes the oldest backups of a cluster, keeping the newest `keepCount`. Only files that record
+ * `clusterUuid` in their header count. Other masters may use the same folder, so missing files are
+ * no error. Failures are returned in `left` instead of thrown, because the new backup is already
+ * complete.
  */
 export async function removeOldBackups(
   disk: Disk,

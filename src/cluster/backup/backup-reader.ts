@@ -15,7 +15,10 @@ export interface BackupHead {
   readonly version: number;
   readonly term: number;
   readonly logIndex: number;
-  /** Time of the backup. For a snapshot of a master, the time of its last entry. */
+  /**
+   * Time of the backup, in milliseconds since the Unix epoch. If the file is a plain snapshot from
+   * a master's data directory, the time of its last log entry.
+   */
   readonly takenAtMs: number;
   readonly masters: readonly BackupMaster[];
   readonly meta: MachineMeta;
@@ -80,7 +83,7 @@ function unreadable(file: string, why: string): MasterError {
 }
 export interface BackupMaster {
   readonly nodeId: string;
-  /** host:port of its API. */
+  /** host:port of the master's gRPC API. */
   readonly grpcAddress: string;
 }
 

@@ -1,10 +1,10 @@
 /**
  * Implements `backup restore`: writes a verified backup into `set-aside/` of an empty data
  * directory, as if a previous identity of the member had left it there. The next start of the
- * member restarts the cluster from it (raft/recovery/revival.ts). The identity is written first, so
- * that after an interrupted restore, the member fails to start instead of treating the directory as
- * empty. A backup can also be restored as a test copy, which has another UUID, no other masters and
- * no data nodes.
+ * member restarts the cluster from it (raft/recovery/revival.ts). The identity file is written
+ * first, so that after an interrupted restore, the member fails to start instead of treating the
+ * directory as empty. A backup can also be restored as a test copy, which has another UUID, no
+ * other masters and no data nodes.
  */
 import { newShard } from "../../state/shard-copies.js";
 import { join } from "node:path";
@@ -95,8 +95,8 @@ async function copyFile(disk: Disk, file: string, writer: SnapshotWriter): Promi
 }
 
 /**
- * Returns the same indices and settings with another UUID and without data nodes, so that the copy
- * never contacts the real ones.
+ * Returns the state of the backup with another cluster UUID and without data nodes, so that the
+ * test copy never contacts the data nodes of the original cluster.
  */
 async function testCopyOf(
   { disk, file, nowMs }: { disk: Disk; readonly file: string; readonly nowMs: number },

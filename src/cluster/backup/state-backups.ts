@@ -58,7 +58,10 @@ export class StateBackups implements BackupAdmin {
     };
   }
 
-  /** Addresses of the masters. A backup must not be restored while one of them runs. */
+  /**
+   * Addresses of the masters, which the backup records because it must not be restored while one of
+   * these masters runs.
+   */
   async #masters(options: CallOptions): Promise<BackupMaster[]> {
     const { admin } = this.#sources;
     const view: MembersView | undefined = await admin.members(options).catch((thrown: unknown) => {

@@ -67,7 +67,7 @@ export class Budget {
     });
   }
 
-  /** Returns false if the budget ended first. */
+  /** Waits for `delayMs`, and returns false if the budget expires first. */
   async pause(delayMs: number): Promise<boolean> {
     const waited = await this.wait<true>((resolve) => {
       const timer = this.#clock.after(delayMs, () => {

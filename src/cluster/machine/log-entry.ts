@@ -19,11 +19,15 @@ export type EnvelopeKind = "command" | "epoch";
 
 export interface Envelope {
   readonly kind: EnvelopeKind;
-  /** Epoch of the leader that appended the entry. */
+  /** Epoch (like a Raft term) of the leader that appended the entry. */
   readonly epoch: number;
+  /** Time stamp from that leader, in milliseconds since the Unix epoch. */
   readonly timeMs: number;
+  /**
+   * Identifies the proposal by its member, that member's process (`boot`) and a sequence number.
+   */
   readonly tag: ProposalTag;
-  /** 22 characters of base64url. */
+  /** Random UUID for an index that the command may create: 22 characters of base64url. */
   readonly uuid: string;
   /** Requester: the address of a caller, or a part of the master. */
   readonly origin: string;
@@ -133,7 +137,7 @@ export class CommandBytes {
     return data;
   }
 
-  /** `envelope` is the decoded `data`. */
+  /** Returns the command in the entry `data`, which the caller has decoded as `envelope`. */
   ofEntry(data: Uint8Array, envelope: Envelope): Command | undefined {
     return this.#cache.get(data) ?? decodeCommand(payloadText(envelope));
   }

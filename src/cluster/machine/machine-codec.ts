@@ -46,7 +46,7 @@ export function metaOf(state: MachineState, clusterUuid: string): MachineMeta {
   return { clusterUuid, directory, leader, timeMs, hash, version: cluster.version };
 }
 
-/** The first 128 bits of SHA-256. This is the hash of one item. */
+/** Hashes one item of the state to the first 128 bits of its SHA-256. */
 export function hashText(text: string): bigint {
   return BigInt(`0x${digest("sha256", text, "hex").slice(0, 32)}`);
 }
@@ -65,8 +65,8 @@ export function comparableHash({
 }
 
 /**
- * A log position and the function that computes its {@link comparableHash}. It does not keep the
- * state in memory.
+ * A log position and the function that computes its {@link comparableHash}. The function does not
+ * keep the state in memory.
  */
 export interface ComparablePosition {
   readonly logIndex: number;
@@ -280,8 +280,8 @@ interface ItemSource {
 
 /**
  * Builds a state from the items of the state store or a snapshot. Half a million shards take
- * seconds, so it pauses regularly to let this member answer its peers. It also computes derived
- * data that the first request would have to wait for.
+ * seconds, so it pauses regularly to let this member answer its peers. It also fills the caches of
+ * derived data, such as index health, so that the first request need not wait for them.
  */
 export async function collectState(items: ItemSource, pause: Pause): Promise<CollectedState> {
   const sum = "hash" in items ? undefined : new ItemSum(hashText);

@@ -25,7 +25,7 @@ import { paceAheadPercent, preparedBytesMax, unhashedChangesMax } from "../limit
 import { itemDelta, type ItemDelta } from "../../state/items.js";
 import type { Clock } from "../../base/clock.js";
 
-/** Leader of an epoch, from the first entry of that epoch. */
+/** Leader of an epoch (like a Raft term), as the first entry of that epoch records it. */
 export interface EpochLeader extends WithHome {
   readonly epoch: number;
   readonly memberId: MemberId;
@@ -47,7 +47,10 @@ export interface MachineState {
   readonly logIndex: number;
   readonly term: number;
   readonly cluster: ClusterState;
-  /** Hash over all items of the state. A getter computes it on demand. */
+  /**
+   * Hash over all items (key-value pairs, see state/items.ts) of `cluster`. A getter computes it on
+   * demand.
+   */
   readonly hash: string;
   readonly leader: EpochLeader;
   /** Time stamp of the last entry, in milliseconds since the Unix epoch. It never decreases. */
@@ -56,7 +59,7 @@ export interface MachineState {
 }
 
 export interface AppliedEntry {
-  /** Undefined for entries that the Raft core appended. */
+  /** ID of the proposal, or undefined for membership changes and empty entries. */
   readonly tag: ProposalTag | undefined;
   readonly result: CommandResult | undefined;
   /** Undefined if the version did not change. */
@@ -126,10 +129,10 @@ export class Machine {
   }
 
   /**
-   * Computes the outcome of an entry that is not committed yet, if it would be the next one. {@link
-   * applyEntry} uses the outcome if the same entry is applied to the same state. Commands about
-   * indices and shards are the only ones that are prepared, because commands about nodes can change
-   * thousands of shards.
+   * Computes the outcome of an uncommitted entry in advance, if it directly follows the last
+   * applied entry. {@link applyEntry} uses the outcome if the same entry is applied to the same
+   * state. Commands about indices and shards are the only ones that are prepared, because commands
+   * about nodes can change thousands of shards.
    */
   prepare(entry: Entry): void {
     const { logIndex, data, kind } = entry;
@@ -275,7 +278,7 @@ function notUnderstood(entry: Entry, why: string): FatalError {
 /** Receives the items that changed since the previous call. */
 type ItemSink = (items: ItemDelta) => void;
 
-/** Consecutive versions that start at a state with a known hash. */
+/** Consecutive changes of the state, starting from a state with a known hash. */
 interface Segment {
   readonly hashBefore: StateHash;
   readonly deltas: PastDelta[];
@@ -396,9 +399,9 @@ type Lived = Pick<MachineState, "cluster" | "leader">;
 
 /**
  * Returns true if masters on the backend `home` (Raft or Kubernetes) may append an entry of this
- * kind. While the cluster moves between the backends, masters on both can have the log. Two facts
- * decide: the backend of the cluster, which the command `cluster.move` sets, and the backend of the
- * last leader, which its first entry records.
+ * kind. While the cluster moves between the backends, masters on both could append to the log. The
+ * result depends on two facts: the backend of the cluster, which the command `cluster.move` sets,
+ * and the backend of the last leader, which that leader's first entry records.
  *
  * A new leader may start on the backend of the cluster or on that of the last leader. Commands may
  * be appended only on the backend of the last leader. After a move, the state machine ignores
@@ -434,7 +437,8 @@ export function movedError(home: Home): MasterError {
 
 /**
  * If a Raft leader took over the Kubernetes log with this entry, returns that leader. Later entries
- * build on the snapshot at this position, not on earlier entries.
+ * must be applied to the snapshot at this position, not to the state that the earlier entries
+ * produce.
  */
 export function takeoverLeader(entry: Uint8Array): EpochLeader | undefined {
   const envelope = decodeEnvelope(entry);

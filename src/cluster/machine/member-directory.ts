@@ -26,8 +26,8 @@ export interface MemberRecord extends PeerAddress {
   /** Member that this learner replaces when it is promoted, or {@link noMember}. */
   readonly replaces: MemberId;
   /**
-   * True for a learner that can automatically take the vote of a lost member. A spare with
-   * `promotes` was a voter, and gets its vote back.
+   * True for a spare: a standby learner that can automatically replace a lost voter. If `promotes`
+   * is also true, the spare is a former voter, and gets its vote back after it has caught up.
    */
   readonly spare?: boolean;
   /** Configured zone. Absent if there is none. */
@@ -42,7 +42,7 @@ export interface Directory {
   readonly removed: readonly MemberId[];
 }
 
-/** Absent fields keep their values. */
+/** Update of a {@link MemberRecord}, in which absent fields keep their values. */
 export interface RecordChange {
   readonly memberId: MemberId;
   readonly promotes?: boolean;
@@ -90,7 +90,7 @@ export function foundingDirectory(founders: readonly PeerAddress[]): Directory {
 
 /**
  * Directory of a cluster that restarts from the data of one member. That member has a new ID and is
- * the only voter. The others are learners until they have its log, under their old ID or a new one.
+ * the only voter. The others keep their IDs and are learners until they have caught up with it.
  */
 export function revivedDirectory(
   former: Directory,
@@ -131,8 +131,8 @@ function promotesLater({ membership }: Directory, { memberId, promotes }: Member
 
 /**
  * Directory of a cluster that was restored from a backup. The member with the backup is the only
- * voter. All other members have lost their data and need new IDs. Each gets a placeholder, which a
- * process with the same name and an empty disk replaces.
+ * voter. All other members have lost their data and need new IDs. Each is listed as a placeholder,
+ * a learner with a reserved ID, until a master with the same node ID and an empty disk replaces it.
  */
 export function restoredDirectory(former: Directory, self: PeerAddress): Directory {
   const gone = [...former.removed, ...former.members.map((one) => one.memberId)];

@@ -1,7 +1,8 @@
 /**
  * Implements `ControlPlane.watch`: delivers each new version of the state to the watchers of this
- * member. A limited history lets them resume after an interruption. Sinks are called synchronously
- * and limit their own queues: the hub stores only the version of each watcher.
+ * member. A limited history of recent versions lets watchers resume after an interruption. The sink
+ * (callbacks) of a watcher is called synchronously and must limit its own queue, because the hub
+ * stores only the last version that each watcher has received.
  */
 import { assert } from "../../base/assert.js";
 import { pastOf, type PastDelta, type StateDelta } from "../../state/changes.js";
@@ -12,7 +13,6 @@ import { historyBytesMax, historyVersionsMax } from "../limits.js";
 interface Watcher {
   /** Deltas of new versions contain the full state, deltas from the history do not. */
   readonly sink: ResumingSink;
-  /** Last version that the watcher has. */
   version: number;
 }
 
@@ -49,7 +49,9 @@ export class WatchHub {
     }
   }
 
-  /** Replaces the whole state. Watchers with an older version restart from it. */
+  /**
+   * Replaces the whole state. Watchers with an older version receive the new state as a snapshot.
+   */
   replace(state: ClusterState): void {
     this.#state = state;
     this.#history = [];

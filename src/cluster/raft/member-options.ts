@@ -13,6 +13,10 @@ import type { PeerAddress, PeerHandlers, Transport } from "../../net/peers/types
 import type { ClusterState } from "../../state/model.js";
 import type { MachineState } from "../machine/machine.js";
 
+/**
+ * A snapshot is due after `entriesCount` entries or `logBytes` of entries since the last one, but
+ * not before these entries are as large as that snapshot.
+ */
 export interface SnapshotPolicy {
   readonly entriesCount: number;
   readonly logBytes: number;
@@ -90,9 +94,9 @@ export interface OpenDeps {
     waiting: Waiting & { readonly copy: FollowedCluster },
   ) => Promise<TakenOver>;
   /**
-   * Compares a revived or restored state with the shard copies on the data nodes. Returns the
-   * corrected state and the epoch, which is higher if the data nodes have followed a leader that
-   * this state does not know. If absent, the state is used unchanged.
+   * Compares the state after `cluster revive` or `backup restore` with the shard copies on the data
+   * nodes. Returns the corrected state and the epoch (Raft term), which is higher if the data nodes
+   * have followed a leader that this state does not know. If absent, the state is used unchanged.
    */
   readonly compareWithDataNodes?: (
     cluster: ClusterState,
@@ -113,17 +117,26 @@ export interface OpenDeps {
   readonly createTransport?: (options: GrpcTransportOptions, handlers: PeerHandlers) => Transport;
 }
 
-/** Lets a long wait report its reason for operators, and be cancelled. */
+/**
+ * Passed to a step of the startup that can wait for a long time: `onWait` reports the reason to
+ * operators, and `signal` cancels the step.
+ */
 export interface Waiting {
   readonly onWait: (why: string) => void;
   readonly signal: AbortSignal;
 }
 
-/** A copy of a cluster on the Kubernetes API, which this member is going to take over. */
+/**
+ * This member's local copy of a cluster that runs on the Kubernetes API. The copy applies the log
+ * of that cluster until this member takes the cluster over (takeover.ts).
+ */
 export interface FollowedCluster {
   /** True if the copy is open and no received entry waits to be passed to it. */
   readonly isReady: boolean;
-  /** Starts the copy from this state, and discards any earlier one. Resolves when it is written. */
+  /**
+   * Starts the copy from this state, and discards any earlier copy. Resolves when the state is on
+   * disk.
+   */
   begin(state: MachineState): Promise<void>;
   follow(data: Uint8Array, epoch: number): void;
 }

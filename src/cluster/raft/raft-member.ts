@@ -74,7 +74,10 @@ export class RaftMember implements ClusterMember {
   readonly admin: RaftMemberAdmin;
   readonly upgrade: RaftUpgradeAdmin;
   readonly backups: BackupAdmin;
-  /** Resolves if the member leaves its cluster of one to join others. */
+  /**
+   * Resolves if the member leaves its empty cluster of one to join other masters
+   * (recovery/single-member-cluster.ts).
+   */
   readonly leftOwnCluster: Promise<void>;
   #onLeftOwnCluster: () => void = () => undefined;
   readonly #options: MemberOptions;
@@ -98,7 +101,10 @@ export class RaftMember implements ClusterMember {
   readonly #onWait = (why: string): void => {
     this.#waitsBecause = `${noClusterYetPrefix}${why}`;
   };
-  /** True after this member has found a cluster of one that can add it. */
+  /**
+   * True while this member waits to be added to another master's cluster of one, even without
+   * --join.
+   */
   #mayBeAdded = false;
   readonly #invitations: FounderInvitations;
   readonly #existing: ExistingCluster;

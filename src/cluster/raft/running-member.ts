@@ -71,8 +71,8 @@ export interface RunningParts {
   readonly controlPlane: RaftControlPlane;
   readonly bootCount: number;
   /**
-   * True while this member copies a cluster that it will take over (takeover.ts). Its files do not
-   * count as a cluster yet.
+   * True while this member copies a cluster that it will take over (takeover.ts). Its data
+   * directory has no cluster record yet.
    */
   readonly isCopy: boolean;
   readonly onLeaderChange: () => void;

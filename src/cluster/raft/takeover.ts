@@ -77,8 +77,8 @@ export async function takeOverCluster(
 }
 
 /**
- * Reads the cluster record of the data directory, if any. With a record, --from-kubernetes has no
- * effect, like --join, so that it can stay in the configuration.
+ * Reads the cluster record of the data directory, if any. Once there is a record, --from-kubernetes
+ * has no effect, so that this flag, like --join, can stay in the configuration.
  *
  * @throws FatalError 79 if this member may have taken over a cluster, but is started without
  *   --from-kubernetes.
@@ -117,7 +117,7 @@ class FollowingCopy implements FollowedCluster {
    */
   #base: MachineState | undefined;
   #openedCopy: TakenCluster | undefined;
-  /** Entries that the copy has not received yet, and the epoch of the last one. */
+  /** Entries that the copy has not received yet; `#epoch` is the epoch (term) of the last one. */
   #entries: Uint8Array[] = [];
   #epoch = 0;
   #preparing: Promise<void> = Promise.resolve();
@@ -204,7 +204,10 @@ class FollowingCopy implements FollowedCluster {
     };
   }
 
-  /** Passes all waiting entries to the copy as one append, once it has applied the previous one. */
+  /**
+   * Passes all waiting entries to the copy as one append, once the copy has applied the previous
+   * append.
+   */
   #appendWaiting(): void {
     const running = this.#openedCopy?.running;
     if (running === undefined || this.#isAppending) return;

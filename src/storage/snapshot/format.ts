@@ -1,5 +1,5 @@
 /**
- * The format of a snapshot file: a header with the cluster, the position and the membership; chunks
+ * The format of a snapshot file: a header with the cluster, the log position and metadata; chunks
  * of the body; and a footer with a SHA-256 of everything before it. Each part has a checksum, and
  * the checksum of a chunk also covers the chunk's number. The same file is sent to peers and used
  * as a backup.
@@ -28,11 +28,11 @@ export const footerBytes = 52;
 
 export interface SnapshotHeader {
   readonly clusterUuid: string;
-  /** The last position that is included in the body. */
+  /** Position of the last log entry whose effects are included in the body. */
   readonly logIndex: number;
   /** Term of the entry at this position. */
   readonly term: number;
-  /** The membership at this position, encoded by the caller. */
+  /** Metadata that the caller encodes, such as the members and the hash of the state. */
   readonly meta: Uint8Array;
 }
 

@@ -93,7 +93,7 @@ export class SnapshotStore {
     return this.#options.directory;
   }
 
-  /** Complete files, newest first, without any check. */
+  /** Lists the complete files, newest first, without verifying their contents. */
   list(): SnapshotFile[] {
     const { disk, directory } = this.#options;
     const files: SnapshotFile[] = [];
@@ -125,9 +125,9 @@ export class SnapshotStore {
   }
 
   /**
-   * Starts a snapshot that a peer sends, in parts and in order. `finish` checks it, and rejects
-   * with `corrupt` if it does not match `id`. The snapshot counts as usable only after
-   * {@link confirmUsable}.
+   * Returns a writer for a snapshot file that a peer sends, in parts and in order. `finish` checks
+   * it, and rejects with `corrupt` if it does not match `id`. The snapshot counts as usable only
+   * after {@link confirmUsable}.
    */
   receive(id: string): SnapshotWriter {
     assert(id.length === idLength, "an id has a fixed length");
@@ -153,7 +153,7 @@ export class SnapshotStore {
   }
 
   /**
-   * The snapshot is checked while it is read.
+   * Opens a snapshot, whose contents are verified while the caller reads them.
    *
    * @throws MasterError (corrupt) with the file and offset; (invalid_argument) if it does not
    * exist.
@@ -171,7 +171,7 @@ export class SnapshotStore {
   }
 
   /**
-   * A damaged snapshot no longer counts as usable.
+   * Verifies the whole file, which no longer counts as usable if it is damaged.
    *
    * @throws MasterError like {@link open}.
    */

@@ -62,7 +62,10 @@ function openInThread(options: WalOptions): Promise<OpeningReply> {
   });
 }
 
-/** Runs at most one batch and one chore (a maintenance step, see engine.ts) at a time. */
+/**
+ * Does the disk work of the log in the background, with at most one batch and one chore (a
+ * maintenance step, see engine.ts) at a time.
+ */
 class BackgroundTransport implements WalTransport {
   readonly #engine: WalEngine;
   readonly #wal: TrackedWal;

@@ -76,7 +76,7 @@ export interface BatchExpectation {
   readonly prevChain: number;
 }
 
-/** `content` can have zeros at the end. */
+/** `content` may be longer than the batch, because the last sector is padded with zeros. */
 function decodeBatch(
   content: Uint8Array,
   expectation: BatchExpectation,
@@ -122,11 +122,12 @@ function broken(expected: string, actual: string): BatchProblem {
 }
 
 interface BatchLocation extends BatchExpectation {
+  /** Number of the segment (log file), in which the batch starts at byte `offset`. */
   readonly sequence: number;
   readonly offset: number;
 }
 
-/** `none`: at least one sector of this batch is missing. */
+/** `none` means that at least one 512-byte sector of this batch is missing or damaged. */
 type BatchReading =
   | { readonly kind: "none" }
   | {

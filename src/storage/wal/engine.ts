@@ -1,7 +1,7 @@
 /**
  * Group commit for the write-ahead log: all appends that arrive during a sync become the next
- * batch. Between batches, maintenance steps (chores) delete old segments and prepare the next one.
- * The transports in wal.ts and background-wal.ts decide when this work runs.
+ * batch. Between batches, maintenance steps (chores) delete old segments (log files) and prepare
+ * the next one. The transports in wal.ts and background-wal.ts decide when this work runs.
  */
 import { assert } from "../../base/assert.js";
 import { assertWalState } from "../invariants.js";
@@ -18,7 +18,9 @@ import {
 import type { LogMarker, LogWitness, RecoveredLog, WalIdentity } from "./types.js";
 
 export interface BatchReport {
-  /** This append and all earlier ones are durable. 0 if the batch completes no append. */
+  /**
+   * Sequence number up to which all appends are now durable. 0 if the batch completes no append.
+   */
   readonly seq: number;
   /** Duration of the write and the sync. */
   readonly syncMs: number;
@@ -88,8 +90,9 @@ export class WalEngine {
   }
 
   /**
-   * While there are batches to write, only urgent chores run, because they share the disk. Returns
-   * true if there may be another chore.
+   * Runs one chore. Chores and batches share the disk, so while there are batches to write, the
+   * next segment is prepared only if it would otherwise be late. Returns true if there may be
+   * another chore.
    */
   *choreStep(): DiskWork<boolean> {
     assertWalState(this.#writer.state);
@@ -135,7 +138,7 @@ export interface WalOptions {
   readonly identity: WalIdentity;
   readonly segmentBytes: number;
   readonly witnesses: readonly LogWitness[];
-  /** The newest valid snapshot. `OpenLogOptions.snapshot` describes its use. */
+  /** The newest valid snapshot. `OpenLogOptions.snapshot` in recovery.ts describes its use. */
   readonly snapshot?: LogMarker | undefined;
 }
 

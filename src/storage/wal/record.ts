@@ -1,7 +1,7 @@
 /**
  * Encodes the records inside a batch of the write-ahead log, and the sectors that store a batch. A
  * record contains one append, or a part of a large one, with a checksum. A crash can cut a large
- * append after any of its records, so each one has a commit position.
+ * append after any of its records, so each record has its own commit position.
  *
  * A sector is the smallest unit that a disk keeps or loses. Each sector has a 16-byte tag (a
  * checksum, the batch number and the sector's index in the batch) and 496 bytes of content. After a
@@ -15,7 +15,7 @@ import { assertAligned, assertSize, assertWalState } from "../invariants.js";
 import { sectorBytes, walBatchBytesMax, walEntryBytesMax, walMergedBytesMax } from "../limits.js";
 import type { LogMarker, WalBatch, WalState } from "./types.js";
 
-/** The only kind. Records of other kinds are from a newer release. */
+/** The only kind of record that this release writes; any other kind is from a newer release. */
 const recordKindAppend = 1;
 
 const flag = { vote: 1, commit: 2, snapshot: 4, floor: 8 } as const;
@@ -39,9 +39,8 @@ const entryAt = { term: 0, byteLength: 8, kind: 12 } as const;
 const entryHeaderBytes = 16;
 const entryKinds: readonly EntryKind[] = ["normal", "membership"];
 
-/** The decoded header of a record. */
 export interface WalRecord {
-  /** The `seq` of the append if this is its last record, otherwise 0. */
+  /** The caller's sequence number (`seq`) of the append if this is its last record, otherwise 0. */
   readonly seq: number;
   readonly vote: { readonly term: number; readonly vote: number } | undefined;
   readonly commit: number | undefined;
@@ -91,6 +90,7 @@ function commitWith(entries: readonly Entry[], hardState?: HardState): number | 
   return commit;
 }
 
+/** Encodes a record that raises the floor, the position up to which entries may be deleted. */
 export function encodeFloor(floorLogIndex: number): Uint8Array {
   assert(floorLogIndex > 0, "positions are counted from 1");
   return encodeRecord({ seq: 0, floorLogIndex, entries: [] });

@@ -1,6 +1,7 @@
 /**
  * The table that decides at startup whether a write-ahead log is used, repaired or rejected. Each
- * combination of the facts from scan.ts matches exactly one row.
+ * combination of the facts from scan.ts matches exactly one row. A log consists of segments
+ * (files), a segment of batches, and a batch of records, stored in 512-byte sectors.
  */
 import { assert, assertDefined } from "../../base/assert.js";
 
@@ -22,19 +23,22 @@ export interface RecoveryFacts {
   readonly claimBeyondLast: boolean;
   /** After the last valid batch, there are bytes that are not zero. */
   readonly tailWritten: boolean;
-  /** This tail has a valid sector that the next batch cannot have written there. */
+  /**
+   * The tail (the bytes after the last valid batch) has a valid sector that cannot belong to the
+   * next batch, which is the only one that a power cut can have interrupted.
+   */
   readonly laterWritten: boolean;
-  /** In this tail, there is a sector that is neither zero nor valid, or cannot be read. */
+  /** In the tail, there is a sector that is neither zero nor valid, or cannot be read. */
   readonly foreignTail: boolean;
 }
 
 export type RecoveryFact = keyof RecoveryFacts;
 
 /**
- * `open`: use the log. `torn`: the last batch was never synced and is incomplete; copy it and cut
- * it off. `suspect`: the end is missing or damaged, and a synced batch may be lost. `refuse`:
- * another part is damaged, or the log belongs to another member. `suspect` and `refuse` change no
- * file.
+ * `open`: use the log. `torn`: the last batch was never synced and is incomplete; save a copy of it
+ * and cut it off the log. `suspect`: the end is missing or damaged, and a synced batch may be lost.
+ * `refuse`: another part is damaged, or the log belongs to another member. `suspect` and `refuse`
+ * change no file.
  */
 export type RecoveryDecision = "open" | "torn" | "suspect" | "refuse";
 

@@ -1,9 +1,9 @@
 /**
  * Opens the write-ahead log at startup. Files are changed only after the whole log was scanned and
- * the recovery table has accepted it. A rejected log is never changed.
+ * the table in recovery-table.ts has accepted it. A rejected log is never changed.
  *
- * The last segment is always copied to a new, synced file, because after a failed sync, the page
- * cache can contain bytes that are not on the disk.
+ * The last segment (log file) is always copied to a new, synced file, because after a failed sync,
+ * the page cache can contain bytes that are not on the disk.
  */
 import { basename, dirname, join } from "node:path";
 import { assert, assertDefined } from "../../base/assert.js";
@@ -37,8 +37,8 @@ export interface OpenLogOptions extends WriterOptions {
   readonly witnesses: readonly LogWitness[];
   /**
    * The newest valid snapshot. If the process ended before the log recorded it, the log may lack
-   * its position, or have another term there. The log is then reset to the snapshot, because its
-   * later entries belong to another history.
+   * its position, or have another term there. The log is then reset to the snapshot, because the
+   * log's later entries conflict with the snapshot.
    */
   readonly snapshot: LogMarker | undefined;
 }

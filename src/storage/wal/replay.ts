@@ -1,6 +1,6 @@
 /**
- * Rebuilds the state and the entries of a log from its batches, for scan.ts and salvage.ts. It
- * checks that each record can follow the previous one.
+ * Rebuilds the entries and the state (term, vote and log positions) of a write-ahead log from its
+ * batches, for scan.ts and salvage.ts. It checks that each record can follow the previous one.
  */
 import { assert } from "../../base/assert.js";
 import type { Entry } from "../../raft/types.js";
@@ -44,7 +44,10 @@ export class Replay {
     return marker.logIndex === lastLogIndex ? marker.term : 0;
   }
 
-  /** All entries that were not replaced, including those below the floor. */
+  /**
+   * All entries that were not replaced, including those up to the floor (`floorLogIndex`), which a
+   * snapshot covers.
+   */
   get held(): readonly Entry[] {
     return this.#entries;
   }

@@ -1,9 +1,9 @@
 /**
- * Reads all valid parts of a damaged log, for a cluster that is restarted from it. Normal recovery
- * stops at the first damage, because a member must not forget its votes and acknowledgements.
- * Salvage instead saves as many acknowledged entries as it can. Stretches (runs of undamaged
- * batches) are combined only if the rules of Raft prove that one follows the other. No file is
- * changed.
+ * Reads all valid parts of a damaged log, for `cluster revive`, which restarts a cluster from this
+ * log. Normal recovery stops at the first damage, because a member must not forget its votes and
+ * acknowledgements. Salvage instead saves as many acknowledged entries as it can. Stretches (runs
+ * of undamaged batches) are combined only if the rules of Raft prove that one follows the other. No
+ * file is changed.
  */
 import { join } from "node:path";
 import { assert } from "../../base/assert.js";
@@ -17,7 +17,10 @@ import { Replay } from "./replay.js";
 import { clusterHash, decodeHeader, parseSegmentName, SegmentReader } from "./segment.js";
 import { emptyWalState, type LogMarker, type SegmentHeader, type WalIdentity } from "./types.js";
 
-/** Higher than all positions, so that any entries can follow. */
+/**
+ * Assumed end of the log before a stretch if the real end is unknown. It is higher than all
+ * positions, so that the first entry of the stretch never leaves a gap.
+ */
 const unknownEnd = Number.MAX_SAFE_INTEGER - 1;
 
 export interface SalvageOptions {
@@ -33,7 +36,9 @@ export interface Salvage {
   /** Position of the last entry, or the base position if there are none. */
   readonly last: LogMarker;
   readonly termMax: number;
-  /** Last position of valid entries that are omitted, because their predecessor is unknown. */
+  /**
+   * Last of the valid entries that are omitted, because they cannot be proven to follow `entries`.
+   */
   readonly leftOut: LogMarker | undefined;
 }
 
@@ -214,7 +219,8 @@ class StretchReader {
   }
 
   /**
-   * Adds a batch to its stretch, or starts a new one, for which the earlier entries are unknown.
+   * Adds a batch to `stretch`, or starts a new stretch if that is undefined. Returns false if the
+   * records of the batch cannot be applied.
    */
   #apply(batch: DecodedBatch, stretch: Replay | undefined): boolean {
     const { lastLogIndex } = batch;

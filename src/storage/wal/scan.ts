@@ -1,7 +1,7 @@
 /**
  * Reads a whole write-ahead log without changing it, for recovery and inspection. The result
- * contains the facts for the recovery table, the first problem of each kind, and the entries. The
- * scan stops after the first segment with a problem.
+ * contains the facts for recovery-table.ts, the first problem of each kind, and the entries. The
+ * scan stops after the first segment (log file) with a problem.
  */
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
@@ -42,7 +42,7 @@ export interface LogProblem {
 export interface ScannedSegment {
   readonly name: string;
   readonly header: SegmentHeader;
-  /** End of the valid batches. */
+  /** Byte offset after the last valid batch. */
   readonly end: number;
   /** Offset after the last sector that is not all zero. */
   readonly writtenEnd: number;
@@ -55,18 +55,18 @@ export interface LogScan {
   readonly problems: readonly LogProblem[];
   readonly segments: readonly ScannedSegment[];
   readonly state: WalState;
-  /** Entries after the floor. Only valid if the log can be used. */
+  /** Entries after `state.floorLogIndex`, valid only if recovery accepts the log. */
   readonly entries: readonly Entry[];
   readonly nextBatchNo: number;
   readonly chain: number;
-  /** 0 if unknown. */
+  /** Term at the last position of the log, or 0 if unknown. */
   readonly lastTerm: number;
 }
 
 export interface ScanOptions {
   readonly disk: Disk;
   readonly directory: string;
-  /** Expected owner of the log. Undefined = the owner of the first segment. */
+  /** Expected owner of the log. If undefined, the owner of the first segment is expected. */
   readonly identity: WalIdentity | undefined;
   readonly witnesses: readonly LogWitness[];
 }
@@ -320,7 +320,7 @@ class LogScanner {
   }
 }
 
-/** Start of the tail, and the batch that may be incomplete. */
+/** Start of the tail (the bytes after the last valid batch), and the number of the next batch. */
 interface TailStart {
   readonly sequence: number;
   readonly offset: number;

@@ -1,8 +1,8 @@
 /**
  * Creates and reads segments, the files of the write-ahead log. The header of a segment contains
  * the state of the log at the start of the segment, so that older segments can be deleted. It also
- * contains the number and the chain value of the next batch, so that a lost or replaced segment is
- * noticed.
+ * contains the number of the segment's first batch and the checksum (chain value) of the batch
+ * before it, so that a lost or replaced segment is noticed.
  */
 import { createHash } from "node:crypto";
 import { join } from "node:path";
@@ -193,7 +193,7 @@ export class PreparedSegment {
     return this.#filled;
   }
 
-  /** `byteLength` is the final size. */
+  /** Writes and syncs the next piece of zeros, towards the final size `byteLength`. */
   *fillStep(byteLength: number): DiskWork<void> {
     assert(byteLength % sectorBytes === 0, "segments are whole sectors");
     const file = yield* this.#opened();
@@ -265,8 +265,8 @@ const zeros = new Uint8Array(walPrepareStepBytes);
 const unreadableFill = 0xee;
 
 /**
- * Reads in parts, so that memory use does not depend on the size of the segment. Sectors that the
- * disk cannot read are returned as damaged ones.
+ * Reads a segment in parts (windows), so that memory use does not depend on the size of the
+ * segment. Sectors that the disk cannot read are returned as damaged ones.
  */
 export class SegmentReader {
   readonly byteLength: number;

@@ -1,7 +1,7 @@
 /** Types of the write-ahead log. For the log, an entry is a position, a term and opaque bytes. */
 import type { Entry, HardState, MemberId } from "../../raft/types.js";
 
-/** Each segment names its owner, and segments of other owners are rejected. */
+/** Owner of a log, which each segment (log file) records, so that foreign segments are rejected. */
 export interface WalIdentity {
   readonly memberId: MemberId;
   /** The log is created after the cluster UUID is known. */
@@ -21,11 +21,13 @@ export interface WalBatch {
    */
   readonly seq: number;
   readonly hardState?: HardState | undefined;
-  /** Consecutive. They replace existing entries from the first position on. */
+  /**
+   * Consecutive entries, which replace all existing entries from the position of the first one on.
+   */
   readonly entries: readonly Entry[];
   /**
-   * A snapshot that replaces all entries. Its file must be durable. After a snapshot of this
-   * member's own state, call `truncatePrefix` instead.
+   * A received snapshot that replaces all entries. Its file must already be durable. After a
+   * snapshot of this member's own state, call `truncatePrefix` instead.
    */
   readonly snapshot?: LogMarker | undefined;
 }
@@ -50,7 +52,7 @@ export interface SegmentHeader {
   /** Digest of the cluster UUID, in hexadecimal digits. */
   readonly clusterHash: string;
   readonly batchNo: number;
-  /** Chain value of the previous batch. */
+  /** Chained checksum (see batch.ts) of the batch before `batchNo`, this segment's first batch. */
   readonly prevChain: number;
   readonly state: WalState;
 }

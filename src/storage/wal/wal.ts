@@ -21,11 +21,14 @@ export interface Wal {
    * position or later.
    */
   truncatePrefix(logIndex: number): void;
-  /** Called in order with the highest durable `seq`. Can be set once. */
+  /**
+   * Sets the only callback that receives the `seq` (sequence number) of the newest durable append,
+   * in increasing order.
+   */
   onDurable(callback: (seq: number) => void): void;
   /**
-   * Called once if the log has failed. The process must exit with the code of the error. Can be set
-   * once.
+   * Sets the only callback for a failure of the log, which is called at most once. The process must
+   * then exit with the code of the error.
    */
   onError(callback: (error: FatalError) => void): void;
   stats(): WalStats;
@@ -82,8 +85,8 @@ export function openInlineWal(options: InlineOptions): OpenedWal {
 
 /**
  * The common part of both implementations: callbacks, metrics, and the appends that were not
- * reported yet. The transport does the disk work, and calls `settle` after each batch, and `fail`
- * once if the log has failed.
+ * reported yet. A {@link WalTransport} does the disk work, and calls `settle` after each batch, and
+ * `fail` once if the log has failed.
  */
 export class TrackedWal implements Wal {
   readonly #monotonicMs: () => number;

@@ -388,7 +388,7 @@ export class LeaderAdmin {
       });
   }
 
-  /** Promotions of joining learners take priority over other automatic changes. */
+  /** Promoting a new learner that has caught up takes priority over other automatic changes. */
   #nextPlan(sight: ReplacementInput): Plan | undefined {
     const { members } = this.#deps.replica.directory;
     const joined = members.find(({ memberId }) => {
@@ -432,7 +432,10 @@ export class LeaderAdmin {
     };
   }
 
-  /** Number of checks after which an absent member counts as lost. 0 turns replacement off. */
+  /**
+   * Number of checks (one per `memberCheckIntervalMs`) after which an absent member counts as lost.
+   * 0 turns replacement off.
+   */
   #lostAfterChecks(): number {
     const { replica, electionTimeoutMs } = this.#deps;
     const lostAfterMs = replaceLostMastersAfterMs(replica.local(true).state.settings);
@@ -462,7 +465,7 @@ export class LeaderAdmin {
     }
   }
 
-  /** Waits for `condition`, and returns false on timeout. */
+  /** Checks `condition` whenever the members or the leader change, and returns false on timeout. */
   async #until(condition: () => boolean, budget: Budget): Promise<boolean> {
     const waited = await budget.wait<true>((resolve) => {
       const check = (): void => {

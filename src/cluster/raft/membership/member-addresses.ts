@@ -44,8 +44,9 @@ export interface MemberFinderDeps {
  * a member by its ID and the cluster UUID, because the member may have moved to the previous
  * address of another one.
  *
- * The probes also announce this cluster to members with an empty disk. So addresses where no member
- * has responded are probed even while all members are connected.
+ * The probes also announce this cluster to masters with an empty disk, so that they do not found a
+ * second one. So addresses where no member has responded are probed even while all members are
+ * connected.
  */
 export class MemberFinder {
   readonly #deps: MemberFinderDeps;
@@ -173,7 +174,10 @@ export class AddressUpdater {
     }
   }
 
-  /** Describes how the connected address differs from the recorded one, if it does. */
+  /**
+   * Returns the recorded, the connected and the reported address of a member as one text, or
+   * undefined if the member is disconnected or connected at its recorded address.
+   */
   #comparisonOf({ memberId, address }: MemberRecord): string | undefined {
     const { selfId, transport } = this.#deps;
     const reported = transport.factsOf(memberId)?.peerAddress ?? "";
@@ -198,7 +202,7 @@ export class AddressUpdater {
     return (await this.#isMemberAt(reported, memberId)) ? reported : undefined;
   }
 
-  /** Undefined if the name cannot be resolved. */
+  /** True if the member responds at `address`, or undefined if the host name cannot be resolved. */
   async #isMemberAt(address: string, memberId: MemberId): Promise<boolean | undefined> {
     const found = await this.#deps.probe.probe(address);
     return found?.some(

@@ -59,7 +59,8 @@ export class MemberWatch {
         one.isReachable && one.lagEntriesCount <= promoteLagEntriesMax && match >= previousLogIndex;
       const now = { isAway: !one.isReachable, keepsUp, match, isJoining };
       const counts = nextCounts(now, before, lostAfterChecks);
-      // Reset, so that one absence causes at most one change of the voters.
+      // `awayChecks` restarts at 0 when the voters change, so that one absence causes at most one
+      // change of the voters.
       return [one.memberId, isChanged ? { ...counts, awayChecks: 0 } : counts];
     });
     this.#members = new Map(members);
@@ -90,8 +91,8 @@ function nextCounts(
 ): Counts {
   const { isAway, keepsUp, isJoining } = now;
   const { steadyChecks, interruptionsCount, joiningChecks } = before;
-  // Without this cap, the count of a member that has returned would take as long to fall to 0 as
-  // the member was absent.
+  // `awayChecks` falls by one at each check while the member keeps up. Without the cap, it would
+  // take as long to reach 0 as the member was absent.
   const awayChecks = keepsUp ? Math.min(before.awayChecks, lostAfterChecks) : before.awayChecks;
   const change = isAway ? 1 : keepsUp ? -1 : 0;
   return {

@@ -117,9 +117,10 @@ export function planReplace(
 }
 
 /**
- * Replaces a member's previous identity after its disk was found damaged. The address must be the
- * same: otherwise, an operator must decide. If the previous identity still runs (`isOldRunning`),
- * the new one must come from a copy of its data directory.
+ * Replaces a member's previous identity after its disk was found damaged. Both identities must have
+ * the same address; otherwise, an operator must replace the member. If the addresses differ and the
+ * previous identity still runs (`isOldRunning`), the error says that the requester runs on a copy
+ * of its data directory.
  */
 export function planRejoin(
   view: PlanView,

@@ -1,14 +1,16 @@
 /**
  * Decides on automatic membership changes: a spare (a standby learner) takes the vote of a lost
- * member, and members that return get their votes back. The leader calls {@link nextChange} once a
- * second.
+ * member, and members that return get their votes back. The leader calls {@link nextChange} at each
+ * of its checks of the members, once a second.
  *
  * Rules 1 to 3 can prevent every change. Of rules 4 to 8, the first that applies decides:
  *
  * 1. No change while another membership change runs, or before the feature `spares` is active. A
- *    joining member that does not keep up blocks changes for at most `lostAfterChecks`.
+ *    new learner that waits for its promotion (`isJoining`) also blocks changes, but only for
+ *    `lostAfterChecks` if it does not keep up.
  * 2. No change during a rolling upgrade, because the masters then stop one after the other.
- * 3. The members that keep up are a majority of the voters before and after the change.
+ * 3. No change unless a majority of the voters keeps up with the log, both before and after the
+ *    change.
  * 4. Swap: a steady spare (one that has kept up long enough) takes the vote of a lost member.
  * 5. Shrink: without a steady spare, lost members lose their votes if the cluster then tolerates
  *    one more failure.
@@ -74,7 +76,7 @@ export const mixedReleasesReason = "the masters run different releases";
 
 export type Decision =
   | { readonly kind: "change"; readonly rule: number; readonly plan: ChangePlan }
-  /** `reason` is a message for operators, absent if all members respond. */
+  /** `reason` tells operators why nothing changes, and is absent if there is nothing to report. */
   | { readonly kind: "none"; readonly reason?: string; readonly earliestInChecks?: number };
 
 type Found = Extract<Decision, { kind: "change" }>;
@@ -119,7 +121,7 @@ function membersIn({ view, members }: ReplacementInput): Member[] {
   });
 }
 
-/** Each interruption doubles the time for which a member must keep up. */
+/** True if a member has kept up long enough. Each interruption doubles the required time. */
 function isSteady(
   { keepsUp, steadyChecks, interruptionsCount }: ObservedMember,
   lostAfterChecks: number,

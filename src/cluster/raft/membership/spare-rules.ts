@@ -1,7 +1,7 @@
 /**
  * Plans the membership changes that involve spares (standby learners). replacement.ts decides when
  * the leader proposes them. A "suspended vote" belongs to a former voter that is now a spare with
- * `promotes`: it becomes a voter again when it returns.
+ * `promotes`: that member becomes a voter again when it is back and has caught up.
  */
 import { assert } from "../../../base/assert.js";
 import { counted } from "../../../base/counted.js";
@@ -35,7 +35,7 @@ export function planSwap(view: PlanView, from: MemberRecord, to: MemberRecord): 
 
 /**
  * If the cluster has the maximum number of members, returns the lost spare that has been absent for
- * the longest time.
+ * the longest time, so that a new spare can replace it.
  */
 export function lostSpareToReplace(
   { members }: Directory,
@@ -123,7 +123,7 @@ export function emptyDiskProblem(
   );
 }
 
-/** Formats a number of checks as a duration. */
+/** Formats a number of the leader's checks (one per `memberCheckIntervalMs`) as a duration. */
 export function timeText(checks: number): string {
   const seconds = (checks * memberCheckIntervalMs) / 1000;
   return seconds < 60 ? "less than a minute" : counted(Math.ceil(seconds / 60), "minute");

@@ -1,7 +1,7 @@
 /**
  * Activates new feature versions, which enable new kinds of log entries. Members exchange the
  * newest version that they support when they connect. The leader checks all members before it
- * appends the command, because a member that does not support an entry must stop.
+ * appends the command `cluster.upgrade`, because a member that does not support an entry must stop.
  */
 import { MasterError, type ErrorCode } from "../../../base/errors.js";
 import type { Logger } from "../../../base/log.js";
@@ -32,8 +32,8 @@ export class Upgrades {
    */
   #appended = { term: 0, featureVersion: 1 };
   /**
-   * Nonce of the last rejected process of each member, so that the rejection is logged once per
-   * process.
+   * Nonce (random ID) of the last rejected process of each member, so that the rejection is logged
+   * once per process.
    */
   readonly #rejectedNonces = new Map<MemberId, number | undefined>();
 

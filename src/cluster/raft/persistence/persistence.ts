@@ -27,7 +27,7 @@ export interface PersistenceDeps {
   readonly clock: Clock;
   readonly log: Logger;
   readonly machine: Pick<Machine, "state" | "onItems">;
-  /** Called once a durable snapshot allows the core to drop the entries up to `compactTo`. */
+  /** Called once a durable snapshot allows the Raft core to drop the entries up to `compactTo`. */
   readonly onCompacted: (snapshot: SnapshotMeta, compactTo: number) => void;
   readonly onError: (error: unknown) => void;
 }
@@ -92,7 +92,8 @@ export class Persistence {
   }
 
   /**
-   * A damaged snapshot is replaced instead of sent, because the peer would reject it every time.
+   * Opens a snapshot file for a peer. If the newest snapshot is damaged, it is replaced instead of
+   * sent, because the peer would reject it every time.
    */
   openForPeer(id: SnapshotId): AsyncIterable<Uint8Array> | undefined {
     return openSnapshotFile(this.#deps.snapshots, id, (thrown) => {
@@ -216,7 +217,7 @@ interface AppliedMark {
   readonly logIndex: number;
   readonly term: number;
   readonly hash: string;
-  /** Opaque to the store. */
+  /** Encoded {@link MachineMeta}, which the store does not read. */
   readonly meta: string;
 }
 
@@ -256,7 +257,10 @@ export class StoreWriter {
     store: ItemStore,
     deps: {
       readonly clock: Clock;
-      /** Returns the applied position. {@link onItems} must have received all its items by then. */
+      /**
+       * Returns the applied position. When it returns, {@link onItems} must have received all
+       * changes up to that position.
+       */
       readonly markOf: () => AppliedMark;
       readonly onError: (error: unknown) => void;
     },
@@ -296,8 +300,8 @@ export class StoreWriter {
   }
 
   /**
-   * Writes the remaining changes, unless the store waits for {@link replaceAll}. Later calls have
-   * no effect.
+   * Writes the remaining changes, unless the store waits for {@link replaceAll}. No more writes are
+   * scheduled afterwards.
    */
   async close(): Promise<void> {
     this.#closed = true;
@@ -307,8 +311,8 @@ export class StoreWriter {
   }
 
   /**
-   * Stops writing until {@link replaceAll}, and drops the collected changes: they belong to a
-   * different state than the items in the store.
+   * Stops writing until {@link replaceAll}, and drops the collected changes, because a snapshot has
+   * replaced the state that they belong to.
    */
   suspend(): void {
     this.#paused = true;

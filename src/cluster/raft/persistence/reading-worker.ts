@@ -1,6 +1,7 @@
 /**
- * Worker thread that reads a large state store for restore.ts: verifies every value, hashes the
- * items and sends them in pages. It pauses while the main thread has too many unhandled pages.
+ * Worker thread that reads a large state store for restore.ts: sends the items (key-value pairs) in
+ * pages, and computes the hash with which the main thread verifies them. It pauses while the main
+ * thread has too many unhandled pages.
  */
 import { parentPort, workerData } from "node:worker_threads";
 import { assert } from "../../../base/assert.js";

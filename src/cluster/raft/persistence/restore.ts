@@ -1,7 +1,7 @@
 /**
- * Restores the applied state when a member starts: from the state store if it is intact, else from
- * the newest valid snapshot, else from the empty state. Later log entries are applied again once
- * they are committed.
+ * Restores the applied state when a member starts: from the state store (LevelDB) if it is intact,
+ * else from the newest valid snapshot, else from the empty state. Later log entries are applied
+ * again once they are committed.
  */
 import { on } from "node:events";
 import { Worker } from "node:worker_threads";
@@ -40,7 +40,7 @@ import { threadProgram } from "../../../host/thread-program.js";
 import type { AppliedRecord, ItemPass } from "../../../storage/sealed-items.js";
 import { readingYoungMegabytesMax } from "../../limits.js";
 
-/** Everything on disk except the log. */
+/** The states that were found in the state store and in the snapshot files. */
 export interface SavedStates {
   /** State of the state store, if it is intact. */
   readonly stored: MachineState | undefined;
@@ -237,8 +237,8 @@ export type ReadingReply =
   | { readonly kind: "failed"; readonly reason: string };
 
 /**
- * Reads a large state store in a worker thread, which verifies and hashes the items while this
- * thread decodes them. For a small store, starting the thread takes longer than reading.
+ * Reads a large state store in a worker thread, which counts and hashes the items while this thread
+ * decodes them. For a small store, starting the thread takes longer than reading.
  */
 export class ThreadedReading implements ItemPass {
   readonly #path: string;

@@ -1,7 +1,7 @@
 /**
  * Writes and reads snapshots of the state, and exchanges them with peers. The body holds each item
- * of the state as a line of JSON. A snapshot is used only after its content matches the recorded
- * hash.
+ * (key-value pair) of the state as a line of JSON. A snapshot is used only after its content
+ * matches the recorded hash.
  */
 import { exitCode, FatalError, MasterError } from "../../../base/errors.js";
 import type { ClusterState } from "../../../state/model.js";
@@ -35,13 +35,16 @@ export interface RestoredSnapshot extends SavedSnapshot {
   readonly state: MachineState;
 }
 
-/** Snapshots of release 0.1.0 list no members, so `founders` (the initial members) are used. */
+/**
+ * Snapshots of release 0.1.0 lack the names and addresses of members, so those of `founders` (the
+ * initial members) are used.
+ */
 export interface SnapshotReader {
   readonly founders: readonly PeerAddress[];
   readonly pause: Pause;
 }
 
-/** Resolves with the size of the body once the file is durable. */
+/** Resolves with the size of the body in bytes once the file is durable. */
 export async function writeSnapshot(
   snapshots: SnapshotStore,
   head: SnapshotId & { readonly meta: MachineMeta },

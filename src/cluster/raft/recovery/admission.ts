@@ -1,6 +1,6 @@
 /**
- * Lets a new member request to be added to an existing cluster, without an operator. Spares use
- * this, and so do members that replace their previous identity (healing.ts).
+ * Lets a new member request to be added to an existing cluster, without an operator. Spares
+ * (standby learners) use this, and so do members that replace their previous identity (healing.ts).
  */
 import { pause } from "../../../host/pause.js";
 import type { Clock } from "../../../base/clock.js";
@@ -27,8 +27,8 @@ export interface AdmissionDeps {
 }
 
 /**
- * Until the signal is aborted, finds the leader and sends it the request, unless it lists this
- * member already. A rejection is logged once and retried, because its cause may be temporary.
+ * Until the signal is aborted, finds the leader and sends it the request, unless the leader lists
+ * this member already. A rejection is logged once and retried, because its cause may be temporary.
  */
 export async function requestAdmission(
   { memberId: selfId, clusterUuid, addresses }: Applicant,

@@ -2,12 +2,14 @@
  * Detects members that run on an old copy of their disk.
  *
  * Each member counts the starts of its data directory and gives each start a random nonce. It sends
- * the count and the recent nonces to its peers, which remember the last start. A peer with a lower
- * count, or with another nonce for the remembered start, has lost votes and acknowledged entries.
- * It is always rejected, because it must not use its ID again.
+ * the count and the recent nonces to its peers, which remember its last start. A member that
+ * connects with a lower count than the remembered one, or with another nonce for the remembered
+ * start, may have lost votes and acknowledged entries. It is always rejected, because it must not
+ * use its ID again.
  *
  * A delayed connection from an earlier process of a peer is rejected too, but that does not affect
- * the peer's current process. Peers that do not count their starts are accepted.
+ * the peer's current process. Peers that do not count their starts send the count 0, and are
+ * accepted.
  */
 import { assert } from "../../../base/assert.js";
 import { exitCode, FatalError } from "../../../base/errors.js";

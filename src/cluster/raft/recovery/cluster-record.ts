@@ -1,7 +1,7 @@
 /**
  * Reads and writes the cluster record (`FormationRecord`): the UUID and the initial members of the
- * cluster that a data directory belongs to. A starting member checks its configuration against it,
- * and uses the record if the two differ.
+ * cluster that a data directory belongs to. A starting member checks its configuration against this
+ * record and against the applied list of members.
  */
 import { exitCode, FatalError } from "../../../base/errors.js";
 import { areSameAddresses } from "../../../base/host-port.js";
@@ -23,7 +23,10 @@ export function recordedCluster(disk: Disk, dataDir: string): FormationRecord | 
   return { clusterUuid, members, ...(featureVersion === undefined ? {} : { featureVersion }) };
 }
 
-/** Writes the founding members, once. `hints` are the current addresses of the members. */
+/**
+ * Writes the cluster record, which must not exist yet. `hints` are the current addresses of the
+ * members.
+ */
 export function recordCluster(
   disk: Disk,
   dataDir: string,

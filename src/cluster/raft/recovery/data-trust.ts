@@ -276,9 +276,10 @@ export function distrustText({ reason }: Suspicion): string {
 
 /**
  * Stops a running member whose data turns out to be damaged. It rejects all calls immediately,
- * marks the data directory, transfers leadership and ends the process. The mark makes the next
- * start run the recovery. Leadership is transferred only if the log is valid and just the applied
- * state is wrong. Otherwise, the member sends no more messages.
+ * marks the data directory, transfers leadership and ends the process. The mark (the file
+ * `suspect`) makes the next start run the recovery in healing.ts. Leadership is transferred only if
+ * the log is valid and just the applied state is wrong. If the log is not trusted either, the
+ * member sends no more messages.
  */
 export class Quarantine {
   readonly #deps: QuarantineDeps;

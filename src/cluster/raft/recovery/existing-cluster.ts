@@ -1,9 +1,9 @@
 /**
  * Prevents a second cluster beside an existing one. Suppose that all founders (the initial members)
- * were replaced, and their machines restart with empty disks. They would agree on their peers and
- * found a new cluster. To prevent this, members regularly announce their cluster by probing all
- * unconnected addresses, even before they have restored their data. Founders wait long enough to
- * receive such a probe before they create a cluster.
+ * of a cluster were replaced by other members, and the founders' machines restart with empty disks.
+ * They would agree on their peers and found a new cluster. To prevent this, members regularly
+ * announce their cluster by probing all unconnected addresses, even before they have restored their
+ * data. Founders wait long enough to receive such a probe before they create a cluster.
  */
 import type { Clock, TimerHandle } from "../../../base/clock.js";
 import type { KnownCluster, Transport } from "../../../net/peers/types.js";
@@ -78,7 +78,7 @@ interface AnnouncementDeps {
 
 /**
  * Announces this member's cluster to all known addresses while `work` runs. Once Raft runs,
- * `MemberFinder` does this.
+ * `MemberFinder` (member-addresses.ts) sends these announcements.
  */
 export async function announceCluster<T>(
   member: StartingMember,

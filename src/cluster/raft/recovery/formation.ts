@@ -8,8 +8,8 @@
  *
  * If the cluster does not include this member, the start fails, because the member may have lost
  * its disk. The member waits to be added instead if --join is set, or if that cluster never had a
- * second member. An empty cluster of one does not count; its member is invited to form a new
- * cluster (see {@link FounderInvitations}).
+ * second member. A peer that is alone in an empty cluster counts as having no cluster, and is
+ * invited to found the new one (single-member-cluster.ts).
  */
 import { pause } from "../../../host/pause.js";
 import { assertDefined } from "../../../base/assert.js";
@@ -54,7 +54,10 @@ export type FormationStep =
       readonly joins?: boolean;
       /** Existing member record that this member must request to replace. */
       readonly keptPlace?: PreviousIdentity;
-      /** Existing cluster to which a spare must request admission. */
+      /**
+       * Existing cluster to which this member requests admission if it is a spare (standby
+       * learner).
+       */
       readonly cluster?: KnownCluster;
     }
   | ({ readonly kind: "found" } & Founding)
@@ -69,7 +72,9 @@ export interface FormingMember {
   readonly peers: readonly string[];
   /** True if it waits until an existing cluster adds it. */
   readonly joining: boolean;
-  /** True if no peers are configured, so that `peers` come from a cluster that has probed it. */
+  /**
+   * True if no peers are configured, and `peers` come from a cluster that has probed this member.
+   */
   readonly isAlone?: boolean;
   /** The only cluster that it may belong to, if known. */
   readonly clusterUuid: string | undefined;
@@ -133,9 +138,9 @@ function decideForProbingCluster(
 }
 
 /**
- * One response that lists this member is enough, because a slow member may not know this one yet.
- * The start fails only if all responding members reject it. All of them must belong to the same
- * cluster.
+ * Combines the verdicts: one response that lists this member is enough to join, because a slow
+ * member may not know this one yet. The start fails only if all responding members reject it. All
+ * of them must belong to the same cluster.
  */
 function decideBetween(verdicts: readonly PeerVerdict[], self: FormingMember): FormationStep {
   const own = verdicts.findLast(({ step }) => step.kind === "adopt");
@@ -202,7 +207,8 @@ function decideForCluster(
     const text = `member ID ${id} is a voter of cluster ${clusterUuid}, but its data directory has no record of the cluster: restore the directory, or replace this member with an empty one`;
     return { kind: "refuse", exit: exitCode.dataRefused, text };
   }
-  // A restored member reports the placeholders only once it takes part in the cluster.
+  // A member that restores a backup lists no members until it runs Raft, so it cannot show a
+  // placeholder for this member yet (see `findPlaceholder`).
   if (answer.replaces?.reason === restoreReason && members.length === 0) {
     return { kind: "wait", why: `${address} is restoring cluster ${clusterUuid}` };
   }
@@ -276,15 +282,18 @@ function findPreviousIdentity(
 }
 
 /**
- * False while a member is starting, and until it has applied the list of members after it joined.
- * Until then, it lists no members or only the founders, and may not know of a placeholder for this
- * member.
+ * False while the responding member is starting, and until it has applied the list of members after
+ * it joined. Until then, it lists no members or only the founders, and may not know of a
+ * placeholder for this member.
  */
 function knowsMembers({ memberId, members }: ProbeAnswer): boolean {
   return members.some((one) => one.memberId === memberId);
 }
 
-/** This member cannot be a former member of a cluster of one, so it may safely wait to be added. */
+/**
+ * A cluster that never had a second member cannot have included this one, so this member may safely
+ * wait to be added.
+ */
 function decideForClusterOfOne(
   address: string,
   answer: ProbeAnswer,
@@ -302,8 +311,8 @@ function isClusterOfOne({ formation, members, removed }: ProbeAnswer): boolean {
 }
 
 /**
- * A member with the same name or address is probably the previous identity of this one, and must be
- * replaced.
+ * Suggests `member replace` instead of `member add` if a member has the same name or address,
+ * because that is probably the previous identity of this member.
  */
 function notAddedText(
   clusterUuid: string,

@@ -29,7 +29,7 @@ export type HealingStep =
       readonly kind: "heal";
       readonly leader: string;
       readonly addresses: readonly string[];
-      /** Nonces of the processes that form the majority. */
+      /** Nonces (random IDs) of the processes that form the majority. */
       readonly processes: readonly number[];
     }
   | { readonly kind: "removed"; readonly leader: string }
@@ -75,8 +75,8 @@ export interface HealingDeps {
 
 /**
  * Returns the addresses of the members once the cluster has a leader with a majority. The same
- * processes must form the majority in two consecutive rounds, because a member that has just
- * started may not know yet that its own data is an old copy.
+ * processes must form the majority in two consecutive rounds of probes, because a member that has
+ * just started may not know yet that its own data is an old copy.
  *
  * @throws FatalError 79 if the cluster has removed this member.
  * @throws MasterError `stopping` if the signal is aborted.

@@ -2,13 +2,14 @@
  * Checks that a leader still has a majority, before a member gives up its data to rejoin
  * (healing.ts, revival.ts).
  *
- * Invariant: a member sets its data aside only after other voters with intact data have responded
- * and form a majority. Otherwise, the cluster could lose its last quorum.
+ * Invariant: a member moves its data to `set-aside/` only after other voters with intact data have
+ * responded and form a majority. Otherwise, the cluster could lose its last quorum.
  *
  * The leader's response is not enough: after losing its followers, it still reports itself as the
  * leader for up to an election timeout. If two of three members with damaged data restart in that
- * time, both receive this response. So the member probes each voter directly, which also works with
- * older releases. A member with damaged data does not respond, or it lists no members.
+ * time, both would trust the leader and give up their data. So the member probes each voter
+ * directly, which also works with older releases. A member with damaged data does not respond, or
+ * it lists no members.
  */
 import { counted } from "../../../base/counted.js";
 import { compareNumbers } from "../../../base/sorted.js";
@@ -23,7 +24,7 @@ export interface DependentMember {
 }
 
 export interface LeaderSupport {
-  /** Nonces of the voters' processes, in ascending order. */
+  /** Nonces (random process IDs) of the voters that responded with intact data, ascending. */
   readonly processes: readonly number[];
   /** Number of voters that are missing for a majority. */
   readonly missingCount: number;

@@ -1,6 +1,6 @@
 /**
  * Implements `cluster revive`, which restarts a cluster from the data of one member after most
- * voters have lost theirs (see storage/revival.ts).
+ * voters have lost theirs (see `planRevival` in storage/set-aside.ts).
  *
  * The member reads the state that its previous identity left and continues as the only voter, with
  * much higher terms, log positions and versions than any member can know. First it compares the
@@ -82,7 +82,7 @@ interface RestartSource {
   readonly directory: Directory;
   /** True for a backup, which is older than the data of any member. */
   readonly isBackup?: boolean;
-  /** True if the state has data nodes, which a lost master may have contacted recently. */
+  /** True if the state has data nodes, which a test copy of a backup never has. */
   readonly hasNodes?: boolean;
 }
 
@@ -133,8 +133,8 @@ function decideWithLeader(leader: string, support: LeaderSupport): RevivalStep {
 }
 
 /**
- * Returns the founding record, or undefined if the cluster has a leader and this member must rejoin
- * it.
+ * Returns the cluster record (UUID and initial members), or undefined if the cluster has a leader
+ * and this member must rejoin it.
  *
  * @throws FatalError 79 if the data contains no state.
  * @throws MasterError `stopping` if the signal is aborted.
@@ -320,9 +320,7 @@ async function writeRevived(
 export interface RestartState {
   readonly state: MachineState;
   readonly termMax: number;
-  /**
-   * First of the intact log entries that the state does not include; see storage/wal/salvage.ts.
-   */
+  /** Last of the intact log entries that the state does not include; see storage/wal/salvage.ts. */
   readonly leftOut: LogMarker | undefined;
 }
 

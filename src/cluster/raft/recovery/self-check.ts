@@ -54,7 +54,7 @@ export class SelfCheck {
   #reportedPosition = 0;
   /** Members with a different state at the last comparison. */
   readonly #differing = new Set<MemberId>();
-  /** Differing members that most voters disagree with. */
+  /** Members in `#differing` whose state hash also differs from that of most voters. */
   readonly #outvoted = new Set<MemberId>();
   #undecided: { readonly members: string; readonly checksCount: number } = {
     members: "",
@@ -240,7 +240,7 @@ interface Comparison {
   readonly hashes: ReadonlyMap<MemberId, string>;
 }
 
-/** Members are in ascending order. */
+/** Each list of members is sorted by ID. */
 type ComparisonVerdict =
   | { readonly kind: "equal" }
   /** Most voters have the same hash, but this member has another one. */
@@ -309,7 +309,7 @@ export class StateHashes {
   readonly #self: MemberId;
   /** By position, ascending. */
   readonly #own = new Map<number, OwnHash>();
-  /** Number of records that the entries at these positions changed. */
+  /** Total number of records that the entries at the positions in `#own` changed. */
   #changesCount = 0;
   readonly #reports = new Map<MemberId, readonly PositionHash[]>();
   #last: PositionHash = { logIndex: 0, hash: "" };

@@ -1,8 +1,9 @@
 /**
  * Lets a member leave a cluster of one to form a cluster with others. The member must have founded
  * the cluster only because no peers were configured, and the cluster must never have stored
- * anything. It leaves when it restarts with peers, or when masters that list it invite it. It moves
- * all data aside, takes a new ID and continues like a member with an empty directory.
+ * anything. The member leaves when it restarts with peers, or when it is invited by masters that
+ * have it in their `peers`. It moves all data aside, takes a new ID and continues like a member
+ * with an empty directory.
  *
  * The member checks its whole log at startup, before it serves requests. An invitation only
  * triggers a restart, so the member keeps its cluster if it has acknowledged a write in the
@@ -24,7 +25,7 @@ import { probeAll } from "./probe-peers.js";
 
 /**
  * True if this member is alone in its cluster, and nothing was stored except the cluster's name.
- * The version shows this, because each change of the state increases it.
+ * Each change increases the version of the state, and naming the cluster is the first change.
  */
 export function holdsNothing({ cluster, directory }: MachineState, selfId: MemberId): boolean {
   const { version, clusterUuid } = cluster;

@@ -37,7 +37,10 @@ export interface DiskWatchDeps {
 
 type DiskReport = Pick<StateReport, "diskLow" | "diskCritical">;
 
-/** The error may reach a client of another member, so naming the directory is not enough. */
+/**
+ * The error may reach a client of another member, so naming the data directory does not show which
+ * machine has the full disk.
+ */
 const advice = "'quidditch-admin status' shows where to free disk space";
 
 /**
@@ -106,8 +109,9 @@ export class DiskWatch {
   }
 
   /**
-   * A member that becomes the leader has the newest state, and immediately rejects writes that
-   * could not be committed. It can transfer leadership only after the other members have responded.
+   * A member that becomes the leader stops dropping log entries, and immediately rejects writes if
+   * no quorum has enough space to commit them. It can transfer leadership only after the other
+   * members have responded.
    */
   onLeaderChange(): void {
     if (this.#freeBytes === undefined) return;

@@ -234,8 +234,9 @@ export class Driver {
   }
 
   /**
-   * Calls the core, then schedules the loop to handle the effects. All reports to the core must use
-   * this method. If the core throws, the driver stops and rethrows the error.
+   * Calls the core, then schedules the loop to handle the effects. Other classes must use this
+   * method to change the core, except for log compaction. If the core throws, the driver stops and
+   * rethrows the error.
    */
   withNode<T>(call: (node: RaftNodeApi) => T): T {
     const result = this.#callNode(call);
@@ -596,9 +597,9 @@ export class WriteTimer {
 
 /**
  * Delays messages that only report a new commit position. Such a message is sent with the next
- * other message to its receiver, or after 5 ms. An append with entries replaces it, because it has
- * the position too. Raft tolerates this like a slow network. If the receiver waits for the commit,
- * the message is sent immediately.
+ * other message to its receiver, or after 5 ms. A later append replaces the delayed message,
+ * because every append carries the commit position. Raft tolerates this like a slow network. If the
+ * receiver waits for the commit, the message is sent immediately.
  */
 export class CommitNotices {
   readonly #clock: Clock;

@@ -431,7 +431,9 @@ export class LeaderRoute {
     return this.#deps.machine.state.directory.members.map(({ memberId }) => memberId);
   }
 
-  /** Forgets the tags, because they are valid in one epoch only. */
+  /**
+   * Forgets the appended tags when the role or the term changes: they are valid in one epoch only.
+   */
   onSoftState({ role, term }: SoftState): void {
     this.#appendedTags = new AppendedTags(rememberedTagsMax);
     if (role === "leader") this.#startEpoch(term);

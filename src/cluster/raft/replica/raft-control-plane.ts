@@ -219,7 +219,7 @@ export class RaftControlPlane implements ControlPlane {
 
   /**
    * @throws MasterError `falling_behind` if this member rejects log entries because its disk is
-   *   nearly full. Its state is too old then.
+   * nearly full. Its applied state is then out of date.
    */
   #throwIfBehind(): void {
     const disk = this.#joined?.disk;

@@ -29,7 +29,7 @@ export interface ReadDriver {
   /** Returns false if there is no leader. */
   requestReadIndex(requestId: number): boolean;
   readonly appliedLogIndex: number;
-  /** Runs the driver's loop, which starts a round. */
+  /** Schedules the loop of the Raft driver (driver.ts), which calls {@link Reads.startRound}. */
   wake(): void;
 }
 

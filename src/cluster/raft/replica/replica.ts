@@ -50,7 +50,7 @@ import {
   foundersCheckIntervalMs,
 } from "../../limits.js";
 
-/** Called synchronously. */
+/** Events for the other parts of the member, which {@link Replica} calls synchronously. */
 export interface ReplicaEvents {
   onLeaderChange(): void;
   onApplied(entry: Entry, applied: AppliedEntry): void;
@@ -146,7 +146,7 @@ export class Replica implements DriverEvents {
     this.#failover = this.#createFailover();
   }
 
-  /** A single voter starts an election immediately. */
+  /** Starts the driver, and an immediate election if this member is the only voter. */
   start(): void {
     this.driver.start();
     const { voters, votersOutgoing } = this.directory.membership;
@@ -217,8 +217,8 @@ export class Replica implements DriverEvents {
       last.view.stale === stale &&
       last.softState === softState &&
       last.named === named;
-    // Until the first entry of a leader is applied, its name comes from the transport and can
-    // change.
+    // Until the first entry of a leader is applied, the leader's name comes from the transport and
+    // can change, so the cached view is not used.
     if (isSame && named.epoch === softState.term) return last.view;
     const view = { state: cluster, leader: this.leaderOfCluster(), stale };
     this.#lastView = { view, softState, named };
