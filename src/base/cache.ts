@@ -4,11 +4,13 @@ import type { Clock } from "./clock.js";
 export interface CacheOptions {
   readonly ttlMs: number;
   /**
-   * Maximum percentage of time spent on reloading one value: a value that was slow to load is
-   * reused for longer than `ttlMs`. Default: 100.
+   * Maximum percentage of time spent on reloading one value: with 5, a value that took 1 s to load
+   * is reused for 19 s, even if `ttlMs` is shorter. Default: 100.
    */
   readonly loadPercentMax?: number;
-  /** If there are more values, the one that was loaded first is dropped. Default: 1. */
+  /**
+   * Maximum number of values, beyond which the one that was loaded first is dropped. Default: 1.
+   */
   readonly countMax?: number;
 }
 
@@ -32,8 +34,8 @@ export class Cache<T> {
   }
 
   /**
-   * `load` receives the expired value, if any. If the load fails, all waiting callers get the
-   * error, and the next call tries again.
+   * Returns the cached value, or calls `load` with the expired value, if any. If the load fails,
+   * all waiting callers get the error, and the next call tries again.
    */
   get(
     key: string,
@@ -77,7 +79,7 @@ export class Cache<T> {
     return expiresAtMs !== Infinity && this.#clock.monotonicMs() < expiresAtMs;
   }
 
-  /** Also discards the results of loads that are still running. */
+  /** Removes all values, and does not cache the results of loads that are still running. */
   clear(): void {
     this.#entries.clear();
   }

@@ -1,7 +1,10 @@
 /** Finds the known word that is most similar to a mistyped one. */
 import { assertDefined } from "./assert.js";
 
-/** Counts the letters to add, remove, replace, or swap with the next one. */
+/**
+ * Counts the edits that turn `a` into `b`: each adds, removes or replaces a letter, or swaps two
+ * adjacent letters.
+ */
 export function editDistance(a: string, b: string): number {
   let beforeLast: number[] = [];
   let last = Array.from({ length: b.length + 1 }, (_, at) => at);

@@ -57,8 +57,8 @@ export const grpcStatus = {
 } as const;
 
 /**
- * FAILED_PRECONDITION is used only if nothing was changed, because existing Go clients repeat calls
- * with this status. UNAVAILABLE means that the result is unknown.
+ * The gRPC status FAILED_PRECONDITION is used only if nothing was changed, because existing Go
+ * clients repeat calls with this status. UNAVAILABLE means that the result of the call is unknown.
  */
 export const errorTable: Readonly<Record<ErrorCode, ErrorMapping>> = {
   invalid_argument: row(grpcStatus.invalidArgument, 400, "illegal_argument_exception", false),
@@ -128,7 +128,7 @@ export class MasterError extends Error {
   }
 }
 
-/** Exit codes of all programs. The restart rules of the service unit depend on them. */
+/** Exit codes of all programs. The restart rules of the systemd unit depend on them. */
 export const exitCode = {
   clean: 0,
   /** A failed assertion or an unexpected exception. A restart can help. */
@@ -193,7 +193,10 @@ const systemFailures: ReadonlyMap<string, SystemFailure> = new Map([
   ...["ENOTDIR", "EISDIR"].map((code) => [code, misplacedFailure] as const),
 ]);
 
-/** Returns undefined for errors that are probably bugs. */
+/**
+ * Returns the exit code and the remedy for a system error such as `ENOSPC`, or undefined if the
+ * error is probably a bug.
+ */
 export function systemFailure(code: string): SystemFailure | undefined {
   return systemFailures.get(code);
 }

@@ -8,7 +8,7 @@
  * stay plain numbers. `JSON.stringify` and `String` return the original text.
  */
 export class ExactNumber {
-  /** Public, so that deep comparisons include it. */
+  /** The number as it was written, in a public field so that deep comparisons include it. */
   readonly text: string;
 
   constructor(text: string) {

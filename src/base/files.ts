@@ -12,7 +12,7 @@ const deniedCodes: ReadonlySet<string> = new Set(["EACCES", "EPERM"]);
 const ownerRemedy = "make this user the owner of the file (chown)";
 
 /**
- * Returns the reason and the remedy, or undefined for rare errors.
+ * Returns the reason why a file could not be read and the remedy, or undefined for rare errors.
  *
  * @param deniedRemedy Remedy for files that belong to another user.
  */

@@ -1,6 +1,6 @@
 /**
- * A condition of the cluster that an operator should know about. `status`, the dashboard, the
- * metrics and the REST API all show the same findings.
+ * A finding is a condition of the cluster that an operator should know about. `quidditch-admin
+ * status`, the dashboard, the metrics and the REST API all show the same findings.
  */
 
 /**

@@ -6,7 +6,10 @@ export function hostPortText(address: { readonly host: string; readonly port: nu
   return `${host.includes(":") ? `[${host}]` : host}:${String(port)}`;
 }
 
-/** Returns the host without brackets. Without a port, `port` is 0. */
+/**
+ * Splits `host:port`, which must contain the colon, and removes the brackets of an IPv6 host. If
+ * the port is empty or not a number, `port` is 0.
+ */
 export function splitAddress(address: string): { readonly host: string; readonly port: number } {
   const colon = address.lastIndexOf(":");
   const host = address.slice(0, colon).replace(/^\[(.*)\]$/, "$1");
@@ -62,7 +65,7 @@ function groupsOf(part: string): number[] {
   });
 }
 
-/** Ignores the order and the form of the addresses. */
+/** True if both lists contain the same addresses, in any order and spelling. */
 export function areSameAddresses(list: readonly string[], other: readonly string[]): boolean {
   const one = new Set(list.map(comparableAddress));
   const two = new Set(other.map(comparableAddress));

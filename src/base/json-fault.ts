@@ -9,6 +9,7 @@ export interface JsonFault {
   /** Counted from 1. */
   readonly column: number;
   readonly text: string;
+  /** True if the error is inside a nested object or array, not directly in the outermost one. */
   readonly isNested: boolean;
 }
 

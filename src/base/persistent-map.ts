@@ -123,7 +123,7 @@ export class PersistentMap<V> {
   }
 }
 
-/** FNV-1a over UTF-16 code units, with a final mix for the low bits. */
+/** FNV-1a over UTF-16 code units, with a final mixing step that spreads the low bits evenly. */
 function hashOf(key: string): number {
   let hash = 0x811c9dc5;
   for (let i = 0; i < key.length; i += 1) {
@@ -188,7 +188,8 @@ function join<V>(a: Leaf<V> | Collision<V>, b: Leaf<V>, shift: number): TrieNode
 }
 
 /**
- * The key must exist. The remaining tree is simplified, so that its form depends only on the keys.
+ * Removes a key, which must exist. The remaining tree is simplified, so that its form depends only
+ * on the keys.
  */
 function remove<V>(
   node: TrieNode<V>,

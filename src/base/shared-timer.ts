@@ -25,7 +25,10 @@ class Alarm implements TimerHandle, BagMember {
   }
 }
 
-/** Each check scans all alarms, so checks are at least 1 ms apart for every 2,000 alarms. */
+/**
+ * Each time the system timer fires, it scans all alarms, so two scans are at least 1 ms apart for
+ * every 2,000 alarms.
+ */
 const alarmsPerMsCount = 2000;
 
 export class SharedTimer implements Clock {
@@ -85,7 +88,10 @@ export class SharedTimer implements Clock {
   }
 }
 
-/** A member belongs to at most one bag. */
+/**
+ * An element of at most one {@link Bag}, in which `bagPosition` is its index, or -1 if it is in no
+ * bag.
+ */
 export interface BagMember {
   bagPosition: number;
 }

@@ -19,7 +19,7 @@ export function sortedStrings(values: Iterable<string>): string[] {
   return [...values].sort(compareStrings);
 }
 
-/** The order of equal keys does not change. */
+/** Values with equal keys keep their order. */
 export function sortedBy<T>(values: Iterable<T>, keyOf: (value: T) => string): T[] {
   return [...values].sort((a, b) => compareStrings(keyOf(a), keyOf(b)));
 }

@@ -33,8 +33,8 @@ const connectionErrorPattern =
   /No connection established|Name resolution failed|Connection dropped|^(read|write) E[A-Z]+/;
 
 /**
- * Returns the cause from a connection error of grpc-js. Undefined for other errors. Removes times,
- * so that equal errors have equal texts.
+ * Returns the cause from a connection error of grpc-js, or undefined for other errors. Removes
+ * timestamps, so that equal errors have equal texts.
  */
 export function connectionErrorText(details: string): string | undefined {
   if (!connectionErrorPattern.test(details)) return undefined;

@@ -17,7 +17,7 @@ interface Leadership {
   onLeaderChange(listener: (leader: Leader) => void): Closable;
 }
 
-/** Each epoch gets a new session. */
+/** Starts a new session (an instance of the component) each time this member becomes the leader. */
 export class WhileLeading<Session extends Closable> {
   readonly #start: (epoch: number) => Session | undefined;
   readonly #subscription: Closable;

@@ -6,9 +6,9 @@
 export const logQueueLengthMax: number = 1024 * 1024;
 /** Maximum time to write the last lines before the process ends. */
 export const logFlushMs = 200;
-/** Maximum time for the log thread to start, if the process ends early. */
+/** Maximum time that an exiting process waits for a log thread that has not started yet. */
 export const logStartMs = 5000;
-/** Pause before another attempt, if standard error accepts no data. */
+/** Pause before the next attempt to write, if standard error is full. */
 export const logRetryMs = 20;
 /** Timeout of the DNS lookup of the host name at startup. */
 export const nameLookupMs = 3000;

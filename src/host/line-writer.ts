@@ -23,7 +23,7 @@ const newline = 10;
 
 /**
  * Writes each line completely, or reports it as lost. After a partial line, the next one starts on
- * a new line. It can block, so the master uses it in a separate thread.
+ * a new line. Writing can block, so the master uses this class in a separate thread.
  */
 export class LineWriter {
   readonly #target: LineTarget;
@@ -51,7 +51,8 @@ export class LineWriter {
       return this.#target.write(bytes);
     } catch (error) {
       const code = error instanceof Error && "code" in error ? error.code : undefined;
-      // Another process with the same stream can make it non-blocking.
+      // EAGAIN means that the stream is full and non-blocking, which another process with the same
+      // stream can cause.
       if (code !== "EAGAIN" && code !== "EINTR") return undefined;
       this.#target.pause();
       return 0;
@@ -75,11 +76,12 @@ const priorities: Readonly<Record<LineLevel, string>> = {
 export type LinePrefix = (level: LineLevel) => string;
 
 /**
- * Returns the priority for the systemd journal, such as `<3>` for errors, if standard error goes to
- * the journal. The journal removes this prefix.
+ * Returns a function that gives the prefix of a line: if standard error goes to the systemd
+ * journal, its priority, such as `<3>` for errors. The journal removes this prefix.
  *
- * @param journalStream Value of JOURNAL_STREAM. If standard error was redirected, this value does
- * not match it, and lines get no prefix.
+ * @param journalStream Value of the environment variable JOURNAL_STREAM, which identifies the
+ * stream of the journal. If standard error was redirected, it is another stream, and lines get no
+ * prefix.
  */
 export function journalPrefix(
   journalStream: string | undefined,

@@ -6,7 +6,10 @@ import { Worker } from "node:worker_threads";
 import { logFlushMs, logQueueLengthMax, logStartMs } from "./limits.js";
 import { threadProgram } from "./thread-program.js";
 
-/** Positions in the shared array. The counters wrap around. */
+/**
+ * Positions of the counters in the array that both threads share. The counters have 32 bits and
+ * wrap around.
+ */
 export const logCounter = {
   /** Number of characters that the thread has processed. */
   taken: 0,

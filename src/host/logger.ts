@@ -136,7 +136,10 @@ interface LogLevelsDeps {
   readonly log: Pick<ProcessLogger, "setLevel" | "info">;
 }
 
-/** Changes the log level for a limited time. A reload of the configuration also resets it. */
+/**
+ * Changes the log level for a limited time. A reload of the configuration restores the configured
+ * level earlier.
+ */
 export class LogLevels {
   readonly #configured: () => LogLevel;
   readonly #deps: LogLevelsDeps;

@@ -26,7 +26,7 @@ export interface NotifierOptions {
 }
 
 const sendTimeoutMs = 5000;
-/** Number of heartbeats per `watchdogMs`, of which systemd must receive one. */
+/** Number of heartbeats per `watchdogMs`, of which systemd must receive at least one. */
 const heartbeatsCount = 8;
 /** The first repetitions of `READY=1` are early, because `systemctl start` waits for one. */
 const earlyRepeatsMs = [500, 2000, 5000];

@@ -6,8 +6,8 @@ export interface ThreadProgram {
 }
 
 /**
- * Returns the program of a thread, in the directory of the file at `besideUrl`. If that is a
- * TypeScript source, the thread also runs from its source.
+ * Returns the URL and the `Worker` options for the file `name`, in the same directory as the file
+ * at `besideUrl`. If `besideUrl` is a TypeScript source, the thread also runs from its source.
  */
 export function threadProgram(name: string, besideUrl: string): ThreadProgram {
   if (besideUrl.endsWith(".js")) {

@@ -108,7 +108,10 @@ interface RecordedRequest extends ChangeFacts {
   code?: string;
 }
 
-/** Records changes and denied requests. `Admission` records the requests that it rejects. */
+/**
+ * Records changes and denied requests in the audit log. `Admission` (admission.ts), which
+ * authenticates and authorizes callers, records the requests that it rejects itself.
+ */
 export function auditChanges(app: FastifyInstance, audit: Audit | undefined): void {
   if (audit === undefined) return;
   const recorded = new WeakMap<FastifyRequest, RecordedRequest>();
@@ -185,8 +188,9 @@ export function isFromThisHost({
 }
 
 /**
- * True if this server sent the web page. An attacker can point a public domain at this host (DNS
- * rebinding), so a host name with a dot is trusted only if it is `advertiseHost`.
+ * True if the web page at `origin` was loaded from this server. An attacker can point a public
+ * domain at this host (DNS rebinding), so a host name with a dot is trusted only if it is
+ * `advertiseHost`.
  */
 export function isOwnPage(
   origin: string,

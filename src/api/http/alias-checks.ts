@@ -89,7 +89,10 @@ export function aliasNamesIn(expression: string): readonly string[] {
   return expression === "_all" ? [] : expression.split(",").filter((name) => name !== "");
 }
 
-/** Returns the requested names that are not in `found`. Ignores patterns and exclusions. */
+/**
+ * Returns the requested names that are not in `found`, except patterns, exclusions (`-name` after a
+ * pattern), and names that a later exclusion matches.
+ */
 export function missingAliasNames(
   names: readonly string[],
   found: ReadonlySet<string>,

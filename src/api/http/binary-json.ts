@@ -14,7 +14,10 @@ export interface BinaryEncoding {
   readonly double: (value: number) => Uint8Array;
 }
 
-/** Encodes a value in pieces. An empty piece is a point at which other work can run. */
+/**
+ * Encodes a value in pieces. An empty piece marks a point at which the caller can pause, so that
+ * other work can run.
+ */
 export function* binaryPieces(
   value: unknown,
   encoding: BinaryEncoding,

@@ -21,7 +21,7 @@ import { smileToJson } from "./smile.js";
 
 /**
  * Registers the body parser for all routes. Until all masters support the feature `exactNumbers`,
- * the parser converts numbers as older releases do, so 1.0 becomes 1.
+ * the parser does not keep the spelling of numbers: 1.0 becomes 1, as in older releases.
  */
 export function acceptBodies(
   app: FastifyInstance,
@@ -120,7 +120,10 @@ export function parsedBody(
   throw notAnObject(shown(value), parserKind);
 }
 
-/** The status is 500 where OpenSearch returns 500, although the client made the mistake. */
+/**
+ * For the parser kind `map`, the status is 500 as in OpenSearch, although the client made the
+ * mistake.
+ */
 function notAnObject(found: string, parserKind: ParserKind): RestError {
   const text = `[request body] must be an object, not ${found}`;
   return parserKind === "map"
@@ -136,7 +139,11 @@ function valueOf(bytes: Uint8Array, format: DataFormat, parserKind: ParserKind):
   return format === "json" ? jsonBody(text, parserKind) : yamlBody(text, bytes.length);
 }
 
-/** Requires an object. `where` is its path in the body. @throws RestError `parse_exception` */
+/**
+ * Returns `value` if it is an object. `where` is its path in the body, for the error message.
+ *
+ * @throws RestError `parse_exception`
+ */
 export function objectAt(value: unknown, where: string): JsonObject {
   if (isJsonObject(value)) return value;
   throw parseError(`[${where}] must be an object, not ${shown(value)}`);

@@ -5,6 +5,7 @@
  */
 import { Quantity, right, type Cell, type Column } from "./cat-table.js";
 
+/** Each column has the form `name alias alias: description`. */
 const columnsByTopic = {
   completion: ["completion.size cs completionSize: memory for completions"],
   fielddata: [
@@ -116,7 +117,10 @@ const columnsByTopic = {
   memory: ["memory.total tm memoryTotal: total memory"],
 } as const;
 
-/** The cells of rows for which `isActive` returns false are empty. */
+/**
+ * Returns the columns of these topics, with cells that show zero, or nothing if `isActive` returns
+ * false for the row.
+ */
 export function statisticColumns<T>(
   topics: readonly (keyof typeof columnsByTopic)[],
   isActive: (row: T) => boolean,

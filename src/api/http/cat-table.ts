@@ -35,13 +35,19 @@ export type Row = Readonly<Record<string, Cell>>;
  */
 export type Rows<T = Row> = () => Iterable<T | undefined>;
 
-/** Cells are only computed for columns that the client requests. */
+/**
+ * A column for rows of type `T`. `cellOf` is called only if the client shows the column or sorts by
+ * it.
+ */
 export interface Column<T> {
   readonly name: string;
   readonly aliases: readonly string[];
   readonly description: string;
   readonly isRightAligned: boolean;
-  /** True for a column that OpenSearch does not have. Clients get it only by its name. */
+  /**
+   * True for a column that OpenSearch does not have. Clients must name it: patterns do not match
+   * it, and `help` does not list it.
+   */
   readonly isExtra?: true;
   readonly cellOf: (row: T) => Cell | undefined;
 }
@@ -368,7 +374,7 @@ const byteUnits: readonly (readonly [string, number])[] = [
   ["b", 1],
 ];
 
-/** In milliseconds, largest first. */
+/** Each unit with its length in milliseconds, largest first. */
 const durationUnits: readonly (readonly [string, number])[] = [
   ["d", 86_400_000],
   ["h", 3_600_000],

@@ -7,7 +7,10 @@ import type { Piece } from "./lazy-json.js";
 
 type Coding = "gzip" | "deflate";
 
-/** OpenSearch's level. It needs little CPU time, and saves almost as much as higher levels. */
+/**
+ * The compression level that OpenSearch uses. It needs little CPU time, and compresses almost as
+ * well as higher levels.
+ */
 const options = { level: 3 } as const;
 
 export function acceptedCoding(header: string | undefined): Coding | undefined {

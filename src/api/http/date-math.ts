@@ -23,7 +23,8 @@ export function resolveNames(expression: string, nowMs: number): string {
 }
 
 /**
- * Replaces each `{date math{format|time zone}}`. Braces in the name are written as `\{` and `\}`.
+ * Replaces each `{date math{format|time zone}}` by the formatted date. Literal braces in the name
+ * are written as `\{` and `\}`.
  */
 function resolveTemplate(template: string, nowMs: number): string {
   return template.replace(

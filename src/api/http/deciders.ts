@@ -38,7 +38,10 @@ interface ShownDecision {
   readonly explanation: string;
 }
 
-/** With `withYes`, the result also lists the deciders of OpenSearch whose decision is YES. */
+/**
+ * Returns the deciders that decide NO or THROTTLE, and with `withYes` also the deciders of
+ * OpenSearch that decide YES.
+ */
 export function shownDeciders(decisions: readonly Decision[], withYes: boolean): ShownDecision[] {
   const found = deciders.map(([name, names]) => {
     const matching = decisions.filter((one) => names.includes(nameOf(one)));

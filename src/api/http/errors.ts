@@ -47,7 +47,10 @@ interface ErrorBody {
   readonly status: number;
 }
 
-/** Rejects a request that needs documents. `url` is the address of the coordination nodes. */
+/**
+ * Returns the error for a request that needs documents, which only coordination nodes serve. `url`
+ * is the address of these nodes.
+ */
 export function coordinationError(what: string, url: string | undefined): RestError {
   const address = url === undefined ? "" : `; send this request to ${url}`;
   const text = `${what}: coordination nodes serve documents and searches${address}; ${listOfPaths}`;

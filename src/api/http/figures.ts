@@ -60,7 +60,8 @@ export class ClusterFigures {
   }
 
   /**
-   * Replaces the deadline and abort signal of the caller, because other requests share the result.
+   * Returns the caller's context with a separate deadline and abort signal, because other requests
+   * share the result of the call.
    */
   #contextOf(callerContext: CallContext): CallContext {
     const deadlineMs = this.#deps.clock.monotonicMs() + figuresWaitMs;

@@ -60,7 +60,8 @@ function toPath(text: string): Path {
 }
 
 /**
- * Returns "all" or "none" if that holds for the whole value, or else the filter for its members.
+ * Returns "all" if the filter selects the whole value, "none" if it selects nothing, and otherwise
+ * the filter for the members of the value.
  */
 function scopeOf({ included, excluded }: Filter): Filter | "all" | "none" {
   const isIncluded = included === undefined || included.has("end");

@@ -60,7 +60,7 @@ const sizeUnits: Units = [
   ["kb", 2 ** 10],
 ];
 
-/** In milliseconds, largest first. */
+/** Each unit with its length in milliseconds, largest first. */
 const durationUnits: Units = [
   ["d", 86_400_000],
   ["h", 3_600_000],

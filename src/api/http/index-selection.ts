@@ -30,9 +30,10 @@ const notHidden: Kinds = new Set(["open", "closed"]);
 const everyKind: Kinds = new Set(["all", "open", "closed", "hidden"]);
 
 /**
- * Selects the indices in the path of a request, or all. Sorts them by name.
+ * Selects the indices that the path of a request names, or all indices if it names none, sorted by
+ * name.
  *
- * @throws MasterError or RestError, also if one of them has a block for this access
+ * @throws MasterError or RestError, also if one of the indices has a block that rejects `access`
  */
 export async function selectedIndices(
   { view: { state }, part, query, slicer }: Pick<ReadRequest, "view" | "part" | "query" | "slicer">,
@@ -44,7 +45,7 @@ export async function selectedIndices(
 }
 
 /**
- * Selects the open indices in the path of a request, or all of them.
+ * Like {@link selectedIndices}, but patterns match only open indices.
  *
  * @throws MasterError or RestError if a named index does not exist or is closed
  */
@@ -60,7 +61,7 @@ export async function selectedOpenIndices(
   throw new RestError(400, "index_closed_exception", "closed", details);
 }
 
-/** Uses `kinds` as the default of the parameter `expand_wildcards`. */
+/** Returns the request with `kinds` as the default of the parameter `expand_wildcards`. */
 export function withDefaultWildcards<R extends Pick<ReadRequest, "query">>(
   request: R,
   kinds: string,
@@ -82,7 +83,7 @@ export function eachIndex(
   return { body: new LazyJson("{}", members()) };
 }
 
-/** Calls `change` for each item, in concurrent batches of `indexChangesCountMax`. */
+/** Calls `change` for each item, for at most `indexChangesCountMax` items at the same time. */
 export async function changeEach<T>(
   items: readonly T[],
   change: (item: T) => Promise<unknown>,
@@ -351,7 +352,7 @@ export function matcherOf(expression: string): (name: string) => boolean {
   return (name) => matchers.some((matches) => matches(name));
 }
 
-/** Returns the names in a list that are not patterns. Each of them must exist. */
+/** Returns the names in a comma-separated list that are neither patterns nor `_all`. */
 export function plainNames(expression: string): readonly string[] {
   const names = expression.split(",");
   return names.filter((name) => name !== "" && name !== "_all" && !name.includes("*"));

@@ -135,7 +135,10 @@ export class IndexStatistics {
     return [...this.#reported(figures), ...this.#idleIndex];
   }
 
-  /** Statistics of a node. Like those of a copy, they also contain the phases of searches. */
+  /**
+   * Returns the statistics of a node, which unlike those of an index include the phases of
+   * searches.
+   */
   ofNode(figures: CopyFigures): readonly Step[] {
     return [...this.#reported(figures), ...this.#idleNode];
   }

@@ -1,4 +1,7 @@
-/** Helpers for large statistics responses, which encode several JSON members at once for speed. */
+/**
+ * Helpers for large statistics responses. They encode several members (properties of a JSON object)
+ * at once, for speed.
+ */
 import { compactText, TextRun, type Member, type Piece } from "./lazy-json.js";
 
 export function zeros(names: string): Readonly<Record<string, number>> {

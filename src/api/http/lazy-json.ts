@@ -11,12 +11,15 @@ export type Member = readonly [name: string, value: unknown];
 /** A part of a response body. Cached parts are already encoded as bytes. */
 export type Piece = string | Uint8Array;
 
-/** Consecutive members whose compact JSON text may be cached. */
+/**
+ * A "run": consecutive members whose compact JSON text is produced in one step, and may come from a
+ * cache.
+ */
 export class TextRun {
   readonly members: Iterable<Member>;
   readonly #line: () => Piece;
 
-  /** `line` returns what {@link compactText} returns for the members. */
+  /** `line` must return the same text as {@link compactText} does for `members`. */
   constructor(members: Iterable<Member>, line: () => Piece) {
     this.members = members;
     this.#line = line;
@@ -27,7 +30,10 @@ export class TextRun {
   }
 }
 
-/** Undefined is not a member, but a point at which other work can run. */
+/**
+ * The next part of a {@link LazyJson}: a member, a run of members, or undefined, which marks a
+ * point at which other work can run.
+ */
 export type Step = Member | TextRun | undefined;
 
 /** An object or array whose members are generated while it is written. */
@@ -119,6 +125,7 @@ export function* withoutRuns(steps: Iterable<Step>): Generator<Member | undefine
   return undefined;
 }
 
+/** Returns the JSON text of the members, without whitespace and without the outer brackets. */
 export function compactText(brackets: "{}" | "[]", members: Iterable<Member>): string {
   return [...lazyJsonPieces(new LazyJson(brackets, members), "")].join("").slice(1, -1);
 }

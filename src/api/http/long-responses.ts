@@ -67,7 +67,10 @@ export class LongResponses {
     return reply.send(pipeline(stream, compressor(coding), () => undefined));
   }
 
-  /** Resolves when a stream may start, or when the client has disconnected. */
+  /**
+   * Takes one of the `longAnswersMax` slots for streamed responses, and waits until one is free or
+   * the client has disconnected.
+   */
   #acquireSlot({ raw }: FastifyReply): Promise<void> {
     if (this.#streamsCount < longAnswersMax) {
       this.#streamsCount += 1;

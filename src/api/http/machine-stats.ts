@@ -1,6 +1,6 @@
 /**
- * Reads statistics of this machine from `/proc` and `/sys`, for `/_nodes`. Without Linux, they are
- * 0.
+ * Reads statistics of this machine from `/proc` and `/sys`, for `/_nodes`. On systems other than
+ * Linux, the statistics are 0.
  */
 import { readFile, readdir, stat } from "node:fs/promises";
 
@@ -17,7 +17,7 @@ export interface Volume {
   readonly directory: string;
   readonly mount: string;
   readonly type: string;
-  /** Undefined if no block device belongs to it. */
+  /** Undefined if the volume is not on a block device. */
   readonly device: DeviceStats | undefined;
 }
 
@@ -40,7 +40,7 @@ export interface ControlGroup {
   readonly memoryPath: string;
   readonly usageNanos: number;
   readonly periodMicros: number;
-  /** -1 = no limit. */
+  /** CPU time that the cgroup may use in each period, or -1 if there is no limit. */
   readonly quotaMicros: number;
   readonly periodsCount: number;
   readonly throttledCount: number;
@@ -97,7 +97,7 @@ export async function threadTimes(): Promise<ReadonlyMap<string, ThreadTime>> {
   for (const id of await readdir("/proc/self/task").catch(() => [])) {
     const line = await textOf(`/proc/self/task/${id}/stat`);
     const [, name = "", rest = ""] = /\((.*)\) (.*)/s.exec(line) ?? [];
-    // Fields 14 and 15 of the line, in units of 10 ms.
+    // User and system CPU time are fields 14 and 15 of the line, in units of 10 ms.
     const [user = "0", system = "0"] = rest.split(" ").slice(11);
     times.set(id, { name, cpuMs: 10 * (Number(user) + Number(system)) });
   }

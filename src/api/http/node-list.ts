@@ -1,4 +1,7 @@
-/** Lists masters and registered nodes as OpenSearch nodes, and selects them by node filters. */
+/**
+ * Lists masters and registered nodes (those in the cluster state, such as data nodes) as OpenSearch
+ * nodes, and selects them by node filters.
+ */
 import type { ReadView } from "../../cluster/control-plane.js";
 import { counted } from "../../base/counted.js";
 import { MasterError } from "../../base/errors.js";
@@ -16,11 +19,14 @@ export interface ListedNode {
   /** OpenSearch's names of the roles. */
   readonly roles: readonly string[];
   readonly host: string;
-  /** Address of the gRPC API as host:port, empty until the master has sent it. */
+  /**
+   * Address of the gRPC API as host:port, empty for a master that has not announced its address
+   * yet.
+   */
   readonly address: string;
   readonly isLeader: boolean;
   readonly isSelf: boolean;
-  /** Undefined for a master. */
+  /** Record of the node in the cluster state. Undefined for a master. */
   readonly record: NodeRecord | undefined;
 }
 

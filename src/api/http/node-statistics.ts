@@ -1,6 +1,7 @@
 /**
- * Builds the sections of `/_nodes/stats`. A master measures itself. Data nodes report their CPU and
- * disk. Everything else is 0 or empty, as in an OpenSearch node that was never used.
+ * Builds the sections of `/_nodes/stats`. The responding master measures its own process and
+ * machine. Data nodes report their CPU and disk. Everything else is 0 or empty, as in an OpenSearch
+ * node that was never used.
  */
 import { constantMembers, joinedMembers, zeros } from "./joined-members.js";
 import { sizeText } from "./human.js";

@@ -100,7 +100,7 @@ export const anyObject: Field = { kinds: ["object"], parse: unchanged };
 
 export const wordField: Field = { kinds: ["text", "number"], parse: String };
 
-/** Accepts a single text as a list, too. */
+/** A list of strings, where a single string counts as a list of one. */
 export const textsField: Field = {
   kinds: ["list", "text"],
   parse: (given) => {
@@ -121,7 +121,10 @@ export const flagField: Field = {
   },
 };
 
-/** An integer, which can be a text. Decimals are dropped, as in OpenSearch. */
+/**
+ * An integer, as a JSON number or as a string. Digits after the point are dropped, as in
+ * OpenSearch.
+ */
 export const integerField: Field = {
   kinds: ["number", "text"],
   parse: (given) => {

@@ -3,7 +3,7 @@
  * list to reject the others with a suitable error.
  */
 
-/** `:` stands for any name. */
+/** In a path, `:` stands for any one segment, such as the name of an index. */
 const pathsByMethods: readonly (readonly [methods: string, paths: string])[] = [
   [
     "GET",

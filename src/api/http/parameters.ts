@@ -104,7 +104,10 @@ const routeParameters: Readonly<Record<string, Parameter>> = {
   wait_for_removal: flag(ignored),
 };
 
-/** Describes a parameter that is in neither table as accepted, but without effect. */
+/**
+ * A name in neither `commonParameters` nor `routeParameters` is described as accepted, but without
+ * effect.
+ */
 export function describedParameter(name: string): Parameter {
   return commonParameters[name] ?? routeParameters[name] ?? text(ignored);
 }

@@ -33,7 +33,7 @@ export interface ProcessStats {
     /** Buffers outside the heap. */
     readonly externalBytes: number;
   };
-  /** 0 if the system does not report it. */
+  /** Numbers of open and of allowed file descriptors, 0 if the system does not report them. */
   readonly files: { readonly openCount: number; readonly maxCount: number };
   readonly collections: { readonly young: Collections; readonly old: Collections };
   /** Disk of the data directory, if there is one. */

@@ -66,7 +66,8 @@ const innerQueries: Readonly<Record<string, readonly string[] | undefined>> = {
 };
 
 /**
- * Checks a filter, which is JSON or empty. `mapping` returns the fields to which it applies.
+ * Checks the filter of an alias, which is JSON text, or empty for no filter. `mapping` returns the
+ * mapping of the index to which the filter applies.
  *
  * @throws RestError if the filter of this alias is not a valid query
  */

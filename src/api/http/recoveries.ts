@@ -59,7 +59,7 @@ type RecoveryDetails = Pick<Recovery, "type" | "isPrimary" | "startMs" | "stopMs
   readonly fromNode: string;
 };
 
-/** Sorts the recoveries of each shard by node. */
+/** Yields the recoveries of an index, sorted by shard and then by target node. */
 export function* recoveriesOf(
   { name, shards }: IndexRecord,
   { state, figures }: KnownCopies,

@@ -8,7 +8,11 @@ import type { ClusterState } from "../../state/model.js";
 import { listOf } from "../../state/setting-values.js";
 import { RestError } from "./errors.js";
 
-/** Returns the mapping as text for a command. @throws RestError for an invalid mapping */
+/**
+ * Returns the mapping as JSON text, for a command of the state machine.
+ *
+ * @throws RestError for an invalid mapping
+ */
 export function mappingOf(given: unknown): string {
   if (isJsonObject(given) && isJsonObject(given["_doc"]) && Object.keys(given).length === 1) {
     const text = "The mapping definition cannot be nested under a type [_doc]; leave it out";

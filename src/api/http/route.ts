@@ -44,7 +44,10 @@ export interface HttpDeps extends Omit<AllocationDeps, "findings">, WithFindings
 type Handler = (request: FastifyRequest, reply: FastifyReply) => unknown;
 
 export interface Route<Deps = HttpDeps> {
-  /** A `GET` route also serves `HEAD`, unless OpenSearch knows the path but not `HEAD` for it. */
+  /**
+   * A `GET` route also serves `HEAD`, unless OpenSearch has the path and does not accept `HEAD`
+   * there.
+   */
   readonly methods: readonly HTTPMethods[];
   readonly paths: readonly string[];
   readonly permission: Permission;
@@ -122,7 +125,7 @@ export class PlainText {
   }
 }
 
-/** A response without a body. OpenSearch sends it with this type. */
+/** A response without a body, with the content type that OpenSearch sends in this case. */
 export const noBody: PlainText = new PlainText([], "application/json; charset=utf-8");
 
 /** A route that parses its query and sends its response in the requested format. */
@@ -170,7 +173,10 @@ export interface ReadRequest extends RouteRequest {
   readonly view: ReadView;
 }
 
-/** A `GET` route that is answered from the latest state. */
+/**
+ * A route that only reads, by default with the method `GET`. The read is linearizable, except in
+ * the cases of {@link readModeOf}.
+ */
 export function readRoute({
   respond,
   ...route
@@ -194,8 +200,8 @@ export function readRoute({
 }
 
 /**
- * Returns "local" if the client sets `local`, or if the cluster state has moved between Raft and
- * Kubernetes, which leaves the former masters without a leader.
+ * Returns "local" if the client sets `local`, or if the cluster state has moved to the other
+ * backend (Raft or Kubernetes), after which the masters of the old backend have no leader.
  */
 export function readModeOf(
   query: Query,
@@ -225,7 +231,7 @@ export function changeRoute({
     ...route,
     parameters: [...parameters, "timeout"],
     respond: (deps) => async (request) => {
-      // `timeout` is only validated here, because the change is committed before the response.
+      // Only validates `timeout`, which does not limit the wait for the commit of the change.
       durationMsOf(request.query, "timeout");
       const warnings: string[] = [];
       const warn = (texts: readonly string[]): void => {

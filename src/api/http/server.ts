@@ -201,7 +201,7 @@ function countConnections(server: Server): HttpDeps["connections"] {
   return async () => ({ openCount: await connectionsCountOf(server), openedCount });
 }
 
-/** Adds the TLS handshake before the server reads a connection. */
+/** Makes each new connection complete the TLS handshake before the HTTP server reads from it. */
 function addTlsGate(server: Server, security: IncomingSecurity): Gate {
   const listeners = server.listeners("connection");
   server.removeAllListeners("connection");

@@ -12,7 +12,11 @@ import { RestError } from "./errors.js";
 
 type Scope = "cluster" | "index";
 
-/** Returns the settings of a new index or a template. @throws RestError for an invalid one. */
+/**
+ * Checks and returns the settings of a new index or a template.
+ *
+ * @throws RestError for an invalid setting
+ */
 export function newSettings(given: FlatSettings): FlatSettings {
   requireValidSettings(given, () => undefined);
   requireRoutingShardsMultiple(given);
@@ -203,8 +207,9 @@ export function isChangeOfBlock(given: FlatSettings): boolean {
 }
 
 /**
- * Replaces an empty value of a text setting by a space, because an empty value in a command resets
- * the setting. All releases treat a space as an empty value, and responses show it as one.
+ * Replaces an empty value of a text setting by a space, because the state machine treats an empty
+ * value as a reset of the setting. All releases treat a space as an empty value, and responses show
+ * it as an empty string.
  */
 export function withEmptyTexts(settings: FlatSettings): FlatSettings {
   return new Map(

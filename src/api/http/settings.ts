@@ -144,8 +144,8 @@ export function nothingToUpdate(): RestError {
   return new RestError(400, "action_request_validation_exception", text);
 }
 /**
- * The OpenSearch version that masters report. Clients choose their requests by it. Each version has
- * three parts, because the Prometheus exporter requires them.
+ * The OpenSearch version that masters report. Clients choose their requests by it. Each version
+ * number has three parts (major.minor.patch), because the Prometheus exporter requires them.
  */
 export const openSearchVersion = {
   number: "3.1.0",

@@ -2,7 +2,7 @@
 import type { IndexRecord } from "../../state/model.js";
 import { RestError } from "./errors.js";
 
-/** `resource` has additional members that OpenSearch adds for some requests. */
+/** `resource` contains further fields of the error, which OpenSearch adds for some requests. */
 export function missingIndex(index: string, resource: object = {}): RestError {
   const details = { index, index_uuid: "_na_", ...resource };
   return new RestError(404, "index_not_found_exception", `no such index [${index}]`, details);

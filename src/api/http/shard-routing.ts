@@ -1,6 +1,6 @@
 /**
- * The routing table of `/_cluster/state`: copies by index, and by node. The text of unchanged
- * shards is cached.
+ * The routing table of `/_cluster/state`: copies by index, and by node. The JSON text of shards is
+ * cached until they change.
  */
 import {
   type IndexRecord,
@@ -117,7 +117,7 @@ function* copiesByShard(
   return undefined;
 }
 
-/** Data nodes without copies are included. */
+/** Returns the section `routing_nodes`, which also lists data nodes without copies. */
 export function routingNodes(
   indices: readonly IndexRecord[],
   nodes: readonly ListedNode[],
@@ -215,7 +215,10 @@ export class CopiesByNode {
     this.#shards = lists.shards;
   }
 
-  /** Lists `nodeIds` first, even if they have no copies. Yields after each index. */
+  /**
+   * Groups the shards of `indices`, and yields after each index so that other work can run. The
+   * nodes in `nodeIds` come first in the result, even if they have no copies.
+   */
   static *of(
     indices: readonly IndexRecord[],
     nodeIds: Iterable<string>,
@@ -249,6 +252,7 @@ export class CopiesByNode {
     return new CopiesByNode(indices, [...positions.keys()], { firstShards, ...lists });
   }
 
+  /** Returns the shards on the node `nodeIds[position]`. */
   shardsOf(position: number): NamedShards {
     const names: string[] = [];
     const shards: ShardRecord[] = [];

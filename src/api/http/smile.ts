@@ -42,7 +42,7 @@ function variableBytes(value: bigint): Buffer {
   return Buffer.from(bytes);
 }
 
-/** Writes groups of 7 bits, right-aligned. */
+/** Splits `value` into `count` groups of 7 bits, one per byte, with the lowest bits last. */
 function groupsOf(value: bigint, count: number): Buffer {
   const bytes = Buffer.alloc(count);
   for (let at = count - 1, left = value; at >= 0; at -= 1, left >>= 7n) {
@@ -89,7 +89,8 @@ class SmileReader {
   #names: string[] | undefined;
   #texts: string[] | undefined;
   /**
-   * Total length of resolved back references. It is limited, because a small body can have many.
+   * Total length of the strings that back references have repeated. It is limited, because a small
+   * body could otherwise expand to a huge text.
    */
   #referencedLength = 0;
 

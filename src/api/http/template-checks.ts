@@ -120,7 +120,6 @@ function requireComponents(template: Template, { templates }: ClusterState): voi
   throw invalidTemplate(template.name, text);
 }
 
-/** Combines an index template with its components, and checks the result. */
 function requireValidComposition(template: Template, state: ClusterState): void {
   const { name } = template;
   const body = bodyOf(template);

@@ -32,7 +32,10 @@ export class TextCache {
     this.#clock = clock;
   }
 
-  /** The text must depend only on `records`. */
+  /**
+   * Returns the cached part `name`, or calls `generate`, whose result must depend only on
+   * `records`.
+   */
   get(name: string, records: readonly unknown[], generate: () => string): Uint8Array {
     const recent = this.#recent.get(name);
     if (recent !== undefined && areSame(recent.records, records)) return recent.bytes;

@@ -6,7 +6,7 @@ import { sortedBy } from "../../base/sorted.js";
 
 export interface ThreadPool {
   readonly type: "fixed" | "fixed_auto_queue_size" | "scaling";
-  /** Only if the size is fixed. */
+  /** Number of threads, only in pools with a fixed size. */
   readonly size?: number;
   /** Minimum number of threads. Only scaling pools have this and the next two members. */
   readonly core?: number;
@@ -68,7 +68,7 @@ export const threadPools: Readonly<Record<string, ThreadPool>> = Object.fromEntr
   sortedBy(pools, ([name]) => name),
 );
 
-/** Only these pools measure how long tasks wait. */
+/** True if OpenSearch measures how long tasks wait in this type of pool. */
 export function hasWaitTime({ type }: ThreadPool): boolean {
   return type === "fixed_auto_queue_size";
 }

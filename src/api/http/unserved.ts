@@ -11,12 +11,14 @@ import { openSearchPaths, pathPattern } from "./opensearch-paths.js";
 
 interface KnownPath {
   readonly parts: readonly string[];
+  /** Methods that OpenSearch or a master accepts, of which `served` has those of a master. */
   readonly methods: Set<string>;
   readonly served: Set<string>;
 }
 
 /**
- * Must be called before routes are added. `coordinationUrl` is the address of coordination nodes.
+ * Must be called before routes are added, because it records which routes exist. `coordinationUrl`
+ * is the address of coordination nodes.
  */
 export function respondToUnserved(app: FastifyInstance, coordinationUrl: string | undefined): void {
   const known = new Map<string, KnownPath>();
@@ -79,7 +81,11 @@ interface TextResponse {
   readonly allowed?: readonly string[];
 }
 
-/** Returns undefined if the route of the request serves it. @throws MasterError or RestError */
+/**
+ * Returns undefined if the route that fastify has matched can serve the request.
+ *
+ * @throws MasterError or RestError
+ */
 function responseTo(
   { method, url, params, is404 }: FastifyRequest,
   known: ReadonlyMap<string, KnownPath>,

@@ -1,7 +1,7 @@
 /**
  * Types of the responses for the dashboard page. The page is compiled for browsers and imports only
- * these types from the server. Times are in wall-clock milliseconds. The page calculates ages from
- * `nowMs` in the same response, because the clock of the browser may be wrong.
+ * these types from the server. Times are in milliseconds since the Unix epoch. The page calculates
+ * ages from `nowMs` in the same response, because the clock of the browser may be wrong.
  */
 import type { Heading } from "../../../base/finding.js";
 import type { TimedFinding } from "../../findings/report.js";
@@ -59,8 +59,8 @@ export interface Overview {
   /** Earlier leaders that this master has seen, newest first. */
   readonly earlierLeaders: readonly Leadership[];
   /**
-   * Time at which a leader last sent node statistics. Null while there is a leader, or if none were
-   * received.
+   * Time at which this master last received statistics of the data nodes from a leader. Null while
+   * there is a leader, or if none were received.
    */
   readonly figuresAtMs: number | null;
   readonly masters: readonly Master[];
@@ -129,10 +129,14 @@ export interface IndexRow {
   readonly shardsCount: number;
   readonly activeCount: number;
   readonly wantedCount: number;
-  /** Health of the first shards, one letter for each: g, y or r. */
+  /**
+   * Health of each of the first `listedShardsMax` shards, as one letter: g (green), y (yellow) or r
+   * (red).
+   */
   readonly shards: string;
 }
 
+/** A copy in the grid of an index, which has one column for each shard. */
 export interface CopyCell {
   readonly role: "primary" | "replica";
   readonly state: "started" | "recovering" | "moving" | "unassigned";
@@ -152,7 +156,7 @@ export interface ShardColumn {
 }
 
 export interface ShardGrid extends Page<ShardColumn> {
-  /** Empty if there is no index. */
+  /** Empty if the cluster has no indices. */
   readonly indexName: string;
 }
 
@@ -163,6 +167,7 @@ export interface MoveRow {
   /** Node that the copy moves away from. Empty if the recovery is not part of a move. */
   readonly fromNode: string;
   readonly toNode: string;
+  /** Node of the primary, which sends the documents. */
   readonly sourceNode: string;
   readonly sinceMs: number;
   readonly doneBytes: number | null;
@@ -173,7 +178,7 @@ export interface MoveRow {
 export interface UnassignedGroup {
   readonly role: "primary" | "replica";
   readonly reason: string;
-  /** Last failure, or empty. */
+  /** Last failure of the first copy in the group, or empty. */
   readonly detail: string;
   readonly copiesCount: number;
   readonly sinceMs: number;
@@ -194,15 +199,21 @@ export interface HistoryRow {
   readonly fromNode: string;
   readonly toNode: string;
   readonly reason: string;
+  /** Author of the decision, such as `planner` or `operator ann`. */
   readonly origin: string;
 }
 
-/** A duration is null if nothing was measured in the interval. */
+/**
+ * Rates and latencies of this master since the previous sample, with null for a duration of which
+ * nothing was measured.
+ */
 export interface LatencySample {
   readonly atMs: number;
   readonly callsPerSec: number;
   readonly changesPerSec: number;
-  /** Duration of a linearizable read. It is only measured while a page is open. */
+  /**
+   * Duration of a linearizable read. It is only measured while the dashboard is open in a browser.
+   */
   readonly readMs: number | null;
   readonly callP99Ms: number | null;
   readonly commitMedianMs: number | null;

@@ -90,7 +90,6 @@ function toIntent({ intent, progress }: NodeIntentStatus__Output): Intent | unde
   };
 }
 
-/** A total is null if no node reports the value. */
 export function nodeTotals(rows: readonly DataNodeRow[], reported: NodeFiguresById): NodeTotals {
   const sum = (values: readonly (number | null | undefined)[]): number | null => {
     const known = values.filter((value) => value !== null && value !== undefined);
@@ -129,7 +128,10 @@ const orders: Readonly<Record<NodeOrder, (row: DataNodeRow) => number>> = {
   name: () => 0,
 };
 
-/** Rows with the same rank stay sorted by name. */
+/**
+ * Sorts rows that are already sorted by node ID, and keeps that order among rows with the same
+ * rank.
+ */
 export function orderedNodes(rows: readonly DataNodeRow[], order: NodeOrder): DataNodeRow[] {
   const rankOf = orders[order];
   return [...rows].sort((a, b) => rankOf(a) - rankOf(b));

@@ -1,7 +1,8 @@
 /**
  * Samples the latencies of this master for the dashboard, from the histograms of its metrics. The
- * samples cover half an hour, so that operators can see when a problem began. While a page is open,
- * this master also times its own linearizable reads, because it may have no other requests.
+ * samples cover half an hour, so that operators can see when a problem began. While the dashboard
+ * is open in a browser, this master also makes linearizable reads and times them, because it may
+ * have no other requests to measure.
  */
 import type { Clock, TimerHandle } from "../../../base/clock.js";
 import type { ControlPlane } from "../../../cluster/control-plane.js";
@@ -54,7 +55,7 @@ export class LatencySamples {
           this.start();
         });
       },
-      // If the registry does not have the metrics now, it never will.
+      // If the metrics cannot be read, sampling stops for good.
       () => undefined,
     );
   }
@@ -125,7 +126,10 @@ function difference(before: Buckets, now: Buckets): Buckets {
   return new Map([...now].map(([bound, count]) => [bound, count - (before.get(bound) ?? 0)]));
 }
 
-/** Assumes that events are evenly distributed within a bucket. Returns null if there are none. */
+/**
+ * Estimates a quantile, such as the median for `share` 0.5, as if events were evenly distributed
+ * within each bucket. Returns null if there are no events.
+ */
 export function quantileMs(buckets: Buckets, share: number): number | null {
   const sorted = [...buckets].sort(([a], [b]) => a - b);
   const total = sorted.at(-1)?.[1] ?? 0;

@@ -1,6 +1,7 @@
 /**
- * Requests and caches the dashboard data that only the leader has: members, data nodes, intents and
- * recoveries. This lets every master show it. Without a leader, the last data stays available.
+ * Requests and caches the dashboard data that only the leader has: members, data nodes, recoveries,
+ * and intents (plans of operators for a data node, such as a drain). This lets every master show
+ * the data. Without a leader, the last data stays available.
  */
 import { Metadata } from "@grpc/grpc-js";
 
@@ -19,7 +20,7 @@ import { figuresKeptMs, leaderBudgetMs, movesListedMax, leaderLoadPercentMax } f
 /** Identity for calls to the leader. The routes have already authorized the viewer. */
 const dashboard: Caller = { name: "dashboard", via: "plain", roles: ["reader"] };
 
-/** A value of the leader, and the wall clock time at which it was received. */
+/** A value from the leader, and the wall clock time at which this master received it. */
 interface Reported<T> {
   readonly value: T;
   readonly atMs: number;
@@ -39,7 +40,6 @@ class LeaderValue<T> {
     });
   }
 
-  /** The last value, even if it is old. */
   get last(): Reported<T> | undefined {
     return this.#cache.last("");
   }

@@ -14,7 +14,7 @@ export const movesListedMax = 50;
  */
 export const reasonsListedMax: number = 12;
 export const reasonsExplainedMax: number = 4;
-/** Maximum number of shards that are listed for one reason. */
+/** Maximum number of example shards for one reason in the list of unassigned copies. */
 export const exampleShardsMax = 5;
 export const filterTextLengthMax = 256;
 
@@ -29,18 +29,29 @@ export const overviewWaitersMax = 256;
 
 /** Time after which data from the leader is requested again. */
 export const figuresKeptMs: number = 2_000;
+/** Timeout of one call to the leader. */
 export const leaderBudgetMs: number = 1_500;
-/** Maximum share of the leader's time that repeated requests for one value use. */
+/**
+ * Maximum share of time spent on reloading one value from the leader: a slow value is cached for
+ * longer than `figuresKeptMs`.
+ */
 export const leaderLoadPercentMax = 5;
 
 /** Interval of latency samples. With `samplesKeptCount`, they cover half an hour. */
 export const sampleIntervalMs: number = 5_000;
 export const samplesKeptCount = 360;
-/** The master times its own reads for this long after a page last requested the latencies. */
+/**
+ * A master makes and times linearizable reads for this long after the dashboard last requested the
+ * latencies.
+ */
 export const watchedMs: number = 15_000;
+/** Maximum number of earlier leaders that the overview lists. */
 export const leadersKeptCount = 5;
 
-/** A master without contact for this time is shown as silent. Members report every second. */
+/**
+ * A master is shown as silent if the leader has received nothing from it for this long. Masters
+ * report to the leader every second.
+ */
 export const masterSilentMs: number = 3_000;
 /** Replaces `masterSilentMs` in Kubernetes mode, where masters report only every 10 seconds. */
 export const kubernetesMasterSilentMs: number = 25_000;

@@ -166,7 +166,10 @@ export function movePage(
   };
 }
 
-/** `find` selects by the name of an index or node. */
+/**
+ * Returns a page of the history of copies, newest event first, limited to events whose index name
+ * or node IDs contain `find`.
+ */
 export function* historyPage(
   state: ClusterState,
   { from, find }: ListSelection,

@@ -1,7 +1,7 @@
 /**
- * The overview of the dashboard: health, findings, masters and totals. The page long-polls it: a
- * request with the tag of the current overview waits for a change, such as a new leader. All
- * waiting requests share one overview.
+ * The overview of the dashboard: health, findings (problems of the cluster), masters and totals.
+ * The page long-polls it: each version of the overview has a tag, and a request with the current
+ * tag waits for a change, such as a new leader. All waiting requests share one overview.
  */
 import type { CancelSignal } from "../../../base/cancel-signal.js";
 import { MasterError } from "../../../base/errors.js";
@@ -47,7 +47,7 @@ export class OverviewFeed {
   #building: Promise<TaggedContent> | undefined;
   #builtAtMs = -Infinity;
   #waitersCount = 0;
-  /** Shown until a newer report arrives. Undefined before the first one. */
+  /** The last findings that were received. Undefined until the first ones arrive. */
   #findings: readonly TimedFinding[] | undefined;
   /** One callback for each waiting request, which makes it check for a change. */
   readonly #wakers = new Set<() => void>();
@@ -161,8 +161,8 @@ export class OverviewFeed {
 
   /**
    * Requests new findings, and normally waits for them at most `overviewLeaderWaitMs`. It waits
-   * until they arrive if there are no findings yet, or if the cluster is red or has no leader and
-   * the previous findings do not say "act now".
+   * until they arrive if there are no findings yet, or if the cluster is red or has no leader but
+   * none of the previous findings is critical (heading "act now").
    */
   async #updateFindings(): Promise<void> {
     const update = this.#deps.findings(false).then(({ findings }) => {
@@ -234,7 +234,8 @@ function mastersOf(view: MembersView | undefined, leaderId: string): Master[] {
       role: isLeader ? "leader" : member.suffrage,
       appliedPosition: member.appliedLogIndex,
       lagEntriesCount: member.lagEntriesCount,
-      // Only the leader tracks contact, so this master's own view shows no member as silent.
+      // Only the leader tracks contact, so if the view is this master's own instead of the
+      // leader's, no member is shown as silent.
       silentSeconds: isLeader || isOwnView ? 0 : silentSecondsOf(member, silentMs),
       disk: diskOf(member),
     };
@@ -288,9 +289,9 @@ function diskOf({ diskLow, diskCritical }: MemberView): Master["disk"] {
 }
 
 /**
- * Replaces the wall clock by the cluster time, which the timestamps in the state use. After a clock
- * jump, the two can differ by hours, and ages would be wrong or negative. Durations still use the
- * monotonic clock.
+ * Returns `deps` with a wall clock that shows the cluster time: the clock of the timestamps in the
+ * state, which never goes back. After a jump of the system clock, the two can differ by hours, and
+ * ages would be wrong or negative. Durations still use the monotonic clock.
  */
 export function onClusterTime<Deps extends HttpDeps>(deps: Deps): Deps {
   const { clock, controlPlane } = deps;

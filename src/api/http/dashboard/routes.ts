@@ -1,7 +1,7 @@
 /**
  * Routes of the dashboard, a web page for operators: its files and its data. All routes only read.
- * Lists are paged, and identical requests within a second share one response, so the cost depends
- * neither on the size of the cluster nor on the number of viewers.
+ * Lists are paged, so responses stay small in a large cluster. Identical requests within a second
+ * share one response, so more viewers add little work.
  */
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -212,7 +212,7 @@ function selectionOf({ from = "0", find = "" }: Query): ListSelection {
   return { from: position, find };
 }
 
-/** The path is the same from src/ and from dist/. */
+/** Folder with the built files of the page, whether this module runs from src/ or from dist/. */
 const folder = fileURLToPath(new URL("../../../../dist/dashboard/", import.meta.url));
 
 const pageName = "index.html";
@@ -246,7 +246,6 @@ const protectiveHeaders: Readonly<Record<string, string>> = {
 class PageFiles {
   #files: Promise<ReadonlyMap<string, Buffer>> | undefined;
 
-  /** Sends a file with the best encoding that the browser accepts. */
   async send(name: string, request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
     const { "accept-encoding": acceptEncoding = "" } = request.headers;
     this.#files ??= readAll();
@@ -278,7 +277,7 @@ class PageFiles {
   }
 }
 
-/** Best first. */
+/** Content encodings with the suffix of their files, the preferred one first. */
 const encodings = [
   ["br", ".br"],
   ["gzip", ".gz"],

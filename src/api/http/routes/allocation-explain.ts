@@ -153,7 +153,10 @@ function requestedCopy(body: unknown): RequestedCopy | undefined {
   throw new RestError(400, "action_request_validation_exception", text);
 }
 
-/** Aliases and patterns are not accepted. @throws RestError */
+/**
+ * Checks that the shard exists in the index with exactly this name, which cannot be an alias or a
+ * pattern. @throws RestError
+ */
 function requireShard({ index, shard }: RequestedCopy, { indices }: ClusterState): void {
   const record = indices.get(index);
   if (record === undefined) throw missingIndex(index);
@@ -313,7 +316,8 @@ function rebalanceBody(copyDecision: Decision | null, state: ClusterState): obje
   const decisions = [{ decider, decision: word, explanation: copyDecision.text }];
   const { allowRebalance } = allocationSettings(state.settings);
   if (copyDecision.code === "shard_not_active" && allowRebalance === "indices_all_active") {
-    // The leader only reports the first objection, but this copy violates a second rule, too.
+    // The leader reports only the first rule that forbids the move, but a copy that is not active
+    // also violates `allow_rebalance=indices_all_active`.
     const explanation = "the cluster is only rebalanced while all copies are active";
     decisions.push({ decider: "cluster_rebalance", decision: "NO", explanation });
   }
@@ -323,7 +327,10 @@ function rebalanceBody(copyDecision: Decision | null, state: ClusterState): obje
   };
 }
 
-/** OpenSearch omits the list if it is empty. */
+/**
+ * Returns the field `node_allocation_decisions`, or no field if the list is empty, as in
+ * OpenSearch.
+ */
 function nodeDecisions(
   copy: CopyExplanation__Output,
   { nodes, withYes }: ExplainContext,

@@ -22,7 +22,10 @@ import { object, open, optionalBody } from "../schema.js";
 
 type EmptyTable = Pick<Table, "columns" | "defaultColumns" | "find">;
 
-/** Columns in `hidden` are only shown on request, and `check` rejects invalid requests. */
+/**
+ * Defines a table without rows. Columns in `hidden` are only shown on request, and `check` throws
+ * if a request is invalid.
+ */
 function emptyTable(
   columns: readonly (string | Column<Row>)[],
   hidden: readonly string[] = [],

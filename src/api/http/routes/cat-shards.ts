@@ -118,7 +118,10 @@ export const catShards: ApiRoute = tableRoute({
   },
 });
 
-/** In a table of all indices, OpenSearch shows no statistics of hidden ones. */
+/**
+ * If the request names no index (`isAllIndices`), the rows of hidden indices have no statistics, as
+ * in OpenSearch.
+ */
 export async function shardRows(
   indices: readonly IndexRecord[],
   { context, view: { state } }: Pick<ReadRequest, "context" | "view">,

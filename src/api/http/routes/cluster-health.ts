@@ -243,13 +243,19 @@ function activeShardsOf(text: string): number {
 interface NamedIndices {
   /** Includes missing names, because a client can wait for an index before it is created. */
   readonly names: readonly string[];
-  /** Names that the request spells out, which must exist, unlike matches of a pattern. */
+  /**
+   * Indices that the request names directly or by an alias, which must exist, unlike matches of a
+   * pattern.
+   */
   readonly required: ReadonlySet<string>;
   /** True if no index matches despite `allow_no_indices=false`, which makes the status red. */
   readonly isForbidden: boolean;
 }
 
-/** The selected indices. Undefined selects all, whose totals the state already contains. */
+/**
+ * The selected indices. Undefined means all indices, for which `clusterHealth` already has the
+ * totals.
+ */
 type Scope = NamedIndices | undefined;
 
 function* scopeOf(
@@ -287,8 +293,9 @@ function* recordsOf(state: ClusterState, scope: Scope): Generator<IndexRecord, u
 }
 
 /**
- * Returns a test for the conditions. Every waiting request runs it after every change. It begins
- * with the index that failed last, because that index usually still fails.
+ * Returns a function that tests whether a state meets the conditions. Every waiting request calls
+ * it after every change of the state. Each call begins with the index that did not meet the
+ * conditions last time, because that index usually still does not.
  */
 function testOf(conditions: Conditions, scope: Scope): (state: ClusterState) => boolean {
   const { ofTotals, activeShardsMin, ofNodes } = conditions;

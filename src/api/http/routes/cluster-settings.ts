@@ -95,8 +95,9 @@ async function updateSettings(request: ChangeRequest, { api }: HttpDeps): Promis
     return Object.fromEntries(changeableSettings(given[kind], { scope: "cluster", kind, stored }));
   };
   const layered = { transient: changesOf("transient"), persistent: changesOf("persistent") };
-  // Leaves out values that have an expiry time. Otherwise, a new transient value would cause the
-  // expiring value that it overrides to be stored as the persistent one.
+  // Uses the settings as they will be once all values with an expiry time have expired. Otherwise,
+  // a new transient value would cause the expiring value that it overrides to be stored as the
+  // persistent one.
   const permanent = permanentSettings(state);
   const changes = Object.entries(
     isLayered
@@ -120,8 +121,8 @@ async function updateSettings(request: ChangeRequest, { api }: HttpDeps): Promis
 }
 
 /**
- * Warns if a request resets a transient setting that has only a persistent value. Earlier releases
- * stored transient settings as persistent ones.
+ * Returns a warning for each transient reset of a setting that has only a persistent value, and
+ * therefore keeps it. Earlier releases stored transient settings as persistent ones.
  */
 function ineffectiveResets(
   { persistent, transient }: Readonly<Record<"persistent" | "transient", Changes>>,

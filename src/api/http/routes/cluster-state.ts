@@ -84,7 +84,7 @@ export const clusterStateRoutes: readonly ApiRoute[] = [
       const { query, part, slicer } = request;
       const version = awaitedVersion(query);
       const isTimedOut = !(await reachedVersion(version, request, deps));
-      // After the wait, this master has applied the version.
+      // After a wait, `request.view` may be outdated, but the local state has the awaited version.
       const view = version === undefined ? request.view : deps.controlPlane.local();
       const head: Member[] = [["cluster_name", view.state.clusterName]];
       if (version !== undefined) head.unshift(["wait_for_timed_out", isTimedOut]);

@@ -145,7 +145,7 @@ async function discard(change: ChangeRequest, { api: api }: HttpDeps): Promise<u
   return { acknowledged: true };
 }
 
-/** OpenSearch clients expect this status and these words. */
+/** OpenSearch clients expect status 400 and the words "No dangling index found for UUID". */
 function notDangling(index: string): MasterError {
   const text = `No dangling index found for UUID [${index}]; GET /_dangling lists them`;
   return new MasterError("invalid_argument", text);

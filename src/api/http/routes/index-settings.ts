@@ -102,7 +102,10 @@ function readableTexts({ createdAtMs }: IndexRecord): Readonly<Record<string, st
   };
 }
 
-/** The typed fields of an `UpdateIndexSettings` request, with values that change nothing. */
+/**
+ * Base of the `settings` in an `UpdateIndexSettings` request: all fields other than `custom`, with
+ * values that change nothing.
+ */
 export const noSettings = {
   number_of_shards: 0,
   refresh_interval: "",

@@ -145,7 +145,8 @@ export async function addIndex(
 ): Promise<boolean> {
   const checkAliases: NewIndex["checkAliases"] = ({ aliases, mappings }, state) => {
     const mapping = (): JsonObject => toMappingTree(mappings);
-    // Only the filters of the request are checked: earlier releases stored any filter in templates.
+    // Checks only the filters in the request, not those from templates, because earlier releases
+    // stored filters in templates without checking them.
     const filters = Object.keys(aliases).map((name) => [name, index.asked.aliases[name] ?? ""]);
     const checked = Object.fromEntries(filters) as Readonly<Record<string, string>>;
     requireNewAliases({ index: index.name, aliases: checked, mapping }, state);
@@ -220,7 +221,10 @@ async function indicesToChange(
   return selectedIndices(withDefaultWildcards({ ...change, view }, kind), "write");
 }
 
-/** Waits for the copies of indices. Returns false if there are not enough in time. */
+/**
+ * Waits until each shard of the indices has `copiesMin` active copies. Returns false if that does
+ * not happen in time.
+ */
 export async function areCopiesActive(
   indices: readonly Pick<IndexRecord, "name" | "uuid" | "settings">[],
   copiesMin: number | "all",
@@ -302,8 +306,9 @@ export function indexBodyOf(body: unknown, state: ClusterState): RequestedIndex 
 }
 
 /**
- * Returns the mappings in the format of older releases (a map of fields) if some master lacks the
- * feature `mappings` and that format loses nothing. Otherwise returns the JSON text.
+ * Returns the mappings in the format of older releases (a map of fields) if some master does not
+ * support the feature `mappings` yet, and the conversion loses nothing. Otherwise returns the JSON
+ * text.
  */
 function mappingsFor(text: string, state: ClusterState): Mappings {
   if (text === "{}") return {};

@@ -25,7 +25,7 @@ interface PageSizes {
 }
 
 const indexPageSizes: PageSizes = { usual: 500, least: 1, most: 5_000 };
-/** Page sizes count copies, not shards. */
+/** For `/_list/shards`, the size of a page is its number of copies, not of shards. */
 const shardPageSizes: PageSizes = { usual: 2_000, least: 2_000, most: 20_000 };
 
 function sizeOf({ size: given }: Query, { usual, least, most }: PageSizes): number {

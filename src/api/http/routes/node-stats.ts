@@ -108,7 +108,7 @@ function selectIndexMetrics(
   return selectMetrics(given, indexMetrics, "index metric");
 }
 
-/** In OpenSearch, each node rejects an unknown level separately. */
+/** Reports an unknown `level` as a failure of each selected node, as OpenSearch does. */
 function unknownLevelResponse(
   { view, part }: ReadRequest,
   deps: HttpDeps,

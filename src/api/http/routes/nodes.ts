@@ -157,7 +157,10 @@ interface SectionContext {
 
 type Section = (node: ListedNode, context: SectionContext) => object | undefined;
 
-/** Reported only for compatibility: masters measure their statistics for each request. */
+/**
+ * Reported only for compatibility: masters have no refresh interval, but measure their statistics
+ * for each request.
+ */
 const refreshInterval = { refresh_interval_in_millis: 1000 };
 
 const infoSections: Readonly<Record<string, Section>> = {

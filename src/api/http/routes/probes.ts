@@ -32,7 +32,7 @@ export const probeRoutes: readonly ApiRoute[] = [
       const reasons = Object.values(checks).flatMap(({ reason }) =>
         reason === "" ? [] : [reason],
       );
-      // Anyone can read this response, so it names no other member.
+      // This route needs no authentication, so the reasons must not name other members.
       if (!ready) reasons.push(...certificateProblems(deps));
       return reply.code(ready ? 200 : 503).send({ ready, reasons });
     },

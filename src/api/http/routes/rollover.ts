@@ -146,7 +146,8 @@ async function amountsOf(
 ): Promise<IndexAmounts> {
   const totals = indexTotals(index, await deps.figures.shards(context));
   const { docsCount = 0, bytes = 0 } = totals?.primaries ?? {};
-  // OpenSearch only counts the size of documents, and an empty index has none.
+  // An index without documents counts as 0 bytes, because OpenSearch counts only the size of
+  // documents.
   return {
     ageMs: deps.controlPlane.nowMs() - index.createdAtMs,
     docsCount,

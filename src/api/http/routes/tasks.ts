@@ -86,7 +86,7 @@ function emptyList(query: Query): object {
   throw new MasterError("invalid_argument", text);
 }
 
-/** A task ID is that of its node, a colon, and a number. @throws MasterError or RestError */
+/** Parses a task ID of the form `NODE:NUMBER`. @throws MasterError or RestError */
 function taskIdOf(id: string): { readonly id: string; readonly nodeId: string } {
   const colon = id.lastIndexOf(":");
   const number = id.slice(colon + 1);
