@@ -1,4 +1,6 @@
-/** The program quidditch-master. Each command loads only its own code. */
+/**
+ * Entry point of the program quidditch-master. Each subcommand imports only the code that it needs.
+ */
 import { exitCode, FatalError } from "./base/errors.js";
 import type { Invocation } from "./config/model.js";
 import { journalStream, programVersion } from "./config/environment.js";
@@ -44,7 +46,10 @@ async function main(): Promise<void> {
   }
 }
 
-/** Prints the configuration as a valid file, and its problems. */
+/**
+ * Prints the effective settings in the format of a configuration file, then any problems. Returns
+ * the exit status.
+ */
 async function check(checked: Checked): Promise<number> {
   const { config, settings, warnings, configFile, mistakes } = checked;
   const lines = settings.map(({ key, value, origin }) => {
@@ -72,12 +77,12 @@ async function check(checked: Checked): Promise<number> {
 }
 type Checked = Extract<Invocation, { kind: "check" }>;
 
-/** Works without exceptions if the stream is closed, so that the exit code is correct. */
+/** Writes to stdout. Does not throw if stdout is closed, so that the exit status stays correct. */
 function say(text: string): void {
   new LineWriter(descriptorTarget(1)).write(text);
 }
 
-/** Adds the name of the program, and the priority for the systemd journal. */
+/** Writes to stderr, with the name of the program and the priority for the systemd journal. */
 function complain(message: string): void {
   const prefix = journalPrefix(journalStream())("error");
   const text = `quidditch-master: ${message}\n`.replace(/^(?=.)/gm, prefix);

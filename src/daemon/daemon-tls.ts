@@ -29,7 +29,7 @@ type TlsConfig = Pick<MasterConfig, "tls" | "clusterName" | "nodeId">;
 export class DaemonTls {
   readonly #config: TlsConfig;
   readonly #deps: FilesDeps;
-  /** Keyed by path, so that ports with the same files share an entry. */
+  /** Certificate files by their paths, so that ports with the same files share an entry. */
   readonly #files = new Map<string, CertificateFiles>();
   readonly #filesOf = new Map<Listener, CertificateFiles>();
   /** Accepts connections from other masters. */
@@ -44,7 +44,7 @@ export class DaemonTls {
     this.#distrusted = new DistrustedPeers(deps);
   }
 
-  /** @throws FatalError 78 if a certificate or key file is invalid. */
+  /** @throws FatalError with exit status 78 if a certificate or key file is invalid. */
   static async open(config: TlsConfig, deps: FilesDeps): Promise<DaemonTls> {
     const tls = new DaemonTls(config, deps);
     for (const listener of ["raft", "grpc", "http"] as const) await tls.#secure(listener);
@@ -90,7 +90,7 @@ export class DaemonTls {
     return this.#raftGate?.hasPlainFrom(address) === true;
   }
 
-  /** Reasons why other masters are not connected, if their certificates were rejected. */
+  /** Messages about other masters that are not connected because of a rejected certificate. */
   get distrustedPeers(): readonly string[] {
     return this.#distrusted.texts;
   }
@@ -110,7 +110,7 @@ export class DaemonTls {
     await Promise.all([...this.#files.values()].map((files) => files.reload()));
   }
 
-  /** Time until the first certificate expires. Infinite without certificates. */
+  /** Time until the next certificate of this master expires. Infinity if it has no certificates. */
   get leftMs(): number {
     return Math.min(...[...this.#files.values()].map((files) => files.leftMs));
   }

@@ -7,7 +7,7 @@ import { text } from "node:stream/consumers";
 import { hostPortText } from "../base/host-port.js";
 import type { HealthTarget } from "../config/model.js";
 
-/** Returns the reason if the master is not ready. */
+/** Returns the reason why the master is not ready, or undefined if it is ready. */
 export async function probeHealth(target: HealthTarget): Promise<string | undefined> {
   const address = hostPortText(target.http);
   try {

@@ -1,7 +1,7 @@
 /**
- * Creates the member for Kubernetes mode, in which the Kubernetes API stores the log. In Raft mode
- * as well as in Kubernetes mode, this file also publishes the custom resources that show the
- * cluster in `kubectl`.
+ * Creates the cluster member of a master in Kubernetes mode, in which the Kubernetes API stores the
+ * replicated log instead of Raft. In Raft mode as well as in Kubernetes mode, this file also
+ * publishes the custom resources that show the cluster in `kubectl`.
  */
 import { hostPortText } from "../base/host-port.js";
 import type { MasterConfig } from "../config/model.js";
@@ -105,7 +105,10 @@ interface KubectlDeps {
   readonly onBug: (thrown: unknown) => void;
 }
 
-/** Publishes the custom resources over separate connections, if a Kubernetes API is configured. */
+/**
+ * Publishes the custom resources for `kubectl`, if a Kubernetes API is configured. It does not
+ * share its connections with the replicated log.
+ */
 export function openKubectl(
   config: MasterConfig,
   deps: KubectlDeps,

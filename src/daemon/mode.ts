@@ -41,12 +41,13 @@ export interface ModeFacts {
   /** True if KUBERNETES_SERVICE_HOST is set. */
   readonly isPod: boolean;
   readonly missingFile: string | undefined;
-  /** Problem with the permissions of the token file. */
+  /** Warning if the permissions of the token file expose the Kubernetes token to other users. */
   readonly exposure?: string | undefined;
   readonly kubernetesKeys: readonly string[];
   /**
-   * Reason why the log in the Kubernetes API cannot be used, with the solution. Undefined if the
-   * log is usable, or if the API does not respond, in which case the member waits for the API.
+   * Reason why the log in the Kubernetes API cannot be used, and how to fix the problem. Undefined
+   * if the log is usable, or if the API does not respond, in which case the member waits for the
+   * API.
    */
   readonly logProblem: string | undefined;
 }
@@ -104,7 +105,7 @@ function onKubernetes(facts: ModeFacts, why: string): ModeChoice {
     );
   }
   if (logProblem !== undefined) return refused(`${logProblem}${raft}`);
-  // Earlier releases accepted such a file, so this is only a warning.
+  // Earlier releases accepted a token file with unsafe permissions, so this is only a warning.
   const warning = exposure && `kubernetes_token_file: ${exposure}`;
   return { mode: "kubernetes", why, ...(warning !== undefined && { warning }) };
 }
@@ -133,7 +134,7 @@ export function ownPod(): Pod {
   return { service: kubernetesService(), folder: serviceAccountFolder };
 }
 
-/** @throws FatalError 78 if the data directory is unreadable. */
+/** @throws FatalError with exit status 78 if the data directory is unreadable. */
 export async function detectMode(
   { config, settings }: { config: MasterConfig; settings: readonly EffectiveSetting[] },
   pod: Pod = ownPod(),
@@ -149,10 +150,10 @@ export async function detectMode(
 }
 
 /**
- * Prevents a service with an unedited configuration from creating a cluster of one. A master with
- * existing data is exempt.
+ * Requires the setting `peers`, so that an installed service with an unedited configuration file
+ * does not create a cluster of one. A master with existing data is exempt.
  *
- * @throws FatalError 78 if `peers` is not set.
+ * @throws FatalError with exit status 78 if `peers` is not set.
  */
 export function refuseUnnamedPeers({ config, settings, configFile }: ServeInvocation): void {
   const arePeersSet = settings.some(({ key, origin }) => key === "peers" && origin !== "default");
@@ -186,7 +187,7 @@ type PlaceSettings = Pick<MasterConfig, "kubernetes" | "clusterName">;
 
 /**
  * Combines the settings with the defaults of the pod. If `kubernetes_server` is set, the token of
- * the pod is not used as a default, so that it is not sent to that server.
+ * the pod is not used as a default, so that the token is never sent to that server.
  */
 export function placeOf(config: PlaceSettings, { service, folder }: Pod): KubernetesLocation {
   const { kubernetes: settings, clusterName } = config;
@@ -263,7 +264,9 @@ export interface OpenedMember {
    * Called once.
    */
   readonly takePart: (listening: Promise<unknown>) => JoinProgress;
-  /** Stops the background tasks of the member, before it transfers its leadership. */
+  /**
+   * Stops the background tasks of the member. Called at shutdown, before the leadership transfer.
+   */
   readonly endCare: () => void;
 }
 
@@ -278,9 +281,9 @@ export interface ModeDeps {
   readonly random: Random;
   readonly soon: (callback: () => void) => void;
   readonly advertiseHost: string;
-  /** Compares a restored state with the data nodes. */
+  /** Compares a restored state with the shard copies on the data nodes, and corrects the state. */
   readonly takeStock: OpenDeps["compareWithDataNodes"];
-  /** Must end the process, because the member cannot continue. */
+  /** Called if the member cannot continue. The callback must end the process. */
   readonly onFatal: (error: unknown) => void;
   /** Called when this master stops serving clients, shortly before `onFatal`. */
   readonly onUnserving: () => void;

@@ -1,4 +1,7 @@
-/** Creates the member for Raft mode, and prepares moves to and from the Kubernetes API. */
+/**
+ * Creates the cluster member of a master in Raft mode. It also sets up the code that moves the
+ * replicated log of a running cluster from Raft to the Kubernetes API, or back.
+ */
 import { hostPortText } from "../base/host-port.js";
 import type { RunningConfig } from "../config/running.js";
 import { RaftMember } from "../cluster/raft/raft-member.js";
@@ -22,14 +25,17 @@ import { KubeClient } from "../kubernetes/client/client.js";
 export interface RaftModeDeps extends ModeDeps {
   /** Initial members, from the configuration or from the masters that invited this one. */
   readonly peers: readonly string[];
-  /** Called if other masters invite this one to form a cluster. Must reopen the member. */
+  /**
+   * Called if other masters invite this one to form a cluster, because their `peers` list it. The
+   * callback must close the member and open it again with `founders` as its peers.
+   */
   readonly onCalled: (founders: readonly string[]) => void;
   readonly tls: DaemonTls;
 }
 
 /**
- * @throws FatalError 78 if the data directory cannot be used, and 79 if it is damaged or belongs to
- *   another member.
+ * @throws FatalError with exit status 78 if the data directory cannot be used, and 79 if it is
+ *   damaged or belongs to another member.
  */
 export async function openRaftMember(
   running: RunningConfig,
@@ -191,7 +197,7 @@ function takeOverHere(config: MasterConfig, deps: ModeDeps): NonNullable<OpenDep
   };
 }
 
-/** @throws FatalError 78 if no Kubernetes API is configured to take the cluster from. */
+/** @throws FatalError with exit status 78 if the configuration has no Kubernetes API. */
 function openLogOrExit(config: MasterConfig, deps: ModeDeps): ApiLog {
   try {
     return openLog(config, deps);

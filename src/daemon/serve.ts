@@ -1,6 +1,7 @@
 /**
- * The main routine of a master: starts its member, controller and servers, handles signals, and
- * stops the parts in reverse order.
+ * The main routine of a master: starts its cluster member (the replicated log and state), the
+ * controller that manages the data nodes, and the gRPC and HTTP servers. It handles signals, and
+ * stops these parts in reverse order.
  */
 import { logVerbosity, setLogVerbosity } from "@grpc/grpc-js";
 
@@ -67,7 +68,7 @@ import { handOverWaitMs } from "../cluster/limits.js";
 import { DaemonTls } from "./daemon-tls.js";
 import { descriptorSetFile } from "../net/protocol/load.js";
 
-/** Time after which the process ends even if the stop has not finished. */
+/** Time after a stop signal at which the process exits, even if the shutdown has not finished. */
 const stopBudgetMs = 1900;
 /** Maximum time for running calls after the servers have stopped accepting new ones. */
 const drainMs = 500;
@@ -134,7 +135,7 @@ export async function serve(invocation: ServeInvocation): Promise<void> {
   }
 }
 
-/** @throws FatalError 78 if neither mode is possible. */
+/** @throws FatalError with exit status 78 if neither mode is possible. */
 async function chosenMode(invocation: ServeInvocation, log: ProcessLogger): Promise<Mode> {
   const { mode, why, warning } = await detectMode(invocation);
   if (mode === "refused") throw new FatalError(exitCode.config, why);
@@ -145,7 +146,10 @@ async function chosenMode(invocation: ServeInvocation, log: ProcessLogger): Prom
 }
 type Mode = "raft" | "kubernetes";
 
-/** Only the code that removes `daemon` from this object may stop it, so that it stops once. */
+/**
+ * Holds the running daemon. Code that stops the daemon must first remove it from this object, so
+ * that it is stopped only once.
+ */
 interface Started {
   daemon?: Daemon;
 }
@@ -285,7 +289,8 @@ async function startDaemon(
   });
   await member.listen();
   await grpc.bind();
-  // Not awaited yet: another thread reads the log while this one creates the HTTP routes.
+  // Not awaited yet, so that another thread can read the replicated log from disk while the main
+  // thread creates the HTTP routes.
   const listening = http.bind();
   const joining = opened.takePart(listening);
   await listening;
@@ -294,7 +299,11 @@ async function startDaemon(
   return { audit, opened, grpc, http, controller, kubectl, monitor: deps.monitor, ...joining };
 }
 
-/** In Kubernetes mode, there is no data directory, and none is created for the socket. */
+/**
+ * Returns the path of the admin socket, in the runtime directory of systemd or else in the data
+ * directory. Returns undefined in Kubernetes mode without a runtime directory, because that mode
+ * creates no data directory.
+ */
 function localSocketPath({ dataDir }: MasterConfig, mode: Mode): string | undefined {
   const folder = runtimeDirectory();
   return mode === "raft" || folder !== undefined ? localSocketOf(dataDir, folder) : undefined;
@@ -318,8 +327,9 @@ function depsOfServers(
   const { controlPlane } = member;
   const { config } = running;
   const clock = systemClock;
-  // Tokens expire by the earlier of the local clock and the clock of the log's timestamps, because
-  // the timestamps can be ahead for a while after a leader change.
+  // The expiry of tokens is checked against the local clock or the cluster time (the timestamps of
+  // log entries), whichever is earlier, because the cluster time can be ahead for a while after a
+  // leader change.
   const wallMs = (): number => Math.min(clock.wallMs(), controlPlane.nowMs());
   const tokens = new TokenReader({ ...clock, wallMs });
   const warnings = (): string[] =>

@@ -1,7 +1,9 @@
 /**
- * Limits of the log on the Kubernetes API, of moves between Raft and this log, and of all calls to
- * the API. They protect etcd, which all of Kubernetes shares. etcd keeps old versions of all
- * objects for some minutes, and if it is full, the whole Kubernetes cluster becomes read-only.
+ * Limits of the replicated log on the Kubernetes API, of moves of a cluster between Raft and this
+ * log, and of all calls to the API. The log is a ring of Kubernetes objects, and each position of
+ * the log is one object with a batch of entries (log/log-ring.ts). The limits protect etcd, which
+ * all of Kubernetes shares. etcd keeps old versions of all objects for some minutes, and if it is
+ * full, the whole Kubernetes cluster becomes read-only.
  */
 import { assert } from "../base/assert.js";
 
@@ -28,7 +30,10 @@ export const burstBatchesMax = 25;
 /** Maximum rate of written bytes, including snapshots, after a burst of `burstBytesMax`. */
 export const bytesPerSecond = 1_000_000;
 export const burstBytesMax: number = 64_000_000;
-/** Part of `burstBytesMax` that is reserved for log writes: only urgent snapshots may use it. */
+/**
+ * Part of `burstBytesMax` that is reserved for log writes: a snapshot may use it only if the ring
+ * is full, or during a move.
+ */
 export const logReservedBytes: number = 8_000_000;
 
 /** Above this number, new proposals are rejected. */
@@ -39,13 +44,16 @@ export const requestTimeoutMs = 2000;
 export const retryMs = 100;
 /** Longest delay between retries, and the polling interval while there is no watch. */
 export const slowRetryMs = 1000;
-/** Time without an event after which the log is read, because a watch can fail silently. */
+/** Time without a watch event after which the log is polled, because a watch can fail silently. */
 export const idleReadMs = 5000;
 /** Time after which failing requests are reported. */
 export const troubleMs = 3000;
-/** Time for which other masters wait for the first snapshot of a rewritten log. */
+/**
+ * Time for which other masters wait for the first snapshot of a rewritten log: a new log that
+ * `quidditch-admin cluster rewrite` starts after damage.
+ */
 export const rewriteSnapshotWaitMs = 120_000;
-/** Maximum number of positions that a slow member reads at the same time. */
+/** Maximum number of positions that a member reads in parallel while it catches up. */
 export const positionsFetchedMax = 16;
 
 /** The log is busy if other masters write this many batches within `busyMs`. */
@@ -75,13 +83,13 @@ export const leaseDurationMs = 9000;
 const shutdownRetryAfterMs = 5000;
 
 /**
- * A snapshot is due if the log has grown by more than this since the last one, and by more than the
- * size of that snapshot.
+ * A snapshot is due if the log has grown by more than this since the last snapshot, and also by
+ * more than the size of that snapshot.
  */
 export const logBytesMin: number = 8 * 1024 * 1024;
 /**
- * Maximum average number of characters per object of the log. Above it, the largest objects covered
- * by a snapshot are emptied.
+ * Maximum average number of characters per object of the log. Above it, the leader empties the
+ * largest objects whose entries are already in a snapshot.
  */
 export const averageTextLengthMax = 8192;
 /** Smaller objects are not emptied. */
@@ -109,7 +117,7 @@ export const joinRetryMs = 1000;
 
 /** Time limit for committing the entry that closes or reopens the log during a move. */
 export const moveProposeMs = 5000;
-/** A move is cancelled if no master takes over the cluster within this time. */
+/** A move to Raft is cancelled if no Raft master takes over the cluster within this time. */
 export const takeoverMs = 10_000;
 /** Time after a cancelled move during which no new one starts. */
 export const cancelledMoveMs = 5000;
@@ -128,8 +136,8 @@ export const copyIntervalMs = 250;
 /** Interval at which the leader checks whether a master in Kubernetes mode leads the cluster. */
 export const startCheckMs = 100;
 /**
- * Maximum number of entries that remain to be copied when the Raft log is closed. Clients cannot
- * write until these entries are copied.
+ * Maximum number of entries that remain to be copied when a move closes the Raft log for writes.
+ * Clients cannot write until these entries are copied.
  */
 export const tailEntriesMax = 200;
 

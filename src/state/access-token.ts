@@ -18,7 +18,7 @@ interface FormerSecret {
 }
 
 export interface AccessToken {
-  /** If the token belongs to a node, this is the node ID. */
+  /** Unique name of the token. For the token of a node, it is the node ID. */
   readonly name: string;
   readonly role: AccessRole;
   /** SHA-256 of the secret: 64 lower-case hexadecimal digits. Unique, also among former secrets. */

@@ -1,7 +1,8 @@
 /**
- * Parses the settings that control allocation, and provides the checks that `apply` runs on them.
- * The state stores them as text among all other settings. Each version of the settings is parsed
- * once. requested-settings.ts checks requests more strictly.
+ * Parses the settings that control allocation, and provides the checks that the state machine
+ * (`apply` in commands.ts) runs on them. The state stores these settings as text among all other
+ * settings. Each version of the settings is parsed once. requested-settings.ts checks requests more
+ * strictly.
  */
 import type { IndexSettings } from "./model.js";
 import { listForm, listOf, type SettingForm, type Watermark } from "./setting-values.js";
@@ -72,7 +73,7 @@ const specialAttributes: readonly string[] = ["_name", "_id", "_ip", "_host", "_
 const addressAttributes: readonly string[] = ["_host_ip", "_publish_ip"];
 
 const clusterForms = formsByKey(Object.values(cluster));
-/** `apply` accepts any value for the other settings of an index. */
+/** Index settings whose values `apply` checks. It accepts any value for the others. */
 const indexForms = formsByKey([
   ofIndex.allocationEnable,
   ofIndex.rebalanceEnable,
@@ -86,7 +87,6 @@ const indexForms = formsByKey([
 const clusterCache = new WeakMap<Settings, AllocationSettings>();
 const indexCache = new WeakMap<IndexSettings, IndexAllocationSettings>();
 
-/** The result is cached for each settings object. */
 export function allocationSettings(settings: Settings): AllocationSettings {
   const known = clusterCache.get(settings);
   if (known !== undefined) return known;
@@ -107,7 +107,6 @@ export function allocationSettings(settings: Settings): AllocationSettings {
   return all;
 }
 
-/** The result is cached for each settings object. */
 export function indexAllocationSettings(settings: IndexSettings): IndexAllocationSettings {
   const known = indexCache.get(settings);
   if (known !== undefined) return known;
@@ -135,9 +134,7 @@ export interface SettingDefault {
   readonly allowed: string;
 }
 
-/**
- * Returns the time without contact after which a lost master is replaced. 0 = lost masters stay.
- */
+/** Returns the time without contact after which a lost master is replaced, or 0 for never. */
 export function replaceLostMastersAfterMs(settings: Settings): number {
   const { key, form, fallback } = requestSettings.replaceLostMasters;
   return form.parse(settings[key] ?? "") ?? fallback;
@@ -145,7 +142,7 @@ export function replaceLostMastersAfterMs(settings: Settings): number {
 
 /**
  * Returns the time for which a deleted index can be restored, or 0 if its files are deleted at
- * once. `apply` uses the result, so a changed rule needs a feature version.
+ * once. `apply` uses the result, so a changed rule needs a feature version (versions.ts).
  */
 export function keepDeletedMs(settings: Settings): number {
   return read(settings, requestSettings.keepDeleted);
@@ -196,7 +193,6 @@ export function clusterSettingProblem(
   );
 }
 
-/** Like {@link clusterSettingProblem}, for an index setting. */
 export function indexSettingProblem(
   key: string,
   value: string,

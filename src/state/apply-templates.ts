@@ -1,8 +1,9 @@
 /**
- * Applies index templates to a new index, before it is proposed. Only the matching index template
- * with the highest priority applies, and it overrides its component templates. If no index template
- * matches, all matching legacy templates apply, sorted by their field `order`. The request
- * overrides all templates. Later changes of a template do not affect the index.
+ * Applies index templates to a new index, before the command that creates it is proposed. Only the
+ * matching index template with the highest priority applies, and it overrides its component
+ * templates. If no index template matches, all matching legacy templates apply, sorted by their
+ * field `order`. The request overrides all templates. Later changes of a template do not affect the
+ * index.
  */
 import { parseCanonical, isJsonObject, type JsonObject } from "../base/canonical-json.js";
 import { MasterError } from "../base/errors.js";
@@ -20,7 +21,7 @@ import { outlineOf, type Template, templateKey } from "./template.js";
 import type { IndexCreate } from "./commands/indices.js";
 
 export interface ResolvedTemplate {
-  /** By flat name. */
+  /** By flat name, such as `index.number_of_replicas`. */
   readonly settings: ReadonlyMap<string, string>;
   readonly mapping: MappingTree;
   /** By name, in OpenSearch's format. */

@@ -1,10 +1,12 @@
-/** The backups that the state lists, so that overdue ones can be reported. */
+/**
+ * Records of completed backups in the cluster state, so that masters can report an overdue backup.
+ */
 import { list, natural, object, withText, type TextCodec } from "./codec.js";
 
 export interface BackupRecord {
   /** Version of the state in the backup. */
   readonly version: number;
-  /** Time of the report that the backup is complete. */
+  /** Wall-clock time at which the completed backup was recorded in the state. */
   readonly atMs: number;
 }
 export const backupsCodec: TextCodec<readonly BackupRecord[]> = withText(

@@ -29,8 +29,8 @@ export type Change =
     }
   | {
       /**
-       * The index is new, deleted, or has other metadata. Shards of an existing index have separate
-       * changes.
+       * The index was created or deleted, or its metadata changed. Changes to the shards of an
+       * existing index have the kind `shard`.
        */
       readonly kind: "index";
       readonly name: string;
@@ -74,7 +74,7 @@ export type Change =
     }
   | {
       readonly kind: "move";
-      /** Key in `ClusterState.moves`, from `moveKey`. */
+      /** Key in `ClusterState.moves`, the ring buffer with the history of shard copies. */
       readonly slot: string;
       /** The older record that `after` overwrites in the ring buffer, if any. */
       readonly before: MoveRecord | undefined;

@@ -39,7 +39,6 @@ export const string: Codec<string> = {
   decode: (json) => (typeof json === "string" ? json : undefined),
 };
 
-/** A safe integer. */
 export const integer: Codec<number> = {
   // Adding 0 turns -0 into 0, as JSON does.
   encode: (value) => value + 0,

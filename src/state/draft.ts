@@ -475,7 +475,10 @@ export function versionConflict(
   );
 }
 
-/** Rejects a command that another leader has decided. Epoch 0 is valid under any leader. */
+/**
+ * Rejects a command that was decided in the epoch of another leader. Epoch 0 is valid under any
+ * leader.
+ */
 export function staleEpoch(draft: Draft, epoch: number): Rejection | undefined {
   const current = draft.context.epoch;
   return epoch === 0 || epoch === current ? undefined : epochMismatch(epoch, current);

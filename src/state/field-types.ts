@@ -1,6 +1,7 @@
 /**
- * Types of fields in mappings, with their parameters in OpenSearch 2.19. Checks a field, and writes
- * it as OpenSearch returns it: without parameters that have their default.
+ * Types of fields in mappings, with their parameters in OpenSearch 2.19. Checks a field, and
+ * converts it to the form that OpenSearch returns: without parameters that have their default
+ * value.
  */
 import { isJsonObject, type JsonObject } from "../base/canonical-json.js";
 import { MasterError } from "../base/errors.js";
@@ -321,7 +322,6 @@ export function textOf(value: unknown): string {
   return typeof value === "string" ? value : JSON.stringify(value);
 }
 
-/** `where` is the subject of the error message. */
 export function unsupported(where: string, unknown: readonly [string, unknown][]): MasterError {
   const list = unknown.map(([key, value]) => `[${key} : ${JSON.stringify(value)}]`).join(" ");
   return mappingError(`${where} has unsupported parameters:  ${list}`);

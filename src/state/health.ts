@@ -97,8 +97,8 @@ export function shardHealth(shard: ShardRecord): HealthStatus {
 
 /**
  * True if a copy still waits for its lost node: during the `delayed_timeout` of its index, or while
- * the node has the intent `restart`. `nowMs` is wall clock time. A new leader restarts the delay,
- * so the copy may wait a little longer.
+ * an operator has announced a restart of the node (the intent `restart`). `nowMs` is wall clock
+ * time. A new leader restarts the delay, so the copy may wait a little longer.
  */
 export function isDelayed(
   state: ClusterState,

@@ -1,8 +1,8 @@
 /**
  * A lookup table from each node to its shards, so that the loss of a node does not require a scan
  * of all shards. The code that applies the log passes the changes of each applied entry to
- * `follow`. `apply` gets the same result without the table, but more slowly. A copy needs one small
- * integer, so a million copies take a few megabytes.
+ * `follow`. The state machine (`apply` in commands.ts) gets the same result without the table, but
+ * more slowly. A copy needs one small integer, so a million copies take a few megabytes.
  */
 import { assert, assertDefined } from "../base/assert.js";
 import { compareStrings } from "../base/sorted.js";
@@ -15,7 +15,7 @@ export interface HeldShard {
   readonly shard: number;
 }
 
-/** Returns the shards with an assigned copy on a node, by index name and shard number. */
+/** Returns the shards with an assigned copy on a node, sorted by index name and shard number. */
 export type HeldBy = (nodeId: string) => readonly HeldShard[];
 
 export class Holdings {
@@ -27,7 +27,7 @@ export class Holdings {
   /** Returns the table that {@link prepareFor} created for this state, or builds a new one. */
   static of(state: ClusterState): Holdings {
     const known = prepared.get(state);
-    // The holdings change with later states, so callers cannot share them.
+    // `follow` modifies the table, so only one caller may get it.
     prepared.delete(state);
     if (known !== undefined) return known;
     const holdings = new Holdings();

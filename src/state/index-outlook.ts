@@ -119,7 +119,10 @@ function newTier(): TierNodes {
   return { nodes: [], withoutRecovery: [], withDangling: [] };
 }
 
-/** Returns suitable nodes that may have files of another index with this name, and keep them. */
+/**
+ * Returns the nodes of the index's tier that may still have files of an earlier index with this
+ * name, and will not delete them.
+ */
 function nodesWithOldFiles(state: ClusterState, index: NewIndex): NodeRecord[] {
   const { nodes, withoutRecovery, withDangling } = nodesOfIndexTier(state, index);
   const tombstonesOfName =
@@ -235,8 +238,8 @@ function disabledBy({ settings }: ClusterState, ofIndex: IndexSettings): string 
 }
 
 /**
- * Returns the nodes that match the tier, the filters and the labels, and have no intent that
- * removes their copies.
+ * Returns the nodes that match the tier, the filters and the labels, can copy shards, and have no
+ * permanent intent (a request of an operator to drain, exclude or replace the node).
  */
 function eligibleNodes(
   dataNodes: readonly NodeRecord[],

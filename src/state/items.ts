@@ -174,7 +174,10 @@ function indexItems(
   return [indexItem(index), ...index.shards.map((shard) => shardItem(index.name, shard))];
 }
 
-/** Each text is needed twice: as the new value of one change, and as the old value of the next. */
+/**
+ * Caches the encoded `meta` item, because each text is needed twice: as the new value of one
+ * change, and as the old value of the next.
+ */
 const metaTexts = new WeakMap<ClusterMeta, string>();
 
 function metaText(state: ClusterMeta): string {
@@ -404,8 +407,8 @@ function addRecord<T>(
 
 /**
  * A faster parser for settled shards, whose copies are all started and in-sync. Nearly all shards
- * of a large cluster are settled, and a member reads all of them when it starts. The codec parses
- * all others.
+ * of a large cluster are settled, and a member reads all of them when it starts. `shardCodec`
+ * parses all other shards.
  */
 
 const natural = "(0|[1-9]\\d{0,14})";

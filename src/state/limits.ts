@@ -1,6 +1,6 @@
 /**
- * Limits of the cluster state. Most of them decide whether `apply` rejects a command, so a changed
- * value needs a feature version (versions.ts).
+ * Limits of the cluster state. Most of them decide whether the state machine rejects a command, so
+ * a changed value needs a feature version (versions.ts).
  */
 
 export const limits = {
@@ -18,10 +18,10 @@ export const limits = {
   aliasesLengthMax: 262_144,
   aliasActionsCountMax: 1_000,
   mappingDepthMax: 20,
-  /** Over all levels. */
+  /** Fields of one mapping, including nested ones. */
   mappingFieldsCountMax: 10_000,
   mappingNameLengthMax: 512,
-  /** In OpenSearch's format. */
+  /** Characters of a mapping as JSON in OpenSearch's format. */
   mappingLengthMax: 1_048_576,
   /** Nested objects and lists in stored JSON. */
   jsonDepthMax: 100,
@@ -59,21 +59,27 @@ export const limits = {
   detailLengthMax: 1_024,
   /** Items in one command. */
   batchItemsCountMax: 20_000,
-  /** If there are more, the oldest is forgotten, and the leader does not delete its files. */
+  /**
+   * Replaced copies of a shard whose files are not deleted yet. If there are more, the oldest is
+   * forgotten, and the leader does not delete its files.
+   */
   supersededPerShardCountMax: 32,
   /**
-   * If there are more, the oldest is forgotten, and the remaining files of its index become
-   * dangling.
+   * If there are more tombstones (records of deleted indices), the oldest is forgotten, and the
+   * remaining files of its index become dangling.
    */
   tombstonesCountMax: 10_000,
   moveRecordsCountMax: 16_384,
-  /** Longer reasons are cut. */
+  /** Longer reasons in the history of shard copies are truncated. */
   moveReasonLengthMax: 256,
   planIdLengthMax: 64,
   originLengthMax: 128,
   ownerLengthMax: 128,
   reasonLengthMax: 1_024,
-  /** Separate from `nodesCountMax`, because a node with an intent need not be registered. */
+  /**
+   * Limit on intents (requests to drain, exclude, restart or replace a node), separate from
+   * `nodesCountMax` because a node with an intent need not be registered.
+   */
   intentsCountMax: 10_000,
   /** At this limit, a new token replaces the one that expired first, or is rejected if none has. */
   tokensCountMax: 1_000,

@@ -97,8 +97,8 @@ type Merged<T> = { readonly merged: T } | { readonly problem: string };
 
 /**
  * Adds a mapping to the mapping of an index, with the rules of OpenSearch: fields are never
- * removed, and keep their type. This is a part of `apply`, so a changed rule needs a feature
- * version.
+ * removed, and keep their type. The state machine calls this function, so a changed rule needs a
+ * feature version (versions.ts).
  */
 export function mergeMappings(existing: MappingTree, added: MappingTree): Merged<MappingTree> {
   for (const [name, defaults] of Object.entries(fixedRootParameters)) {

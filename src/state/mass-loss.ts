@@ -1,8 +1,8 @@
 /**
  * Detects a mass loss: the loss of a fifth of the data nodes, or of a whole zone, within a minute.
  * Its usual cause is a network or power failure, which ends before the copies could be rebuilt.
- * Detection uses only the replicated state, so a new leader finds the same loss. `apply` does not
- * use this file.
+ * Detection uses only the replicated state, so a new leader finds the same loss. The state machine
+ * does not use this file, so its rules may differ between releases.
  */
 import { allocationSettings } from "./allocation-settings.js";
 import { indexHealth } from "./health.js";
@@ -33,7 +33,6 @@ export function massLossDelayMs(settings: ClusterState["settings"]): number {
   return form.parse(settings[key] ?? "") ?? fallback;
 }
 
-/** Returns the node labels whose values are zones. */
 export function zoneLabels(settings: ClusterState["settings"]): readonly string[] {
   const { awarenessAttributes } = allocationSettings(settings);
   return awarenessAttributes.length > 0 ? awarenessAttributes : ["zone"];
@@ -44,8 +43,9 @@ export function isUnassignedByNodeLoss(copy: ShardCopy): copy is UnassignedCopy 
 }
 
 /**
- * Returns true if the replicas of a shard may wait for the end of a mass loss. The shard must still
- * have two assigned copies, so a shard with only one gets a second copy without this wait.
+ * Returns true if the lost replicas of a shard may wait for their nodes during a mass loss. The
+ * shard must still have two assigned copies, so a shard with only one gets a second copy without
+ * this wait.
  */
 export function canWaitLonger({ settings }: IndexRecord, { copies }: ShardRecord): boolean {
   let count = 0;

@@ -1,6 +1,7 @@
 /**
- * Outcomes of commands. A rejection is a value, because `apply` never throws for a command.
- * Rejections are not stored in the state, so their texts may differ between releases.
+ * Outcomes of commands. A rejection is a return value, because the state machine (`apply` in
+ * commands.ts) never throws for a command. Rejections are not stored in the state, so their texts
+ * may differ between releases.
  */
 import type { ErrorCode, ErrorDetails } from "../base/errors.js";
 import type { Home, IndexRecord } from "./model.js";

@@ -75,7 +75,8 @@ function filterOf(name: string, { filter }: { readonly filter?: unknown }): stri
   if (canonicalJson(filter, limits.jsonDepthMax) === undefined) {
     throw aliasError(name, "has a [filter] that nests too deep");
   }
-  // Clients get the keys in the order in which they sent them.
+  // The filter is not stored as canonical JSON, so that clients get its keys back in the order in
+  // which they sent them.
   return Object.keys(filter).length === 0 ? "" : JSON.stringify(filter);
 }
 

@@ -1,7 +1,7 @@
 /**
  * Parses mappings in OpenSearch's format, and combines the mappings of templates. The rules are
  * those of OpenSearch. They run before a command is proposed, so changing them needs no feature
- * version.
+ * version (versions.ts).
  */
 import { canonicalJson, isJsonObject, type JsonObject } from "../base/canonical-json.js";
 import { MasterError } from "../base/errors.js";
@@ -19,8 +19,8 @@ import {
 } from "./mapping.js";
 
 /**
- * Returns the mapping as text for a command. It is written as OpenSearch returns it: field names
- * with dots become nested fields, and parameters with their default are omitted.
+ * Returns the mapping as text for a command. The text has the form that OpenSearch returns: field
+ * names with dots become nested fields, and parameters with their default are omitted.
  *
  * @throws MasterError `invalid_argument` with the type of OpenSearch's error
  */

@@ -1,8 +1,8 @@
 /**
  * Checks settings in requests before they are proposed, whichever API they come from. A setting
- * without effect is accepted with a warning, unless its name can be mistaken for one that has an
- * effect. `apply` accepts more, because it must accept what older releases stored. Clients can
- * always remove a stored setting, even an invalid one.
+ * that the masters do not use is accepted with a warning, unless its name can be mistaken for one
+ * that they use. The state machine accepts more settings than these checks, because it must accept
+ * what older releases stored. Clients can always remove a stored setting, even an invalid one.
  */
 import { assertDefined } from "../base/assert.js";
 import { nearestWord, type NearestWord } from "../base/edit-distance.js";
@@ -188,8 +188,8 @@ function checkChange(name: string, value: string | null, target: Target): NamedS
     throw settingError(checked, name);
   }
   const { key, row } = checked;
-  // The request removes a custom setting without effect that an older release stored. That must not
-  // reset the field of `IndexSettings` that this name now refers to.
+  // An older release stored this name in `custom`, where it has no effect. The request removes only
+  // that entry, and must not reset the field of `IndexSettings` that the name now refers to.
   if (isStored && isField(row)) return asStored;
   if (row?.isFixed === true && value === null) {
     throw settingError(`[${key}] is fixed when an index is created`, name);
@@ -349,8 +349,8 @@ export function changedIndexSettings(
 }
 
 /**
- * Checks changes of index settings for a what-if plan, without applying them. Returns them by full
- * name.
+ * Checks changes of index settings for a what-if plan, which shows how shards would be allocated
+ * without applying the changes. Returns the changes by full name.
  *
  * @throws MasterError for the first setting that is invalid or does not affect allocation.
  */
@@ -394,7 +394,10 @@ function requireAgreement(fields: RequestedFields, named: RequestedFields): void
   }
 }
 
-/** Returns the names under which an older release may have stored the setting, without effect. */
+/**
+ * Returns the names under which `stored` has the setting, with or without the prefix `index.`,
+ * because older releases stored both forms.
+ */
 function olderNames(key: string, stored: Stored): string[] {
   const names = [key, key.replace(/^index\./, "")];
   return names.filter((name) => Object.hasOwn(stored, name));

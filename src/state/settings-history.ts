@@ -45,7 +45,10 @@ export interface SettingsRecord extends Author {
 }
 
 export interface SettingsHistory {
-  /** Oldest first. Empty until the first change after `upgrade finish`. */
+  /**
+   * Oldest first. Changes are recorded only once the cluster has the feature `settingsHistory`
+   * (versions.ts).
+   */
   readonly records: readonly SettingsRecord[];
   readonly expiries: Readonly<Record<string, Expiry>>;
 }

@@ -35,16 +35,16 @@ export interface OwnedSetting<T = unknown> {
 
 type SettingsTable<Values> = { readonly [Name in keyof Values]: OwnedSetting<Values[Name]> };
 
-/** Kinds of copies that may be allocated. */
 export type AllocationEnable = "all" | "primaries" | "new_primaries" | "none";
 
-/** Kinds of copies that may be moved to balance the cluster. */
 export type RebalanceEnable = "all" | "primaries" | "replicas" | "none";
 
-/** State of the cluster in which copies are moved to balance it. */
 export type AllowRebalance = "always" | "indices_primaries_active" | "indices_all_active";
 
-/** Cluster settings that `apply` checks. A limit below 0 means no limit. */
+/**
+ * Cluster settings whose values the state machine (`apply` in commands.ts) checks. A limit below 0
+ * means no limit.
+ */
 export interface ClusterSettings {
   readonly allocationEnable: AllocationEnable;
   readonly rebalanceEnable: RebalanceEnable;
@@ -58,14 +58,10 @@ export interface ClusterSettings {
   readonly nodeInitialPrimaries: number;
   readonly sameShardHost: boolean;
   readonly totalShardsPerNode: number;
-  /** Node labels over whose values the copies of a shard are spread. */
   readonly awarenessAttributes: readonly string[];
   readonly diskThresholdEnabled: boolean;
-  /** A disk with more used space gets no new copies. */
   readonly diskLow: Watermark;
-  /** Copies leave a disk with more used space. */
   readonly diskHigh: Watermark;
-  /** Indices on a disk with more used space reject writes. */
   readonly diskFlood: Watermark;
 }
 
@@ -225,7 +221,10 @@ export const requestSettings: SettingsTable<{
   ),
 };
 
-/** Index settings that are stored by their flat names, except for `delayedTimeout`. */
+/**
+ * Index settings that are stored by name in `IndexSettings.custom`, except for `delayedTimeout`,
+ * which has its own field.
+ */
 export const indexSettings: SettingsTable<{
   readonly allocationEnable: AllocationEnable;
   readonly rebalanceEnable: RebalanceEnable;

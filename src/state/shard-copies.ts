@@ -5,7 +5,7 @@
  * - An active copy is in-sync.
  * - While any copy is active, the primary is active.
  * - The in-sync set of a shard that has ever started never becomes empty.
- * - The term increases whenever a copy becomes primary.
+ * - The primary term increases whenever a copy becomes primary.
  *
  * The callers check whether a change is allowed. {@link isLegal} says which events a copy accepts.
  */
@@ -48,10 +48,10 @@ export const copyEvents = [
   "assign",
   /** An operator forces a new primary, although the lost copies are still in-sync. */
   "force",
-  /** Its node has returned with the complete copy. */
+  /** The node of an unassigned copy has returned with the complete copy. */
   "resume",
   "relocate",
-  /** It is created as the target of a move. */
+  /** The copy is created as the target of a move. */
   "aim",
   "start",
   /** The target of its move has started. */
@@ -136,7 +136,7 @@ export function isLegal(copy: ShardCopy, event: CopyEvent): boolean {
 
 export type Cause = Pick<MoveRecord, "reason" | "plan" | "origin">;
 
-/** One event for the history of a shard. The draft completes it to a {@link MoveRecord}. */
+/** One event for the history of a shard. draft.ts completes it to a {@link MoveRecord}. */
 export type Step = Pick<MoveRecord, "event" | "slot" | "allocationId" | "fromNode" | "toNode">;
 
 export interface History {
@@ -252,12 +252,15 @@ export function newReplica(slot: number, nowMs: number): UnassignedCopy {
 
 export function withCopy(shard: ShardRecord, copy: ShardCopy): ShardRecord {
   const others = shard.copies.filter((other) => other.slot !== copy.slot);
-  // `toSorted` returns an array without spare capacity. V8 reserves 16 more elements when one
+  // `toSorted` returns an array without spare capacity. V8 reserves 16 more elements when an array
   // grows.
   return { ...shard, copies: [...others, copy].toSorted((a, b) => a.slot - b.slot) };
 }
 
-/** Removes a copy and records it as superseded. It must not be the last in-sync one. */
+/**
+ * Removes a copy and records it as superseded, so that its node may delete the files. It must not
+ * be the last in-sync copy.
+ */
 export function withoutCopy(shard: ShardRecord, copy: ShardCopy): ShardRecord {
   const dropped = dropInSync(shard, copy.allocationId);
   const copies = dropped.copies.filter((other) => other.slot !== copy.slot);
@@ -468,7 +471,7 @@ function loseForced(
   const detail = `${copy.source} primary on node ${copy.nodeId} given up: ${loss.detail}`;
   const back = { ...unassignedFrom(copy, { ...loss, detail }), ...loss.to };
   const waiting = withCopy(shard, back);
-  // Stale files may be the only ones left, so their node must not delete them.
+  // The files of a stale primary may be the only data left, so their node must not delete them.
   return copy.source === "empty" ? withSuperseded(waiting, copy) : waiting;
 }
 

@@ -13,12 +13,11 @@ export interface SettingLayers {
 }
 
 const markPrefix = "transient.";
-/** Precedes a persistent value, to distinguish an empty value from a missing one. */
+/** Precedes the persistent value in a mark, to distinguish an empty value from a missing one. */
 const valuePrefix = "=";
 
 const layersOfSettings = new WeakMap<Settings, SettingLayers>();
 
-/** The result is cached for each settings object. */
 export function settingLayers(settings: Settings): SettingLayers {
   const known = layersOfSettings.get(settings);
   if (known !== undefined) return known;
@@ -45,7 +44,7 @@ function isMark(key: string): boolean {
   return key.startsWith(markPrefix);
 }
 
-/** Returns the settings in effect, without the entries that this file adds. */
+/** Returns the settings in effect, without the marks. */
 export function settingsInEffect(settings: Settings): Settings {
   const { persistent, transient } = settingLayers(settings);
   return Object.keys(transient).length === 0 ? persistent : { ...persistent, ...transient };

@@ -25,7 +25,7 @@ export function firstOf(
   return undefined;
 }
 
-/** The rules of OpenSearch. Control characters and half surrogate pairs are not allowed either. */
+/** Applies the rules of OpenSearch, and also forbids control characters and lone surrogates. */
 export function indexNameProblem(kind: "index" | "alias", name: string): Rejection | undefined {
   const where = `${kind} name [${printable(name)}]`;
   if (name === "") return invalid(`${kind} name`, "must not be empty");

@@ -1,7 +1,8 @@
 /**
  * Implements {@link KubeApi} with the HTTP client of Node.js. A call returns the response of the
- * server or throws, in which case its result is unknown. A watch always ends with a reason, so that
- * the caller can open the next one. Exceptions in callbacks are bugs and end the process.
+ * server, or throws if it is unknown whether the request took effect. A watch always ends with a
+ * reason, so that the caller can open the next one. Exceptions in callbacks are bugs and end the
+ * process.
  */
 import {
   Agent as PlainAgent,
@@ -298,8 +299,8 @@ class WatchStream {
 }
 
 /**
- * Undefined if the text is not an object, list or status. Only the outer structure is checked; the
- * schemas in the API server guarantee `spec` and `status`.
+ * Returns undefined if the text is not a Kubernetes object, list or `Status` in JSON. Only the
+ * outer structure is checked; the schemas in the API server guarantee `spec` and `status`.
  */
 export function parseBody(text: string): KubeBody | undefined {
   const value = tryParseJson(text);

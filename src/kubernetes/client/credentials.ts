@@ -67,7 +67,7 @@ export class CredentialFiles {
     return credentials;
   }
 
-  /** Call it after the server has rejected the credentials, so that the files are read again. */
+  /** Clears the cache, so that the files are read again after the server has rejected the token. */
   forget(): void {
     this.#cached = undefined;
   }

@@ -24,9 +24,9 @@ export function retryAfterMsOf(thrown: unknown): number {
 }
 
 /**
- * Applies `Retry-After` to the request that it was sent for. Until the server allows it, a repeated
- * request gets the last response again, with the remaining time in `retryAfterMs`. Callers decide
- * when they try again. All other requests continue.
+ * Enforces `Retry-After` separately for each request (method and object). Until that time has
+ * passed, a repeated request is not sent: it gets the previous response again, with the remaining
+ * time in `retryAfterMs`. Callers decide when they try again. Other requests are not delayed.
  */
 export class RetryAfterApi implements KubeApi {
   readonly #kube: KubeApi;
@@ -133,8 +133,8 @@ function requestKey(method: KubeMethod, path: string, body: unknown): string {
 }
 
 /**
- * Drops the query, so that all pages of a list count as one request: a caller that lost a page
- * starts from the first one.
+ * Drops the query, so that all pages of a list count as one request: if the server rejects one
+ * page, the caller starts again from the first page.
  */
 function pathname(path: string): string {
   return path.split("?", 1)[0] ?? path;

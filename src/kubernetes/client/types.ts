@@ -44,7 +44,7 @@ export interface KubeCallOptions {
   readonly timeoutMs: number;
   /** Requests only the metadata of an object or a list. */
   readonly metadataOf?: "object" | "list";
-  /** Uses a reserved connection if all others are busy. */
+  /** Uses one of the reserved connections, so that the request does not wait behind normal ones. */
   readonly isUrgent?: true;
 }
 
@@ -60,7 +60,10 @@ export interface KubeWatchSink {
 }
 
 export interface KubeApi {
-  /** @throws MasterError `no_leader` without a response. The result of the call is unknown then. */
+  /**
+   * @throws MasterError `no_leader` if no response arrives. The request may still have taken
+   *   effect.
+   */
   call(method: KubeMethod, path: string, options: KubeCallOptions): Promise<KubeResponse>;
   /** Watches a collection after `resourceVersion`. Returns a function that stops the watch. */
   watch(path: string, resourceVersion: string, sink: KubeWatchSink): () => void;

@@ -1,6 +1,6 @@
 /**
- * Checks the permissions on the Kubernetes API when a member starts. Otherwise a missing one would
- * be noticed only when it is needed. The Role in config/kubernetes grants exactly
+ * Checks the permissions on the Kubernetes API when a member starts. Otherwise a missing permission
+ * would be noticed only when it is needed. The Role in config/kubernetes grants exactly
  * {@link neededRights}.
  */
 import { exitCode, FatalError } from "../../base/errors.js";
@@ -12,7 +12,7 @@ export interface Right {
   readonly group: string;
   readonly resource: string;
   readonly verb: string;
-  /** True if it is needed only for the cluster's own Lease. */
+  /** True if the permission is needed only for one named object, the Lease of this cluster. */
   readonly isNamed: boolean;
 }
 
@@ -27,7 +27,7 @@ export const neededRights: readonly Right[] = [
   ...Object.entries(customRights).flatMap(([resource, verbs]) =>
     verbs.map((verb) => ({ ...groupOf(customGroup), resource, verb, isNamed: false })),
   ),
-  // Creation cannot be restricted to one name.
+  // Kubernetes RBAC cannot restrict `create` to one object name.
   { ...groupOf(leaseGroup), resource: "leases", verb: "create", isNamed: false },
   { ...groupOf(leaseGroup), resource: "leases", verb: "get", isNamed: true },
   { ...groupOf(leaseGroup), resource: "leases", verb: "update", isNamed: true },
@@ -42,8 +42,8 @@ const timeoutMs = 5000;
 const reviewsPath = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews";
 
 /**
- * @throws FatalError 78 with the missing permissions and a command that grants them; MasterError
- * `no_leader` if the API does not respond.
+ * @throws FatalError with exit status 78 that lists the missing permissions and a command that
+ *   grants them; MasterError `no_leader` if the API does not respond.
  */
 export async function checkAccess(kube: KubeApi, place: ObjectPlace): Promise<void> {
   const { namespace } = place;

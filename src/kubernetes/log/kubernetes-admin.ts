@@ -44,7 +44,6 @@ export class KubernetesAdmin implements MemberAdmin, UpgradeAdmin {
 
   async members(options: CallOptions): Promise<MembersView> {
     const { masters, controlPlane } = this.#deps;
-    // Fails if the leader is unknown.
     const { leader } = await controlPlane.read("linearizable", options);
     if (leader.nodeId === "") throw new MasterError("no_leader", "there is no leader");
     return this.#view(await masters.refresh(), leader);
@@ -142,7 +141,8 @@ function memberView(master: ListedMaster, leads: boolean, highestPosition: numbe
     commitLogIndex: position,
     appliedLogIndex: position,
     lagEntriesCount: highestPosition - position,
-    // Masters report only every 10 s, so a silence of up to 10 s counts as 0.
+    // A master renews its entry in the list of masters only every `masterRenewMs`, so only the time
+    // beyond that interval counts as missing contact.
     lastContactMs: Math.max(0, silentMs - masterRenewMs),
   };
 }

@@ -1,6 +1,7 @@
 /**
  * Implements {@link ControlPlane} on the Kubernetes API. The state machine is the same as in Raft
- * mode, and its log is a ring of objects (log-ring.ts).
+ * mode, and its log is a ring of objects, in which each position holds one batch of entries
+ * (log-ring.ts). An epoch is the equivalent of a Raft term (leader-election.ts).
  */
 import type { Clock } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
@@ -81,7 +82,9 @@ export class KubernetesControlPlane implements ControlPlane {
   readonly #snapshotKeeper: SnapshotKeeper;
   readonly #cleaner: RingCleaner;
   readonly #completed: CompletedCommands;
-  /** Reads that wait until the state is confirmed as the newest. */
+  /**
+   * Time budgets of the linearizable reads that wait until this member has read the log to its end.
+   */
   readonly #reads = new Set<Budget>();
   #isStopped = false;
   #hasStarted = false;
@@ -176,7 +179,8 @@ export class KubernetesControlPlane implements ControlPlane {
 
   /** Reads the log to its end and joins the election. Also resolves if the log is damaged. */
   async start(): Promise<void> {
-    // The Lease is read first, so the log must reach at least the position that the Lease records.
+    // The Lease is read first, so an intact log reaches at least the position that the Lease
+    // records, which `mustReach` checks below.
     await this.lease.read();
     await this.follower.findSnapshot();
     this.follower.start();
@@ -267,7 +271,8 @@ export class KubernetesControlPlane implements ControlPlane {
     const budget = new Budget(options, this.#deps.clock);
     this.#reads.add(budget);
     const isRead = await budget.wait<true>((resolve) => {
-      // Waits for the start, because until then a damaged log can look like an empty one.
+      // Waits until `start` has finished, because until then a damaged log can look like an empty
+      // one.
       const reading = this.#started.then(() => this.follower.sync());
       reading.then(() => {
         // A damaged log never confirms the state.
@@ -313,7 +318,8 @@ export class KubernetesControlPlane implements ControlPlane {
     this.#hasForeignEntry ||= tag !== undefined && tag.member !== this.#options.self.memberId;
     if (delta !== undefined) this.#hub.publish(delta);
     if (isEpochStart) this.#election.onEpoch(this.#hasStarted);
-    // `home` (Raft or Kubernetes) changes during a move, which can start or end a leadership.
+    // `home` is the backend that stores the log: Raft or Kubernetes. It changes when the cluster
+    // moves between them, which can start or end a leadership.
     if (delta?.before.home !== delta?.after.home) this.#election.onLease();
     this.writer.onEntry(applied);
   }
@@ -327,7 +333,10 @@ export class KubernetesControlPlane implements ControlPlane {
     this.writer.wake();
   }
 
-  /** Objects that are not emptied now are emptied after the next snapshot. */
+  /**
+   * Empties large log objects up to position `floor`, which a snapshot covers. After a failure, the
+   * remaining objects are emptied after the next snapshot.
+   */
   #clean(floor: number): void {
     this.#cleaner.clean(floor).catch((thrown: unknown) => {
       const { code, message } = MasterError.from(thrown);
@@ -362,7 +371,8 @@ function refuseLarge(payload: Uint8Array): void {
     const text = `the encoded command has ${String(length)} bytes`;
     throw new MasterError("limit_exceeded", `${text}; the maximum is ${String(commandBytesMax)}`);
   }
-  // A command that fits into a batch fits into an object. A larger one must be compressed.
+  // A command within `batchBytesMax` always fits into an object. A larger one fits only if it
+  // compresses well enough.
   if (length <= batchBytesMax) return;
   const packed = encodeBatch([payload]).length;
   if (packed + 1024 <= objectTextLengthMax) return;

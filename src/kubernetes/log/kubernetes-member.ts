@@ -122,7 +122,9 @@ export class KubernetesMember implements ClusterMember {
     return this.#admin;
   }
 
-  /** The first leader chooses the UUID. Until it is known, other masters return an empty string. */
+  /**
+   * The first leader chooses the UUID. On other masters, it is empty until they read it in the log.
+   */
   get clusterUuid(): string {
     const { clusterUuid } = this.#plane.local().state;
     if (clusterUuid !== "") return clusterUuid;
@@ -155,7 +157,7 @@ export class KubernetesMember implements ClusterMember {
     };
   }
 
-  /** Masters do not communicate with each other, so there is no port to open. */
+  /** Masters replicate only through the Kubernetes API, so there is no Raft port to open. */
   listen(): Promise<void> {
     return Promise.resolve();
   }
@@ -192,7 +194,7 @@ export class KubernetesMember implements ClusterMember {
     this.#waitReason = undefined;
   }
 
-  /** Releases the Lease. The first master that reads it becomes the leader. */
+  /** Releases the Lease, and waits at most `waitMs` until another master takes it and leads. */
   async handOver(waitMs: number): Promise<void> {
     if (!this.#plane.leader().isSelf) return;
     const isAlone = this.#masters.known.every((one) => one.memberId === this.#memberId);

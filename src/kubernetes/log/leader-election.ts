@@ -23,7 +23,8 @@ export interface LeaderElectionDeps {
   /** Time without a renewal after which a leader counts as lost. */
   readonly leaseDurationMs: number;
   /**
-   * Returns true while this member follows the log. Otherwise it cannot lead or know the leader.
+   * Returns true once this member has read the log, unless the log is damaged. While it returns
+   * false, the member cannot lead and does not know the leader.
    */
   readonly isFollowing: () => boolean;
   readonly claim: () => Promise<unknown>;
@@ -52,8 +53,8 @@ export class LeaderElection {
   view(): LeaderView {
     const { machine, lease, isFollowing, clock, leaseDurationMs } = this.#deps;
     const { epoch, nodeId, grpcAddress, electedAtMs } = machine.state.leader;
-    // After a late renewal, this process does not lead in this epoch again, even if there was no
-    // other leader.
+    // If this process has not renewed the Lease in time, it never leads in this epoch again, even
+    // if no other master has led in the meantime.
     if (!lease.isMine || !isFollowing()) this.#ownEpoch = 0;
     const home = movedTo(machine.state, "kubernetes");
     if (home !== undefined) return { ...unknownLeader, epoch, movedTo: home };
@@ -117,8 +118,8 @@ export class LeaderElection {
 }
 
 /**
- * Time limits. `renewMs` must be less than `durationMs`, so that a holder stops leading before
- * others take the Lease.
+ * A holder renews the Lease every `retryMs`, and stops leading `renewMs` after its last renewal.
+ * `renewMs` must be less than `durationMs`, the time after which others take the Lease.
  */
 export interface LeaseTimes {
   readonly durationMs: number;
@@ -156,15 +157,15 @@ const positionAnnotation = "quidditch.io/position";
  * with its own clock how long the Lease has not changed. Two members may believe for a moment that
  * they hold it; the log decides which one leads.
  *
- * The Lease also records the last position of the log. It remains if the log is deleted, so that a
- * master can distinguish a lost cluster from a new one.
+ * The Lease also records the last position of the log (log-ring.ts). The Lease remains if the log
+ * is deleted, so that a master can distinguish a lost cluster from a new one.
  */
 export class Lease {
   readonly #deps: LeaseDeps;
   readonly #options: LeaseOptions;
   readonly #path: string;
   #spec: LeaseSpec = {};
-  /** Empty if there is no Lease. */
+  /** `resourceVersion` of the Lease, or empty if the Lease does not exist. */
   #version = "";
   #knownPosition = 0;
   #changedMs = Number.NEGATIVE_INFINITY;
@@ -256,7 +257,7 @@ export class Lease {
     this.#timer?.cancel();
   }
 
-  /** Short enough for two more attempts before the Lease is lost. */
+  /** Timeout of one request, short enough for two more attempts before the Lease is lost. */
   get #timeoutMs(): number {
     return Math.floor(this.#options.times.renewMs / 4);
   }

@@ -1,6 +1,8 @@
 /**
- * Reads the log on the Kubernetes API, applies it on this member, and detects damage. Masters in
- * Kubernetes mode use it, and so do Raft members during a move.
+ * Reads the log on the Kubernetes API, applies it on this member, and detects damage. The log is a
+ * ring of objects, and each position holds one batch of entries (log-ring.ts). Masters in
+ * Kubernetes mode use this file, and so do Raft members while a cluster moves between Raft and
+ * Kubernetes.
  */
 import { assert } from "../../base/assert.js";
 import type { Clock, TimerHandle } from "../../base/clock.js";
@@ -28,7 +30,7 @@ import type { Restored, Snapshots } from "./snapshots.js";
 /** {@link LogFollower} calls these methods synchronously. */
 export interface FollowerSink {
   onEntry(applied: AppliedEntry, data: Uint8Array): void;
-  /** All entries of a position were applied. `textLength` is the size of its object. */
+  /** All entries of a position were applied. `textLength` is the length of its encoded batch. */
   onPosition(textLength: number): void;
   onRestored(restored: Restored): void;
   onDamage(damage: Damage): void;
@@ -43,10 +45,11 @@ export interface FollowerDeps {
   readonly onFatal: (error: unknown) => void;
 }
 
-/** The next position to write, and the current version of its object. */
 export interface NextPlace {
   readonly position: number;
-  /** Undefined if the object does not exist yet. */
+  /**
+   * `resourceVersion` of the object to overwrite, or undefined if that object does not exist yet.
+   */
   readonly over: string | undefined;
 }
 
@@ -67,7 +70,10 @@ export class LogFollower {
   /** Encoded batch of the last applied position. */
   #lastData = "";
   #base = 0;
-  /** True if the last applied position was compared with its object since the last failure. */
+  /**
+   * True if the object of the last applied position was checked for damage since the last failed
+   * request, end of a watch, or restored snapshot.
+   */
   #isEndKnown = false;
   #damage: Damage | undefined;
   #trouble: { readonly text: string; readonly sinceMs: number } | undefined;
@@ -95,7 +101,10 @@ export class LogFollower {
     return this.#position;
   }
 
-  /** Position after which the log starts: 0, unless the log was rewritten or copied from Raft. */
+  /**
+   * Position after which the log starts: 0, unless the log was rewritten after damage
+   * (log-rewrite.ts) or copied from Raft.
+   */
   get base(): number {
     return this.#base;
   }
@@ -274,8 +283,8 @@ export class LogFollower {
   }
 
   /**
-   * Loads a newer snapshot: the newest one when the member starts, and one of a rewritten log after
-   * damage. An unusable snapshot is not read again.
+   * Loads the newest snapshot if it is ahead of this member. After damage to the log itself, only
+   * the snapshot of a rewritten log is accepted. An unusable snapshot is not read again.
    *
    * @throws MasterError `no_leader`, `corrupt`.
    */
@@ -331,7 +340,10 @@ export class LogFollower {
     this.#isEndKnown = true;
   }
 
-  /** Checks that nothing was written after the last applied position. Reads only the version. */
+  /**
+   * Returns true if nothing was written after the last applied position. Reads only the
+   * `resourceVersion` of the next object.
+   */
   async #isNextFree(): Promise<boolean> {
     const { ring } = this.#deps;
     const position = this.#position + 1;
@@ -367,8 +379,8 @@ export class LogFollower {
   }
 
   /**
-   * Handles a position that is not written yet. Its object in the ring must still contain `position
-   * - ring.size`, if the log ever had that position: otherwise the log is damaged.
+   * Handles a position that is not written yet. Its object must still contain the position from the
+   * previous pass through the ring, if the log had one: otherwise the log is damaged.
    */
   #noteFree(position: number, slot: Slot | undefined): void {
     const { ring } = this.#deps;
@@ -381,7 +393,9 @@ export class LogFollower {
     }
   }
 
-  /** The next position was overwritten, so a snapshot covers it. */
+  /**
+   * Loads the newest snapshot, because the next position was overwritten or emptied in the ring.
+   */
   async #restoreNewest(position: number, { data }: Slot): Promise<void> {
     const found = await this.#deps.snapshots.load(this.#position);
     // A slow watch may have applied more positions in the meantime.
@@ -412,8 +426,9 @@ export class LogFollower {
   }
 
   /**
-   * Applies the next position. "ahead" means that the slot holds a later position or was emptied,
-   * so it cannot be applied.
+   * Applies the slot if it holds the next position. Returns "old" for a position that is already
+   * applied, and "ahead" for a slot that cannot be applied because it holds a later position or was
+   * emptied.
    */
   #learn(slot: Slot): "applied" | "old" | "ahead" {
     const { ring } = this.#deps;
@@ -481,8 +496,8 @@ export class LogFollower {
 }
 
 /**
- * A master cannot distinguish a deliberate deletion from a mistake, so it never continues
- * automatically after damage.
+ * A problem that makes the log unusable, such as a deleted object. A master cannot distinguish a
+ * deliberate deletion from a mistake, so it never rewrites the log automatically.
  */
 export interface Damage {
   readonly event: string;

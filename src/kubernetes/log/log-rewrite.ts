@@ -1,10 +1,11 @@
 /**
  * Implements `quidditch-admin cluster rewrite`: starts a new log from the state of one master,
- * after objects were deleted or etcd was restored from a backup. The new log starts far after every
- * known position, entry and version, so that it reuses no number that the lost data had.
+ * after objects were deleted or etcd was restored from a backup. The new log skips far beyond every
+ * known ring position (log-ring.ts), entry index and state version, so that it reuses no number
+ * that the lost data had.
  *
- * Its first position uses the object in which the old log would continue. So the next write of a
- * master to the old log fails, and the old log cannot continue beside the new one.
+ * The first position of the new log uses the object in which the old log would continue. So the
+ * next write of a master to the old log fails, and the old log cannot continue beside the new one.
  */
 import type { Clock } from "../../base/clock.js";
 import type { Logger } from "../../base/log.js";
@@ -28,7 +29,7 @@ export interface LogStore {
 
 /**
  * Starts a log with `state`, beyond everything that may have been written after position `after`.
- * `found` is the content of the next object.
+ * `found` is the current content of the object for position `after + 1`, if that object exists.
  *
  * @throws MasterError `version_conflict` if another master writes there now; `no_leader` if the API
  *   does not respond. The call can be repeated in both cases.
@@ -39,7 +40,7 @@ async function beginLog(
   { after, found }: { readonly after: number; readonly found: Slot | undefined },
 ): Promise<Restored> {
   const known = Math.max(after, found?.position ?? 0) + rewriteGapCount;
-  // The next position that uses the same object.
+  // The first position after `known` that uses the same object as position `after + 1`.
   const first = known + ring.size - ((known - after - 1) % ring.size);
   const answer = await ring.put(first, encodeBatch([emptyEntry]), found?.resourceVersion);
   if (answer.kind === "taken") {
@@ -69,7 +70,8 @@ export class LogRewriter implements LogAdmin {
   readonly #deps: LogRewriterDeps;
   #isWriting = false;
   /**
-   * First position of a log that another master has started, and the time when it was first seen.
+   * First position of a log that another master has started, and the monotonic time at which this
+   * master first saw it.
    */
   #otherRewrite = { position: 0, seenMs: 0 };
 

@@ -24,7 +24,7 @@ import type { Clock } from "../../base/clock.js";
 export interface Slot {
   readonly position: number;
   /**
-   * A batch of entries; see {@link encodeBatch}. Empty after {@link RingCleaner} has removed it.
+   * A batch of entries; see {@link encodeBatch}. Empty if {@link RingCleaner} removed the batch.
    */
   readonly data: string;
   readonly resourceVersion: string;
@@ -32,7 +32,7 @@ export interface Slot {
 
 export type WriteResult =
   | { readonly kind: "written"; readonly resourceVersion: string }
-  /** The object has another version now, or already exists. */
+  /** Another write came first: the object has another `resourceVersion` now, or already exists. */
   | { readonly kind: "taken" }
   /** The object, its kind or its namespace does not exist. */
   | { readonly kind: "gone"; readonly why: string }
@@ -239,8 +239,8 @@ export class RingCleaner {
   }
 
   /**
-   * Empties objects up to position `floor`, which are covered by a snapshot, until the log is small
-   * enough.
+   * Empties the largest objects until the log is small enough. `floor` is the last position that a
+   * snapshot covers, so later objects stay unchanged.
    */
   async clean(floor: number): Promise<void> {
     const { ring, versionOf, clock, leads } = this.#deps;

@@ -1,10 +1,10 @@
 /**
- * Writes the proposals of this member to the log on the Kubernetes API. Any member can write: all
- * waiting proposals become the next position of the log. If another member takes that position
- * first, this one applies its entries and tries the next position, so that each entry is written
- * for exactly the state that it is applied to. A write without a response is repeated as long as
- * its position is free. The version of the object in the request ensures that it takes effect only
- * once.
+ * Writes the proposals of this member to the log on the Kubernetes API. Any member can write: its
+ * waiting proposals become one batch at the next position of the log (log-ring.ts). If another
+ * member takes that position first, this member applies the other's entries and tries the next
+ * position, so that each entry is written for exactly the state that it is applied to. A write
+ * without a response is repeated as long as its position is free. The `resourceVersion` in the
+ * request ensures that the write takes effect only once.
  *
  * The outcome of a proposal is unknown while a write with it may still take effect, that is, until
  * this member has applied its position or a later one. A call that times out or is stopped during
@@ -52,7 +52,8 @@ type Failure =
   | { readonly kind: "unknown"; readonly retryAfterMs: number };
 
 /**
- * An entry to write. If `epoch` is set, it is written only while this member leads in that epoch.
+ * An entry to write. If `epoch` is set, it is written only while this member leads in that epoch
+ * (the equivalent of a Raft term).
  */
 export interface LogProposal {
   readonly kind: EnvelopeKind;
@@ -392,7 +393,7 @@ export class LogWriter {
     one.settle(outcome);
   }
 
-  /** Returns the number of ended proposals. */
+  /** Fails the selected proposals, and returns their number. */
   #settle(isSelected: (one: Waiting) => boolean, outcomeOf: (one: Waiting) => MasterError): number {
     const selected = [...this.#waiting.values()].filter(isSelected);
     for (const one of selected) {
@@ -442,7 +443,7 @@ function leftToLeader(): MasterError {
 export class OtherWriters {
   readonly #clock: Pick<Clock, "monotonicMs">;
   readonly #isLeaderElsewhere: () => boolean;
-  /** Times of the last batches of other members, oldest first. At most `busyBatchesCount`. */
+  /** Monotonic times of the last `busyBatchesCount` batches of other members, oldest first. */
   readonly #times: number[] = [];
   #deferUntilMs = Number.NEGATIVE_INFINITY;
 

@@ -15,13 +15,13 @@ export interface MasterIdentity {
   readonly nodeId: string;
   readonly grpcAddress: string;
   readonly httpAddress: string;
-  /** Newest feature version that it supports. */
+  /** Newest feature version (state/versions.ts) that the master supports. */
   readonly featureVersionMax: number;
   readonly release: string;
 }
 
 export interface ListedMaster extends MasterIdentity {
-  /** Last log position that it had applied. */
+  /** Last log position that the master had applied at its last renewal. */
   readonly position: number;
   /** Time since its last renewal, by the API server's clock. */
   readonly silentMs: number;

@@ -1,8 +1,9 @@
 /**
- * Moves a cluster from the Kubernetes API to Raft, seen from a master in Kubernetes mode. It closes
- * the log with an entry. The first Raft master waits for this and takes over the cluster
- * (moving/takeover.ts). If no Raft master does so, the move is cancelled after 10 s, so that a
- * mistake costs only seconds.
+ * Moves a cluster from the Kubernetes API to Raft, seen from a master in Kubernetes mode. This
+ * master closes the log for writes with the command `cluster.move`, which sets the home of the
+ * cluster (the backend of its log) to Raft. The first Raft master waits for this command and takes
+ * over the cluster (moving/takeover.ts). If no Raft master does so, the move is cancelled after 10
+ * s, so that a mistake costs only seconds.
  */
 import type { Clock } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";

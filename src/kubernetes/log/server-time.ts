@@ -44,7 +44,7 @@ export class ServerTime implements Pick<Clock, "wallMs" | "monotonicMs"> {
   /**
    * Updates the clock after a response to a request that was sent at `sentMs`. At some moment
    * between request and response, the server's time was in the second that starts at `dateMs`. The
-   * current value is corrected only if it contradicts this.
+   * estimate is corrected only if it is outside that range.
    */
   onAnswer(dateMs: number, sentMs: number): void {
     const earliestMs = dateMs - this.#clock.monotonicMs();

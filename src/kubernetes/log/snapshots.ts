@@ -1,4 +1,7 @@
-/** Writes and reads snapshots on the Kubernetes API, and decides when the next one is due. */
+/**
+ * Writes and reads snapshots on the Kubernetes API, and decides when the next one is due. A
+ * snapshot contains the state at one position of the log, which is a ring of objects (log-ring.ts).
+ */
 import { gunzipSync, gzipSync } from "node:zlib";
 
 import type { Clock } from "../../base/clock.js";
@@ -130,8 +133,8 @@ export class Snapshots {
   async save({ position, base, state }: Restored): Promise<{ position: number; bytes: number }> {
     const { logIndex, term } = state;
     const { writer, pause, beforeBytes } = this.#deps;
-    // Read the hash before the first `await`: once the state is outdated, its hash must be
-    // recomputed.
+    // `metaOf` reads the hash of the state. This happens before the first `await`, because the hash
+    // must be recomputed once newer entries have been applied.
     const head: Head = {
       logIndex,
       term,
@@ -164,7 +167,9 @@ export class Snapshots {
     }
   }
 
-  /** Names this snapshot as the newest, unless a newer one exists. Returns the newest one. */
+  /**
+   * Updates the pointer object to this snapshot, unless a newer one exists. Returns the newest one.
+   */
   async #name(named: Named): Promise<Named> {
     for (;;) {
       const before = await this.#named();
@@ -363,7 +368,7 @@ interface SnapshotKeeperDeps {
 /**
  * Decides when to write a snapshot, and which part of the ring may be overwritten. The leader
  * writes one when half of the ring is newer than the last snapshot, or when the log since then is
- * larger than that snapshot. If the ring is full, any member writes one.
+ * larger than both that snapshot and `logBytesMin`. If the ring is full, any member writes one.
  */
 export class SnapshotKeeper {
   readonly #deps: SnapshotKeeperDeps;

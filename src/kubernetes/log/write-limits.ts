@@ -41,8 +41,8 @@ export class WriteLimits {
   }
 
   /**
-   * Waits until a part of a snapshot may be written. An urgent snapshot may also use the bytes that
-   * are reserved for the log.
+   * Waits until a part of a snapshot may be written. An urgent snapshot, which log writes or a move
+   * of the cluster wait for, may also use the bytes that are reserved for the log.
    */
   async beforeSnapshotBytes(count: number, isUrgent: boolean): Promise<void> {
     for (;;) {

@@ -1,10 +1,11 @@
 /**
  * Lets Raft members read the log on the Kubernetes API and write a copy of the Raft log there,
- * during a move. A copy starts in the object where the old log would continue, but with a position
- * that is higher by a multiple of the ring size. So the next write of a master to the old log
- * fails, and a reader sees the gap and loads the snapshot of the copy. The first entry of a copy
- * (the claim) names the leader that writes it. A leader with an earlier epoch stops when it reads
- * that entry.
+ * while a cluster moves between Raft and Kubernetes. The log on the API is a ring of objects
+ * (log/log-ring.ts). A copy starts in the object where the old log would continue, but with a
+ * position that is higher by a multiple of the ring size. So the next write of a master to the old
+ * log fails, and a reader sees the gap and loads the snapshot of the copy. The first entry of a
+ * copy (the claim) names the leader that writes it. A leader with an earlier epoch (term) stops
+ * copying when it reads that entry.
  */
 import type { Clock } from "../../base/clock.js";
 import { pause } from "../../host/pause.js";
@@ -175,7 +176,9 @@ export class ApiLog {
     return all.filter((one) => one.position >= position).map(({ nodeId }) => nodeId);
   }
 
-  /** Repeats the first entry of the leader whose state is copied. */
+  /**
+   * Encodes the claim: an entry that repeats the epoch and identity of the leader in this state.
+   */
   #claim({ leader, timeMs }: MachineState): Uint8Array {
     return encodeEnvelope({
       kind: "epoch",

@@ -1,7 +1,7 @@
 /**
  * The steps of a move from Raft members to the Kubernetes API. The next step depends only on the
- * state of the members and on the log on the Kubernetes API, so that a new leader can continue.
- * The home is the location of the log according to the cluster state.
+ * state of the members and on the log on the Kubernetes API, so that a new leader can continue. The
+ * home of a cluster is the backend that stores its log, according to the cluster state.
  *
  *     home of the cluster | log on the API  | action of the leader
  *     --------------------+-----------------+----------------------------------------------------
@@ -56,7 +56,7 @@ export const steps: Readonly<Record<Home, Readonly<Record<LogStatus, Step>>>> = 
 };
 
 export interface ApiLogSummary extends Pick<MachineState, "cluster" | "leader"> {
-  /** Epoch of the Raft leader that has written to the next position, or 0. */
+  /** Epoch (term) of a Raft leader that has started a new copy after the end of this log, or 0. */
   readonly claimedEpoch: number;
 }
 

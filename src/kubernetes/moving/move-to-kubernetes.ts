@@ -1,8 +1,8 @@
 /**
  * Moves a cluster from Raft members to the Kubernetes API, as described in move-steps.ts. The Raft
  * leader runs the move, and a new leader continues it. The state is copied while the cluster works
- * normally. Writes wait only from the entry that closes the Raft log until a master in Kubernetes
- * mode has read it.
+ * normally. Writes are interrupted only from the entry that closes the Raft log until a master in
+ * Kubernetes mode has read that entry.
  */
 import { pause } from "../../host/pause.js";
 import type { Clock, TimerHandle } from "../../base/clock.js";
@@ -40,7 +40,9 @@ export interface Recording {
 }
 
 export interface RaftSide {
-  /** Epoch of this member once it leads and has applied its first entry, otherwise undefined. */
+  /**
+   * Epoch (term) of this member once it leads and has applied its first entry, otherwise undefined.
+   */
   epoch(): number | undefined;
   state(): MachineState;
   record(): Recording;
@@ -65,7 +67,7 @@ export class MoveToKubernetes implements MoveAdmin {
   #isFinished = false;
   #isStopped = false;
   #progressText = "";
-  /** Reason why a requested move did not start. Reported once. */
+  /** Reason why a requested move did not start. The next call of `move` throws and clears it. */
   #refusal: MasterError | undefined;
   /**
    * Clients poll a move by repeating the request. After a cancellation, requests fail until this
@@ -130,7 +132,8 @@ export class MoveToKubernetes implements MoveAdmin {
       const logStatus = logStatusOf(this.#deps.side.state(), epoch, found);
       if (logStatus === "ahead") throw new MasterError("wrong_state", alreadyMovedText);
       if (logStatus === "outranked") throw new MasterError("no_leader", outrankedText);
-      // This takes the position that a master in Kubernetes mode would need to start.
+      // This write takes the next log position, which a master in Kubernetes mode would need for
+      // its first entry as leader.
       await log.begin(found, withHome(this.#deps.side.state(), "raft"));
       await this.#propose("raft", epoch, origin);
       this.#deps.logger.warn({ event: "move-taken-back", origin }, "cancelled the move");

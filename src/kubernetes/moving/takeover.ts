@@ -1,8 +1,8 @@
 /**
  * Moves a cluster from the Kubernetes API to Raft, seen from the first Raft member. This member
  * follows the log on the API until the move is requested, takes over the cluster by writing an
- * entry, and starts a Raft log with the state. Other members are added later. The entry decides who
- * takes over: after a restart, the same member continues, and no other.
+ * entry, and starts a Raft log with the state. Other members are added later. The entry names the
+ * member that takes over, so after a restart only that member can continue.
  */
 import type { Clock } from "../../base/clock.js";
 import { pause } from "../../host/pause.js";
@@ -42,11 +42,11 @@ export interface TakeoverDeps {
 
 /**
  * Waits until the cluster is moved, and takes it over. Resolves with the state, led by this member,
- * and the monotonic time at which this member learned of the move. Until then, all changes are
- * added to a copy in the data directory, so that writes are interrupted only briefly.
+ * and the monotonic time at which this member learned of the move. While it waits, it keeps a copy
+ * of the cluster in the data directory up to date, so that the move interrupts writes only briefly.
  *
- * @throws FatalError 79 if another Raft member has taken it over. @throws MasterError `stopping` if
- * the signal is aborted.
+ * @throws FatalError with exit status 79 if another Raft member has taken over the cluster.
+ * @throws MasterError `stopping` if the signal is aborted.
  */
 export async function takeOver(self: TakeoverMember, deps: TakeoverDeps): Promise<TakenOver> {
   const { log, signal, onWait, onFatal, clock, copy } = deps;

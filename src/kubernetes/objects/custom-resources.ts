@@ -33,7 +33,7 @@ export function startCustomResources(given: CustomResourcesDeps): { readonly clo
       return controller;
     } catch (thrown) {
       if (!(thrown instanceof MasterError)) throw thrown;
-      // This member stops or has a full disk, and soon loses the leadership.
+      // `start` fails if this member is stopping or has a full disk, so it will soon stop leading.
       controller.close();
       return undefined;
     }
@@ -374,12 +374,15 @@ interface Entry<Key> {
   readonly serial: number;
 }
 
-/** Number of outdated queue entries that are tolerated in addition to one per valid entry. */
+/**
+ * An entry is outdated if its key was queued again or taken. Outdated entries are removed when they
+ * outnumber the valid ones by more than this.
+ */
 const outdatedCountMax = 1_000;
 
 /**
- * Each subject is queued once, however often it changes. Changes by users come first, in order. All
- * others are handled newest first, so that a recent change shows quickly even during a backlog.
+ * Each subject is queued once, however often it changes. Changes by users come first, oldest first.
+ * All others are handled newest first, so that a recent change shows quickly even during a backlog.
  */
 class WorkQueue<Key extends string> {
   readonly #userChanges = new Set<Key>();
@@ -428,10 +431,10 @@ interface CustomResourcesDeps {
   readonly clock: Clock;
   readonly log: Logger;
   readonly namespace: string;
-  /** Name of the cluster's object, from {@link clusterObjectName}. */
+  /** Name of the QuidditchCluster object, from {@link clusterObjectName}. */
   readonly clusterName: string;
   readonly nodeId: string;
-  /** Number of copies on a node, or undefined if this member does not know it. */
+  /** Number of shard copies on a node, or undefined if this member does not know it. */
   readonly copiesOn: (nodeId: string) => number | undefined;
   /** `setImmediate` in the daemon. */
   readonly defer: (callback: () => void) => void;

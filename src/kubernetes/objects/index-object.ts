@@ -4,8 +4,8 @@
  *
  * - **An object of a user.** The masters never write its `spec`, only its `status`, a finalizer and
  *   a label. Each new generation of the spec is applied once, as a whole. Later changes through
- *   quidditch-admin or gRPC remain: the condition `Synced` becomes False and describes the
- *   difference, until the spec is changed again.
+ *   quidditch-admin or gRPC are not reverted: the condition `Synced` becomes False and describes
+ *   the difference, until the spec is changed again.
  * - **A view**, with the label `quidditch.io/view`. The leader creates it for an index without an
  *   object, and its `spec` follows the cluster. It becomes an object of a user when another client
  *   writes its spec, according to `metadata.managedFields`.
@@ -19,8 +19,8 @@
  * deleted with its object. With `Retain`, the index stays and gets a new view. Views have `Retain`
  * and keep it when a user takes them over, so by default `kubectl delete qidx --all` deletes only
  * indices whose objects users created. An index also stays if its namespace or the CRD is being
- * deleted, because uninstalling must not delete all documents. Only the index that the object was
- * accepted for is deleted, never a later one with the same name.
+ * deleted, because uninstalling must not delete all documents. Only the index that the object
+ * created or took over is deleted, never a later one with the same name.
  */
 import {
   clusterLabel,

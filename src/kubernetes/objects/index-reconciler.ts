@@ -1,7 +1,8 @@
 /**
  * Reconciles indices with their QuidditchIndex objects, one step at a time. Each step depends only
  * on the object and the cluster state, so that a new leader continues where the last one stopped.
- * The event for a written object triggers the next step.
+ * The watch event for a written object triggers the next step. An object either belongs to a user,
+ * or is a view: an object that the leader creates only to show an index (index-object.ts).
  */
 import { dryRun } from "../../state/commands.js";
 import type { Audit } from "../../security/audit/audit-log.js";
@@ -48,7 +49,9 @@ interface IndexWithObject {
   readonly state: ClusterState;
 }
 
-/** Caller in the audit log. The audit log of Kubernetes has the name of the user. */
+/**
+ * Caller in the audit log of the master. Only the audit log of Kubernetes names the actual user.
+ */
 const kubectl = { name: "kubectl", via: "kubernetes", roles: [] };
 
 export class IndexReconciler {
@@ -154,7 +157,8 @@ export class IndexReconciler {
       });
       if (isDone) await this.#warn(object, warnings);
     } else if (last?.reason !== "Pending" && last?.reason !== "Refused") {
-      // Written first, so that a new leader knows to which object the new index belongs.
+      // The status `Pending` is written before the index is created, so that a new leader knows to
+      // which object the new index belongs.
       await this.#updateStatus(pair, { reason: "Pending", message: "the index is being created" });
     } else {
       const { command, warnings } = decision.creation;

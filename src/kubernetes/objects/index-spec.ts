@@ -1,6 +1,6 @@
 /**
  * Evaluates the `spec` of a QuidditchIndex: converts it to a command, or decides that nothing must
- * change. It is validated like requests over REST and gRPC.
+ * change. The spec is validated like requests over REST and gRPC.
  */
 import {
   changedIndexSettings,
@@ -141,14 +141,18 @@ function newMappingsOf(given: unknown): Mappings {
   return toFieldMappings(parseMapping(given));
 }
 
-/** An index may have more fields than its object: from a template, or added later. */
+/**
+ * Throws unless the index has all fields in `spec.mappings`. The index may have more fields, which
+ * came from a template or were added later.
+ */
 function requireSameMappings(index: IndexRecord, given: unknown): void {
   const known = toMappingTree(toFieldMappings(index.mappings));
   const isSubset = (mappings: Mappings): boolean => {
     const both = mergeMappings(known, toMappingTree(mappings));
     return "merged" in both && mappingText(both.merged) === mappingText(known);
   };
-  // Older releases stored names with dots and unknown types unchanged.
+  // Both forms are compared, because older releases stored field names with dots and unknown field
+  // types without normalizing them.
   if (isSubset(toMappings(given)) || isSubset(newMappingsOf(given))) return;
   const text =
     `spec.mappings cannot be changed after creation, and those of [${index.name}] differ; ` +

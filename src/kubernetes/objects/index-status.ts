@@ -10,7 +10,6 @@ import type { IndexObject, IndexObjectState, IndexStatus, ListedCopy } from "./i
 import { limits } from "./limits.js";
 
 export interface SpecResult {
-  /** `Refused` and `DeletedElsewhere` put the object into the state `ERROR`. */
   readonly reason: "InForce" | "Pending" | "Refused" | "ChangedElsewhere" | "DeletedElsewhere";
   readonly message: string;
 }
@@ -19,7 +18,7 @@ export interface StatusSources {
   readonly indexName: string;
   readonly index: IndexRecord | undefined;
   readonly state: ClusterState;
-  /** Undefined for a view. */
+  /** Undefined for a view: an object that the leader has created only to show an index. */
   readonly outcome: SpecResult | undefined;
   readonly wallMs: number;
 }
@@ -129,7 +128,8 @@ function shardStatusOf(index: IndexRecord): Partial<IndexStatus> {
 function copiesOf({ shards }: IndexRecord): ListedCopy[] {
   const copies = shards.flatMap(({ number: shardId, copies: all }) =>
     all.map(({ nodeId, state, role }) => ({
-      // An unassigned copy has the node ID of its last node.
+      // In the cluster state, an unassigned copy keeps the ID of its last node, which is hidden
+      // here.
       nodeId: state === "UNASSIGNED" ? "" : nodeId,
       shardId,
       state,

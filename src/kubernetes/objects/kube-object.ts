@@ -109,7 +109,8 @@ const lengthMax = 253;
 export function viewNameOf(preferred: string, isTaken: (name: string) => boolean): string {
   const isAllowed = subdomain.test(preferred) && preferred.length <= lengthMax;
   if (isAllowed && !isTaken(preferred)) return preferred;
-  // The invalid character `#` forces `objectName` to add a hash, which makes the name unique.
+  // Appending the invalid character `#` forces `objectName` to add a hash, which makes the name
+  // unique.
   return objectName(`${preferred}#`, lengthMax);
 }
 

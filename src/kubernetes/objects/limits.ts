@@ -1,8 +1,14 @@
-/** Limits for the custom resources. Their etcd is shared with all of Kubernetes. */
+/**
+ * Limits for the custom resources that show indices, nodes and the cluster in `kubectl`. These
+ * objects are stored in etcd, which all of Kubernetes shares.
+ */
 
 export const limits = {
   writesPerSecCount: 10,
-  /** Above this number of indices, only those whose object a user created have a QuidditchIndex. */
+  /**
+   * Above this number of indices, the leader deletes the QuidditchIndex objects that it created to
+   * show indices, and only the objects of users remain.
+   */
   shownIndicesCountMax: 5_000,
   /**
    * Number of indices below which the leader creates objects again. Lower than the maximum, so that
@@ -19,9 +25,9 @@ export const limits = {
   /** Delay after a failed attempt, doubled up to the maximum. */
   retryBaseMs: 1_000,
   retryMaxMs: 60_000,
-  /** Delay between a change of the cluster and the next check of rejected objects. */
+  /** Delay between a change of the cluster and the next attempt to apply rejected index specs. */
   rejectedCheckMs: 1_000,
-  /** Length of a message in a status or an event, in characters. */
+  /** Maximum length of a message in a status or an event, in characters. */
   messageLengthMax: 1_000,
   /** Time after which the controller yields to the event loop. */
   sliceMs: 5,

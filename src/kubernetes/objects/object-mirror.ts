@@ -31,10 +31,14 @@ export class ObjectMirror {
   readonly #path: string;
   readonly #deps: MirrorDeps;
   #objects = new Map<string, KubeObject>();
-  /** Versions that this process has written and the watch has not reported yet, by object. */
+  /**
+   * Resource versions that this process has written and the watch has not reported yet, by object
+   * name.
+   */
   readonly #awaited = new Map<string, string>();
   /**
-   * Versions reported since the last write began, because an event may arrive before the response.
+   * Watch events since the last write began, as `name@version`. They are kept because the event for
+   * a write may arrive before its response.
    */
   readonly #reported = new Set<string>();
   #isReady = false;
@@ -74,8 +78,8 @@ export class ObjectMirror {
   }
 
   /**
-   * Records that this process has written `version` or deleted the object. The local copy is not
-   * current until the watch reports it.
+   * Records that this process has written `version`, which is {@link deleted} for a deletion. The
+   * local copy is not current until the watch reports it.
    */
   expect(name: string, version: string): void {
     if (!this.#reported.has(`${name}@${version}`)) this.#awaited.set(name, version);

@@ -1,6 +1,7 @@
 /**
- * Writes custom resources, with a limited rate for all of them. Each change contains the version of
- * the object that it is based on, so a master with old data or without leadership changes nothing.
+ * Writes custom resources, with one rate limit for all kinds. Each change contains the
+ * `resourceVersion` that it is based on, so the API server rejects changes from a master with an
+ * outdated copy of the object, such as a former leader.
  */
 import { pause } from "../../host/pause.js";
 import type { Clock } from "../../base/clock.js";
@@ -57,7 +58,7 @@ export class PacedWriter {
     return kube.call(method, path + query, { body, timeoutMs: limits.callTimeoutMs });
   }
 
-  /** Failures are ignored. */
+  /** Creates a Kubernetes Event for the object, and ignores an error status in the response. */
   async recordEvent(object: KubeObject, kind: string, event: ObjectEvent): Promise<void> {
     const { clock, namespace, nodeId } = this.#deps;
     const wallMs = clock.wallMs();
@@ -110,7 +111,10 @@ export class KindWriter {
   readonly #kind: string;
   readonly #path: string;
   readonly #deps: KindWriterDeps;
-  /** Patches that had no effect, by object. An outdated CRD can cause this. */
+  /**
+   * Last patch that had no effect, by object name, so that it is not sent again. An outdated CRD
+   * can cause such patches.
+   */
   readonly #ineffectivePatches = new Map<string, string>();
 
   constructor(kind: string, path: string, deps: KindWriterDeps) {

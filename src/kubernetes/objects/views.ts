@@ -22,7 +22,7 @@ export interface ViewContent {
   readonly spec: Fields;
   /** Version of the cluster state that the content is based on. */
   readonly version: number;
-  /** Returns the status without the version, because a new version alone needs no write. */
+  /** Returns the status without `version`, because a change of only that field is not written. */
   readonly statusOf: (object: KubeObject) => Fields;
 }
 
@@ -117,7 +117,7 @@ export function nodeSpecOf({
   return { nodeId, nodeType, tier, version, address: `${host}:${grpcPort}` };
 }
 
-/** `copies` is undefined if the leader does not know the number yet. */
+/** `copies` is the number of shard copies on the node, or undefined if it is not known yet. */
 export function nodeStatusOf(
   object: KubeObject,
   node: NodeRecord,
@@ -145,7 +145,10 @@ export function nodeStatusOf(
   };
 }
 
-/** Returns the administrator's intent for the node (the most permanent of several), or "". */
+/**
+ * Returns what an operator has requested for the node, such as `drain`, or "" if nothing. Of
+ * several such intents, it returns the most permanent one.
+ */
 function intentOf(nodeId: string, { intents }: ClusterState): string {
   const kinds = ["replace", "drain", "restart", "exclude"] as const;
   return kinds.find((kind) => intents.has(intentKey(kind, nodeId))) ?? "";

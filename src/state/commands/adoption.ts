@@ -1,6 +1,6 @@
 /**
- * Commands for shards that already exist on data nodes but not in the state: create an index from
- * them, or delete them.
+ * Commands for shards that already exist on data nodes but not in the state (dangling shards):
+ * create an index from them, or delete them.
  */
 import { assertDefined } from "../../base/assert.js";
 import { counted } from "../../base/counted.js";
@@ -57,8 +57,9 @@ export interface AdoptedShard {
 }
 
 /**
- * Creates an index from shards on data nodes. Its primaries are unassigned and in-sync. The leader
- * resumes each one when its node reports it, as after a restart, and never creates it empty.
+ * Creates an index from shards on data nodes. Its primaries are unassigned and in-sync. When a node
+ * reports its primary, the leader starts that primary from the existing files, as after a restart,
+ * and never creates it empty.
  */
 export interface IndexAdopt extends NewIndex {
   readonly kind: "index.adopt";
@@ -76,9 +77,10 @@ export interface StrayShard {
 }
 
 /**
- * Allows the leader to delete dangling shards. If the index exists, the copies are recorded as
- * superseded. Otherwise they are recorded in a tombstone, as if the index had been deleted. The
- * proposer checks that the nodes have these copies.
+ * Allows the leader to delete dangling shards. If the index exists, the copies are added to
+ * `superseded`, the list of copies whose files may be deleted. Otherwise they are recorded in a
+ * tombstone, as if the index had been deleted. The proposer checks that the nodes have these
+ * copies.
  */
 export interface IndexDiscard {
   readonly kind: "index.discard";
@@ -208,8 +210,8 @@ function adoptedHoldersProblem(draft: Draft, { name, shards }: IndexAdopt): Reje
       const text = `${where}: node [${nodeId}] is a ${node.nodeType} node and holds no shards`;
       return rejection("wrong_state", text, details);
     }
-    // A node without `peer_recovery` identifies shards only by name, and keeps the files of deleted
-    // shards.
+    // A node without the capability `peer_recovery` identifies shards only by name, and keeps the
+    // files of deleted shards.
     const isDeleted =
       !hasCapability(node, "peer_recovery") &&
       isInTombstones(tombstones, { nodeId, shard: number });
@@ -265,9 +267,9 @@ function conflictOf(
 }
 
 /**
- * Rejects a node without `peer_recovery`. It identifies shards only by name, so an order to delete
- * the dangling shard would stop that shard of any index with this name, and would not delete the
- * files.
+ * Rejects a node without the capability `peer_recovery`. Such a node identifies shards only by
+ * name, so an order to delete the dangling shard would stop that shard of any index with this name,
+ * and would not delete the files.
  */
 function strayHolderProblem(
   draft: Draft,

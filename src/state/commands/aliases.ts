@@ -202,7 +202,7 @@ export function newAliasesConflict(
   return undefined;
 }
 
-/** Returns the options for an `IndexRecord`, which omits aliases without options. */
+/** Returns the value for `IndexRecord.aliasOptions`, which omits aliases without options. */
 export function recordedOptions(
   options: Iterable<readonly [string, AliasOptions]>,
 ): IndexRecord["aliasOptions"] {

@@ -13,7 +13,7 @@ export interface ClusterInit {
   readonly kind: "cluster.init";
   readonly clusterUuid: string;
   readonly clusterName: string;
-  /** Newest feature version that all initial members know. Omitted if it is 1. */
+  /** Newest feature version (versions.ts) that all initial members know. Omitted if it is 1. */
   readonly featureVersion?: number;
 }
 

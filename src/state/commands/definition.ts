@@ -13,14 +13,15 @@ export interface CommandDefinition<C extends AnyCommand> {
   readonly codec: Fields<Omit<C, "kind">>;
   /**
    * Checks the command without the state. It runs before the command is proposed, and again when
-   * the command is applied. The result must be the same on all members with this feature version.
+   * the command is applied. The result must be the same on all members with this feature version
+   * (versions.ts).
    */
   readonly validate?: (command: C, featureVersion: number) => Rejection | undefined;
   /** All members must change the state in exactly the same way, whatever release they run. */
   readonly apply: (draft: Draft, command: C) => CommandResult;
   /**
-   * Rejects a command that some members may not know yet. Omitted if all releases know it. Most
-   * commands use `introducedBy` from versions.ts.
+   * Rejects a command that some members may not know yet. Omitted if all releases know the command.
+   * Most commands use `introducedBy` from versions.ts.
    */
   readonly since?: (state: Versioned, command: C) => Rejection | undefined;
 }

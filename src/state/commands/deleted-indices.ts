@@ -136,8 +136,8 @@ function conflictOf(draft: Draft, index: IndexRecord): Rejection | undefined {
 /**
  * Returns the tombstone that prevents restoring the deleted index `uuid`, if there is one. It
  * belongs to an index with the same name that was deleted later, and that either can still be
- * restored or has files on a running node that also has files of `uuid`. For a request without a
- * UUID, such a node would use the files of the wrong index.
+ * restored or shares a running node with the files of `uuid`. If a request names the index without
+ * its UUID, such a node would use the files of the wrong index.
  */
 export function laterIndexOf(
   { tombstones, nodes }: ClusterState,

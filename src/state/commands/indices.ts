@@ -88,7 +88,7 @@ export interface IndexSettingsPatch {
   readonly compression?: IndexSettings["compression"];
   readonly tiering?: IndexSettings["tiering"];
   readonly delayedTimeoutMs?: number;
-  /** By flat name. Null removes a setting. */
+  /** Other settings by flat name, such as `index.blocks.write`. Null removes a setting. */
   readonly custom?: Readonly<Record<string, string | null>>;
 }
 
@@ -165,7 +165,10 @@ export const indexCommands: CommandTable<IndexCreate | IndexSettingsUpdate | Ind
   },
 };
 
-/** Rejects a mapping in OpenSearch's format if older masters cannot read it, or would round it. */
+/**
+ * Rejects a mapping in OpenSearch's format if masters of an older release cannot read it, or would
+ * round a number in it.
+ */
 export function exactMappingsProblem(state: Versioned, mappings: Mappings): Rejection | undefined {
   if (typeof mappings !== "string") return undefined;
   return (

@@ -20,22 +20,24 @@ export interface NodeIntentSet {
   readonly replacementId: string;
   readonly owner: string;
   readonly reason: string;
-  /** 0 = until an operator clears it. */
+  /** Wall-clock time at which the intent expires, or 0 if it lasts until an operator clears it. */
   readonly expiresAtMs: number;
 }
 
-/** If there is no such intent, nothing changes. */
+/** Removes an intent, and changes nothing if the node has no such intent. */
 export interface NodeIntentClear {
   readonly kind: "node.intentClear";
   readonly nodeId: string;
   readonly intent: NodeIntentKind;
   /** If true, the intent is cleared only if it has expired. The leader sets this flag. */
   readonly onlyExpired: boolean;
-  /** Epoch of the leader that decided, or 0 for an operator's command, which any leader accepts. */
+  /**
+   * Epoch (term) of the proposing leader, or 0 for an operator's command, valid under any leader.
+   */
   readonly epoch: number;
 }
 
-/** Records the copies and bytes on a node when an intent begins, to measure its progress. */
+/** Records the shard copies and bytes on a node when an intent begins, to measure its progress. */
 export interface NodeIntentNoted {
   readonly kind: "node.intentNoted";
   readonly epoch: number;
@@ -157,7 +159,7 @@ function expiryProblem(command: NodeIntentSet, nowMs: number): Rejection | undef
   return rejection("invalid_argument", text, { nodeId, expiresAtMs, nowMs });
 }
 
-/** A node cannot replace another one while its own copies leave it. */
+/** A node cannot replace another one while it is itself being drained or replaced. */
 function leavingReplacementProblem(draft: Draft, command: NodeIntentSet): Rejection | undefined {
   const { replacementId, nodeId } = command;
   if (replacementId === "") return undefined;

@@ -62,7 +62,10 @@ export interface NodeUnregister {
   readonly nodeId: string;
   /** If set, the command has no effect unless this process is the registered one. */
   readonly processUuid?: string;
-  /** If set, the command is rejected unless the node still has this incarnation. */
+  /**
+   * If set, the command is rejected unless the node still has this incarnation, a number that
+   * increases with each registration.
+   */
   readonly incarnation?: number;
 }
 
@@ -168,7 +171,7 @@ function attributesProblem(attributes: NodeAttributes): Rejection | undefined {
   );
 }
 
-/** Does not check the length of the list, which is truncated later. */
+/** Does not check the length of the list, because `sortedDangling` truncates it. */
 function danglingProblem({ nodeId, epoch, dangling }: NodeDangling): Rejection | undefined {
   const problem = nodeIdProblem(nodeId) ?? naturalProblem("epoch", epoch);
   if (problem !== undefined) return problem;

@@ -41,7 +41,7 @@ export interface ClusterSettingsUpdate {
   readonly expiresInMs?: number;
 }
 
-/** Restores the values from before the change with this version. */
+/** Reverts the change of settings that produced this version of the cluster state. */
 export interface ClusterSettingsRevert {
   readonly kind: "cluster.revertSettings";
   readonly version: number;
@@ -51,7 +51,7 @@ export interface ClusterSettingsRevert {
 export interface ClusterSettingsExpire {
   readonly kind: "cluster.expireSettings";
   /**
-   * Settings expire if they are due at this time, or at the log entry's time if that is earlier.
+   * A setting expires if it is due both at this wall-clock time and at the time of the log entry.
    */
   readonly untilMs: number;
 }

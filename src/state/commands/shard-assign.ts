@@ -1,7 +1,8 @@
 /**
  * The command `shard.assign`, which assigns, moves, cancels or promotes copies as the allocation
  * loop or an operator has decided. Each decision is checked against the current state: the version
- * of the shard that it is based on, the node, and the source of the documents.
+ * of the shard that it is based on, the node, and the source of the documents. A decision names a
+ * copy by its slot, a number that identifies the copy within its shard.
  */
 import { assert, assertDefined } from "../../base/assert.js";
 import { counted } from "../../base/counted.js";
@@ -103,7 +104,6 @@ interface ForceDecision extends PlaceDecision {
 }
 
 export type Assignment =
-  /** Assigns an unassigned copy to a node. */
   | (PlaceDecision & { readonly action: "assign"; readonly source: RecoverySource })
   /** Starts an unassigned copy that is in-sync, because its node has returned with it. */
   | (CopyDecision & { readonly action: "resume" })
@@ -119,7 +119,7 @@ export type Assignment =
    */
   | (ForceDecision & {
       readonly action: "stalePrimary";
-      /** Also replaces copies that are active or may return. */
+      /** If true, also replaces copies that are active or whose nodes may still have them. */
       readonly replacesActive?: boolean;
     })
   /** Like `stalePrimary`, but without any documents. */
@@ -128,7 +128,9 @@ export type Assignment =
 /** A batch of decisions. Each one is accepted or rejected separately. */
 export interface ShardAssign {
   readonly kind: "shard.assign";
-  /** Epoch of the leader that decided. 0 = from an operator, valid under any leader. */
+  /**
+   * Epoch (term) of the proposing leader, or 0 for an operator's command, valid under any leader.
+   */
   readonly epoch: number;
   /** Human-readable reason, such as "index created" or "node n4 joined". */
   readonly reason: string;
@@ -348,7 +350,8 @@ function emptyReplicaProblem(
   if (shard.everStarted) {
     return shardRejection(index, shard, "its primary was started, so a replica is copied from it");
   }
-  // A primary on an older node might accept documents before it knows its replicas.
+  // A primary on a node without the capability `empty_replicas` might accept documents before it
+  // knows its replicas.
   const unfit = [nodeId, primaryOf(shard)?.nodeId ?? ""].find(
     (id) => !hasCapabilityNow(draft, id, "empty_replicas"),
   );

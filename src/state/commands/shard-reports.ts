@@ -82,10 +82,13 @@ export interface ReportingProcess {
   readonly processUuid: string;
 }
 
-/** A copy that can be used now. A replica becomes in-sync. */
+/** Reports that a copy has finished its recovery. A replica becomes in-sync. */
 export interface ShardStartedItem extends ShardRef {
   readonly allocationId: string;
-  /** Primary term known to the node. 0 if it does not know terms, like the older Go data node. */
+  /**
+   * Primary term known to the node. 0 if the node does not track terms, like the older Go data
+   * node.
+   */
   readonly primaryTerm: number;
   readonly process?: ReportingProcess;
 }
@@ -110,12 +113,15 @@ export interface ShardFailedItem extends ShardRef {
 
 export interface ShardFailed {
   readonly kind: "shard.failed";
-  /** Epoch of the leader that decided, or 0 for a node's report, which any leader accepts. */
+  /** Epoch (term) of the proposing leader, or 0 for a node's report, valid under any leader. */
   readonly epoch: number;
   readonly items: readonly ShardFailedItem[];
 }
 
-/** Confirms that a node has deleted the files of superseded copies and of deleted indices. */
+/**
+ * Confirms that a node has deleted the files of superseded (replaced) copies and of deleted
+ * indices.
+ */
 export interface ShardCleaned {
   readonly kind: "shard.cleaned";
   readonly epoch: number;
@@ -331,8 +337,8 @@ function startProblem(
 }
 
 /**
- * Cancels empty replicas that did not start in the same entry as their new primary. The primary
- * accepts documents from now on, so these replicas must be copied from it.
+ * Cancels replicas that were created empty but did not start in the same log entry as their new
+ * primary. The primary accepts documents from now on, so these replicas must be copied from it.
  */
 function cancelLateReplicas(draft: Draft, item: ShardStartedItem): void {
   const found = findShard(draft, item);

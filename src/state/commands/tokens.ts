@@ -102,7 +102,7 @@ function deleteToken(draft: Draft, { name }: TokenDelete): CommandResult {
   return done();
 }
 
-/** The previous secret is valid until `formerUntilMs`, unless it or the new one expires first. */
+/** The previous secret stays valid until `formerUntilMs`, unless either secret expires earlier. */
 function formerOf(known: AccessToken, next: TokenSet): NonNullable<AccessToken["former"]> {
   const ends = [known.expiresAtMs, next.expiresAtMs, next.formerUntilMs];
   return { hash: known.hash, expiresAtMs: Math.min(...ends.filter((endMs) => endMs !== 0)) };
@@ -114,7 +114,7 @@ function expiryProblem({ name, expiresAtMs }: TokenSet, nowMs: number): Rejectio
   return rejection("invalid_argument", text, { token: name, expiresAtMs, nowMs });
 }
 
-/** A secret identifies its token, so no two tokens can have the same. */
+/** A secret identifies its token, so no two tokens can have the same secret. */
 function secretProblem(draft: Draft, hash: string): Rejection | undefined {
   for (const token of draft.before.tokens.values()) {
     if (token.hash !== hash && token.former?.hash !== hash) continue;
@@ -125,7 +125,8 @@ function secretProblem(draft: Draft, hash: string): Rejection | undefined {
 }
 
 /**
- * Both valid secrets of a token must have the same role, because the list of tokens shows only one.
+ * Both valid secrets of a token must have the same role, because the list of tokens shows only one
+ * role for each token.
  */
 function roleProblem({ name, role }: AccessToken, newRole: string): Rejection {
   const text =

@@ -11,7 +11,10 @@ import {
 } from "./index-settings.js";
 import { finalNodeSettings, staticNodeSettings } from "./node-settings.js";
 
-/** Time at which a setting can change, as described in index-settings.ts. */
+/**
+ * A setting can change at any time (`dynamic`), only on a closed index or in the configuration file
+ * of a node (`static`), never (`final`), or only through the cluster itself (`private`).
+ */
 export type SettingChanges = "dynamic" | "static" | "final" | "private";
 
 export interface KnownSetting {

@@ -349,7 +349,7 @@ export const staticNodeSettings = `
   transport.type.default
 `;
 
-/** Must be the same for the whole life of a cluster. */
+/** Settings that must stay the same for the whole life of a cluster. */
 export const finalNodeSettings = `
   cluster.index.restrict.replication.type false
   cluster.indices.replication.strategy DOCUMENT

@@ -6,7 +6,7 @@
 
 import { listOf } from "../setting-values.js";
 
-/** `cause` is the error in `caused_by`. */
+/** `cause` is the nested error that an OpenSearch error response has in `caused_by`. */
 export interface ValueProblem {
   readonly reason: string;
   readonly cause?: ErrorCause;
@@ -83,7 +83,7 @@ export function valueProblem(key: string, kind: string, text: string): ValueProb
   return checks[name]?.({ key, text, range });
 }
 
-/** Filters by address accept patterns, too. */
+/** Checks the IP addresses in an allocation filter, which may also be patterns with `*`. */
 function addressProblem(key: string, text: string): ValueProblem | undefined {
   const isAddress = (one: string): boolean =>
     one.includes("*") ||
