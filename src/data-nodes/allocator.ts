@@ -1,6 +1,7 @@
 /**
  * Assigns copies to data nodes while this member leads. The allocator places unassigned copies,
- * requests a balanced placement from the planner, and proposes the moves that lead to it.
+ * requests a balanced placement from the planner (placement/balancer/), and proposes the moves that
+ * lead to it.
  */
 import { type ClusterView, shardKey } from "../placement/view/cluster-view.js";
 import { DesiredMoves, type PlanBasis } from "../placement/placing/moves.js";
@@ -127,8 +128,8 @@ export class Allocator {
   }
 
   /**
-   * Runs while no data node is ready. Proposes `shard.noPlace`, the command that records that no
-   * data node can take a new shard.
+   * Runs while no data node is ready to get copies (see `NodeTracker.ready`). Proposes
+   * `shard.noPlace`, the command that records that no data node can take a new shard.
    */
   #reportMissingNodes(nowMs: number): void {
     const isDue = this.#isDue || nowMs >= this.#wakeAtMs;
@@ -159,9 +160,10 @@ export class Allocator {
   }
 
   /**
-   * Urgent requests start immediately. Others wait until no copy is being placed, created or moved,
-   * but at most for `planUnsettledMs`. New indices need no plan, because their copies are placed in
-   * balance.
+   * Urgent plan requests wait only for a minimum time since the previous plan. Others wait until no
+   * copy is being placed, created or moved, but at most for `planUnsettledMs`. Others also wait
+   * briefly after the creation of an index, whose copies are already spread evenly when they are
+   * placed.
    */
   #startPlan(nowMs: number): void {
     if (this.#isStuck(nowMs)) this.#requestPlan(true, nowMs);
@@ -359,7 +361,10 @@ class PlanFeeder {
     this.#queuedDeltas = [];
   }
 
-  /** Sends the changed workloads in parts, because there can be too many for one request. */
+  /**
+   * Sends the changed workloads (search and write time) of shards in parts, because there can be
+   * too many for one request.
+   */
   sendWorkloads(): void {
     const { workloads, view } = this.#session;
     if (!this.isLoaded || !workloads.hasChanges) return;
@@ -388,8 +393,9 @@ class PlanFeeder {
   }
 
   /**
-   * Sends every change of disk usage, because the placement rules use exact values. Sends the load
-   * of a node only after a large change, because small fluctuations would move copies.
+   * Sends every change of disk usage, because the placement rules use exact values. Sends the
+   * `heat` of a node (CPU usage and request rates) only after a large change, because small
+   * fluctuations would move copies.
    */
   #addNodeStats(items: FeedItem[], changed: ReadonlySet<string>): void {
     for (const [nodeId, tracker] of this.#session.trackers) {

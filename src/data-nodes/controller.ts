@@ -35,12 +35,12 @@ export interface ControllerStats {
   readonly session: SessionStats | undefined;
 }
 
-/** State of the leader, for the API. Other members return undefined. */
+/** In-memory data of the leader, for the API. Other members return undefined or an empty map. */
 export interface LeaderQueries {
   leaderStats(): LeaderStats | undefined;
   /** Returns a live object, not a snapshot: it is modified whenever a log entry is applied. */
   view(): ClusterView | undefined;
-  /** Moves of the current plan that are still to be done. */
+  /** Moves of copies that the planner has chosen, and that have not started yet. */
   moves(): UpcomingMoves | undefined;
   /** Undefined if the node is not a registered data node. */
   nodeFigures(nodeId: string): NodeFigures | undefined;
@@ -199,8 +199,8 @@ async function probeAt(
 }
 
 /**
- * Returns true if both answers come from one process. The existing Go nodes have no process ID, but
- * two nodes with the same ID have different shards.
+ * Returns true if both answers come from one process. The older data nodes, written in Go, report
+ * no process UUID, so they count as one process if both answers list the same shards.
  */
 function isSameProcess(one: NodeAnswer, other: NodeAnswer): boolean {
   if (one.nodeId !== other.nodeId || one.processUuid !== other.processUuid) return false;

@@ -60,7 +60,7 @@ export type OrderOutcome =
   | { readonly kind: "refused"; readonly detail: string; readonly lasting: boolean }
   /** The result is unclear or temporary. The order can be repeated. */
   | { readonly kind: "retry"; readonly detail: string }
-  /** The node follows a newer leader or another cluster. */
+  /** The node rejected the order, because it has accepted a newer leader or another cluster. */
   | { readonly kind: "fenced"; readonly detail: string }
   /** The call was cancelled. The result is unknown. */
   | { readonly kind: "dropped" };
@@ -70,13 +70,17 @@ interface OrderCall {
   readonly order: Order;
   readonly authority: OrderAuthority;
   readonly limits: CallLimits;
-  /** True if the node has `peer_recovery`, and so reports when a copy is complete. */
+  /**
+   * True if the node has the capability `peer_recovery`: it copies a shard from the primary after
+   * it has responded, and reports when the copy is complete.
+   */
   readonly peerRecovery: boolean;
 }
 
 /**
- * Sends an order and interprets the response. The Go data nodes respond "already exists" both for a
- * loaded shard and for the files of a deleted one, so a second call finds out which it is.
+ * Sends an order and interprets the response. The older data nodes, written in Go, respond "already
+ * exists" both for a loaded shard and for the files of a deleted one, so a second call finds out
+ * which it is.
  */
 export async function executeOrder(call: OrderCall): Promise<OrderOutcome> {
   const answer = await call.client.send(call.order, call.authority, call.limits);
@@ -89,7 +93,7 @@ export async function executeOrder(call: OrderCall): Promise<OrderOutcome> {
     case "timeout":
       return { kind: "retry", detail: detailOf(failure) };
     case "unimplemented":
-      // A node without this method does not need roles and peers.
+      // A node that does not implement updates has no use for their content: roles and peers.
       if (call.order.kind === "update") return { kind: "done" };
       return { kind: "refused", detail: detailOf(failure), lasting: true };
     case "answered":
@@ -124,7 +128,8 @@ async function interpretCreate(call: OrderCall, failure: CallFailure): Promise<O
   }
   if (failure.code === grpcStatus.invalidArgument)
     return { kind: "refused", detail, lasting: true };
-  // The node has no stale copy to open, so a retry cannot succeed.
+  // An order with the source `stale` opens existing files, but the node has no usable ones, so a
+  // retry cannot succeed.
   const isGone = failure.code === grpcStatus.notFound || failure.code === grpcStatus.dataLoss;
   if (call.order.kind === "create" && call.order.source === "stale" && isGone) {
     return { kind: "refused", detail, lasting: false };

@@ -283,7 +283,10 @@ function diskOf(stats: StatsMessage): DiskFigures | undefined {
   return isSane ? { totalBytes, usedBytes } : undefined;
 }
 
-/** Returns undefined for the existing Go nodes, which report no rates. */
+/**
+ * Returns the CPU usage and the request rates, or undefined if they are impossible or missing (the
+ * older data nodes, written in Go, report no rates).
+ */
 function heatOf(stats: StatsMessage): NodeHeat | undefined {
   const {
     cpu_usage_percent: cpuPercent,
@@ -316,14 +319,15 @@ type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
 /**
  * Number of entries of the previous report, from the expected position on, in which the reader
- * looks for a reported shard. One is not enough, because the node may have removed shards since
- * then.
+ * looks for a reported shard. One entry is not enough, because the node may have removed shards
+ * since then.
  */
 const guessesCountMax = 8;
 
 /**
- * Parses the answers of one node to GetNodeStats. Most of a report repeats the previous one.
- * Repeated shards stay the same objects, which saves memory and makes comparisons fast.
+ * Parses the answers of one node to GetNodeStats. Most of a report repeats the previous one. For an
+ * unchanged shard, the reader returns the object of the previous report, which saves memory and
+ * makes comparisons fast.
  */
 export class NodeAnswerReader {
   /** Shards of the last answer that contained any. */

@@ -19,7 +19,7 @@ export interface ReportedShard {
   readonly primaryTerm: number;
   readonly isPrimary: boolean;
   readonly phase: "initializing" | "started" | "unknown";
-  /** Version of the shard record in the last order, or 0. */
+  /** Version of the shard record in the last order that the node has received, or 0 if unknown. */
   readonly shardVersion: number;
   /** Reason why the copy could not recover, or empty. */
   readonly failure: string;
@@ -128,13 +128,16 @@ export interface DeleteOrder extends OrderBase {
 
 export type Order = CreateOrder | UpdateOrder | DeleteOrder;
 
-/** Identifies a leader. Nodes with `fencing` reject orders of earlier ones. */
+/**
+ * Identifies a leader by its epoch, which increases with each new leader. Nodes with the capability
+ * `fencing` reject orders of earlier leaders.
+ */
 export interface Leadership {
   readonly clusterUuid: string;
   readonly epoch: number;
 }
 
 export interface OrderAuthority extends Leadership {
-  /** Process that the order is for, or empty if the node registered without a process ID. */
+  /** Process of the data node that the order is for, or empty if it registered without a UUID. */
   readonly processUuid: string;
 }

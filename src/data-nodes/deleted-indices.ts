@@ -41,10 +41,10 @@ interface RestorableIndex {
 
 /**
  * The indices of one purge command. Their number is limited, because every member must hash the
- * tombstone of each purged index.
+ * tombstone (the record of a deleted index in the state) of each purged index.
  */
 class PurgeBatch {
-  /** By index UUID. */
+  /** Reason for the purge, by index UUID. */
   readonly reasons = new Map<string, string>();
   #shardsCount = 0;
 
@@ -77,7 +77,8 @@ export class DeletedIndices {
     this.#stuck = new StuckCopies(deps);
     const kept = [...deps.view.state.tombstones.values()].filter((one) => one.kept !== undefined);
     kept.sort((a, b) => a.deletedAtMs - b.deletedAtMs);
-    // The clock of an earlier leader may have been ahead.
+    // Uses the earlier time, because `controlPlane.nowMs()` can be too late if the clock of an
+    // earlier leader was ahead.
     const timeMs = Math.min(deps.clock.wallMs(), deps.controlPlane.nowMs());
     for (const one of kept) this.note(one.indexUuid, one, Math.max(0, timeMs - one.deletedAtMs));
   }
@@ -144,7 +145,10 @@ export class DeletedIndices {
     );
   }
 
-  /** Ignores nodes without `peer_recovery`, because they keep the files even after a purge. */
+  /**
+   * Ignores nodes without the capability `peer_recovery`, because they keep the files even after a
+   * purge.
+   */
   #addNameConflicts(name: string, purges: PurgeBatch): PurgeBatch {
     const { indices, nodes, tombstones } = this.#deps.view.state;
     const uuids = indices.has(name) ? this.#uuidsByName.get(name) : undefined;

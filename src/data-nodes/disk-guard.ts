@@ -1,8 +1,8 @@
 /**
  * Makes indices read-only before a disk is full. An index with a copy on a disk above the flood
  * stage gets a block. The block is removed when all disks of the index are below the high
- * watermark. As in OpenSearch, the leader does this even if an operator has set or removed the
- * block manually.
+ * watermark. As in OpenSearch, the leader sets and removes the block even if an operator has set or
+ * removed the block manually.
  */
 import type { DiskFigures } from "../placement/view/leader-stats.js";
 import { diskStage } from "../placement/rules/capacity.js";
@@ -19,7 +19,7 @@ export class DiskGuard {
   readonly #deps: DiskGuardDeps;
   readonly #blocked = new Set<string>();
   readonly #proposed = new Set<string>();
-  /** Earliest time for the next change of each index's block. */
+  /** By index name: the earliest monotonic time for the next change of its block. */
   readonly #cooldownUntilMs = new Map<string, number>();
 
   constructor(deps: DiskGuardDeps) {

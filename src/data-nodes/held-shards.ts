@@ -1,6 +1,6 @@
 /**
  * The leader's record of the shards on one data node: the node's last full report, updated by the
- * orders that the node has acknowledged since then.
+ * orders (to create, update or delete a copy) that the node has acknowledged since then.
  */
 import { shardKey } from "../placement/view/cluster-view.js";
 import { isSameCondition, type Order, type ReportedShard } from "./data-node.js";
@@ -10,7 +10,7 @@ export interface HeldView {
   readonly requestedAtVersion: number;
   /**
    * Returns the reported copies of a shard. There can be several if the node has files of an
-   * earlier index.
+   * earlier index with the same name.
    */
   of(key: string): readonly ReportedShard[];
   /**
@@ -35,7 +35,7 @@ export interface ReportChanges {
   readonly changed: readonly string[];
   /** Keys of shards of which only the size or the number of documents has changed. */
   readonly resized: readonly string[];
-  /** All copies that are not complete. */
+  /** All reported copies that are still initializing, whether or not they have changed. */
   readonly incomplete: readonly ReportedShard[];
 }
 

@@ -16,7 +16,7 @@ import type { ControlPlane, Subscription, WatchSink } from "../cluster/control-p
 export interface ScannedState {
   readonly view: ClusterView;
   readonly unfencedDelays: UnfencedNodeDelays;
-  /** Allocation IDs of copies that an earlier leader may have ordered. */
+  /** Allocation IDs of copies that an earlier leader may have ordered a data node to create. */
   readonly maybeOrdered: Set<string>;
 }
 
@@ -98,9 +98,10 @@ export class MissedChanges {
 }
 
 /**
- * Nodes without `fencing` may still carry out orders of the previous leader. Until the deadline of
- * such orders has passed, the new leader delays the assignment of copies that these nodes may be
- * creating, and of indices whose shards they may be deleting.
+ * Nodes without the capability `fencing` may still carry out orders of the previous leader to
+ * create or delete copies. Until the deadline of such orders has passed, the new leader delays the
+ * assignment of copies that these nodes may be creating, and of indices whose shards they may be
+ * deleting.
  */
 export class UnfencedNodeDelays {
   readonly #nodes: ClusterState["nodes"];

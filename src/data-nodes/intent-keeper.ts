@@ -22,8 +22,8 @@ interface Expiry {
 export class IntentKeeper {
   readonly #deps: IntentKeeperDeps;
   /**
-   * Intents whose start is not recorded yet, with the monotonic time at which this leader first saw
-   * each.
+   * Intents for which the copies and bytes at the start are not recorded yet, with the monotonic
+   * time at which this leader first saw each.
    */
   readonly #unrecorded = new Map<string, number>();
   /**
@@ -36,14 +36,15 @@ export class IntentKeeper {
 
   constructor(deps: IntentKeeperDeps) {
     this.#deps = deps;
-    // The clock of an earlier leader may have been ahead.
+    // Uses the earlier time, because `controlPlane.nowMs()` can be too late if the clock of an
+    // earlier leader was ahead.
     const timeMs = Math.min(deps.clock.wallMs(), deps.controlPlane.nowMs());
     for (const [key, intent] of deps.view.state.intents.entries()) {
       this.noteIntent(key, intent, timeMs);
     }
   }
 
-  /** `timeMs` is the current wall-clock time. */
+  /** `intent` is undefined if it was removed, and `timeMs` is the current wall-clock time. */
   noteIntent(
     key: string,
     intent: NodeIntent | undefined,

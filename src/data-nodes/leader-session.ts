@@ -1,6 +1,8 @@
 /**
- * Creates and runs the components that manage the data nodes during one leadership: prober,
- * allocator, order driver and periodic checks. The controller starts one session for each epoch.
+ * Creates and runs the components that manage the data nodes during one leadership: the prober
+ * (liveness and reports), the allocator (choice of nodes), the order driver (requests to create,
+ * update and delete copies) and periodic checks. The controller starts one session for each epoch,
+ * a number that increases with each new leader.
  */
 import { shardKey, type ClusterView } from "../placement/view/cluster-view.js";
 import type {
@@ -152,7 +154,8 @@ export class LeaderSession {
       ...timeouts,
       disk: tracker.disk,
       heat: tracker.lastHeat,
-      // Only the existing Go nodes, which have no capabilities, send no heartbeats.
+      // Only the older data nodes, written in Go, lack `peer_recovery`, and they send no
+      // heartbeats.
       heartbeatAgeMs: peerRecovery ? nowMs - tracker.heartbeatAtMs : undefined,
       hasSentHeartbeat: tracker.hasSentHeartbeat,
       connectionProblems: tracker.connectionProblems,
@@ -202,7 +205,7 @@ export class LeaderSession {
     return this.#session.trackers.get(nodeId)?.lastSeenWallMs;
   }
 
-  /** Omits primaries without a report. */
+  /** Yields the figures of the primaries of each index, except those that no node has reported. */
   *shardFigures(names?: Iterable<string>): Generator<readonly ShardFigures[], undefined> {
     const { trackers, view } = this.#session;
     const { indices } = view.state;
@@ -301,7 +304,10 @@ export class LeaderSession {
     });
   }
 
-  /** Delays the iteration while `mayWait` returns true, up to `iterationDelayMsMax`. */
+  /**
+   * Delays the iteration while `mayWait` returns true (during a garbage collection), but at most
+   * until `iterationDelayMsMax` after the previous iteration.
+   */
   #iterateSoon(): void {
     if (this.#abort.signal.aborted) return;
     const { clock, mayWait } = this.#session;

@@ -18,7 +18,7 @@ export interface LeaderStatsSources {
   readonly workloads: WorkloadTracker;
 }
 
-/** Returns the data for placement decisions. It is a live view of `sources`. */
+/** Returns a live view of `sources`, as the input of placement decisions. */
 export function leaderStatsOf(sources: LeaderStatsSources, nowMs: number): LeaderStats {
   const { trackers, unfencedDelays, sizes } = sources;
   return {
@@ -146,10 +146,7 @@ export class ChangedStats {
     this.#shards.delete(key);
   }
 
-  /**
-   * Returns true if it is time for a plan to consider the collected changes, then false until
-   * further changes are due.
-   */
+  /** Returns true once, `figuresQuietMs` after the first change since it last returned true. */
   isDue(nowMs: number): boolean {
     if (nowMs < this.#dueAtMs) return false;
     this.#dueAtMs = Infinity;
@@ -187,7 +184,7 @@ export function isHeatChanged(before: NodeHeat | undefined, now: NodeHeat | unde
   );
 }
 
-/** Returns true if the size has changed by about a tenth. */
+/** Returns true if the two sizes are in different size classes, which are about 9 % apart. */
 export function isSizeChanged(beforeBytes: number, nowBytes: number): boolean {
   return sizeClass(beforeBytes) !== sizeClass(nowBytes);
 }

@@ -1,4 +1,7 @@
-/** Prevents a deposed leader from sending orders and proposing commands. */
+/**
+ * Prevents a deposed leader from proposing commands, and from sending orders (to create, update or
+ * delete a copy) to data nodes.
+ */
 import type { Clock } from "../base/clock.js";
 import type { ControlPlane } from "../cluster/control-plane.js";
 import { limits } from "./limits.js";
@@ -20,7 +23,7 @@ export interface FenceDeps {
 
 /**
  * Stops all orders after a pause in which another leader may have been elected, until a quorum
- * confirms this one.
+ * confirms that this member still leads.
  */
 export class LeadershipFence {
   readonly #deps: FenceDeps;
@@ -52,7 +55,7 @@ export class LeadershipFence {
     this.#confirmWithRetries();
   }
 
-  /** Asks a quorum for confirmation, for orders that cannot be undone. */
+  /** Returns true if a quorum confirms this leader in time, as irreversible orders require. */
   async confirmNow(): Promise<boolean> {
     const { controlPlane, clock, epoch, signal } = this.#deps;
     const options = { deadlineMs: clock.monotonicMs() + limits.confirmBudgetMs, signal };

@@ -1,4 +1,8 @@
-/** Limits and intervals for the leader's management of data nodes. */
+/**
+ * Limits and intervals for the leader's management of data nodes. For probes, reports and orders,
+ * see data-node.ts. An iteration is one run of all components in leader-session.ts, and a plan is a
+ * search of the planner (placement/balancer/) for a better placement of the copies.
+ */
 import { assert } from "../base/assert.js";
 
 export const limits = {
@@ -12,7 +16,7 @@ export const limits = {
   /** Time that the leader waits for an overdue heartbeat before it probes the node. */
   heartbeatLateMs: 100,
   probeDeadlineMs: 2_000,
-  /** Reports with shards can be large. */
+  /** Deadline of a probe that requests a report of all shards, which can be large. */
   reportDeadlineMs: 10_000,
   /**
    * Must exceed the number of nodes in a lost zone: their unanswered probes must not block the
@@ -31,8 +35,8 @@ export const limits = {
   lostAfterMs: 10_000,
   lostWithoutRecoveryAfterMs: 30_000,
   /**
-   * Bounds of the silence limits for a node, which are derived from its gaps: the times between its
-   * consecutive heartbeats or responses.
+   * Bounds of the silence after which a node is unhealthy (suspect) or lost, which liveness.ts
+   * derives from the node's gaps: the times between its consecutive heartbeats or responses.
    */
   suspectFloorMs: 3_300,
   lostFloorMs: 4_000,
@@ -44,7 +48,7 @@ export const limits = {
   gapsKnownAfterMs: 60_000,
   /** A gap is remembered for one to two times this period. */
   gapsSpanMs: 1_800_000,
-  /** Number of unanswered probes before a node can be lost earlier than after `lostAfterMs`. */
+  /** A node counts as lost earlier than `lostAfterMs` only after this many unanswered probes. */
   probesBeforeLossCount: 2,
   refusedRetryMs: 500,
   /**
@@ -60,11 +64,12 @@ export const limits = {
   /** Time for which changed statistics are collected before a plan considers them. */
   figuresQuietMs: 1_000,
   /**
-   * Time over which the load of a node is averaged, and minimum time before the average is used.
+   * Time over which the load of a node (CPU usage, request rates and workloads) is averaged, and
+   * minimum time before the average is used.
    */
   heatSpanMs: 300_000,
   heatKnownAfterMs: 60_000,
-  /** Minimum time between requests for the workloads of a node. */
+  /** Minimum time between requests for the workloads (search and write time) of a node's copies. */
   workloadIntervalMs: 10_000,
   /**
    * Maximum number of copies per second whose workload all nodes together report. With more busy
@@ -86,16 +91,17 @@ export const limits = {
   workloadLastsMs: 3_600_000,
   /** Interval of plans while workloads affect placement. */
   workloadPlanIntervalMs: 30_000,
-  /** Time constant of the exponential decay of a node's count of new copies. */
+  /** Time constant of the exponential decay of the count of new shards' copies that a node got. */
   newCopyFadeMs: 3_600_000,
   /**
-   * Minimum changes that affect a plan: disk usage in percent, CPU usage in percentage points, and
-   * requests per second.
+   * Minimum changes that affect a plan: disk usage in percent of the disk, and CPU usage in
+   * percentage points. A request rate must double or halve, and its higher value must be at least
+   * `rateChangePerSecMin`.
    */
   diskChangePercent: 5,
   cpuChangePercent: 10,
   rateChangePerSecMin: 10,
-  /** Interval of the checks of disks, intents and versions. */
+  /** Interval of the checks of disks, intents (such as drains) and software versions. */
   checkIntervalMs: 1_000,
   /**
    * Maximum number of concurrent changes of flood-stage blocks, and pause between two changes for
@@ -110,7 +116,10 @@ export const limits = {
   firstReportWaitMs: 500,
   /** Interval at which the leader requests a routine full report from the next node. */
   rotationMs: 5_000,
-  /** Minimum time between reports that are requested because of a wrong number of shards. */
+  /**
+   * Minimum time between reports that are requested because a probe has returned an unexpected
+   * number of shards.
+   */
   recountMs: 2_000,
   reportGapMs: 50,
   /** Interval of reports while a node opens its copies. Doubles up to the maximum. */
@@ -162,9 +171,9 @@ export const limits = {
   brokenSpanMs: 600_000,
   confirmBudgetMs: 5_000,
   confirmRetryMs: 200,
-  /** Time without changes before the leader reports that new shards have no data node. */
+  /** Time without state changes before the leader records that new shards have no data node. */
   missingNodesPauseMs: 200,
-  /** Maximum delay of that report if the cluster state keeps changing. */
+  /** Maximum wait for such a pause if the cluster state keeps changing. */
   missingNodesWaitMsMax: 2_000,
   planGapMs: 250,
   /** Minimum time before a new plan request replaces a running one. */
@@ -177,7 +186,7 @@ export const limits = {
   /** Pause in rebalancing after an index was created. */
   creationRestMs: 3_000,
   /**
-   * Maximum time for which a new desired placement is delayed while copies are being placed,
+   * Maximum time for which a plan that is not urgent is delayed while copies are being placed,
    * created or moved.
    */
   planUnsettledMs: 5_000,
@@ -187,7 +196,10 @@ export const limits = {
    */
   sentShardsPerIterationCountMax: 5_000,
   scannedShardsPerIterationCountMax: 1_000,
-  /** Maximum time for which the next iteration can wait while `mayWait` returns true. */
+  /**
+   * Maximum time for which the next iteration can wait while `mayWait` (session.ts) returns true,
+   * as it does during a garbage collection.
+   */
   iterationDelayMsMax: 300,
   /** Delay before probes check `mayWait` again, and the maximum wait. */
   probesDelayMs: 20,

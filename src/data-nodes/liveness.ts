@@ -1,6 +1,7 @@
 /**
  * Pure functions that determine the status of a data node from its heartbeats, its responses to
- * probes, and its silence. The prober records the signs, and `NodeStatusProposer` proposes the status.
+ * probes, and its silence. prober.ts records each event as a {@link Sign}, and `NodeStatusProposer`
+ * (node-checks.ts) proposes the status.
  */
 import type { NodeStatus } from "../state/model.js";
 import { limits } from "./limits.js";
@@ -9,14 +10,17 @@ import { limits } from "./limits.js";
 export interface Liveness {
   /**
    * Time of the last heartbeat or correct answer. Initially, the time at which this leader started
-   * to wait.
+   * to track the node, or -Infinity if the node was already offline.
    */
   readonly heardAtMs: number;
   /** Like `heardAtMs`, but only for answers to probes. */
   readonly answeredAtMs: number;
   /** Number of refused or reset connections since the last sign of life. */
   readonly refusals: number;
-  /** True if the last probe was answered correctly. Only then are orders sent. */
+  /**
+   * True if the last probe was answered correctly. Only then does the leader send orders to create,
+   * update or delete copies.
+   */
   readonly reachable: boolean;
   /**
    * Description of the mismatch if the last response came from another node, process or cluster.
@@ -26,7 +30,7 @@ export interface Liveness {
   /** Reason why the node rejects the orders of this leader, or empty if it accepts them. */
   readonly disobedience: string;
   readonly gaps: GapHistory;
-  /** Number of probes since the last sign of life, and the time of the first one. */
+  /** Number of probes since the last sign of life, and the time of the first one (or Infinity). */
   readonly unansweredCount: number;
   readonly unansweredSinceMs: number;
 }
@@ -204,7 +208,7 @@ export function newGapHistory(nowMs: number): GapHistory {
 }
 
 export function noteGap(history: GapHistory, gapMs: number, nowMs: number): GapHistory {
-  // If the gap was so long that the node was lost, it only resets the limits to their defaults.
+  // A gap in which the node was lost counts as a shorter one that yields the default limits.
   const isAbsence = gapMs >= usualLimits(history, nowMs).lostAfterMs;
   const pauseMs = isAbsence ? limits.lostAfterMs / limits.silencePerGapFactor : gapMs;
   const rotated = rotateSpans(history, nowMs);

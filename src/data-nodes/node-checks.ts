@@ -1,6 +1,7 @@
 /**
  * The leader's periodic checks: status and statistics of data nodes, full disks, deleted indices,
- * expired intents and settings, and mixed software versions.
+ * expired settings and intents (requests of operators, such as a drain), and mixed software
+ * versions.
  */
 import { shardKey } from "../placement/view/cluster-view.js";
 import { diskStage } from "../placement/rules/capacity.js";
@@ -118,7 +119,8 @@ export class NodeChecks {
   }
 
   /**
-   * The copies of a restored index were reported before the restore, so their sizes are read again.
+   * If a deleted index is restored, takes the sizes of its shards from the last reports, because
+   * the next reports show no change.
    */
   #noteRestored(index: IndexRecord | undefined): void {
     for (const { number, copies, everStarted } of index?.shards ?? []) {
@@ -130,7 +132,9 @@ export class NodeChecks {
     }
   }
 
-  /** Sizes do not apply to a new index with the same name. */
+  /**
+   * Forgets the shard sizes of a deleted index, which do not apply to a new index with its name.
+   */
   #forgetSizes(before: IndexRecord | undefined, after: IndexRecord | undefined): void {
     if (before === undefined || before.uuid === after?.uuid) return;
     for (const { number } of before.shards) {

@@ -69,16 +69,17 @@ export class NodeRoster {
 
   #markIndex(change: Extract<Change, { kind: "index" }>): void {
     const { name, before, after } = change;
-    // Even a new index marks its shards: if it was restored or adopted from dangling shards, its
-    // copies are already on the nodes.
+    // Even a new index marks its shards: if it was restored or adopted from dangling shards (shards
+    // that the state did not know), its copies are already on the nodes.
     if (before?.uuid === after?.uuid && !isBlockChange(change)) return;
     for (const shard of before?.shards ?? []) this.#markShard(name, shard);
     for (const shard of after?.shards ?? []) this.#markShard(name, shard);
   }
 
   /**
-   * Marks the shards of `tombstone` on each node, unless `other`, the tombstone before or after the
-   * change, lists the same shards there and is equally restorable.
+   * Marks the shards of a deleted index on each node that its `tombstone` lists. `other` is the
+   * same tombstone on the other side of the change. Skips a node if both list the same shards for
+   * it, and agree on whether the index can be restored.
    */
   #markHolders(tombstone: Tombstone | undefined, other: Tombstone | undefined): void {
     if (tombstone === undefined) return;
@@ -100,7 +101,8 @@ export class NodeRoster {
   }
 
   /**
-   * Delays the next move to a node after one has failed, because the state counts no such failures.
+   * After a move to a node has failed, keeps the shard off that node for a while, because the state
+   * does not count failed moves.
    */
   #noteFailedMove(change: Extract<Change, { kind: "shard" }>): void {
     const { before, after, indexName, shard } = change;

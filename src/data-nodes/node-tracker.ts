@@ -1,6 +1,6 @@
 /**
- * The leader's in-memory data about each data node: liveness, last report, running orders, and the
- * shards that are marked for a check (see shard-marks.ts).
+ * The leader's in-memory data about each data node: liveness, last report, running orders (see
+ * data-node.ts), and the shards that are marked for a check (see shard-marks.ts).
  */
 import { type ClusterView, shardKey } from "../placement/view/cluster-view.js";
 import type {
@@ -53,7 +53,7 @@ export class NodeTracker {
   heldAtMs: number = -Infinity;
   /** Newest leader epoch that the node had accepted at its last report. */
   heldEpoch = 0;
-  /** Load in the last answer, or undefined if the node reports none. */
+  /** CPU usage and request rates in the last answer, or undefined if the node reports none. */
   lastHeat: NodeHeat | undefined;
   lastSeenWallMs: number | undefined;
   /**
@@ -73,7 +73,7 @@ export class NodeTracker {
   wantsReport = true;
   nextProbeAtMs: number;
   askedAtMs: number = -Infinity;
-  /** Time from which a probe requests the workloads. */
+  /** Earliest time at which a probe requests the workloads (search and write time) again. */
   workloadsAtMs: number = -Infinity;
   readonly recovering: Set<string> = new Set<string>();
   readonly growth: RecoveryGrowth = new RecoveryGrowth();
@@ -93,7 +93,10 @@ export class NodeTracker {
    * outdated.
    */
   orderEndedAtMs: number = -Infinity;
-  /** True if the state lists exactly the dangling shards of the last report. */
+  /**
+   * True if the state lists exactly the dangling shards of the last report: those that no index in
+   * the state explains (see shard-fate.ts).
+   */
   danglingSettled = false;
   danglingProposed = false;
   verdictProposed = false;
@@ -101,19 +104,19 @@ export class NodeTracker {
   readonly inFlight: Map<string, Order> = new Map<string, Order>();
   readonly retries: Map<string, Retry> = new Map<string, Retry>();
   /**
-   * Time until which the node must not get a shard, by shard. Infinity means until the node
-   * restarts.
+   * By shard key: the time until which the node must not get that shard. Infinity means until the
+   * node restarts.
    */
   readonly refusals: Map<string, number> = new Map<string, number>();
 
   /**
    * State version at which a newly started process registered, or -1 if the process may be older. A
-   * new process has opened all files that existed.
+   * new process reports all shards whose files existed at its start.
    */
   registeredAtVersion = -1;
   /**
-   * Shards that the node's current process was ordered to delete. Without `peer_recovery`, it keeps
-   * their files.
+   * Shards that the node's current process was ordered to delete. Without the capability
+   * `peer_recovery`, it keeps their files.
    */
   readonly deleted: Set<string> = new Set<string>();
 
@@ -184,7 +187,7 @@ export class NodeTracker {
     this.#agenda.changed.add(this);
   }
 
-  /** Applies a changed record of the same registration. */
+  /** Applies any change of the node's record except a registration, which gets a new tracker. */
   applyRecord(record: NodeRecord): void {
     const before = this.record.dangling;
     const after = record.dangling;
@@ -193,7 +196,8 @@ export class NodeTracker {
     if (before === after) return;
     this.danglingSettled = false;
     const isFull = Math.max(before.length, after.length) >= stateLimits.danglingShardsPerNodeMax;
-    // A full list may omit shards, so any shard can be dangling.
+    // A list of dangling shards that is at its size limit may omit some, so any shard can be
+    // dangling.
     if (isFull) this.markAll();
     for (const { indexName, shard } of [...before, ...after]) this.mark(shardKey(indexName, shard));
   }
@@ -217,7 +221,10 @@ export class NodeTracker {
     return Math.max(limits.reportGapMs, minMs);
   }
 
-  /** Must be called when a report is requested, because it may miss orders that end meanwhile. */
+  /**
+   * Must be called when a report is requested, because the report may miss the effect of orders
+   * that end before it arrives.
+   */
   awaitReport(): void {
     this.#endedSinceRequest = new Set<string>();
   }
@@ -258,7 +265,7 @@ export class NodeTracker {
     if (isSoon) this.#delayProbe(heartbeatDueMs);
   }
 
-  /** Delays the next probe of a reachable node, up to two intervals. */
+  /** Delays the next probe of a reachable node, at most until two intervals after the last one. */
   #delayProbe(untilMs: number): void {
     if (!this.liveness.reachable || this.wantsReport) return;
     const latestMs = this.askedAtMs + 2 * limits.probeIntervalMs;
@@ -362,7 +369,6 @@ function isSameDisk(one: DiskFigures | undefined, other: DiskFigures | undefined
  * first minute, so that a new leader does not start with such moves.
  */
 export class MeanNodeLoad {
-  /** Changed in place to save memory. */
   #mean: { -readonly [K in keyof NodeHeat]: NodeHeat[K] } | undefined;
   #sinceMs = 0;
   #atMs = 0;

@@ -1,17 +1,18 @@
 /**
  * Brings the data nodes in line with the cluster state. For each shard that is marked for a check
- * (see shard-marks.ts), it runs the reconciler, sends the resulting order to the node, and proposes
- * the resulting changes of the state.
+ * (see shard-marks.ts), it runs the reconciler (shard-reconciler.ts), sends the resulting order (to
+ * create, update or delete a copy) to the node, and proposes the resulting changes of the state.
  *
  * The leader requests a full report of a node's shards only in these cases:
  *
  * - The node has just registered, or has returned after it was lost.
- * - A started or returning copy must be verified, but the last report is older than its record, or
- *   the node is still opening it.
+ * - A started copy, or an unassigned one whose node has returned, must be verified, but the last
+ *   report is older than the shard's record, or the node is still opening the copy.
  * - An order had no response, or ended while a report was pending.
- * - A recovery is running. Nodes report its end themselves, so these requests become rarer.
- * - A node without `fencing` or `peer_recovery` must confirm a deletion. For other nodes, the
- *   acknowledgement is enough.
+ * - A recovery is running. Nodes report its end themselves, so the leader requests reports at
+ *   growing intervals.
+ * - A node that lacks the capability `fencing` or `peer_recovery` must confirm a deletion. For
+ *   other nodes, the acknowledgement is enough.
  *
  * Other probes return only the number of shards, which reveals unexpected changes. In addition, the
  * nodes take turns to send a full report for a review, which checks all their shards.
@@ -105,7 +106,8 @@ export class OrderDriver {
   }
 
   /**
-   * For tests: returns the shards that need a check but have no mark. Empty while any shard is due.
+   * For tests: returns the shards that need a check but have no mark. Empty while any marked shard
+   * waits for its check.
    */
   overlookedOn(tracker: NodeTracker): string[] {
     const { held, marks } = tracker;
@@ -243,7 +245,7 @@ export class OrderDriver {
     return finished;
   }
 
-  /** Makes the state list exactly the dangling shards of the node. */
+  /** Updates the state's list of the node's dangling shards: those that no index explains. */
   #syncDangling(tracker: NodeTracker, context: NodeContext): void {
     if (tracker.danglingSettled || tracker.danglingProposed) return;
     const dangling = normalized(tracker.marks.dangling);

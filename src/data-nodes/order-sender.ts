@@ -66,7 +66,10 @@ export class OrderSender {
     this.#queue.close();
   }
 
-  /** Marks the shards whose orders did not fit into the queue, as far as it has space now. */
+  /**
+   * Marks shards whose orders did not fit into the queue for another check by the order driver, as
+   * many as the queue has space for now.
+   */
   markOverflow(): void {
     let { room } = this.#queue;
     for (const [id, { tracker, key }] of this.#overflow) {
@@ -161,8 +164,8 @@ export class OrderSender {
       case "done":
         tracker.retries.delete(key);
         tracker.held?.acknowledge(order, true);
-        // A node without `peer_recovery` only knows index names, so a report must confirm the
-        // deletion.
+        // A node without the capability `peer_recovery` only knows index names, so a report must
+        // confirm the deletion.
         if (order.kind === "delete" && !hasCapability(tracker.record, "peer_recovery")) {
           tracker.requestReport(nowMs);
         }
@@ -332,10 +335,12 @@ export class OrderQueue {
   }
 }
 
-/** Creates the input of the reconciler from the state, the report of a node, and earlier orders. */
+/**
+ * Creates the input of `reconcileShard` from the state, the report of a node, and earlier orders.
+ */
 export class NodeContexts {
   readonly #session: Pick<Session, "view" | "clock">;
-  /** Allocation IDs of copies that this or an earlier leader may have ordered. */
+  /** Allocation IDs of copies that this or an earlier leader may have ordered a node to create. */
   readonly #maybeOrdered: Set<string>;
   /**
    * By index UUID, the state version at which this leader first saw the deletion of the index. A
@@ -357,7 +362,7 @@ export class NodeContexts {
     for (const shard of change.before?.shards ?? []) this.#noteShard(shard, undefined);
   }
 
-  /** Must be called before a copy is created. */
+  /** Must be called before an order to create the copy is sent. */
   noteOrdered(allocationId: string): void {
     this.#maybeOrdered.add(allocationId);
   }

@@ -120,8 +120,8 @@ export class Prober {
   }
 
   /**
-   * Returns the minimum time between two progress reports of a node. It can be long if there are
-   * thousands of recoveries, because nodes report the end of a recovery anyway.
+   * Returns the minimum time between two reports that follow the recoveries on a node. It can be
+   * long if there are thousands of recoveries, because nodes report the end of a recovery anyway.
    */
   #pollGapMs(): number {
     let shards = 0;
@@ -142,7 +142,8 @@ export class Prober {
       const { signal, agenda, clock, wake } = this.#session;
       if (signal.aborted) return;
       if (this.#isCurrent(tracker)) this.note(tracker);
-      // Most answers contain no change.
+      // Most answers change nothing, and need only the timer instead of an iteration of the
+      // session.
       if (agenda.changed.size > 0 || this.#times.hasWaiting) wake();
       else this.#setTimer(clock.monotonicMs());
     };
@@ -308,7 +309,8 @@ function signOf(failure: CallFailure): Sign {
 /**
  * Finds the next node to probe without a scan of all nodes. A node that is due is either scheduled
  * for a time in the past or in one of the queues. A scheduled time can be too early, so the
- * tracker's times are checked again. A poll for a recovery can be late by one {@link Prober.tick}.
+ * tracker's times are checked again. A report that follows the progress of a recovery (a poll) can
+ * be late by one {@link Prober.tick}.
  */
 export class ProbeTimes {
   readonly #trackers: ReadonlyMap<string, NodeTracker>;
@@ -358,7 +360,7 @@ export class ProbeTimes {
     return undefined;
   }
 
-  /** Schedules another check if the node is not due. */
+  /** Returns true if the node must be probed now, and otherwise schedules another check. */
   #isDue(tracker: NodeTracker, nowMs: number, hasReportSlot: boolean): boolean {
     const { nodeId } = tracker;
     if (nowMs >= tracker.pollAtMs && nowMs >= tracker.heldAtMs + this.pollGapMs) {

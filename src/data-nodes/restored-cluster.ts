@@ -4,10 +4,11 @@
  * than the shards: copies may have been promoted, moved, lost or created since. So nothing is
  * promoted, overwritten or deleted because of the state alone:
  *
- * - A shard keeps its record only if all its copies exist, and its primary has last accepted
- *   exactly this version of the record.
+ * - A shard keeps its record only if all its copies exist, and its primary reports exactly the
+ *   version that the record has.
  * - Otherwise, the primary with the highest known term becomes the only in-sync copy, and the other
- *   copies recover from it. If its node does not answer, the shard waits for it.
+ *   copies recover from it. If the node of this primary does not answer, the shard waits for that
+ *   node.
  * - If a node reports a higher term, but no node has the primary of that term, an operator must
  *   choose a copy. The same applies if the shard is new in the state, but a node may have
  *   documents.
@@ -15,13 +16,13 @@
  *   dangling: they are listed but never changed. Surplus copies are superseded (listed for
  *   deletion) only if all nodes have answered. They are deleted after an in-sync copy has started
  *   elsewhere.
- * - A late node may know a higher term than all others. So the new primary gets a much higher one:
- *   no two primaries accept writes in the same term, and an operator can still choose the other
- *   copy.
+ * - A node that has not answered may know a higher term than all others. So the new primary gets a
+ *   much higher term: no two primaries accept writes in the same term, and an operator can still
+ *   choose the copy on the missing node.
  *
- * A node without `peer_recovery` only knows index names, and no other node has its copies, so their
- * records stay unchanged. Pending deletions on such a node are dropped, because the name may now
- * belong to another index.
+ * A node without the capability `peer_recovery` only knows index names, and no other node has
+ * copies of its shards, so the records of these shards stay unchanged. Pending deletions on such a
+ * node are dropped, because the name may now belong to another index.
  */
 import { assert } from "../base/assert.js";
 import { pause } from "../host/pause.js";
@@ -54,8 +55,8 @@ import { addressOf, tlsNameOf } from "../state/node-attributes.js";
 export type ReportsByNode = ReadonlyMap<string, readonly ReportedShard[]>;
 
 /**
- * The state with which the cluster continues, and the number of shards that differ from the old
- * state.
+ * The state with which the cluster continues, the number of shards that differ from the old state,
+ * and the number of shards for which an operator must choose a copy.
  */
 export interface SettledState {
   readonly cluster: ClusterState;
@@ -116,7 +117,8 @@ export function* reconcileRestoredState(
     yield shards.length;
   }
   const tombstones = [...cluster.tombstones.entries()].flatMap(([uuid, tombstone]) => {
-    // The index may have been restored after this state was saved. Its shards become dangling.
+    // The deleted index may have been restored after this state was saved. If its copies differ
+    // from the record, its tombstone is dropped, so that they become dangling.
     const isChanged = (shard: ShardRecord): boolean =>
       !isAsRecorded(shard, held.get(keyOf(uuid, shard.number)) ?? []);
     if (tombstone.kept?.shards.some(isChanged) === true) return [];
@@ -334,9 +336,10 @@ interface SettledCluster {
  * Waits for missing nodes, up to a limit. Nodes that try to register in the meantime are included,
  * because the state may not know them.
  *
- * A node with `fencing` that has answered rejects earlier leaders, so its report stays valid. If a
- * node has accepted a later epoch, it would reject orders, so the cluster continues with a still
- * higher epoch. The version of the state increases by the same amount.
+ * A node with the capability `fencing` that has answered rejects earlier leaders, so its report
+ * stays valid. If a node has accepted a later epoch (the number of a leadership), it would reject
+ * orders, so the cluster continues with a still higher epoch. The version of the state increases by
+ * the same amount as the epoch.
  *
  * @throws MasterError `stopping` if the signal is aborted.
  */

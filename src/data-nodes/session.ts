@@ -16,7 +16,10 @@ import type { WorkloadTracker } from "./workload-tracker.js";
 import type { Order } from "./data-node.js";
 import type { PlannerPort } from "../placement/balancer/planner-port.js";
 
-/** Starts when the first entry of the epoch is applied, and ends with its `signal`. */
+/**
+ * A session covers one leadership, whose number is `epoch`. It starts after the first log entry of
+ * this leadership is applied, and ends when `signal` is aborted.
+ */
 export interface Session {
   readonly epoch: number;
   readonly signal: AbortSignal;
@@ -46,7 +49,7 @@ export interface Session {
 export interface ControllerOptions {
   /**
    * If the process pauses for longer than this, a quorum must confirm the leader before it sends
-   * orders.
+   * orders (to create, update or delete a copy) to data nodes.
    */
   readonly electionTimeoutMs: number;
   /** Maximum number of waiting orders. The default is in limits.ts. */
@@ -59,14 +62,17 @@ export interface ControllerDeps {
   readonly random: Random;
   readonly log: Logger;
   readonly onOrderFinished: (kind: Order["kind"], outcome: OrderOutcome["kind"]) => void;
-  /** Called with the number of empty replicas that were cancelled because they were late. */
+  /**
+   * Called with the number of replicas of a new shard that were cancelled because they did not
+   * exist yet when their primary started.
+   */
   readonly onLateReplicas?: (count: number) => void;
   /** Returns a new allocation ID with 22 characters. */
   readonly newId: () => string;
   /**
-   * Returns a client for `address` (host:port). It connects at the first call. `tlsName` is the
-   * node ID that the certificate of the node must contain. Without it, the client uses plain text.
-   * `onDisconnect` is called if the node closes an idle connection.
+   * Returns a client for `address` (host:port) that connects at the first call. `tlsName` is the
+   * node ID that the certificate of the node must contain. Without `tlsName`, the client uses plain
+   * text. `onDisconnect` is called if the node closes an idle connection.
    */
   readonly dialDataNode: (
     address: string,

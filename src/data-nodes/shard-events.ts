@@ -1,5 +1,5 @@
 /**
- * Collects the copies that the order driver has found started, failed or deleted on data nodes, and
+ * Collects the copies that order-driver.ts has found started, failed or deleted on data nodes, and
  * proposes these events in batches.
  */
 import type { ShardFailedItem, ShardStartedItem } from "../state/commands/shard-reports.js";
@@ -15,7 +15,10 @@ export interface CleanedItems {
   readonly tombstones: string[];
 }
 
-/** A superseded copy, or the UUID of a deleted index. */
+/**
+ * Files that a node has deleted: those of a superseded (replaced) copy, or those of a deleted
+ * index, given by its UUID.
+ */
 type CleanedItem = CleanedItems["superseded"][number] | string;
 
 export interface ShardEventsDeps {
@@ -28,7 +31,7 @@ export interface ShardEventsDeps {
 }
 
 /**
- * Events that arrive while a command is pending share the next one, so that a thousand started
+ * Events that arrive while a command is pending share the next command, so that a thousand started
  * copies need only a few log entries. If an event is lost, the next check finds it again.
  */
 export class ShardEvents {
@@ -127,8 +130,8 @@ export class ShardEvents {
 }
 
 /**
- * Events of one shard stay in one command, because an empty replica can only start together with
- * its primary.
+ * Events of one shard stay in one command, because an empty replica (one of a new shard, which
+ * needs no recovery) can only start together with its primary.
  */
 function endOfBatch(entries: readonly (readonly [string, ShardRef])[], at: number): number {
   const endMax = at + limits.itemsPerCommandCountMax;

@@ -1,6 +1,6 @@
 /**
- * Decides for the reconciler whether a data node keeps or deletes a shard that it reports. Shards
- * that the state does not explain are dangling: they are neither deleted nor used.
+ * Decides for shard-reconciler.ts whether a data node keeps or deletes a shard that it reports.
+ * Shards that the state does not explain are dangling: they are neither deleted nor used.
  */
 import { shardKey, type IndexAndShard } from "../placement/view/cluster-view.js";
 import { ownValue } from "../base/own-value.js";
@@ -29,8 +29,8 @@ export interface NodeContext {
   /** Returns the deleted indices with this name that this node may have files of. */
   readonly tombstonesOf: (indexName: string) => readonly Tombstone[];
   /**
-   * Returns true if this or an earlier leader may have ordered this copy. Otherwise, a shard with
-   * its name on the node is not this copy.
+   * Returns true if this or an earlier leader may have ordered the node to create this copy.
+   * Otherwise, a shard with the same index name and number on the node is not this copy.
    */
   readonly maybeOrdered: (allocationId: string) => boolean;
   /**
@@ -108,8 +108,8 @@ export function danglingOf(
 }
 
 /**
- * Returns true if the node has no files of a deleted index any more. A node without `peer_recovery`
- * only shows this when it starts.
+ * Returns true if the node has no files of a deleted index any more. A node without the capability
+ * `peer_recovery` reveals this only in the reports after a restart.
  */
 export function isTombstoneDone(context: NodeContext, tombstone: Tombstone): boolean {
   if (!hasCapability(context.node, "peer_recovery") && !context.showsFilesOf(tombstone))
@@ -166,8 +166,9 @@ function isFormerPrimary({ node }: NodeContext, entry: ReportedShard, shard: Sha
 }
 
 /**
- * An order to create a copy can arrive after the copy was cancelled and removed from `superseded`.
- * As a dangling shard, it would keep all copies of its index away from the node.
+ * Returns true if the shard's history shows that this copy was cancelled on this node. An order to
+ * create a copy can arrive after the copy was cancelled and removed from `superseded`. If the copy
+ * counted as dangling, the node would get no copies of its index.
  */
 function wasCancelled(
   { state, node }: NodeContext,

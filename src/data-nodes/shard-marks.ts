@@ -3,18 +3,19 @@
  * _due_ if it was marked for a check. It is _open_ if its result can change without a mark.
  *
  * Invariant: for a shard that is neither due nor open, `reconcileShard` returns nothing, and its
- * dangling copies are exactly those recorded here. This holds because the result depends only on
- * these inputs:
+ * dangling copies (those that the state does not explain) are exactly those recorded here. This
+ * holds because the result depends only on these inputs:
  *
  * - The records of the shard and its index, and deleted indices. A change marks the shard on every
  *   node that the old or the new record contains.
- * - The copies on the node. A report marks the shards that it changed, and an order marks its shard
- *   when it ends.
+ * - The copies on the node. A report marks the shards that it changed, and an order to create,
+ *   update or delete a copy marks its shard when it ends.
  * - The record of the node. Its status affects copies that are not active, and its list of dangling
  *   shards affects only these shards.
  * - Time, the age of the report, failed orders, and the addresses of other nodes. They only affect
  *   a result that is not empty, or a copy that is not active. Such a shard is open: it is due again
- *   with each report, and whenever an event may have been lost.
+ *   with each report, and whenever a proposal about a started, failed or deleted copy may have been
+ *   lost.
  *
  * A periodic review checks all shards and logs those that should have been marked.
  */

@@ -1,9 +1,9 @@
 /**
  * Compares the copies that a node should have with those that it reports, one shard at a time, and
- * returns the necessary orders and changes of the state. It has no side effects: the order driver
- * acts on the result. Only an INITIALIZING copy gets a create order. A missing started copy is
- * reported as missing, and never created again. A shard is deleted only if the state confirms it;
- * see shard-fate.ts.
+ * returns the necessary changes of the state and orders (to create, update or delete a copy). It
+ * has no side effects: the order driver acts on the result. Only an INITIALIZING copy gets a create
+ * order. A missing started copy is reported as missing, and never created again. A shard is deleted
+ * only if the state lists it as replaced, cancelled or deleted; see shard-fate.ts.
  */
 import { findShardByKey, shardKey, type IndexAndShard } from "../placement/view/cluster-view.js";
 import {
@@ -40,7 +40,7 @@ export interface Reconciled {
   readonly order?: Order;
   readonly started?: ShardStartedItem;
   readonly failed?: ShardFailedItem;
-  /** Allocation IDs of superseded copies that the node has deleted. */
+  /** Allocation IDs of superseded (replaced) copies that the node has deleted. */
   readonly cleaned?: readonly string[];
   /** The copy is recovering, so another report is needed. */
   readonly recovering?: boolean;
@@ -159,7 +159,8 @@ function reconcileInitializing(
       : {};
   }
   if (!hasCapability(context.node, "peer_recovery")) {
-    // This leader has seen no acknowledgement, so the order is repeated.
+    // A node without this capability reports no IDs, so `entry` has the allocation ID only after
+    // the node has acknowledged an order of this leader. Until then, the order is repeated.
     if (entry.allocationId !== allocationId) return createIfPossible(context, place, copy);
     return { started: { ...ref, allocationId, primaryTerm: 0 } };
   }
@@ -202,8 +203,8 @@ function reconcileActive(
 }
 
 /**
- * A node without `peer_recovery` would open existing files with this name instead of creating a
- * copy. Files of a shard that never started are empty and can be used.
+ * A node without the capability `peer_recovery` would open existing files with this name instead of
+ * creating a copy. Files of a shard that never started are empty and can be used.
  */
 function hasConflictingFiles(
   { node, held }: NodeContext,
@@ -255,7 +256,8 @@ function updateIfNeeded(
   const { copy, entry } = onNode;
   if (!hasCapability(context.node, "peer_recovery")) return undefined;
   const primary = copy.role === "primary";
-  // An update allows writes, but the replicas are only known after the primary has started.
+  // An update lets a primary accept writes, but its in-sync replicas are known only after its start
+  // is committed.
   if (primary && copy.state === "INITIALIZING") return undefined;
   const writeBlocked = isWriteBlocked(index);
   const isBlockCurrent = !primary || (entry.writeBlocked ?? writeBlocked) === writeBlocked;
@@ -323,7 +325,10 @@ function deleteOrder(
   };
 }
 
-/** Returns the superseded copies that the node has deleted, or empty for nodes that keep files. */
+/**
+ * Returns the superseded copies that the node has deleted, or `stale` if a newer report must
+ * confirm that. A node without `peer_recovery` never deletes files.
+ */
 function cleanedCopies(
   { node, held }: NodeContext,
   { index, shard }: IndexAndShard,
@@ -380,6 +385,6 @@ export function isBlockChange(change: {
 
 export function isWriteBlocked(index: IndexRecord): boolean {
   if (index.state === "closed") return true;
-  // Older releases kept the upper and lower case of the value.
+  // Older releases stored the value without converting it to lower case.
   return blockSettings.some((name) => index.settings.custom[name]?.toLowerCase() === "true");
 }

@@ -1,6 +1,7 @@
 /**
- * Finds copies that no node accepts, so that deleted-indices.ts can free space for them. Each call
- * continues the search where the last one stopped.
+ * Finds copies that are unassigned or must leave their node, but that no node accepts, so that
+ * deleted-indices.ts can free space for them. Each call continues the search where the last one
+ * stopped.
  */
 import { bestOf } from "../placement/placing/placement.js";
 import { decideCopy, decideRemain } from "../placement/rules/decider.js";

@@ -1,8 +1,8 @@
 /**
- * Averages the workloads (time spent on searches and writes) that data nodes report for their
- * copies, so that the planner can balance them. Only active copies that are not idle have an entry.
- * A copy that replaces another one, or takes its role, inherits that copy's workload, so that its
- * node does not appear idle before the first report.
+ * Averages the workloads (time spent on searches and writes, in milliseconds per second) that data
+ * nodes report for their copies, so that the planner can balance them. Only active copies that are
+ * not idle have an entry. A copy that replaces another one, or takes its role, inherits that copy's
+ * workload, so that its node does not appear idle before the first report.
  */
 import type { ControlPlane } from "../cluster/control-plane.js";
 import { limits as placementLimits } from "../placement/limits.js";
@@ -70,7 +70,7 @@ export class WorkloadTracker {
     return this.#changed.size > 0;
   }
 
-  /** Returns undefined unless a node was busy recently. */
+  /** Returns undefined unless a node reached `busyMsPerSecMin` within about `workloadLastsMs`. */
   current(nowMs: number): Workloads | undefined {
     if (!this.#isBusy) return undefined;
     const isComplete = this.#changed.size <= limits.sentWorkloadsPerIterationCountMax;
@@ -110,7 +110,7 @@ export class WorkloadTracker {
     return keys;
   }
 
-  /** Returns the time until the next request to a node. It varies, so that requests spread out. */
+  /** Returns the time until the next request for a node's workloads, with jitter. */
   nextIntervalMs(): number {
     this.#intervalsCount += 1;
     const minMs = (this.#entriesCount * 1_000) / limits.workloadsPerSecCountMax;
@@ -198,8 +198,8 @@ export class WorkloadTracker {
   }
 
   /**
-   * Returns the mean of the active copies with this role. If no such copy is on a node that reports
-   * workloads, it uses the copies with the other role.
+   * Returns the mean workload of the active copies with this role. If no such copy is on a node
+   * that reports workloads, it uses the copies with the other role.
    */
   #meanOfRole(key: string, shard: ShardRecord, role: CopyRole): Entry | undefined {
     const known = shard.copies.filter((copy) => isActive(copy) && this.#nodes.has(copy.nodeId));

@@ -1,11 +1,15 @@
 /**
- * Limits and constants of shard placement, for the allocator (placing/) and the planner
- * (balancer/). They do not affect the replicated log, so they may differ between releases.
+ * Limits and constants of shard placement, for the allocator (placing/), which assigns copies to
+ * nodes in short runs, and the planner (balancer/), which searches for a plan: the steps to the
+ * desired placement. They do not affect the replicated log, so they may differ between releases.
  */
 import { assert } from "../base/assert.js";
 
 export const limits = {
-  /** Delay after the first failed attempt. Doubles with each further failure, up to the maximum. */
+  /**
+   * Delay after the first failed attempt to create a copy. Doubles with each further failure, up to
+   * the maximum.
+   */
   retryBaseMs: 500,
   retryMaxMs: 60_000,
   /** At this CPU usage, a node gets new copies only if no less busy node may have them. */
@@ -16,8 +20,8 @@ export const limits = {
    */
   calmCpuPercentMax: 70,
   /**
-   * Minimum workload (search and write time) of a busy node, equal to half of a thread. Below it,
-   * no copy moves for load.
+   * Minimum workload (search and write time) of a busy node, equal to half of one thread's time.
+   * Below it, no copy moves for load.
    */
   busyMsPerSecMin: 500,
   /** Copies leave a node above this multiple of the mean workload of its tier. */
@@ -53,7 +57,10 @@ export const limits = {
    */
   newWorkloadWeight: 3,
   expectedMsPerSecMin: 1,
-  /** Reports list the shards that cause this fraction of a high workload, up to this count. */
+  /**
+   * For a node with a high workload, operators see the busiest shards that together cause this
+   * fraction of it, up to this count.
+   */
   listedWorkloadRatio: 0.7,
   listedBusyShardsCountMax: 5,
   /** In a busy cluster: time after a move in which a shard is not rebalanced. */
@@ -77,7 +84,7 @@ export const limits = {
   reliefTrialsCountMax: 200_000,
   /** Number of steps in which the annealing temperature falls. */
   reliefRoundsCount: 50,
-  /** Maximum number of copies of an index that are placed by the entry that creates it. */
+  /** Maximum number of copies of an index that are placed by the log entry that creates it. */
   copiesPlacedAtCreationCountMax: 200,
   /** If the mean copy is smaller than this, sizes count less in the balance of the planner. */
   weighedBytesMin: 67_108_864,
@@ -102,7 +109,10 @@ export const limits = {
   candidatesCountMax: 16,
   /** Maximum number of lists of nodes whose order is cached between allocator runs. */
   loadOrdersCountMax: 8,
-  /** Maximum number of reserved copies that are checked for an exchange of their nodes. */
+  /**
+   * Maximum number of reservations of a node that are checked for a transfer to a better node (see
+   * `exchangePlaces` in placing/placement.ts).
+   */
   exchangesCountMax: 16,
   /** Maximum number of waiting shards that are checked when one recovery slot becomes free. */
   releasedPerRoomCountMax: 8,
@@ -118,7 +128,7 @@ export const limits = {
    * s).
    */
   orderedSearchUnitsCountMax: 20_000_000,
-  /** Maximum number of relocations in the answer to a dry run. */
+  /** Maximum number of relocations that one requested rebalance returns. */
   listedRelocationsCountMax: 1_000,
   /** Maximum number of records in one answer about the history of copies. */
   movesPerPageCountMax: 1_000,
@@ -137,12 +147,12 @@ export const limits = {
   drainJudgementsCountMax: 200_000,
   supposedNodesCountMax: 100,
   /**
-   * Maximum number of rounds of recoveries, and of searches for a placement, in the answer to
-   * `plan`.
+   * Maximum number of rounds of recoveries, and of searches for a placement, that `quidditch-admin
+   * plan` simulates.
    */
   rehearsedRoundsCountMax: 2_000,
   rehearsedSearchesCountMax: 20,
-  /** Maximum number of steps that this answer lists. All steps are counted. */
+  /** Maximum number of steps that `quidditch-admin plan` lists. All steps are counted. */
   listedStepsCountMax: 2_000,
   /**
    * Maximum number of records that are sent to another thread at once. This takes a few
@@ -179,7 +189,8 @@ export const limits = {
    */
   placesListedCountMax: 10_000,
   /**
-   * Number of queued batches at which changes are sent to the planner's thread without a request.
+   * Number of queued batches of changes at which they are sent to the planner's thread without
+   * waiting for the next plan request.
    */
   untoldFeedsCountMax: 64,
   /**

@@ -1,6 +1,6 @@
 /**
- * The last phase of a plan evens out the copies of the nodes in each tier. Three stages, in this
- * order, keep the number of moves low:
+ * The last phase of a plan evens out the number of copies per node in each storage tier. Three
+ * stages, in this order, keep the number of moves low:
  *
  * - `to_average` moves copies only from nodes above the average to nodes below it, so that a new
  *   node is filled and nothing else moves.
@@ -33,7 +33,7 @@ export function* planBalancing(draft: PlacementDraft): Generator<undefined, unde
   const balancer = new Balancer(draft);
   yield* runStages(balancer);
   if (draft.workloads?.hasSparedCopies !== true) return undefined;
-  // The first run skipped busy copies, so the second one may move them.
+  // The first run skipped copies with a high workload, so a second run may now move them.
   draft.workloads.sparesBusyCopies = false;
   yield* runStages(balancer);
   return undefined;
@@ -71,7 +71,7 @@ class Balancer {
   #isFilling = false;
   readonly #draft: PlacementDraft;
   readonly #nodes: readonly number[];
-  /** Average number of copies per tier, rounded down and up. */
+  /** By tier: the average number of copies per node, rounded down and up. */
   readonly #averageFloor: readonly number[];
   readonly #averageCeiling: readonly number[];
 

@@ -1,9 +1,9 @@
 /**
  * The planner stores each shard copy as a cell of four integers, so that a million copies take only
  * a few megabytes, and whole indices can be handed to another thread without copying. A copy that
- * is moving has one cell, at its target. Its source is an {@link Extra}. In this folder, `at` is
- * the position of a copy's cell in the array `cells` of its index, and nodes are given by the
- * numbers that {@link Packer} assigns.
+ * is moving has one cell, at its target. The node that it leaves is recorded in an {@link Extra}.
+ * In this folder, `at` is the position of a copy's cell in the array `cells` of its index, and
+ * nodes are given by the numbers that {@link Packer} assigns.
  */
 import { assert } from "../../base/assert.js";
 import {
@@ -22,9 +22,7 @@ export const cellWidth = 4;
  * moving to, or will return to. The number -1 means no node.
  */
 export const currentNodeAt = 0;
-/**
- * Offset of the number of the node on which the plan puts the copy. The number -1 means no node.
- */
+/** Offset of the number of the node on which the plan puts the copy, or of -1 for no node. */
 export const plannedNodeAt = 1;
 export const slotAt = 2;
 /** Offset of the flags, which combine one of {@link cellStates} with {@link cellBits}. */

@@ -1,8 +1,8 @@
 /**
  * Caches for the planner the results of the placement rules that depend only on a node and an
  * index. Indices with the same settings form a class. For each class, the rules are checked once
- * per node, and the results are kept until nodes, settings or intents change.
- * {@link PlacementDraft} checks the rules that depend on other copies.
+ * per node, and the results are kept until nodes, settings or intents (requests of operators, such
+ * as a drain) change. {@link PlacementDraft} checks the rules that depend on other copies.
  */
 import { assert } from "../../base/assert.js";
 import {
@@ -41,16 +41,16 @@ export interface SpreadLabel {
   readonly valuesCount: number;
 }
 
-/** The rules for a class of indices. Nodes are given by their numbers. */
+/** The rules for a class of indices. Nodes are given by their numbers (see cells.ts). */
 export interface IndexRules {
   /** Nodes that may receive copies with data. */
   readonly targets: Int32Array;
   readonly newPrimaryTargets: Int32Array;
   /** By node number: 1 if the node is in `targets`. */
   readonly mayCome: Uint8Array;
-  /** 1 for nodes that copies must leave. */
+  /** By node number: 1 if the copies must leave the node. */
   readonly mustLeave: Uint8Array;
-  /** True if `mustLeave` contains any node. */
+  /** True if `mustLeave` is 1 for any node. */
   readonly isLeaving: boolean;
   /** Nodes that the copies are spread over. */
   readonly eligible: Int32Array;

@@ -34,7 +34,10 @@ export class IndexColumns {
   #workloads: Float64Array | undefined;
   #moves: Map<number, readonly RecentMove[]> | undefined;
   readonly #extras = new Map<number, readonly Extra[]>();
-  /** Start of each copy's wait for its lost node, by the {@link pairKey} of shard and slot. */
+  /**
+   * Monotonic time at which each copy began to wait for its lost node, by the {@link pairKey} of
+   * its shard and its slot (the number of the copy within the shard).
+   */
   readonly #waitingSinceMs = new Map<number, number>();
   readonly #refusals = new Set<number>();
   unassignedCount = 0;
@@ -310,7 +313,7 @@ interface CellRef {
 /**
  * Returns true if no copy of the shard is on the node, or will be. The steps of a plan run in any
  * order, so this function, `isFreeOf` and `countOthersWithLabel` count both the current and the
- * future node of a copy.
+ * planned node of a copy.
  */
 export function isFree({ index, at }: CellRef, node: number): boolean {
   const { cells, stride } = index;
@@ -359,7 +362,7 @@ export function countOthersWithLabel(cell: CellRef, valueOf: Int32Array, value: 
   });
 }
 
-/** Returns the node of the primary, or its planned node if it is unassigned. -1 means no node. */
+/** Returns the node of the primary, its planned node if it has no current one, or else -1. */
 export function sourceOf(index: IndexColumns, shard: number): number {
   for (const extra of index.extrasOf(shard)) {
     if (extra.kind === "leaving_primary") return extra.node;

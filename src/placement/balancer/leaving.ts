@@ -104,7 +104,6 @@ function mustLeave(draft: PlacementDraft, index: IndexColumns, at: number): bool
   return false;
 }
 
-/** Counts the copies of the index that stay on the node. */
 function stayingHere({ cells }: IndexColumns, node: number): number {
   let count = 0;
   for (let at = 0; at < cells.length; at += cellWidth) if (staysOn(cells, at) === node) count += 1;

@@ -37,9 +37,11 @@ export class Model {
   version = 0;
   #nowMs = 0;
   #movesCount = 0;
-  /** Number of changes of nodes, settings and intents. */
+  /** Number of changes of nodes and their readiness, settings, intents and deleted indices. */
   #topologyEra = 0;
-  /** Copies and primaries that are not active. A copy that is moving counts as active. */
+  /**
+   * Numbers of copies and of primaries that are not active. A copy that is moving counts as active.
+   */
   inactiveCount = 0;
   inactivePrimariesCount = 0;
   copiesCount = 0;
@@ -335,7 +337,7 @@ interface NodeEntry {
 class NodeColumns {
   readonly entries: NodeEntry[] = [];
   readonly #numbers = new Map<string, number>();
-  /** Number of copies that stay, are arriving or will return. */
+  /** By node number, like all arrays here: the copies that stay, are arriving or will return. */
   copies: Int32Array<ArrayBuffer> = new Int32Array(firstCapacity);
   /** Like `copies`, but without the unassigned ones that will return. */
   staying: Int32Array<ArrayBuffer> = new Int32Array(firstCapacity);

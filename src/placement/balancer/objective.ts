@@ -35,13 +35,14 @@ export const gainMin = 1.5;
 export const notPreferredCost = 1e15;
 
 /**
- * Cost per ms/s by which a busy copy raises a node above a fair workload. Outweighs the imbalance.
+ * Cost for each millisecond of work per second by which a copy raises a node above its fair
+ * workload (see rules/workload.ts). It outweighs the imbalance.
  */
 export const overloadCost = 1e6;
 
 /**
  * The workload of a moved copy counts slightly more on its new node, by this factor. Otherwise, a
- * shard that is too busy for any node would move again and again to the one with the lowest other
+ * shard that is too busy for any node would move again and again to the node with the lowest other
  * workload.
  */
 export const arrivalRatio = 1.05;
@@ -80,7 +81,10 @@ export function departureGain(copies: number, load: number, size: number): numbe
   return 2 * copies - 1 + byteWeight * size * (2 * load - size);
 }
 
-/** Cost of one more copy of an index on a node that has `indexCopies` of it. */
+/**
+ * Cost of one more copy of an index on a node that has `indexCopies` of it, where `share` is the
+ * number per node if the index is spread evenly.
+ */
 export function crowding(indexCopies: number, share: number): number {
   const over = Math.max(0, indexCopies - share);
   return spreadWeight * (2 * indexCopies + 1) + 2 * crowdingWeight * over;

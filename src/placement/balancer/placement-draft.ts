@@ -77,8 +77,8 @@ export interface Swap {
 }
 
 /**
- * Nodes are given by their numbers. A copy is given by `at`, the position of its cell in the
- * current index, which {@link enter} selects.
+ * Nodes are given by their numbers. A copy is given by `at`, the position of its cell (see
+ * cells.ts) in the current index, which {@link enter} selects.
  */
 export class PlacementDraft {
   readonly model: Model;
@@ -94,7 +94,7 @@ export class PlacementDraft {
   readonly placedPrimaries: Placed[] = [];
   readonly placedReplicas: Placed[] = [];
   readonly disks: DiskBounds;
-  /** Undefined if the plan ignores workloads. */
+  /** Undefined if the plan ignores workloads (the time spent on searches and writes). */
   readonly workloads: WorkloadDraft | undefined;
   /** Sums per node after the steps so far; see {@link Model.nodes}. */
   readonly copies: Int32Array;
@@ -253,7 +253,7 @@ export class PlacementDraft {
     else settled.add(shard);
   }
 
-  /** Returns the node with the lowest cost that may have the copy, or -1. */
+  /** Returns the node with the lowest cost that may have the copy, or -1 if there is none. */
   bestTarget(at: number): number {
     const { index, indexRules: rules } = this;
     const isNew = isNewPrimary(int(index.cells, at + flagsAt));
@@ -415,7 +415,7 @@ export class PlacementDraft {
     index.mostPrimariesHere = spread.primaries.most;
   }
 
-  /** Counted only when needed, because this visits all copies of the index. */
+  /** Fills `#indexHeld` only on first use, because that visits all copies of the index. */
   #countHeld(): Int32Array {
     const held = this.#indexHeld;
     if (this.#isHeldCounted) return held;
@@ -503,7 +503,7 @@ export class PlacementDraft {
     return arrivingBytes + index.bytesOf(index.shardOf(at)) < num(disks.belowLowBytes, node);
   }
 
-  /** Returns true if a replica without documents may be created on the node. */
+  /** Returns true if the disk is below the low watermark, as even an empty replica requires. */
   isBelowLow(node: number): boolean {
     return num(this.#arrivingBytes, node) < num(this.disks.belowLowBytes, node);
   }

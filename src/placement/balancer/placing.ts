@@ -113,8 +113,9 @@ function waitsOrReturns(
 }
 
 /**
- * Mirrors `canWaitLonger` in state/mass-loss.ts. A copy that this plan has placed counts as
- * initializing.
+ * Returns true if the copy may wait longer after the loss of many nodes at once, because its shard
+ * still has two assigned copies, like `canWaitLonger` in state/mass-loss.ts. A copy that this plan
+ * has placed counts as assigned.
  */
 function canWaitLonger(index: IndexColumns, at: number): boolean {
   const { cells, stride } = index;
@@ -136,7 +137,7 @@ function canReturnNow(draft: PlacementDraft, index: IndexColumns, at: number): b
   return draft.mayReturn(at, formerNode);
 }
 
-/** Copies without data can swap nodes: the primary goes to the node with the fewest primaries. */
+/** Among the planned nodes of a new shard, gives the primary the one with the fewest primaries. */
 function choosePrimaryNode(draft: PlacementDraft, index: IndexColumns, primary: number): void {
   const { cells, stride } = index;
   const { primaries, primariesHere } = draft;

@@ -45,7 +45,7 @@ export type FeedItem =
   | { readonly kind: "index"; readonly index: IndexRecord }
   | { readonly kind: "indexGone"; readonly indexName: string }
   | { readonly kind: "shard"; readonly indexName: string; readonly shard: ShardRecord }
-  /** True if the node has reported its shards and can receive orders. Initially false. */
+  /** True if the node has reported its shards and can get copies. Initially false. */
   | { readonly kind: "ready"; readonly nodeId: string; readonly isReady: boolean }
   | {
       readonly kind: "figures";
@@ -86,8 +86,8 @@ export interface DesiredMove {
   readonly indexName: string;
   readonly shard: number;
   /**
-   * Slot of the copy that is moved or placed or, for `swap`, of the replica that becomes the
-   * primary.
+   * Slot (number within its shard) of the copy that is moved or placed. For `swap`, slot of the
+   * replica that becomes the primary.
    */
   readonly slot: number;
   /** Empty for an unassigned copy. */
@@ -100,7 +100,7 @@ export interface DesiredMove {
 export interface PlanRequest {
   /** Current time on the leader's monotonic clock, to decide which delays have expired. */
   readonly nowMs: number;
-  /** If undefined, the plan ignores workloads and earlier moves. */
+  /** If undefined, the plan ignores workloads (search and write time) and earlier moves. */
   readonly workload?: WorkloadSummary | undefined;
   /** Nodes that were lost at once. Their copies wait for them longer than `delayed_timeout`. */
   readonly massLossNodeIds?: readonly string[];

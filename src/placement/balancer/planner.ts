@@ -178,7 +178,7 @@ function movesOf(draft: PlacementDraft): DesiredMove[] {
   return listed;
 }
 
-/** Sorts shards with the fewest other copies first, then the largest copies. */
+/** Puts the copies whose shards have the fewest other copies first, then the largest copies. */
 function byRisk(a: Relocation, b: Relocation): number {
   return a.rank - b.rank || b.bytes - a.bytes;
 }
@@ -271,9 +271,9 @@ export interface NumberedResult {
 }
 
 /**
- * Serves the requests of the allocator with one planner. Changes during a search are applied after
- * it, so that frequent changes do not prevent plans. The owner of the thread decides when the
- * search continues, and when it needs an interim plan.
+ * Serves the requests of the allocator (data-nodes/allocator.ts) with one planner. Changes during a
+ * search are applied after it, so that frequent changes do not prevent plans. The owner of the
+ * thread decides when the search continues, and when it needs an interim plan.
  */
 export class PlanRunner {
   readonly #planner = new Planner();

@@ -1,9 +1,9 @@
 /**
- * The fourth phase of a plan moves busy copies away from nodes with a high workload. A moved shard
- * cannot move again for a long time, so moving its copy off one busy node can prevent moving
- * another copy off a second busy node. Therefore, simulated annealing chooses all moves together.
- * The next phase evens out the numbers of copies again. For node numbers, cells and `at`, see
- * cells.ts.
+ * The fourth phase of a plan moves busy copies away from nodes with a high workload (time spent on
+ * searches and writes). A moved shard cannot move again for a long time, so moving its copy off one
+ * busy node can prevent moving another copy off a second busy node. Therefore, simulated annealing
+ * chooses all moves together. The next phase evens out the numbers of copies again. For node
+ * numbers, cells and `at`, see cells.ts.
  */
 import { assertDefined } from "../../base/assert.js";
 import { createRandom, type Random } from "../../base/random.js";
@@ -25,8 +25,9 @@ export function* planRelieving(draft: PlacementDraft): Generator<undefined, unde
   const cells = yield* busiestCells(draft, (index, at, node) => {
     const workload = workloads.ofBusyCopy(index, at, node);
     if (workload === 0 || node < 0) return 0;
-    // Two nodes can have the same busy shards, so that two copies of a shard must move. On a node
-    // far above the mean, only a recent move to this node therefore blocks a copy.
+    // Two nodes can have the same busy shards, so that two copies of a shard must move. So a copy
+    // may leave a node far above the mean even if its shard moved recently, unless that move was to
+    // this node.
     const toNode = workloads.surplus(node) > 0 ? draft.model.nodes.entry(node).nodeId : undefined;
     return workloads.rests(index, index.shardOf(at), toNode) ? 0 : workload;
   });
@@ -80,7 +81,10 @@ function* shedSmallerCopies(
   return undefined;
 }
 
-/** Lets the node exceed its even share of the index, because the next phase can correct that. */
+/**
+ * Returns true if the node may get the copy, even beyond its even share of the index, which the
+ * next phase can correct.
+ */
 function mayReceive(draft: PlacementDraft, at: number, node: number): boolean {
   if (bits(draft.indexRules.mayCome, node) === 0) return false;
   return !draft.lacksCpu(node) && draft.mayCome(at, node);
@@ -167,8 +171,8 @@ class ReliefSearch {
   readonly #mean: number;
   readonly #doubt: number;
   /**
-   * Workload of each node minus the fair workload, as a fraction of the tier's mean. If a value is
-   * positive, its square is added to the cost.
+   * Workload of each node minus the fair workload (see rules/workload.ts), as a fraction of the
+   * tier's mean. If a value is positive, its square is added to the cost.
    */
   readonly #excesses: Float64Array;
   readonly #copies: Copy[] = [];

@@ -31,7 +31,7 @@ export function* planSwapping(draft: PlacementDraft): Generator<undefined, undef
     draft.spent += 1;
     if (draft.swaps.length >= limits.swapsPerPlanCountMax) return undefined;
     if (totals.givers.length > 0 && draft.swaps.length > swapsCount) {
-      // After the totals are even, most indices need no check.
+      // Recounts after role changes, because even totals let the loop skip most indices.
       totals = totalsOf(draft);
       swapsCount = draft.swaps.length;
     }
@@ -81,7 +81,7 @@ function mayHandOver(draft: PlacementDraft, index: IndexColumns): boolean {
 
 /** Balance of the total primaries per node. `givers` are the nodes with too many. */
 interface Totals {
-  /** Minimum difference between two nodes for a role change. */
+  /** Minimum difference between the total primaries of two nodes that justifies a role change. */
   readonly gapMin: number;
   /** Number of primaries at which a node differs by `gapMin` from the node with the fewest. */
   readonly many: number;

@@ -156,7 +156,7 @@ export class WorkloadDraft {
     return true;
   }
 
-  /** Returns the amount by which the node would exceed a fair workload after the addition. */
+  /** Returns the amount by which the node would exceed {@link fairWorkload} with `added`, or 0. */
   excess(node: number, added: number): number {
     if (added === 0) return 0;
     return Math.max(0, this.ofNode(node) + added - fairWorkload(this.meanAt(node)));

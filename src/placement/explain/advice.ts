@@ -1,8 +1,8 @@
 /**
  * Gives the advice of `shard explain`: finds the smallest set of changes that lets a copy be
- * placed, and tests it in a simulation with the rules of the allocator. Sets with fewer changes
- * come first, then those with less effort. Data loss is the last resort. The operator decides
- * whether to make the changes.
+ * placed, and tests it in a simulation with the rules of the allocator, which assigns copies to
+ * nodes. Sets with fewer changes come first, then those with less effort. Data loss is the last
+ * resort. The operator decides whether to make the changes.
  */
 import {
   attempt,
@@ -55,7 +55,8 @@ export type Advice =
 /**
  * Returns advice about the copy in the query or, if it names none, about the copy that needs it
  * most: an unassigned primary, then an unassigned replica, then a copy that must leave its node but
- * cannot. Returns undefined if there is no such shard or slot.
+ * cannot. Returns undefined if there is no such shard or slot (the number of a copy within its
+ * shard).
  */
 export function* adviseInSteps(
   view: ClusterView,

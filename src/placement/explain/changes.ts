@@ -26,7 +26,7 @@ export type Change =
       /** New value. Null removes the setting. */
       readonly to: string | null;
     }
-  /** Restart the node with a higher limit. For `to`, 0 means no limit. */
+  /** Restart the node with a higher `max_shards`. For `to`, 0 means no limit. */
   | {
       readonly kind: "raise_max_shards";
       readonly nodeId: string;
@@ -66,8 +66,8 @@ export interface ChangeScope {
 }
 
 /**
- * Returns undefined if no command can make the change, such as adding a node, or if the shard no
- * longer exists.
+ * Returns the command for a change, or undefined if there is none (as for adding a node), or if the
+ * shard no longer exists.
  */
 export function commandOf(
   state: ClusterState,

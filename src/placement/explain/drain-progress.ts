@@ -50,7 +50,7 @@ export interface DrainProgress {
   /** Number of waiting copies by reason. */
   readonly waiting: Readonly<Partial<Record<DeciderCode, number>>>;
   readonly waitingCount: number;
-  /** The stuck copies with the fewest other copies. */
+  /** The first few stuck copies, those with the fewest other copies first. */
   readonly stuck: readonly StuckCopy[];
   readonly stuckCount: number;
   /** Copies that were not checked, because there are too many copies and nodes. */
@@ -171,7 +171,8 @@ class DrainCheck {
   }
 
   /**
-   * Returns the best decision for any node. A `no` whose reason will soon end counts as `throttle`.
+   * Returns the most favorable decision of the placement rules among all possible targets. A `no`
+   * whose reason will soon end counts as `throttle` (yes, but later).
    */
   #bestDecision(question: CopyQuestion): Decision {
     const { nodeId } = question.copy;

@@ -123,8 +123,8 @@ export interface ExplainOptions {
 }
 
 /**
- * Returns undefined if there is no such shard or slot. Each step explains one copy in the current
- * state, which may change between the steps.
+ * Returns undefined if there is no such shard or slot (the number of a copy within its shard). Each
+ * step explains one copy in the current state, which may change between the steps.
  */
 export function* explainShardInSteps(
   view: ClusterView,
@@ -223,7 +223,10 @@ function leaveStep(question: CopyQuestion, remain: Decision): NextStep {
   return { kind: "move", cause: "must_leave", nodeId: found.node.nodeId, why: remain };
 }
 
-/** The target of a move comes from the plan, and its reason from the rules. */
+/**
+ * Combines the step that the rules require with the move that the planner has chosen, which
+ * provides the target node.
+ */
 function withPlan(step: NextStep, planned: NextStep | undefined): NextStep {
   if (planned?.kind !== "move") return step;
   if (step.kind === "move") return { ...step, nodeId: planned.nodeId };

@@ -1,7 +1,8 @@
 /**
- * Searches for the changes that advice.ts recommends. The candidates come from the rules that
- * reject each node, including a hypothetical new node. If a set of changes is not enough, the
- * search adds changes for the remaining rejections.
+ * Searches for the changes, such as a setting or a new node, that let a copy be placed and that
+ * advice.ts recommends to an operator. The candidates come from the rules that reject each node,
+ * including a hypothetical new node. If a set of changes is not enough, the search adds changes for
+ * the remaining rejections.
  */
 import { hasCapability, isActive } from "../../state/model.js";
 import { type Change, changeKey, freeNodeId, suppose } from "./changes.js";
@@ -34,7 +35,7 @@ export function* findFix(
       return { changes: first, nodeId: outcome.nodeId };
     }
   }
-  // Changes that help even if other copies are placed first are better, but may not exist.
+  // Prefers changes that help even if other copies are placed first, then ignores these copies.
   const alone: Trial = { ...trial, rivals: "none" };
   return (
     (yield* new FixSearch(trial, first).run()) ??
@@ -167,8 +168,8 @@ function isBefore(a: Proposal, b: Proposal): boolean {
 }
 
 /**
- * Returns the reasons that will not end without a change. Undefined if no change can help, because
- * an operator is emptying the node.
+ * Returns the objections of the rules to this node that will not end without a change. Undefined if
+ * no change can help, because an operator is emptying the node.
  */
 function objectionsTo(question: NodeQuestion): Decision[] | undefined {
   const { copy, node } = question;
@@ -179,7 +180,7 @@ function objectionsTo(question: NodeQuestion): Decision[] | undefined {
     ({ verdict, code }) => verdict === "no" || (verdict === "throttle" && code !== "held_back"),
   );
   const lasting = blocking.filter((decision) => !isTransient(question, decision));
-  // Advice to cancel the drain would not help.
+  // The copy must leave this node, so advice to cancel the drain would defeat the operator's goal.
   const isBeingEmptied = lasting.some(
     ({ code }) => code === "node_drain" || code === "node_replace",
   );

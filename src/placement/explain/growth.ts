@@ -50,7 +50,7 @@ export function measureUsage(view: ClusterView, sizes: Sizes): Usage {
 }
 
 export interface Trend {
-  /** Bytes from the current value up to the daily peak. */
+  /** Bytes by which the daily peak is expected to exceed the current usage. */
   readonly riseBytes: number;
   readonly perDayBytes: number;
 }

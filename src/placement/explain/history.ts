@@ -9,7 +9,7 @@ import { limits } from "../limits.js";
 export interface ShardMoves {
   /** Newest first. */
   readonly moves: readonly MoveRecord[];
-  /** Reason why older records are missing. */
+  /** Reason why older records are missing, or `no` if the list is complete. */
   readonly truncated: "no" | "overwritten" | "limit";
 }
 

@@ -43,7 +43,7 @@ const capacityCodes: ReadonlySet<DeciderCode> = new Set([
 ]);
 
 export interface Loss {
-  /** Label of the zone, or empty for a single node. */
+  /** Name of the node label that defines the zone, or empty for the loss of a single node. */
   readonly label: string;
   /** Value of the label, or node ID. */
   readonly name: string;
@@ -54,7 +54,7 @@ export interface Harm {
   readonly unplacedCount: number;
   /** Shards with replicas that lose all their copies. */
   readonly destroyedCount: number;
-  /** Reason why a node rejects the first of these copies. */
+  /** Reason why a node rejects the first copy that `unplacedCount` counts, or empty. */
   readonly reason: string;
   /** True if the search ended early, so that there may be more such shards. */
   readonly isCut: boolean;
@@ -104,7 +104,10 @@ export function checkLosses(
   return { zone, node, usage, forecastDays: forecast?.daysMax, isComplete: search.isComplete };
 }
 
-/** Ignores announced restarts, because these nodes will soon accept copies again. */
+/**
+ * Returns the view without the restarts that operators have announced, because these nodes will
+ * soon accept copies again.
+ */
 function withoutRestarts(view: ClusterView): ClusterView {
   const { state } = view;
   const otherIntents = [...state.intents.entries()].filter(([, { kind }]) => kind !== "restart");
@@ -235,8 +238,8 @@ interface TrialOptions {
   readonly budget: Budget;
   readonly isExpected: boolean;
   /**
-   * True to count all shards with a copy that no node can take, as `plan` does. False to stop at
-   * the first harm.
+   * True to count all shards with a copy that no node can take, as `quidditch-admin plan` does.
+   * False to stop at the first harm.
    */
   readonly isCounting: boolean;
 }

@@ -1,7 +1,7 @@
 /**
- * Carries out a desired placement in a simulation, and records the steps with their costs and
- * risks. The steps of a round run at the same time, as far as the limits for recoveries allow.
- * what-if.ts applies the hypothetical changes before the first round.
+ * Simulates the steps to the placement that the planner (balancer/) finds, and records the steps
+ * with their costs and risks. The steps of a round run at the same time, as far as the limits for
+ * recoveries allow. what-if.ts applies the hypothetical changes before the first round.
  */
 import { sortedStrings } from "../../base/sorted.js";
 import type { Assignment } from "../../state/commands/shard-assign.js";
@@ -277,7 +277,7 @@ function fromNodeOf(
   return kind === "relocate" ? (copy?.nodeId ?? "") : "";
 }
 
-/** New primaries are empty, and a resumed copy already has its files. */
+/** New primaries are empty, and a copy that resumes on its former node already has its files. */
 function isCopied(assignment: Assignment): boolean {
   if (assignment.action === "relocate") return true;
   return assignment.action === "assign" && assignment.source === "peer";

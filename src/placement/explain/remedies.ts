@@ -98,7 +98,7 @@ function lostHolders(question: CopyQuestion): string[] {
   });
 }
 
-/** Returns the nodes of unassigned in-sync copies, except those without the files. */
+/** Returns the last nodes of unassigned in-sync copies, except nodes that have lost the files. */
 export function holdersOfInSync({ shard }: Pick<CopyQuestion, "shard">): string[] {
   const holders: string[] = [];
   for (const copy of shard.copies) {
@@ -159,7 +159,7 @@ function filterRemedies(question: NodeQuestion, key: string): readonly Change[] 
   return others.length === 0 ? [removed] : [setting(question, key, others.join(",")), removed];
 }
 
-/** A node in a simulation has no name or address that a setting could contain. */
+/** Returns undefined for the name or address of a hypothetical node, which no filter can name. */
 function nameableValue(node: NodeRecord, attribute: string): string | undefined {
   const isHypothetical = node.nodeId.startsWith(hypotheticalNodePrefix);
   if (isHypothetical && ["_name", "_id", "_ip", "_host"].includes(attribute)) return undefined;
@@ -185,8 +185,8 @@ function awarenessRemedies(question: NodeQuestion): readonly Change[] {
 
 /**
  * Proposes to raise the watermark, at most to the next higher watermark, or to free disk space.
- * Raises only percentages, because an operator calculated a watermark that is given in bytes or as
- * a ratio.
+ * Raises only a percentage: a watermark in bytes or as a ratio is assumed to be a value that an
+ * operator has calculated deliberately.
  */
 function diskRemedies(question: NodeQuestion, objection: Decision): readonly Change[] {
   const { node, leaderStats, loads, key, view } = question;
@@ -215,8 +215,8 @@ function diskRemedies(question: NodeQuestion, objection: Decision): readonly Cha
 }
 
 /**
- * Returns the label value with the fewest copies of the shard. Forced values without nodes come
- * first.
+ * Returns the label value with the fewest copies of the shard. In a tie, the values of
+ * `awareness.force` come first, even if no node has them.
  */
 function scarcestValue(question: CopyQuestion, attribute: string): string {
   const { view, loads, key } = question;

@@ -37,7 +37,7 @@ export interface NodeRestart {
 export interface RestartAdvice {
   /** Largest set that was found of nodes that may restart at the same time. Sorted. */
   readonly together: readonly string[];
-  /** True if there is no larger set. */
+  /** True if it is certain that there is no larger set. */
   readonly isLargest: boolean;
   /** All candidates, sorted by node ID. */
   readonly nodes: readonly NodeRestart[];
@@ -48,8 +48,9 @@ export interface RestartAdvice {
 
 /**
  * `candidates` defaults to all data nodes. A copy counts only if its node is reliable: healthy or
- * degraded, and with its shards reported. A node with the intent `restart` is reliable only if it
- * is a candidate. Other work can run between the steps, each of which checks one index.
+ * degraded, and with its shards reported. A node whose restart an operator has announced (the
+ * intent `restart`) is reliable only if it is a candidate. Other work can run between the steps,
+ * each of which checks one index.
  */
 export function* checkRestartInSteps(
   view: ClusterView,
@@ -220,8 +221,8 @@ class RestartCheck {
 }
 
 /**
- * Limits the combinations that `placementsOf` returns. Further moving copies of a shard do not
- * count as usable.
+ * Limits the combinations that `placementsOf` returns. If a shard has more moving copies than this,
+ * the others do not count as usable.
  */
 const movingCopiesCountMax = 4;
 

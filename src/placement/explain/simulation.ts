@@ -1,6 +1,6 @@
 /**
- * A copy of the cluster on which advice and plans test hypothetical changes. Commands run through
- * the state machine, so that a simulation rejects the same commands as the cluster.
+ * A copy of the cluster on which advice.ts and what-if.ts test hypothetical changes. Commands run
+ * through the state machine, so that a simulation rejects the same commands as the cluster.
  */
 import { type Command, dryRun } from "../../state/commands.js";
 import type { Assignment } from "../../state/commands/shard-assign.js";

@@ -21,7 +21,7 @@ export interface Hypothetical {
   readonly removeNodes: readonly string[];
 }
 
-/** Steps of the same `round` run at the same time. */
+/** A move, role change or assignment of a copy. Steps of the same `round` run at the same time. */
 export interface WhatIfStep {
   readonly round: number;
   readonly kind: "relocate" | "swap" | "place";
@@ -72,7 +72,7 @@ export interface WhatIfUnassigned {
 }
 
 export interface WhatIfPlan {
-  /** Hash of the version, the changes and the steps. */
+  /** Hash of `version` (that of the cluster state), the hypothetical changes and the steps. */
   readonly id: string;
   readonly version: number;
   readonly hypothetical: Hypothetical;

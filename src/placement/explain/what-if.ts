@@ -142,7 +142,8 @@ function applyHypothetical(simulation: Simulation, hypothetical: Hypothetical): 
         version: newestVersion(simulation.view),
       });
       if (!simulation.register(node)) return "invalid tier or labels of an added node";
-      // Also set if the size is unknown (0), so that the simulation counts the bytes that arrive.
+      // The disk is set even if its size is unknown (0), so that the simulation counts the bytes
+      // that arrive.
       simulation.setDisk(nodeId, { totalBytes: diskBytes, usedBytes: 0 });
     }
   }
@@ -289,7 +290,7 @@ export function planRebalance(
   return relocations;
 }
 
-/** All data nodes count as ready, because only the leader knows their state. */
+/** All data nodes count as ready, because only the leader knows which of them can get copies. */
 function desiredMoves({ state, dataNodes }: ClusterView): readonly DesiredMove[] {
   const planner = new Planner();
   planner.feed(feedOfState(state, 0));

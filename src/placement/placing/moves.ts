@@ -14,7 +14,10 @@ import type { DesiredMove, PlanResult } from "../balancer/planner-port.js";
 import type { PlannedAssignment, PlanScope } from "./unassigned.js";
 import { copyCost, copyGain } from "../view/loads.js";
 
-/** Counters of the {@link ClusterView} at the start of the planner's search. */
+/**
+ * Change counters of the {@link ClusterView} at the start of the planner's search: `topologyNo` for
+ * nodes and settings, and `indicesNo` for indices.
+ */
 export interface PlanBasis {
   readonly topologyNo: number;
   readonly indicesNo: number;
@@ -328,8 +331,9 @@ function relocate(
 }
 
 /**
- * Returns the copy in the slot. Returns undefined for a new shard in a busy cluster, because the
- * planner chose its node without the workload that new shards are expected to cause.
+ * Returns the copy with this slot (its number within the shard). Returns undefined for a new shard
+ * while workloads (search and write time) affect placement, because the planner chose its node
+ * without the workload that new shards are expected to cause.
  */
 function copyToReserve(
   { view, leaderStats }: PlanScope,

@@ -1,7 +1,7 @@
 /**
- * Checks the manual commands of operators about single copies, such as those of `Reroute`, and
- * converts them into assignments for the caller to propose. These orders may override preferences
- * and delays, but not rules that protect data.
+ * Checks the manual commands of operators about single copies, such as those of the API call
+ * `Reroute`, and converts them into assignments for the caller to propose. These orders may
+ * override preferences and delays, but not rules that protect data.
  */
 import { counted } from "../../base/counted.js";
 import { type ClusterView, shardKey } from "../view/cluster-view.js";
@@ -30,7 +30,10 @@ export type Order = {
       readonly kind: "stalePrimary" | "emptyPrimary";
       readonly nodeId: string;
       readonly acceptDataLoss: boolean;
-      /** True if the copies in use are replaced by a dangling one. */
+      /**
+       * True if the copies in use are replaced by a dangling copy: one that the node has, but that
+       * the shard's record does not list.
+       */
       readonly replacesActive: boolean;
     }
   /** If `nodeId` is empty, any suitable replica becomes the primary. */
@@ -330,8 +333,8 @@ export type PlacementAnswer =
   | { readonly kind: "refused"; readonly decision: Decision };
 
 /**
- * Assigns an unassigned copy, or moves a started copy to the preferred node. Delays after failures
- * and lost nodes are skipped, because an operator requested the copy.
+ * Assigns an unassigned copy, or moves a started copy to the preferred node. The delays that follow
+ * a failure or the loss of a node are skipped, because an operator requested the copy.
  */
 export function planPlacement(
   { view, leaderStats }: LeaderData,

@@ -20,7 +20,9 @@ export type PlaceFound =
   | {
       readonly kind: "none";
       readonly decision: Decision;
-      /** Node that the copy waits for, if any. */
+      /**
+       * Node that may have the copy later, for example when it has a free recovery slot, if any.
+       */
       readonly node: NodeRecord | undefined;
     };
 
@@ -143,7 +145,10 @@ function reservedNode({ view, key, copy }: CopyQuestion): NodeRecord | undefined
   return view.state.nodes.get(view.reserved.of(key, copy.slot) ?? "");
 }
 
-/** Compared from left to right. */
+/**
+ * Cost of a node, compared from left to right: a penalty for an earlier failure or another copy's
+ * reservation, the expected excess workload, the number of copies, and the number of primaries.
+ */
 type Cost = readonly [avoided: number, overload: number, copies: number, role: number];
 
 function costOf({ question, overload }: NodeSearch, node: NodeRecord): Cost {
@@ -203,8 +208,9 @@ const noNodes: Decision = {
 
 /**
  * Reserves a node for an unassigned replica, for example until its primary has started. If the best
- * nodes already have a copy of this shard, the reservation of another shard may move to one of
- * them. Otherwise, the last copies of an index would end up on nodes that already have many copies.
+ * nodes already have a copy of this shard, the reservation of another shard may move to one of them
+ * (see {@link exchangePlaces}). Otherwise, the last copies of an index would end up on nodes that
+ * already have many copies.
  */
 export function reservePlace(
   question: CopyQuestion,

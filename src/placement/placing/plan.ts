@@ -16,7 +16,7 @@ import { placeUnassigned, type PlannedAssignment } from "./unassigned.js";
 
 export interface PlannedBatch {
   readonly reason: string;
-  /** ID of the desired placement, or empty if the decisions are not part of one. */
+  /** ID of the planner's result that these decisions carry out, or empty if there is none. */
   readonly plan: string;
   readonly assignments: readonly Assignment[];
 }
@@ -49,7 +49,7 @@ export function nextDecisions(view: ClusterView, inputs: PlanInputs): Plan {
   const noPlace: NoPlaceItem[] = [];
   const loads = new Loads(view, leaderStats);
   const scope = { view, loads, leaderStats, newId, effort, noPlace };
-  // The planner has already chosen nodes for many unassigned copies. These are reserved first.
+  // First reserves the nodes that the planner has already chosen for unassigned copies.
   moves?.reservePlaces(scope);
   const decided = placeUnassigned(scope);
   // Unassigned copies come before moves, unless no node can take them.

@@ -38,7 +38,7 @@ export interface PlanScope {
 
 export interface PlannedAssignment {
   readonly reason: string;
-  /** ID of the desired placement, or empty if the assignment is not part of one. */
+  /** ID of the planner's result that this assignment carries out, or empty if there is none. */
   readonly plan: string;
   readonly key: string;
   readonly assignment: Assignment;
@@ -46,8 +46,8 @@ export interface PlannedAssignment {
 
 /**
  * Returns assignments for the shards that are due for a check. All their replicas get a reserved
- * node before any replica is assigned, because reservations can still be exchanged. After the
- * check, shards wait in {@link ClusterView.pending}.
+ * node before any replica is assigned, because a later shard can still move the reservation of an
+ * earlier one to another node. After the check, shards wait in {@link ClusterView.pending}.
  */
 export function placeUnassigned(scope: PlanScope): PlannedAssignment[] {
   const { view, effort, noPlace } = scope;
@@ -114,7 +114,9 @@ interface ShardTask {
   readonly key: string;
 }
 
-/** The shard is checked again after the decision was applied or rejected. */
+/**
+ * Waits for no time or node: the shard is checked again after its decision was applied or rejected.
+ */
 const untilChanged: Parking = { waitsFor: [], atMs: undefined };
 
 function questionOf({ scope, place, key }: ShardTask, copy: ShardCopy): CopyQuestion {
@@ -160,7 +162,7 @@ function placeEmptyReplicas(
   });
 }
 
-/** Both the primary's node and the replica's node need this capability. */
+/** An empty replica needs this capability on its own node and on the node of the primary. */
 function takesEmptyReplicas({ state }: ClusterView, nodeId: string): boolean {
   const node = state.nodes.get(nodeId);
   return node !== undefined && hasCapability(node, "empty_replicas");
@@ -204,9 +206,10 @@ function parkingOf(task: ShardTask, waits: readonly PlaceFound[]): Parking {
 }
 
 /**
- * Returns the node on which a recovery must end: the receiving node, or the node with the primary.
- * If only one of the two is at its limit, the free slot of the other is offered to other waiting
- * shards. If neither is, returns {@link anyRecovery}.
+ * Returns the node on which a recovery must end before the copy gets a recovery slot: the receiving
+ * node, or the node with the primary. If only one of the two is at its limit, the free slot of the
+ * other is offered to other waiting shards. If neither is at its limit, returns
+ * {@link anyRecovery}.
  */
 function blockerOf({ scope, place, key }: ShardTask, toNode: string): string {
   const { view, loads } = scope;
@@ -364,8 +367,8 @@ function noPlaceUpdate(
 
 /**
  * For a cluster without a healthy data node, returns updates that set the flag `noPlace` on the new
- * shards that lack it. Checks only changed shards, and a limited number of them. Callers must
- * repeat the call while `pending` has ready shards.
+ * shards that lack it. Checks only the shards that are due in `view.pending`, and a limited number
+ * of them. Callers must repeat the call while `view.pending.hasReady` is true.
  */
 export function shardsWithoutNodes(view: ClusterView): readonly NoPlaceItem[] {
   const items: NoPlaceItem[] = [];

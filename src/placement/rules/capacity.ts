@@ -255,9 +255,7 @@ export function decideNodeHeat(question: NodeQuestion): Decision {
   return { verdict: "not_preferred", code: "node_heat", text };
 }
 
-/**
- * Cached for one allocator run, because every copy needs the mean and the figures stay the same.
- */
+/** Mean CPU usage of a set of nodes, cached for one allocator run because every copy needs it. */
 const means = new WeakMap<Loads, WeakMap<EligibleNodes, number>>();
 
 function cachedMean(loads: Loads, eligible: EligibleNodes, leaderStats: LeaderStats): number {

@@ -118,9 +118,10 @@ export function retryDelayMs(failedAttempts: number, allocationId: string): numb
 
 /**
  * A replica whose node left waits for this node, because a restart is faster than a new copy. The
- * normal delay restarts with each new leader, but the longer delay after a mass loss continues. If
- * an operator announced the restart, the replica waits until the announcement expires or is
- * cancelled. The wait ends when the node has returned and reported its shards.
+ * normal delay (`delayed_timeout`) restarts with each new leader, but the longer delay after the
+ * loss of many nodes at once (state/mass-loss.ts) continues. If an operator announced the restart,
+ * the replica waits until the announcement expires or is cancelled. The wait ends when the node has
+ * returned and reported its shards.
  */
 export function decideDelayed(question: CopyQuestion): Decision {
   const { copy, view, index, shard, key, leaderStats } = question;

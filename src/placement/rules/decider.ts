@@ -1,6 +1,7 @@
 /**
- * The placement rules in the order in which they are checked. The allocator, `shard explain`, plans
- * and advice all use these lists. The costs in view/loads.ts decide between the allowed nodes.
+ * The placement rules in the order in which they are checked. The allocator and the commands `shard
+ * explain` and `plan` of quidditch-admin all use these lists. The costs in view/loads.ts decide
+ * between the allowed nodes.
  */
 import {
   decideAllowRebalance,
@@ -107,7 +108,10 @@ export function decideNode(question: NodeQuestion): Decision {
   return worstOf(nodeRules, question);
 }
 
-/** Decides whether a copy may move to a node only for balance. Call {@link decideRebalance} first. */
+/**
+ * Decides whether a copy may move to a node if the move only improves the balance. Call
+ * {@link decideRebalance} first.
+ */
 export function decideBalance(question: NodeQuestion): Decision {
   return worstOf(balanceRules, question);
 }

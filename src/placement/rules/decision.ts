@@ -43,7 +43,7 @@ export type DeciderCode =
 
 /**
  * From best to worst. `not_preferred`: yes, if no other node is better. `throttle`: yes, but later.
- * Neither leaves a copy unassigned permanently.
+ * Neither of these two leaves a copy unassigned permanently.
  */
 export type Verdict = "yes" | "not_preferred" | "throttle" | "no";
 
@@ -79,7 +79,7 @@ export interface CopyQuestion {
   readonly view: ClusterView;
   readonly loads: Loads;
   readonly leaderStats: LeaderStats;
-  /** Key of the shard in the view. */
+  /** Index name and shard number, as `shardKey` (view/cluster-view.ts) joins them. */
   readonly key: string;
   readonly index: IndexRecord;
   readonly shard: ShardRecord;

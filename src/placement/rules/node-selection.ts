@@ -143,8 +143,8 @@ export interface EligibleNodes {
 
 /**
  * Returns the healthy data nodes that pass the tier and filters of an index and are not being
- * emptied. Returns the same object until nodes, settings or intents change, so that callers can use
- * it as a cache key.
+ * drained or replaced. Returns the same object until nodes, settings or intents (requests of
+ * operators for a node) change, so that callers can use it as a cache key.
  */
 export function eligibleNodes({
   view,

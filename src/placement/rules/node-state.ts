@@ -35,9 +35,9 @@ export function decideNodeStatus({ node, leaderStats }: NodeQuestion): Decision 
 }
 
 /**
- * A node with an intent gets no new copies. After a restart, it gets back the copies that it had.
- * The copies of a replaced node may only go to its replacement, which takes no other copies until
- * the replaced node is empty.
+ * A node with an intent gets no new copies. With the intent `restart`, it still gets back the
+ * copies that it had. The copies of a replaced node may only go to its replacement, which takes no
+ * other copies until the replaced node is empty.
  */
 export function decideNodeIntent(question: NodeQuestion): Decision {
   const { view, node, copy } = question;
@@ -201,7 +201,10 @@ function isEarlierPreRelease(a: readonly string[], b: readonly string[]): boolea
   return a.length < b.length;
 }
 
-/** A node that rejected a shard does not get it again until the leader forgets the rejection. */
+/**
+ * A node that rejected a shard does not get it again until the rejection expires or the node
+ * restarts.
+ */
 export function decideRefused({ node, index, shard, leaderStats }: NodeQuestion): Decision {
   const { nodeId } = node;
   const ref = { indexName: index.name, indexUuid: index.uuid, shard: shard.number };

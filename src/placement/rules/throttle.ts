@@ -15,8 +15,8 @@ const rebalanceSetting = "cluster.routing.allocation.cluster_concurrent_rebalanc
 
 /**
  * Limits the copies that a node receives, the copies that it sends, and all recoveries in the
- * cluster. New primaries have a separate limit, because no data is copied for them. Empty replicas
- * have no limit.
+ * cluster. New primaries have a separate limit, because no data is copied for them. Replicas of a
+ * new shard that are created empty have no limit.
  */
 export function decideThrottle(question: NodeQuestion): Decision {
   const { loads, copy, view, shard } = question;
@@ -83,9 +83,10 @@ export function decideConcurrentRebalance({ view, loads }: CopyQuestion): Decisi
 }
 
 /**
- * A node without the capability `fencing` may still carry out an order of the previous leader.
- * Until the deadline of such an order, the allocator does not assign a copy that the order may
- * create, and gives the node no copies of an index whose shards the order may delete.
+ * A node without the capability `fencing` may still carry out an order of the previous leader to
+ * create or delete a copy. Until the deadline of such an order, the allocator does not assign a
+ * copy that the order may create, and gives the node no copies of an index whose shards the order
+ * may delete.
  */
 export function decideUnfencedNodeDelay({
   node,
@@ -102,7 +103,8 @@ export function decideUnfencedNodeDelay({
 }
 
 /**
- * Node of the primary, which sends the data of new copies, or empty if the primary is unassigned.
+ * Node of the primary, which sends the data of new copies, or empty if the primary has no current
+ * or former node.
  */
 function senderOf(shard: ShardRecord): string {
   return primaryOf(shard)?.nodeId ?? "";

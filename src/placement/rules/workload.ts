@@ -1,6 +1,6 @@
 /**
  * Placement rules about workloads: the time that copies spend on searches and writes. They apply
- * only to clusters in which a node was busy recently.
+ * only to clusters in which the workload of a node has recently reached `limits.busyMsPerSecMin`.
  */
 import {
   type ClusterState,

@@ -83,7 +83,10 @@ function numberIn(table: Map<string, number>, text: string): number {
   return number;
 }
 
-/** The types and functions from here on send the cluster to a thread of what-if-threads.ts. */
+/**
+ * The leader's statistics about one node. This and the following declarations serve to send the
+ * cluster to a thread of what-if-threads.ts.
+ */
 interface NodeFacts {
   readonly nodeId: string;
   readonly disk: DiskFigures | undefined;

@@ -1,6 +1,6 @@
 /**
- * Runs long calculations for operators in threads. A plan for a large cluster takes seconds, in
- * which a blocked leader would lose its leadership.
+ * Runs long calculations for operators in threads. For a large cluster, `quidditch-admin plan`
+ * takes seconds, and a leader that was blocked for so long would lose its leadership.
  */
 import type { CancelSignal } from "../../base/cancel-signal.js";
 import { Worker } from "node:worker_threads";

@@ -1,5 +1,6 @@
 /**
- * Runs the planner in a thread, so that a search over a million copies does not delay the leader.
+ * Runs the planner (balancer/), which searches for the best placement of all copies, in a thread,
+ * so that a search over a million copies does not delay the leader.
  */
 import { Worker } from "node:worker_threads";
 import { assert, assertDefined } from "../../base/assert.js";
@@ -60,7 +61,7 @@ export class WorkerPlanner implements PlannerPort {
   feed(items: Iterable<FeedItem>): void {
     assert(!this.#isClosed, "the planner is open");
     this.#unsent.push({ kind: "feed", items: items[Symbol.iterator]() });
-    // Waking the thread takes as long as applying a write, so changes are collected.
+    // Changes are sent in batches, because waking the thread takes as long as applying a log entry.
     if (this.#unsent.length >= limits.untoldFeedsCountMax) this.#workSoon();
   }
 

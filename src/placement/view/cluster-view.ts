@@ -90,7 +90,10 @@ interface CountedCopy {
   readonly sign: 1 | -1;
 }
 
-/** Rebuilt after each change of an intent, because there are few intents. */
+/**
+ * Lookup tables for intents: requests of operators for a node, such as a drain. They are rebuilt
+ * after each change, because there are few intents.
+ */
 interface IntentIndex {
   readonly byNode: ReadonlyMap<string, readonly NodeIntent[]>;
   readonly byReplacement: ReadonlyMap<string, readonly NodeIntent[]>;
@@ -139,8 +142,9 @@ export class ClusterView {
    * steps.
    *
    * @param nowMs Current monotonic time.
-   * @param timeMs Current wall-clock time, comparable to the timestamps in the state. Without it,
-   *   lost nodes count as lost just now, so the wait after a mass loss starts again.
+   * @param timeMs Current wall-clock time, comparable to the timestamps in the state. Without
+   *   `timeMs`, lost nodes count as lost just now, so the longer wait after the loss of many nodes
+   *   starts again.
    */
   static *buildInSteps(
     state: ClusterState,
@@ -162,9 +166,9 @@ export class ClusterView {
   }
 
   /**
-   * Returns a clone of the view for simulations. The time for this grows with the number of nodes,
-   * not with the number of shards. The fork knows only the pending and unassigned shards that
-   * change in it, or that {@link include} adds.
+   * Returns a clone of the view (a fork) for simulations. Cloning takes time in proportion to the
+   * number of nodes, not to the number of shards. The fork knows only the pending and unassigned
+   * shards that change in it, or that {@link include} adds.
    */
   fork(): ClusterView {
     const fork = new ClusterView(initialState(), this.#topologyAtMs);
@@ -197,7 +201,7 @@ export class ClusterView {
     return this.#relocations;
   }
 
-  /** Number of copies that are being created, excluding those that are moving. */
+  /** Number of copies that are being created, excluding the targets of moves. */
   get initializing(): number {
     return this.#initializing;
   }
@@ -207,7 +211,10 @@ export class ClusterView {
     return this.#recoveries;
   }
 
-  /** Time of the last change of nodes or settings, on the leader's monotonic clock. */
+  /**
+   * Time of the last change of nodes, settings, intents or the record of a deleted index, on the
+   * leader's monotonic clock.
+   */
   get topologyAtMs(): number {
     return this.#topologyAtMs;
   }
@@ -292,7 +299,7 @@ export class ClusterView {
     return this.#origin.#observationsOf(key);
   }
 
-  /** Returns the load for a change, and clones it first if a fork shares it. */
+  /** Returns the `NodeLoad` for the caller to change, and clones it first if a fork shares it. */
   #mutableLoad(nodeId: string): NodeLoad {
     const known = this.#loads.get(nodeId);
     if (known !== undefined && !this.#shared.delete(nodeId)) return known;

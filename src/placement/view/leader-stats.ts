@@ -103,7 +103,10 @@ export interface NodeConnectionProblem {
 }
 
 export interface NodeFigures {
-  /** True if the node answers probes and can receive orders. */
+  /**
+   * True if the node answers the leader's probes, and so can receive orders: requests to create,
+   * update or delete a copy.
+   */
   readonly isReachable: boolean;
   /** True if the node has reported its shards and may get copies. */
   readonly isReady: boolean;
@@ -158,7 +161,10 @@ export interface LeaderStats {
    * Returns true if the node reported this copy after the current record of the shard was applied.
    */
   holds(nodeId: string, shard: ShardRef & { readonly allocationId: string }): boolean;
-  /** Returns true if the node has rejected the shard since it registered. */
+  /**
+   * Returns true while the node must not get the shard, because it has rejected the shard or a copy
+   * has failed on it. This ends after a while, or when the node restarts.
+   */
   isRefused(nodeId: string, shard: ShardRef): boolean;
   /** Returns the keys of all shards for which {@link isRefused} returns true. */
   refusedBy(nodeId: string): Iterable<string>;
@@ -180,7 +186,10 @@ export interface LeaderStats {
    * unknown.
    */
   heat(nodeId: string): NodeHeat | undefined;
-  /** Undefined unless a node was busy recently. If it is undefined, decisions ignore workloads. */
+  /**
+   * Undefined, so that decisions ignore workloads, unless the workload of a node has recently
+   * reached `limits.busyMsPerSecMin`.
+   */
   readonly workloads?: Workloads | undefined;
 }
 

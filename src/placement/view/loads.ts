@@ -78,12 +78,15 @@ export class Loads {
     return (this.#viewLoad(nodeId).indices.get(indexName)?.primaries ?? 0) + planned;
   }
 
-  /** Number of copies, including reserved ones, but not those that are leaving. */
+  /** Like {@link copies}, plus the unassigned copies for which the node is reserved. */
   expected(nodeId: string): number {
     return this.copies(nodeId) + this.#view.reserved.copies(nodeId);
   }
 
-  /** Number of copies that this run has placed or reserved, minus those that it moves away. */
+  /**
+   * Number of copies that this run has placed on the node, minus those that it moves away, plus the
+   * reservations of this and earlier runs.
+   */
   added(nodeId: string): number {
     return (this.#planned.get(nodeId)?.copies ?? 0) + this.#view.reserved.copies(nodeId);
   }
@@ -122,7 +125,7 @@ export class Loads {
     this.#count(nodeId, -1);
   }
 
-  /** Adds a node to {@link nodesOf} or removes it, without changing any count. */
+  /** Adds a node to {@link nodesOf} or removes it, without changing any number of copies. */
   suppose(key: string, nodeId: string, hasCopy: boolean): void {
     const nodes = this.#mutableNodesOf(key);
     if (hasCopy) nodes.add(nodeId);
@@ -174,8 +177,8 @@ export class Loads {
 
   /**
    * Bytes that the node will free: those of copies that are leaving, and those of copies that have
-   * left but whose files are not reported as deleted yet. A node without `peer_recovery` deletes no
-   * files.
+   * left but whose files are not reported as deleted yet. A node without the capability
+   * `peer_recovery` deletes no files.
    */
   leavingBytes(nodeId: string): number {
     const base = this.#viewLoad(nodeId);

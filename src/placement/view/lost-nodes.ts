@@ -1,6 +1,6 @@
 /**
- * Tracks the lost nodes that unassigned copies wait for. After a mass loss (see
- * state/mass-loss.ts), copies wait longer before they are rebuilt.
+ * Tracks the lost nodes that unassigned copies wait for. After a mass loss (many nodes or a whole
+ * zone at once, see state/mass-loss.ts), copies wait longer before they are rebuilt.
  */
 import {
   findMassLoss,
@@ -27,8 +27,8 @@ interface Entry extends NodeLoss {
   /** Time of the loss on the leader's monotonic clock. `sinceMs` has it as wall-clock time. */
   readonly atMs: number;
   /**
-   * True if a restart was announced. Stays true after the announcement expires, so that the copies
-   * are then rebuilt without the longer wait after a mass loss.
+   * True if an operator announced a restart of the node. Stays true after the announcement expires,
+   * so that the copies are then rebuilt without the longer wait after a mass loss.
    */
   isAnnounced: boolean;
   /**
@@ -65,8 +65,8 @@ export class LostNodes {
   }
 
   /**
-   * Returns true if a node is silent, has left and may still return, or has returned but not yet
-   * received its copies.
+   * Returns true if any node has stopped responding, has left and may still return, or has returned
+   * but not yet received its copies.
    */
   isAnyAwaited(nowMs: number): boolean {
     const view = this.#view;

@@ -51,7 +51,7 @@ export class PendingShards {
   readonly #entries = new Map<string, Entry>();
   /** By urgency. The shards that became ready first come first. */
   readonly #ready: readonly KeyQueue[] = makeQueues();
-  /** All shards by urgency. Older rounds come first, because each check moves a shard to the end. */
+  /** All shards by urgency. A check moves a shard to the end, so older rounds come first. */
   readonly #all: readonly KeyQueue[] = makeQueues();
   readonly #waiting = new Map<string, KeyQueue>();
   readonly #times = new TimeQueue((key, atMs) => this.#entries.get(key)?.atMs === atMs);
@@ -139,7 +139,10 @@ export class PendingShards {
     if (parking.atMs !== undefined) this.#times.add(key, parking.atMs);
   }
 
-  /** Marks some of the shards that wait for a recovery slot on the node as ready. */
+  /**
+   * Marks some of the shards that wait for an event as ready, where `nodeId` is an entry of
+   * {@link Parking.waitsFor}.
+   */
   release(nodeId: string): void {
     this.#releasesCount += 1;
     const few = this.#waiting.get(nodeId)?.firstFew(limits.releasedPerRoomCountMax);
@@ -262,7 +265,7 @@ class KeyQueue {
 
 interface Reserved {
   copies: number;
-  /** Slot of each reserved copy, by index name and then by shard key. */
+  /** Slot (number within its shard) of each reserved copy, by index name and then by shard key. */
   readonly indices: Map<string, Map<string, number>>;
 }
 
