@@ -38,9 +38,9 @@ export const accessCommands: readonly Command[] = [
     flags: ["role", "dir", "host", "days"],
     summary: "Issue or renew a certificate",
     details: [
-      "KIND is master, node (a data node) or client. The files are written to the subdirectory",
-      "NAME of the CA directory. Copy them to the machine. After a renewal, the old certificate",
-      "is valid until it expires.",
+      "KIND is master, node (a data node) or client. For a data node, NAME must be its node ID.",
+      "The files are written to the subdirectory NAME of the CA directory. Copy them to the",
+      "machine that uses the certificate. After a renewal, the old one is valid until it expires.",
     ],
     read: (line) => ({ directory: directoryOf(line), request: certificateOf(line) }),
     run: async (options, context) =>

@@ -95,7 +95,8 @@ export async function httpGet(
     path,
     signal: AbortSignal.timeout(timeoutMs),
     ...(security?.token && { headers: { authorization: `Bearer ${security.token}` } }),
-    // An agent would connect in plain text, even the one that `agent: false` creates.
+    // With TLS, `agent` must stay unset: any agent ignores `createConnection` and connects in plain
+    // text, even the one that `agent: false` creates.
     ...(security ? { createConnection: () => security.connect({ host, port }) } : { agent: false }),
   });
   sent.end();

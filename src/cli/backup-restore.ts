@@ -192,7 +192,10 @@ export async function askMasters(
   });
 }
 
-/** True if no master runs at the address, or if that master belongs to no cluster. */
+/**
+ * True if the address is unreachable or does not respond in time, or if the master there belongs to
+ * no cluster.
+ */
 function isAbsent(error: ServiceError): boolean {
   if (isFromMember(error)) return error.code === status.FAILED_PRECONDITION;
   const isRefused = /ECONNREFUSED|EHOSTUNREACH|ENETUNREACH|ENOTFOUND|EAI_AGAIN|resolution/;

@@ -15,8 +15,9 @@ interface Flag {
 }
 
 /**
- * All flags, with their defaults in parentheses at the end of the text. A command can override a
- * definition with `flagTexts` and `flagValues`.
+ * All flags: `value` is the placeholder in the help if the flag takes a value, and `text` ends with
+ * the default in parentheses. A command can override a definition with `flagTexts` and
+ * `flagValues`.
  */
 const flags = {
   endpoint: {
@@ -55,7 +56,7 @@ const flags = {
   reason: { value: "TEXT", text: "reason to record with the change" },
   expires: {
     value: "TIME",
-    text: "time until it is cancelled automatically, such as 30m or 12h (never)",
+    text: "time until the change is cancelled, such as 30m or 12h (never)",
   },
   overlap: { value: "TIME", text: "time until the old secret expires; 0s revokes it at once (1h)" },
   "without-aliases": { text: "restore the index without its aliases" },
@@ -174,7 +175,7 @@ export type OutputForm = (typeof outputForms)[number];
 
 interface Description {
   readonly group: GroupName;
-  /** Empty if the group has only one command. */
+  /** Empty if the name of the group alone runs the command, as in `status` and `plan`. */
   readonly name: string;
   /** As in the help: `[NODE]` is optional, and `[NODE...]` takes any number of words. */
   readonly operands?: readonly string[];

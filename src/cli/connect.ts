@@ -1,5 +1,6 @@
 /**
- * Prepares the connection of a command: finds the local socket, and loads certificates and token.
+ * Prepares the connection of a command: finds the local socket (the Unix socket of a master on this
+ * machine), and loads the certificates and the token.
  */
 import { connect as connectSocket } from "node:net";
 
@@ -39,7 +40,10 @@ export async function openConnection(
   }
 }
 
-/** Returns the first socket on which a master listens. */
+/**
+ * Returns the endpoint of the first socket in `paths` on which a master listens. Undefined if there
+ * is none, or if this user may not open a socket.
+ */
 export async function localEndpoint(
   paths: readonly string[],
   { err }: Pick<Terminal, "err">,

@@ -12,7 +12,10 @@ export interface Connection {
    * ports. `endpoints` is then only a guess.
    */
   readonly apis?: readonly string[];
-  /** True if the user named no endpoint and no credentials: the local socket is tried first. */
+  /**
+   * True if the user named no endpoint and no credentials: the command then first tries the Unix
+   * socket of a master on this machine.
+   */
   readonly isLocal?: boolean;
   /** Undefined: the default of the command. */
   readonly timeoutMs: number | undefined;

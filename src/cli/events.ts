@@ -62,8 +62,9 @@ export async function showEvents(
 }
 
 /**
- * Finds the oldest version from which a master can send events, by binary search. After a restart,
- * a master has only recent events, and answers a request for older ones with a snapshot.
+ * Finds the oldest version in `range` from which a master can send events, by binary
+ * search. After a restart, a master has only recent events, and answers a request for older ones
+ * with a snapshot of the whole state.
  */
 async function firstAvailable(
   range: { readonly wanted: number; readonly newestVersion: number; readonly cluster: string },

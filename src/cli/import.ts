@@ -292,7 +292,7 @@ interface IndexOutcome {
   /** Number of replicas on the Go master. The imported index has none. */
   readonly formerReplicasCount: number;
   readonly outcome: "taken" | "here" | "refused" | "planned";
-  /** Node of each shard. */
+  /** ID of the node of each shard, by shard number. */
   readonly nodeIds: readonly string[];
   /** Nodes that did not respond during the import. */
   readonly awayNodeIds: readonly string[];
@@ -307,7 +307,9 @@ interface ImportReport {
   readonly isDryRun: boolean;
   readonly indices: readonly IndexOutcome[];
   readonly nodes: readonly Pick<PlannedNode, "nodeId" | "at" | "action" | "problem" | "shown">[];
+  /** Imported indices that are still red, each as `INDEX (NODES)`. */
   readonly waiting: readonly string[];
+  /** Shards on the nodes that the cluster does not use, each as `INDEX (NODES)`. */
   readonly leftOver: readonly string[];
 }
 

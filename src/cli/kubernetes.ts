@@ -1,6 +1,7 @@
 /**
  * Implements `cluster move` and `cluster rewrite`, and the errors of `member` commands that
- * Kubernetes mode does not support.
+ * Kubernetes mode does not support. In this mode, the masters store their log in the Kubernetes API
+ * instead of replicating it with Raft.
  */
 import { exitCode, FatalError, refusedExit } from "../base/errors.js";
 import { pause } from "../host/pause.js";
@@ -31,7 +32,7 @@ export async function moveCluster(request: MoveRequest, given: CommandContext): 
       if (isTemporary && (hasStarted || isElecting)) return undefined;
       throw thrown;
     });
-    // `ask` names another master that must receive the request.
+    // If `ask` is not empty, it is the address of another master that must receive the request.
     const next = response?.ask ?? "";
     endpoints = next === "" ? connection.endpoints : [next];
     hasStarted ||= response !== undefined;

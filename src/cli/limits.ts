@@ -23,7 +23,7 @@ export const catchUpPollMs = 50;
  * respond and only the leader reports its lag.
  */
 export const catchUpEntriesCountMax = 1_000;
-/** Computing a plan takes seconds in a large cluster. */
+/** Default of `--timeout` for `plan`, which takes seconds to compute in a large cluster. */
 export const planTimeoutDefaultMs: number = 60_000;
 /** Default time to wait until a new member is a voter, or until `cluster move` has finished. */
 export const followTimeoutDefaultMs: number = 600_000;
@@ -59,9 +59,9 @@ export const drainRetryMs: number = 500;
 export const logLevelMsDefault: number = 600_000;
 export const logLevelMsMin: number = 1_000;
 export const bundleMovesCount = 1_000;
-/** Number of versions that `events` shows. */
+/** Number of recent versions of the cluster state that `events` shows without `--since`. */
 export const eventsListedDefault = 100;
-/** Pause before events are read from the next master. */
+/** Pause after a failed watch, before `events` connects to the next master. */
 export const eventsRetryMs: number = 500;
 export const explainedNodesDefault: number = 5;
 export const explainedNodesMax: number = 500;
@@ -93,8 +93,8 @@ export const rolloutLimits = {
   /** Time that a rollout gives the leader to notice a stopped node, or to start a recovery. */
   settleMs: 5_000,
   /**
-   * Interval at which a running `node rollout` (a run) updates one of its restart intents, to show
-   * other runs that it is active.
+   * Interval at which a running `node rollout` (a run) updates one of the restarts that it has
+   * announced to the masters, to show other runs that it is active.
    */
   renewIntervalMs: 10_000,
   /** Time without such an update after which a run counts as ended, and another can take over. */

@@ -150,6 +150,7 @@ export const memberCommands: readonly Command[] = [
     },
     summary: "Check if a master can be stopped for its upgrade",
     details: [
+      namedMember,
       "Exits with status 0 if the master can be stopped now, and with 1 and the reason if not.",
       "Without MEMBER, it checks the next master to upgrade: followers first, the leader last.",
       "'-o name' lists the remaining masters in this order.",
@@ -168,7 +169,7 @@ export const memberCommands: readonly Command[] = [
     details: [
       "Run this when all masters run the new release and you will not go back: older releases",
       "cannot read the data directories afterwards. Fails if a master is not connected or does",
-      "not know the new feature version.",
+      "not support the new features.",
     ],
     run: async (_options, context) => (await import("./upgrade.js")).finishUpgrade(context),
   }),

@@ -285,8 +285,8 @@ async function waitUntilVoter(
       throw new FatalError(refusedExit, text);
     }
     const remains = replaced !== 0 && memberIn(view, replaced) !== undefined;
-    // If a spare has taken the vote of the replaced member in the meantime, the new member becomes
-    // a spare instead of a voter.
+    // If a spare (a learner that replaces a lost voter automatically) has taken the vote of the
+    // replaced member in the meantime, the new member becomes a spare instead of a voter.
     const isSpare = replaced !== 0 && member.spare;
     if ((isVoter(member) || isSpare) && !view.is_joint && !remains) {
       const removed = command.name === "replace" ? `; removed ${command.member} permanently` : "";

@@ -70,7 +70,7 @@ export const nodeCommands: readonly Command[] = [
     name: "include",
     operands: ["NODE"],
     summary: "Cancel 'node exclude' or 'node restart'",
-    details: [anyNode],
+    details: [anyNode, "The node can receive new copies again, unless it is being emptied."],
     read: (line) => line.operand(0),
     run: async (options, context) =>
       (await import("./nodes.js")).clearIntents(options, ["exclude", "restart"], context),

@@ -80,9 +80,9 @@ export async function setIntent(command: IntentOptions, context: CommandContext)
 }
 
 /**
- * Rejects a misspelled name: a drain of a node that does not exist succeeds at once, and the
- * operator then stops a machine that still has copies. `node exclude` only warns, because
- * provisioning scripts exclude nodes before they join.
+ * Rejects a node ID that is not registered: with a misspelled ID, a drain would succeed at once,
+ * and the operator would then stop a machine that still has copies. `node exclude` only warns,
+ * because provisioning scripts exclude nodes before they join.
  */
 async function requireNode(
   { nodeId, intent }: IntentOptions,

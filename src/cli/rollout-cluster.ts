@@ -1,6 +1,7 @@
 /**
  * The calls to the masters that `node rollout` (rollout.ts) needs. All are idempotent, so they are
- * retried after a change of leader.
+ * retried after a change of leader. An intent is a drain, exclusion, replacement or restart that
+ * the cluster stores for a data node, and an announcement is a restart intent.
  */
 import { exitCode, FatalError, refusedExit } from "../base/errors.js";
 import { splitAddress } from "../base/host-port.js";
@@ -41,7 +42,10 @@ export interface RolloutNode {
 
 /** The parts of the cluster state that one check of a rollout reads. */
 export interface Snapshot {
-  /** Sorted by node ID. A node unregisters when it stops normally, so it is missing here. */
+  /**
+   * Registered data nodes, sorted by node ID. A node that has stopped normally is missing, because
+   * it has unregistered.
+   */
   readonly nodes: ReadonlyMap<string, RolloutNode>;
   /** The `reason` of each announced restart, by node ID. */
   readonly restarts: ReadonlyMap<string, string>;
@@ -73,7 +77,7 @@ export class RolloutCluster {
     this.#context = context;
   }
 
-  /** Time for which calls have succeeded without a retry. */
+  /** Time since the last call that needed a retry or, without one, since the first call. */
   get reachableMs(): number {
     const nowMs = this.#context.clock.monotonicMs();
     return nowMs - (this.#reachableSinceMs ?? nowMs);

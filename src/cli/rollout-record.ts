@@ -1,7 +1,8 @@
 /**
- * Stores the record of a `node rollout` in the cluster settings, so that another run can continue
- * it. The record names the process that each data node ran at the start. A node counts as restarted
- * once it runs a different process, so the record needs no update after a restart.
+ * Stores the record of a `node rollout` in the cluster settings, so that a later invocation of the
+ * command can continue the rollout. The record names the process that each data node ran at the
+ * start. A node counts as restarted once it runs a different process, so the record needs no update
+ * after a restart.
  */
 import { createHash } from "node:crypto";
 
@@ -12,7 +13,9 @@ import { limits } from "../state/limits.js";
 
 export const recordPrefix = "cluster.metadata.rollout.";
 
-/** Health of the cluster at the start. The rollout stops if the health becomes worse. */
+/**
+ * Health of the cluster at the start of the rollout. The rollout stops if the health becomes worse.
+ */
 export interface Baseline {
   readonly downNodes: readonly string[];
   readonly redShardsCount: number;
@@ -24,7 +27,7 @@ export interface Baseline {
 export interface RolloutRecord extends Baseline {
   readonly owner: string;
   readonly startedAtMs: number;
-  /** Results of {@link processMark}, by node ID. */
+  /** The {@link processMark} of the process that each node ran at the start, by node ID. */
   readonly processes: ReadonlyMap<string, string>;
 }
 

@@ -38,12 +38,15 @@ export interface SetRules {
   readonly allowsDowntime: boolean;
 }
 
-/** True if the node still runs the process that it ran at the start. */
+/** True if the node still runs the process that it ran at the start of the rollout. */
 export function isPending(node: RolloutNode, record: RolloutRecord): boolean {
   return record.processes.get(node.nodeId) === node.process;
 }
 
-/** Returns a wait step if a node has gone down since the start, and no intent explains it. */
+/**
+ * Returns a wait step if a node has gone down since the start of the rollout, and is not being
+ * restarted, drained or replaced.
+ */
 export function lostNodesStep(snapshot: Snapshot, record: RolloutRecord): WaitStep | undefined {
   const { nodes, restarts, leaving } = snapshot;
   const down = new Set(record.downNodes);
@@ -117,7 +120,7 @@ export class RolloutSteps {
     const unannounced = pending.filter(({ nodeId }) => !snapshot.restarts.has(nodeId));
     const step = await this.#choose(unannounced, record);
     if (step.kind === "wait" && step.stop === undefined) return step;
-    // Waits for restarts that were announced outside of this rollout.
+    // Waits for restarts that were announced outside of this rollout, as with `node restart`.
     const announced = [...snapshot.restarts.keys()].filter((nodeId) => {
       const node = snapshot.nodes.get(nodeId);
       if (node?.isUp === true) return step.kind !== "restart" || step.causesDowntime === true;
@@ -139,8 +142,8 @@ export class RolloutSteps {
   }
 
   /**
-   * Returns a wait step if more copies are missing than at the start. Exception: a set that is safe
-   * to stop can restart while recoveries are still running.
+   * Returns a wait step if more copies are missing than at the start of the rollout. Exception: a
+   * set that is safe to stop can restart while recoveries are still running.
    */
   async #missingCopiesStep(
     step: Step,

@@ -1,7 +1,8 @@
 /**
  * Implements `node rollout`, which restarts all data nodes in sets that are safe to stop together.
- * A run is one invocation of the command. Before it restarts a node, it stores an announcement: a
- * restart intent whose reason contains the ID of the run, and which serves as a lock.
+ * A run is one invocation of the command. Before it restarts a node, it stores an announcement: the
+ * same entry in the cluster state that `node restart` creates (a restart intent). Its `reason`
+ * contains the ID of the run, so it serves as a lock on the node.
  *
  * Invariant: a run restarts a node only while it holds the node's announcement, and only after a
  * safety check that started after it announced the whole set. The check treats the copies on all
@@ -189,7 +190,10 @@ function commandFor(command: readonly string[], node: RolloutNode): string[] {
   );
 }
 
-/** Removes the record, but keeps the announcements of nodes that may still be restarting. */
+/**
+ * Removes the stored record of the rollout (rollout-record.ts), but keeps the announcements of
+ * nodes that may still be restarting.
+ */
 async function cancel(
   cluster: RolloutCluster,
   snapshot: Snapshot,

@@ -106,12 +106,15 @@ export async function retryShards(
 
 interface MovesOptions {
   readonly shards: NamedShards | undefined;
-  /** Cluster version after which moves are shown. Undefined without `--since`. */
+  /**
+   * Cluster version after which moves (events in the allocation history) are shown. Undefined
+   * without `--since`.
+   */
   readonly since: number | undefined;
   readonly limit: number;
 }
 
-/** If `newestMoves` finds too few moves, it searches this many times more cluster versions. */
+/** Factor by which `newestMoves` widens its range of cluster versions if it finds too few moves. */
 const lookBackFactor = 4;
 
 export async function showMoves(command: MovesOptions, context: CommandContext): Promise<void> {

@@ -60,7 +60,10 @@ export function stopOrder({ masters, upgrade }: ClusterFacts): readonly MasterFa
   );
 }
 
-/** Compares releases by their newest feature version, then by release number. */
+/**
+ * Compares the releases of two masters by the newest feature version (see upgrade.ts) that each
+ * supports, then by release number.
+ */
 function compare(a: MasterFacts, b: MasterFacts, upgrade: Upgrade__Output | null): number {
   const newestIn = ({ nodeId }: MasterFacts): number => {
     const lacking = upgrade?.waits_for.find(({ node_id: waiting }) => waiting === nodeId);

@@ -1,13 +1,14 @@
-/** The terminal of quidditch-admin: results on stdout, progress on stderr, and yes/no prompts. */
+/**
+ * The terminal of quidditch-admin: results on stdout, progress and warnings on stderr, and yes/no
+ * prompts.
+ */
 import { styleText } from "node:util";
 import { createInterface } from "node:readline/promises";
 
 export type Colour = "green" | "yellow" | "red";
 
 export interface Terminal {
-  /** Prints a line of the result to stdout. */
   out(line: string): void;
-  /** Prints progress or a warning to stderr. */
   err(line: string): void;
   /** Message that describes the effect of Ctrl-C at this moment. */
   interruptNote: string;

@@ -102,9 +102,9 @@ export const toolCommands: readonly Command[] = [
     operands: ["[FILE]"],
     summary: "Save diagnostic data to a file",
     details: [
-      "Writes members, nodes, indices, settings, moves and metrics as compressed JSON (default:",
-      "quidditch-debug-TIME.json.gz). The file contains the names of machines and indices, but no",
-      "secrets.",
+      "Writes members, nodes, indices, settings, moves and metrics as compressed JSON to FILE",
+      "(default: quidditch-debug-TIME.json.gz). The file contains the names of machines and",
+      "indices, but no secrets.",
     ],
     hasJson: false,
     read: (line) => line.operands[0],

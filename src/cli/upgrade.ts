@@ -1,4 +1,8 @@
-/** Implements `upgrade check` and `upgrade finish`, and the upgrade note in `member list`. */
+/**
+ * Implements `upgrade check` and `upgrade finish`, and the upgrade note in `member list`. The
+ * feature version of a cluster is a number that decides which features the masters may use, and
+ * `upgrade finish` raises it.
+ */
 import { status, type ServiceError } from "@grpc/grpc-js";
 
 import { exitCode, FatalError, refusedExit } from "../base/errors.js";
@@ -79,7 +83,7 @@ export function upgradeLines(upgrade: Upgrade__Output | null): string[] {
 
 interface CheckResult {
   readonly may_stop: boolean;
-  /** Empty without a leader. */
+  /** The master that was checked, or empty if there is no leader. */
   readonly node_id: string;
   /** The masters to upgrade, in this order. */
   readonly members: readonly {
@@ -157,7 +161,7 @@ function reasonsOf({ obstacles }: CheckResult): string {
 async function check(named: string | undefined, context: CommandContext): Promise<CheckResult> {
   const { clock } = context;
   const startMs = clock.monotonicMs();
-  // With a short --timeout, each part of the attempt takes less time.
+  // Each wait below gets at most a quarter of the time, so that a short --timeout is enough.
   const partMs = callBudgetMs(context) / 4;
   const ownMs = Math.min(ownViewMs, partMs);
   for (;;) {
@@ -225,7 +229,8 @@ function nodeIdOf(view: Members__Output, member: string): string {
 
 /**
  * Combines the leader's view with the responses of all masters. A master is silent unless it has
- * sent a heartbeat within `sinceMs`, the time since the check started.
+ * sent a heartbeat within `sinceMs`, the time since the check started (in Kubernetes mode, within
+ * `masterSilentMs`).
  */
 async function factsOf(
   leader: LeaderView,
@@ -312,7 +317,7 @@ function uncheckedText(
   });
   if (silent.length === 0) return undefined;
   const names = silent.map((one) => one.node_id).join(", ");
-  // A leader of an older release does not report the disks.
+  // The disks are unchecked, too, if the leader runs an older release, which omits `disk_low`.
   const parts = silent.every((one) => one.disk_low !== undefined) ? "" : "disks and ";
   const reasons = silent.map((one) => silenceReason(errors.get(one.grpc_address)));
   // Suggests a login only if the cause is unknown, because a login does not help if the master is

@@ -27,7 +27,7 @@ const configFlag: FlagHelp = {
     "$HOME/.quidditch or the current directory)",
 };
 
-/** Meaning of an empty list, by flag. */
+/** Text that the help shows as the default if that is an empty list, by flag. */
 const emptyTexts: ReadonlyMap<string, string> = new Map([
   ["peers", "none: a cluster of one"],
   ["http-cors-origins", "none"],
@@ -100,7 +100,8 @@ variables, and variables override the file. Times and sizes have a unit, such as
 /**
  * `argv` does not include the name of the program.
  *
- * @throws FatalError 64 if a command, a flag or a value is unknown, repeated or missing.
+ * @throws FatalError with exit status 64 if a command, a flag or a value is unknown, repeated or
+ * missing.
  */
 export function parseArgs(argv: readonly string[]): CommandLine {
   const { command, rest } = commandOf(argv);

@@ -5,7 +5,7 @@ import { assert } from "../base/assert.js";
 export const nameLengthMax = 128;
 /** The cluster state does not accept a longer UUID. */
 export const clusterUuidLengthMax = 64;
-/** More voters would not make the cluster more reliable. */
+/** Maximum length of `peers`, because more voters would not make the cluster more reliable. */
 export const peersCountMax = 9;
 export const fileSizeBytesMax: number = 1024 * 1024;
 
@@ -32,7 +32,7 @@ export const diskLowBytesMax: number = 1024 ** 4;
  * for new segments until it has removed old ones.
  */
 export const diskLowSegmentsCountMin = 2;
-/** The largest batch must fit in a segment. */
+/** A segment of the write-ahead log must have space for the largest batch of entries. */
 export const walSegmentSizeBytesMin: number = 16 * 1024 * 1024;
 export const walSegmentSizeBytesMax: number = 1024 ** 3;
 

@@ -84,18 +84,21 @@ export interface MasterConfig {
   /** Accepts changes over HTTP from other machines without authentication. */
   readonly httpWrites: boolean;
   readonly httpCorsOrigins: readonly string[];
-  /** Address of the coordination nodes, for error messages. */
+  /** Address of the coordination nodes, which serve documents and searches, for error messages. */
   readonly coordinationUrl: string | undefined;
   readonly dataDir: string;
-  /** Free space in `dataDir` below which only necessary data is written. */
+  /**
+   * Free space in `dataDir` below which a leader transfers its leadership or, if no other master
+   * has free space, rejects changes.
+   */
   readonly diskLowBytes: number;
   /** Raft addresses of the initial members, including this one. Empty for a cluster of one. */
   readonly peers: readonly HostPort[];
   /** With an empty data directory, waits until a member of `peers` adds this one. */
   readonly join: boolean;
-  /** With `join`: the member adds itself as a spare. */
+  /** With `join`: the member adds itself as a spare, a learner that replaces a lost voter. */
   readonly joinsAsSpare: boolean;
-  /** A lost voter is preferably replaced by a spare in the same zone. */
+  /** Zone of this machine: a lost voter is preferably replaced by a spare in the same zone. */
   readonly zone: string | undefined;
   /** With an empty data directory, takes over the cluster from the Kubernetes API. */
   readonly fromKubernetes: boolean;

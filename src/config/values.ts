@@ -159,7 +159,10 @@ function booleanOf(word: string): boolean | undefined {
   return ["false", "no", "off"].includes(word) ? false : undefined;
 }
 
-/** `false` forms a cluster, `true` waits to be added, and `spare` adds itself as a spare. */
+/**
+ * Value of `cluster.join`: a new master forms a cluster (`false`), waits until a member adds it
+ * (`true`), or adds itself as a learner that replaces a lost voter (`spare`).
+ */
 export type JoinMode = boolean | "spare";
 
 export const joinMode: Parser<JoinMode> = scalar("true, false or spare", (text) => {
@@ -366,9 +369,10 @@ function listItems(raw: RawValue): readonly RawValue[] | undefined {
 export const replacementCharacter = "\ufffd";
 
 /**
- * Decodes a file in UTF-8 or UTF-16, with any line ends. Replaces spaces and invisible characters
- * that word processors insert. Line numbers do not change. A byte that cannot be decoded becomes
- * the replacement character, which is valid in a comment, but not in a value.
+ * Decodes a file in UTF-8 or UTF-16, with any line ends. Replaces the special spaces and removes
+ * the invisible characters that word processors insert. Line numbers do not change. A byte that
+ * cannot be decoded becomes the replacement character, which is valid in a comment, but not in a
+ * value.
  */
 export function decodeText(bytes: Uint8Array): string {
   return plainText(decoded(bytes));
@@ -411,7 +415,7 @@ function redacted(text: string): string {
   return quoted(text.replace(/:\/\/[^/@]*@/g, "://***@"));
 }
 
-/** Any caller can connect in plain text, so such callers never get the role admin. */
+/** Roles that callers without TLS can get: never admin, because any caller can connect that way. */
 const allowed: readonly AccessRole[] = accessRoles.filter((role) => role !== "admin");
 const none = "none";
 

@@ -1,4 +1,7 @@
-/** Dashboard section that lists the data nodes with their status, disks, copies and intents. */
+/**
+ * Dashboard section that lists the data nodes with their status, disks, copies and intents (the
+ * drains, replacements, exclusions and restarts that operators have requested).
+ */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 

@@ -7,7 +7,6 @@ import { useEffect, useState } from "preact/hooks";
 
 import type { Overview } from "../api/http/dashboard/answers.js";
 
-/** Pause after a failed request. */
 const retryMs = 1_000;
 const listIntervalMs = 3_000;
 
@@ -126,7 +125,7 @@ export class Refusal extends Error {
   }
 }
 
-/** Requests data. @throws Refusal, or the error of `fetch` if there is no response */
+/** @throws Refusal for an error status, or the error of `fetch` if there is no response. */
 async function fetchJson<T>(path: string, signal: AbortSignal): Promise<T> {
   const token = sessionStorage.getItem(tokenKey);
   const headers = token === null ? {} : { authorization: `Bearer ${token}` };

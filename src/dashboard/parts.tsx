@@ -182,7 +182,6 @@ export function Meter(props: {
   );
 }
 
-/** A time, with its age as a tooltip. */
 export function When(props: { readonly atMs: number; readonly nowMs: number }): JSX.Element {
   const { atMs, nowMs } = props;
   return (

@@ -43,7 +43,9 @@ export class ConnectionProblems {
     this.#problems.delete(address);
   }
 
-  /** Omits addresses that the node no longer calls, because they may work again. */
+  /**
+   * Omits addresses without a failed call in the last `problemKeptMs`, because they may work again.
+   */
   get all(): readonly ConnectionProblem[] {
     const oldestMs = this.#clock.monotonicMs() - problemKeptMs;
     for (const [address, { seenMs }] of this.#problems) {

@@ -202,7 +202,10 @@ export interface NodeLinks {
   readonly masters: Masters<GrpcMasterLink>;
   readonly peers: GrpcPeerLinks;
   readonly problems: ConnectionProblems;
-  /** Called with the masters' setting: a node with TLS accepts plain text only while they do. */
+  /**
+   * Receives true if the masters accept plain text, and false if they require TLS. A node with TLS
+   * follows the same rule.
+   */
   readonly onPlainTextRule: (acceptsPlainText: boolean) => void;
 }
 

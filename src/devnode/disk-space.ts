@@ -1,6 +1,6 @@
 /**
- * Simulates the disk of a reference node: its size, the space that copies and other files use, and
- * the errors of a full disk. The real files are not affected.
+ * Simulates the disk of the reference data node (quidditch-devnode): its size, the space that
+ * copies and other files use, and the errors of a full disk. The real files are not affected.
  */
 import { status } from "@grpc/grpc-js";
 
@@ -30,7 +30,7 @@ export class DiskSpace {
     this.#registry = registry;
   }
 
-  /** 0 means that the real disk is reported. */
+  /** Size of the simulated disk, or 0 if the node reports its real disk instead. */
   get totalBytes(): number {
     return this.#equipment.diskBytes;
   }

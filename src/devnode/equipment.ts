@@ -1,6 +1,6 @@
 /**
- * Simulated hardware of a reference node: the size of its disk, and the speed of recoveries. With
- * it, one machine can run hundreds of different nodes.
+ * Simulated hardware of the reference data node (quidditch-devnode): the size of its disk, and the
+ * speed of recoveries. With it, one machine can run hundreds of different nodes.
  */
 import { status } from "@grpc/grpc-js";
 
@@ -36,7 +36,7 @@ export interface PaceRules {
   readonly bytesPerSec: number;
   /** Space that the copy will use in addition to its documents. */
   readonly extraBytes: number;
-  /** Progress at which the recovery fails. Undefined means that it does not fail. */
+  /** Progress in percent at which the recovery fails, or undefined if it does not fail. */
   readonly failPercent: number | undefined;
 }
 
@@ -69,7 +69,10 @@ export class RecoveryPace {
     this.#frozenProgress = this.share;
   }
 
-  /** Waits until the simulated speed allows `bytes` more of `totalBytes` to be complete. */
+  /**
+   * Adds `bytes` to the received part of `totalBytes`, and waits until a recovery at the simulated
+   * speed would have received that part.
+   */
   async advance(bytes: number, totalBytes: number, signal: AbortSignal): Promise<void> {
     this.#totalBytes = Math.max(totalBytes, this.#doneBytes + bytes);
     this.#durationMs = this.#durationOf(this.#totalBytes);

@@ -1,7 +1,7 @@
 /**
  * Faults that tests inject into a data node with FaultService. Every gRPC call first passes
- * {@link FaultGate.pass}, which can delay or reject it. Orders and recoveries pass named steps at
- * which the process can crash.
+ * {@link FaultGate.pass}, which can delay or reject it. Recoveries and orders (the calls
+ * CreateShard and DeleteShard of a master) pass named steps at which the process can crash.
  */
 import { status } from "@grpc/grpc-js";
 
@@ -46,7 +46,7 @@ export interface Faults {
   readonly ballastBytes: number | undefined;
   readonly recoveryMs: number | undefined;
   readonly recoveryBytesPerSec: number | undefined;
-  /** Size of each copy, by index name. */
+  /** Simulated size of each copy in addition to its documents, by index name. */
   readonly indexBytes: Readonly<Record<string, number>>;
 }
 

@@ -1,6 +1,6 @@
 /**
- * The program quidditch-devnode. It runs one data node or a fleet, writes the log to stderr, and
- * one line with the address of each node to stdout.
+ * The program quidditch-devnode. It runs one data node or several (a fleet), writes the log to
+ * stderr, and one line with the address of each node to stdout.
  */
 import { exitCode, FatalError } from "../base/errors.js";
 import type { Logger } from "../base/log.js";
@@ -36,7 +36,10 @@ async function main(args: readonly string[]): Promise<void> {
   process.once("SIGINT", stop);
 }
 
-/** A single node crashes with its process. A node of a fleet crashes alone. */
+/**
+ * An injected crash (faults.ts) kills the process if it runs a single node. In a fleet, it ends
+ * only the affected node.
+ */
 async function start(
   invocation: Exclude<Invocation, { kind: "help" }>,
   logger: Logger,

@@ -61,7 +61,8 @@ export class Masters<Link extends MasterLink = MasterLink> {
 
   /**
    * Sends a heartbeat to one of the other masters, in rotation. This reveals an unreachable master
-   * before the node depends on it. The connection records the failure.
+   * before the node depends on it. The link records a failure, which the node reports to the leader
+   * (connection-problems.ts).
    */
   async checkOther(request: NodeHeartbeatRequest, limits: CallLimits): Promise<void> {
     const others = this.#links.filter((link) => link !== this.current);

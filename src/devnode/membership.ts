@@ -1,8 +1,9 @@
 /**
  * Registers a data node with the masters.
  *
- * The reference node registers until it succeeds, then sends a heartbeat every two seconds. It
- * registers again if a heartbeat fails, or if the masters do not know the node. The Go node makes
+ * By default, the node (called the reference node) registers until it succeeds, then sends a
+ * heartbeat every two seconds. It registers again if a heartbeat fails, or if the masters do not
+ * know the node. With `--mode go`, it imitates the older data node that is written in Go: it makes
  * only a few attempts to register, and sends no heartbeats.
  */
 import { status } from "@grpc/grpc-js";

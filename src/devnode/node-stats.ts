@@ -1,6 +1,6 @@
 /**
- * Creates the statistics that a reference node reports: documents, sizes, rates and load. Tests can
- * override some values through FaultService.
+ * Creates the statistics that the reference data node (quidditch-devnode) reports: documents,
+ * sizes, rates and load. Tests can override some values through FaultService.
  */
 import { statfs } from "node:fs/promises";
 import { availableParallelism, freemem, totalmem } from "node:os";

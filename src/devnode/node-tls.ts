@@ -55,8 +55,8 @@ export class PlainTextRule {
 }
 
 /**
- * A certificate is valid for one node. So the nodes of a fleet, where `nodeId` is undefined, use it
- * only for calls to masters, and serve plain text.
+ * A certificate is valid for one node. So if a process runs several nodes (`nodeId` is undefined),
+ * they use it only for calls to masters, and serve plain text.
  *
  * @throws FatalError with exit status 78 if a file cannot be used.
  */

@@ -17,7 +17,7 @@ export interface DevNodeOptions {
   readonly advertiseAddr?: string;
   /** gRPC addresses of the masters, as `host:port`. */
   readonly masters: readonly string[];
-  /** Certificate files. If omitted, the node uses plain text. */
+  /** If omitted, the node uses plain text. */
   readonly tls?: TlsPaths;
   readonly dataDir: string;
   readonly tier: string;

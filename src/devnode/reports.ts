@@ -1,6 +1,6 @@
 /**
- * Reports the started and failed copies of a reference node to the masters. Each report is repeated
- * until a master accepts or rejects it.
+ * Reports the started and failed copies of the reference data node (quidditch-devnode) to the
+ * masters. Each report is repeated until a master accepts or rejects it.
  */
 import { status } from "@grpc/grpc-js";
 

@@ -1,4 +1,7 @@
-/** The gRPC server of a data node. It needs a third of the CPU time of a grpc-js server. */
+/**
+ * The gRPC server of a data node. It uses {@link NativeServer}, which needs a third of the CPU time
+ * of a grpc-js server.
+ */
 import type {
   handleServerStreamingCall,
   handleUnaryCall,
@@ -106,7 +109,10 @@ interface ShardName {
   readonly shard_id: number;
 }
 
-/** Adds DataService and DocumentService to a server, and logs each order of a master. */
+/**
+ * Adds DataService and DocumentService to a server, and logs each order of a master (a call that
+ * creates, updates or deletes a shard copy).
+ */
 export function addNodeServices(
   server: Server,
   { gate, logger }: { readonly gate: Gate; readonly logger: Logger },

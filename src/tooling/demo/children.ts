@@ -166,7 +166,10 @@ export class ApiServer {
     return join(this.#directory, "kubeconfig");
   }
 
-  /** @throws FatalError 78 with the name of a missing program. */
+  /**
+   * @throws FatalError with exit status 78 if the server cannot start, as when a program is
+   * missing.
+   */
   async start(): Promise<void> {
     await this.#run("find");
     await this.#run("start");

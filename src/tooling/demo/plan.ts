@@ -173,7 +173,7 @@ Start masters, data nodes and an index on this machine.
 /**
  * Returns undefined for `--help`.
  *
- * @throws FatalError 64
+ * @throws FatalError with exit status 64 if an argument is invalid.
  */
 export function parseDemoArguments(
   args: readonly string[],
@@ -274,6 +274,8 @@ export const callDeadlineMs = 2000;
 export const childStopBudgetMs = 4000;
 export const childRestartMs = 10_000;
 export const logTailLines = 15;
-/** With two or more data nodes, the index has one replica. */
+/**
+ * Number of shards of the demo index, each with one replica if there are two or more data nodes.
+ */
 export const demoShards = 5;
 const foldersMax = 100;
