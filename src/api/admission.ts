@@ -38,8 +38,8 @@ export interface AdmissionDeps {
   readonly plainRoles: readonly AccessRole[];
   readonly tokenOf?: (secret: string) => TokenVerdict;
   /**
-   * True if a member without TLS uses this address. Such members exist while TLS is enabled step by
-   * step, and forward calls in plain text.
+   * True if a member without TLS connects from this IP address. Such members exist while TLS is
+   * enabled on one master after the other, and forward calls in plain text.
    */
   readonly isUnsecuredMember?: (address: string) => boolean;
   readonly rates?: Pick<ChangeRates, "refusalOf">;
@@ -157,7 +157,8 @@ const rateLimitedPermissions: readonly Permission[] = ["index", "operate", "admi
 
 /**
  * Limits the changes that each client can request. The limit is higher than what a cluster can
- * process, so it stops only faulty programs. Reads and reports of data nodes are not limited.
+ * process, so it stops only faulty programs. Neither reads nor the reports of data nodes are
+ * limited.
  */
 export class ChangeRates {
   readonly #clock: Pick<Clock, "monotonicMs">;

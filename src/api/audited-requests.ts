@@ -39,7 +39,8 @@ interface AuditedCall {
 }
 
 /**
- * Clients poll this method while the cluster moves to or from Kubernetes. Polls are not recorded.
+ * Clients poll this method while the cluster moves to or from Kubernetes. A call that repeats the
+ * previous one within `pollIntervalMsMax` is such a poll, and is not recorded.
  */
 const polledMethod = "MoveCluster";
 const pollIntervalMsMax = 10_000;

@@ -12,6 +12,7 @@ export type Awaited<T> =
   { readonly kind: "met"; readonly value: T } | { readonly kind: "expired" | "gone" | "ended" };
 
 export interface AwaitLimits {
+  /** Monotonic time at which the wait ends. */
   readonly deadlineMs: number;
   readonly signal: CancelSignal;
 }

@@ -80,7 +80,10 @@ function exposeHealth({ controlPlane, metrics }: Deps): void {
   gauge(red, () => clusterHealth(stateOf()).redShards);
 }
 
-/** All members report the same numbers, even without a leader. */
+/**
+ * Every member exposes the number of findings (problems that `status` shows). A follower fetches
+ * them from the leader, or computes them from its own state if no leader responds.
+ */
 function exposeFindings({ metrics, findings }: Deps): void {
   new Gauge({
     name: "quidditch_master_findings",
@@ -98,8 +101,9 @@ function exposeFindings({ metrics, findings }: Deps): void {
 }
 
 /**
- * Only the leader has values, after its first simulation of losses (findings/loss-risks.ts). The
- * loss of a zone counts as harmless if the affected shards keep a copy in each remaining zone.
+ * Only the leader has values, once it has simulated the loss of each data node and zone
+ * (findings/loss-risks.ts). The loss of a zone counts as harmless if the affected shards keep a
+ * copy in each remaining zone.
  */
 function exposeLossRisks({ metrics, lossReport }: Deps): void {
   const perLoss = (

@@ -148,12 +148,15 @@ export interface ServerDeps {
   readonly lossReport?: () => LossReport | undefined;
   /** Warnings about this member, in sentences. */
   readonly warnings?: () => readonly string[];
-  /** The warnings about masters to which this one cannot connect because of their certificates. */
+  /**
+   * The part of `warnings` that is about masters to which this one cannot connect because of their
+   * certificates.
+   */
   readonly distrustedPeers?: () => readonly string[];
   readonly refusedNodes?: Pick<RefusedNodes, "add" | "resolve">;
   /** True if the gRPC API accepts plain text. Data nodes with TLS then accept it, too. */
   readonly acceptsPlainText?: boolean;
-  /** Time until the first certificate of this member expires. */
+  /** Time until the earliest expiry among the certificates of this member, negative after it. */
   readonly certificateLeftMs?: () => number;
   readonly logLevels?: LogLevels;
   readonly newRequestId?: () => string;
@@ -166,7 +169,7 @@ export interface ServerDeps {
   readonly kubernetesFigures?: () => KubernetesFigures | undefined;
   readonly memberAdmin?: MemberAdmin;
   readonly upgradeAdmin?: UpgradeAdmin;
-  /** Omitted in a Raft cluster, where each member has its own log. */
+  /** Present only on Kubernetes, where all masters share one log. */
   readonly logAdmin?: LogAdmin | undefined;
   /** Called when a data node tries to register, even if there is no leader. */
   readonly onArrival?: (node: NodeRegister) => void;

@@ -7,7 +7,7 @@ import type { BucketSize } from "../base/token-buckets.js";
 export const requestBytesMax: number = 1.25 * 1024 * 1024;
 /** Existing clients reject larger messages. */
 export const answerBytesMax: number = 4 * 1024 * 1024;
-/** Share of `answerBytesMax` from which a metric and a warning report large cluster states. */
+/** Share of `answerBytesMax` from which a metric counts a cluster state as near the limit. */
 export const answerNearLimitPercent = 80;
 /** A page of GetClusterState ends once it has reached this size. */
 export const pageBytesTarget: number = 1024 * 1024;
@@ -15,8 +15,8 @@ export const pageBytesTarget: number = 1024 * 1024;
 export const answerCacheBytesMax: number = 24 * 1024 * 1024;
 export const indexNamesPerRequestMax = 10_000;
 /**
- * Maximum number of decoded fields in a request with index names: enough to detect one name too
- * many, and all other fields.
+ * Maximum number of protobuf fields that are decoded from a request with index names. Each name is
+ * one field, and the margin covers the other fields and shows whether there are too many names.
  */
 export const fieldsOfNamesMax: number = indexNamesPerRequestMax + 32;
 /** A page token contains a version and an index name in base64url. */
@@ -44,7 +44,10 @@ export const firstSliceMs: number = 0.3;
  * loop have used up their shared time.
  */
 export const taskStartGraceMs: number = 1;
-/** Precision of `last_seen`. A cached response stays valid for this time. */
+/**
+ * Precision of the `last_seen` time of nodes in GetClusterState. A cached response stays valid for
+ * this time.
+ */
 export const lastSeenStepMs = 10_000;
 
 /** Interval between two checks of the token of a long call. */
@@ -58,9 +61,12 @@ export const callBudgetDefaultMs: number = 8_000;
 export const callBudgetMinMs = 1_000;
 /** Maximum time for a call, even if its deadline is later. */
 export const callBudgetMaxMs: number = 60_000;
-/** Subtracted from the deadline, so that the response arrives in time. */
+/** Subtracted from the deadline of the client, so that the response arrives in time. */
 export const callBudgetMarginMs = 50;
-/** Time without a leader after which default reads return the last applied state. */
+/**
+ * Time without a leader after which reads with the default consistency return the last applied
+ * state (see read-policy.ts).
+ */
 export const staleAfterMs: number = 2_000;
 /** Maximum time by which a timer can fire too early. */
 export const timerEarlyMs = 50;
@@ -94,12 +100,12 @@ export const explainedNodesDefault = 100;
 export const explainedNodesMax = 500;
 /** Maximum number of node entries in a response of ExplainShard, summed over all copies. */
 export const explainedRowsMax = 2_000;
-/** The oldest plan is dropped first. */
+/** Number of newest plans from PlanAllocation that are kept for ApplyPlan. */
 export const plansKeptCountMax = 16;
 export const planKeptMs = 1_800_000;
 /** The response of ApplyPlan lists this many rejected commands, and only counts the others. */
 export const rejectedCommandsListedMax = 20;
-/** Maximum number of assumptions of each kind in a plan. */
+/** Maximum length of each list in a PlanAllocation request, such as the nodes to drain. */
 export const planAssumptionsMax = 1_000;
 export const entriesPerPageCountMax: number = 1_000;
 export const movesPerPageCount: number = 200;
@@ -115,7 +121,7 @@ export const figuresKeptMs: number = 5_000;
 export const figuresWaitMs: number = 2_000;
 /** Page size with which HTTP routes list data nodes. Larger pages take too long to decode. */
 export const nodesPerStatsPageCount = 100;
-/** Each backup that is being sent keeps a version of the state in memory. */
+/** Maximum number of backups being sent, each of which keeps a version of the state in memory. */
 export const backupsMax = 4;
 /** Maximum time without progress of a client that reads a backup. */
 export const backupSilenceMs: number = 30_000;
@@ -136,7 +142,7 @@ export const connectionsPerHostMax = 4_096;
 /** Rate limit for changes, of which a cluster can commit one or two thousand per second. */
 export const changesPerCaller: BucketSize = { burst: 20_000, perSecond: 2_000 };
 export const streamsPerConnectionMax = 1_000;
-/** Maximum memory of an HTTP/2 session: 60 responses of the maximum size. */
+/** Maximum size of the unsent responses on one connection: about 60 of the maximum size. */
 export const sessionMemoryMegabytesMax = 256;
 /** Minimum size of a response that may have to wait until others were sent. */
 export const largeAnswerBytes: number = 64 * 1024;
@@ -174,7 +180,10 @@ export const errorDetailsBytesMax = 2_048;
 export const watchersCountMax: number = 256;
 /** Lower than the total, so that a faulty client cannot use up all watches. */
 export const watchersPerHostMax: number = 128;
-/** Maximum number of versions that wait for a watcher, not counting the initial history. */
+/**
+ * Maximum number of state versions that wait to be sent to a watcher, not counting those from
+ * before the start of its watch.
+ */
 export const watcherEventsMax = 4_096;
 /** A watch is ended if its waiting events exceed this size. */
 export const watcherBytesMax: number = 8 * 1024 * 1024;
@@ -202,7 +211,7 @@ export const firstReportRetryMs = 100;
 export const httpBodyBytesMax: number = 1024 * 1024;
 /** Maximum nesting of objects and arrays in a request body. */
 export const bodyLevelsCountMax = 100;
-/** YAML takes much longer to parse than JSON. */
+/** Lower than `httpBodyBytesMax`, because YAML takes much longer to parse than JSON. */
 export const yamlBodyBytesMax: number = 64 * 1024;
 /** Maximum number of indices that one request changes at the same time. */
 export const indexChangesCountMax = 32;
@@ -223,10 +232,13 @@ export const healthWaitDefaultMs = 30_000;
 export const healthWaitersMax = 256;
 /** An index expression in a path must fit into the header of a request. */
 export const httpPathPartLengthMax: number = 16 * 1024;
-/** Each part with `*` in an index expression is compared with all indices. */
+/**
+ * Maximum number of parts with `*` in an index expression, because each is compared with all
+ * indices.
+ */
 export const indexPatternsMax = 32;
 export const filterPathLengthMax = 1_024;
-/** Sorting needs all rows in memory. */
+/** Maximum number of rows of a sorted HTTP table, because sorting needs all rows in memory. */
 export const sortedRowsMax = 10_000;
 /** Number of rows of a JSON table that are written without a pause. */
 export const rowsPerRunCount = 16;
@@ -245,7 +257,7 @@ export const portionTextLength = 4096;
 export const longAnswersMax = 4;
 export const longAnswersWaitingCountMax: number = 64;
 export const longAnswerMs: number = 60_000;
-/** Total length of the cached parts of long responses. */
+/** Total size, in bytes, of the cached parts of long HTTP responses. */
 export const keptTextsLengthMax: number = 64 * 1024 * 1024;
 /** Minimum time for which an unused part stays in that cache. The maximum is twice as long. */
 export const textsKeptMs: number = 30_000;

@@ -12,7 +12,7 @@ const latencyBuckets = [
 
 export interface ClusterMetrics {
   readonly registry: Registry;
-  /** Counts completed calls with the same result. */
+  /** Records `count` completed calls (default: 1) with the same method, status and duration. */
   grpcCall(call: {
     readonly method: string;
     readonly status: string;
@@ -39,7 +39,10 @@ export interface ClusterMetrics {
   /** Records the time without a leader. */
   election(seconds: number): void;
   shardOperation(operation: string, status: string): void;
-  /** Counts empty replicas that were cancelled because their primary had started without them. */
+  /**
+   * Counts replicas of new shards that were meant to start empty, but were cancelled because their
+   * primary had started without them.
+   */
   lateReplicas(count: number): void;
 }
 

@@ -50,7 +50,8 @@ export class Reader {
   async #readOrStale(options: CallOptions): Promise<ReadView> {
     if (this.#isMoved()) return this.#stale();
     const startedMs = this.#clock.monotonicMs();
-    // A gap between reads ends the series: there may have been a leader meanwhile.
+    // After a gap between reads, the time without a leader starts again from 0, because there may
+    // have been a leader meanwhile.
     if (startedMs - this.#leaderlessUntilMs > staleAfterMs) this.#leaderlessSinceMs = undefined;
     const leaderlessMs = startedMs - (this.#leaderlessSinceMs ?? startedMs);
     // Without any state, there is no stale response: the read waits until its deadline.
@@ -81,7 +82,10 @@ export class Reader {
     return { ...this.#controlPlane.local(), stale: true };
   }
 
-  /** True if the cluster has moved. Its newest state is not available here. */
+  /**
+   * True if the cluster has moved between Raft and Kubernetes, so that its newest state is not
+   * available here.
+   */
   #isMoved(): boolean {
     return this.#controlPlane.leader().movedTo !== undefined;
   }

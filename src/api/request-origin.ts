@@ -4,7 +4,7 @@
  */
 import type { Caller } from "../security/access/callers.js";
 
-/** Metadata of a forwarded call. The value names the original client. */
+/** Metadata key that marks a call as forwarded by a master. Its value names the original client. */
 export const forwardedMarker = "quidditch-forwarded";
 
 /** Names the client for logs and histories. `peer` is the host:port of the connection. */

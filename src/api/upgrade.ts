@@ -1,6 +1,6 @@
 /**
- * Reports the progress of a rolling upgrade in responses. The feature version of the cluster can be
- * raised once all members support a newer one.
+ * Reports the progress of a rolling upgrade in responses. The feature version, which determines the
+ * commands and rules that the cluster uses, can be raised once all members support a newer one.
  */
 import type { UpgradeView } from "../cluster/member.js";
 import type { Upgrade } from "../net/protocol/gen/quidditch/master/Upgrade.js";

@@ -13,8 +13,8 @@ export interface MasterFacts {
   readonly nodeId: string;
   readonly isVoter: boolean;
   /**
-   * True for a spare: a learner that can replace a lost voter, other than a former voter that gets
-   * its vote back when it returns.
+   * True for a spare: a learner that is kept to replace a lost voter automatically. False for a
+   * former voter that gets its vote back when it returns.
    */
   readonly isSpare: boolean;
   /**
@@ -22,7 +22,9 @@ export interface MasterFacts {
    * this master responds to the member that collects the facts.
    */
   readonly isAnswering: boolean;
-  /** Reason why it does not answer, as a clause, or empty if unknown. */
+  /**
+   * Reason why the API of this master does not answer, as part of a sentence, or empty if unknown.
+   */
   readonly silence: string;
   /** True if the master is in contact with the other masters, but its gRPC API does not respond. */
   readonly hasSilentApi: boolean;
@@ -41,14 +43,14 @@ export interface NodeAccess {
   readonly isReachable: boolean;
   /** Time since the last heartbeat of the node. Undefined for nodes that send none. */
   readonly heartbeatAgeMs: number | undefined;
-  /** True if the leader has received a heartbeat from its process. */
+  /** True if the leader has received a heartbeat from the current process of the node. */
   readonly hasSentHeartbeat: boolean;
   /** Failed connections to masters and other data nodes, as this node reports them. */
   readonly connectionProblems: readonly NodeConnectionProblem[];
 }
 
 export interface DataNodeFacts {
-  /** Wall clock time of its last message to this leader. */
+  /** Wall clock time of the last message from the node, or undefined if this leader has none. */
   readonly lastSeenMs: number | undefined;
   readonly disk: DiskFigures | undefined;
   readonly copiesCount: number;
@@ -77,10 +79,16 @@ export interface ClusterFacts {
   readonly nowMs: number;
   /** Node ID, or empty if there is no leader. */
   readonly leaderId: string;
-  /** Wall clock time at which this member lost the leader, if it ever had one. */
+  /**
+   * Wall clock time at which this member lost the leader, or undefined if it has one or never had
+   * one.
+   */
   readonly leaderLostMs: number | undefined;
   readonly home: Home;
-  /** Message that names the new location of the cluster. Undefined unless the cluster has moved. */
+  /**
+   * Message that names the new location of the cluster. Undefined unless the cluster has moved
+   * between Raft and Kubernetes.
+   */
   readonly movedTo: string | undefined;
   /** Reason why this member is not serving a cluster yet. */
   readonly waitsBecause: string | undefined;
@@ -88,14 +96,17 @@ export interface ClusterFacts {
   /** Known to the leader only. */
   readonly dataNodes: ReadonlyMap<string, DataNodeFacts>;
   readonly missing: readonly CauseGroup[];
-  /** Reason and remedy for the example shard of a group. Known to the leader only. */
+  /**
+   * For some groups in `missing`, the reason and remedy for the example shard of the group. Known
+   * to the leader only.
+   */
   readonly advice: ReadonlyMap<CauseGroup, ShardAdvice>;
   /**
-   * For each node of a mass loss (see state/mass-loss.ts), the time until which its copies wait for
-   * it, on the clock of `nowMs`. Known to the leader only.
+   * If many data nodes were lost at once (see state/mass-loss.ts), the time until which the copies
+   * of each node wait for its return, on the clock of `nowMs`. Known to the leader only.
    */
   readonly massLossEndsMs?: ReadonlyMap<string, number>;
-  /** Known to the leader only. */
+  /** Result of the leader's last simulated loss of each node and zone (see loss-risks.ts). */
   readonly losses?: LossResult | undefined;
   readonly dangling: DanglingShards;
   readonly canFinishUpgrade: boolean;

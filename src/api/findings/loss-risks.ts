@@ -16,7 +16,10 @@ const hourMs = 60 * minuteMs;
 const dayMs = 24 * hourMs;
 /** Delay of the first check. A new leader has more urgent work, and no shard sizes yet. */
 const firstCheckMs = 5 * minuteMs;
-/** Minimum interval of checks while a risk is reported, so that it clears soon after a repair. */
+/**
+ * While a risk is reported, checks repeat at this interval if `recheckShare` allows it, so that the
+ * finding disappears soon after a repair.
+ */
 const recheckMs = 5 * minuteMs;
 /** Maximum share of one CPU core for these rechecks. */
 const recheckShare = 0.01;
@@ -27,7 +30,7 @@ const recheckShare = 0.01;
 const unsettledWaitMs = 30 * minuteMs;
 
 export interface LossResult extends LossReport {
-  /** Wall clock time. */
+  /** Wall clock time at which the simulation ended. */
   readonly checkedMs: number;
 }
 
@@ -40,10 +43,10 @@ export class LossChecks {
   readonly #deps: Deps;
   /**
    * One sample of the disk usage per hour, to forecast its growth. The key is the monotonic time in
-   * whole hours, and the samples are kept when the leader changes.
+   * whole hours, and this member keeps its samples when it stops being the leader.
    */
   readonly #history = new Map<number, Usage>();
-  /** Undefined while this member does not lead. */
+  /** State of the checks since this member became the leader, or undefined if it does not lead. */
   #term: Term | undefined;
 
   constructor(deps: Deps) {

@@ -152,7 +152,10 @@ function lostMasterFindings(facts: ClusterFacts): Finding[] {
   ];
 }
 
-/** Reports automatic replacements only while a master is missing, unlike `member list`. */
+/**
+ * Reports the automatic replacement of lost masters, but only while a master does not answer,
+ * whereas `member list` always shows it.
+ */
 function replacementFindings({
   leaderId,
   masters,
@@ -187,7 +190,10 @@ function isReplaceable({ home }: ClusterFacts, { silence, isPlaceholder }: Maste
   return home === "raft" && !isPlaceholder && !isCertificateProblem(silence);
 }
 
-/** True if the vote of a lost master moves to a spare automatically. */
+/**
+ * True if the vote of a lost master moves automatically to a spare, a learner that is kept for this
+ * purpose.
+ */
 function isReplacedSoon({ masters, state }: ClusterFacts, { isVoter }: MasterFacts): boolean {
   const hasSpare = masters.some(({ isSpare, isAnswering }) => isSpare && isAnswering);
   return isVoter && hasSpare && replaceLostMastersAfterMs(state.settings) > 0;
@@ -279,7 +285,7 @@ function reportedFindings({ masters }: ClusterFacts): Finding[] {
   const groups = new Map<string, { readonly finding: Finding; readonly names: string[] }>();
   for (const { nodeId, own } of masters) {
     for (const finding of own ?? []) {
-      // node-access.ts reports these.
+      // node-access.ts reports the findings about refused data nodes.
       if (finding.kind === refusalKind) continue;
       const key = `${finding.kind}/${finding.text}`;
       const group = groups.get(key) ?? { finding, names: [] };

@@ -18,7 +18,10 @@ export type MemberReport =
   { readonly findings: readonly Finding__Output[] } | { readonly silence: string };
 
 export interface MemberLink {
-  /** Never rejects. */
+  /**
+   * Returns the findings of a member about itself or, in `silence`, the reason why it did not
+   * respond.
+   */
   report(address: string, budgetMs: number): Promise<MemberReport>;
   /** Returns undefined if the member does not answer or runs a release without this call. */
   clusterFindings(

@@ -49,7 +49,7 @@ export interface CopyFailure {
   readonly indexName: string;
   readonly shard: number;
   readonly detail: string;
-  /** Time at which the copy was last assigned or failed. */
+  /** Wall clock time at which the copy was last assigned or failed. */
   readonly sinceMs: number;
 }
 
@@ -66,14 +66,14 @@ export interface OtherIndices {
 
 export interface CauseGroup {
   readonly cause: Cause;
-  /** Node that held the copies, only for `node_lost`. */
+  /** Node that held the copies if the cause is `node_lost`, and empty otherwise. */
   readonly nodeId: string;
   /** Affected indices by name, at most {@link indicesListedMax}. */
   readonly indices: Map<string, MissingOfIndex>;
   readonly others: OtherIndices;
   /** A shard of the group, if possible one without a usable copy. */
   example: { readonly indexName: string; readonly shard: number; readonly isUnusable: boolean };
-  /** Earliest time at which a copy of the group became unassigned. */
+  /** Earliest wall clock time at which a copy of the group became unassigned. */
   sinceMs: number;
   /**
    * Number of copies whose rebuild is delayed if many nodes were lost at once (see

@@ -54,7 +54,10 @@ const memberSilentMs = 3_000;
 const kubernetesMasterSilentMs = 25_000;
 /** Maximum number of groups of missing copies for which one report calls ExplainShard. */
 const explainedMax = 3;
-/** Grace period for a starting master, which opens its Raft port before its API. */
+/**
+ * Time for which the API of a master may be silent before this is reported, because a starting
+ * master opens its Raft port before its API.
+ */
 const apiStartMs = 15_000;
 
 export class FindingsMonitor {
@@ -96,8 +99,8 @@ export class FindingsMonitor {
 
   /** @param isForwarded True if the caller is another member that assumes that this one leads. */
   report(isForwarded: boolean): Promise<FindingsReport> {
-    // Bypasses the cache, which may hold a pending fetch from the calling member. The two members
-    // would then wait for each other.
+    // Bypasses the cache, because its entry may be a pending request from this member to the
+    // caller. The two members would then wait for each other.
     if (isForwarded && !this.#reports.isFresh("")) return this.#compute();
     return this.#reports.get("", () => this.#fetchOrCompute());
   }
@@ -175,7 +178,10 @@ export class FindingsMonitor {
     }
   }
 
-  /** Runs the placement rules for one shard of each group that the state alone does not explain. */
+  /**
+   * Runs the placement rules for one shard of each group of missing copies whose cause the cluster
+   * state alone does not show.
+   */
   async #advice(missing: readonly CauseGroup[]): Promise<ReadonlyMap<CauseGroup, ShardAdvice>> {
     const { advisor } = this.#deps;
     const unclear = missing

@@ -26,11 +26,14 @@ export interface NodeAccessFacts {
 const heartbeatAgeMaxMs = 15_000;
 /** A running node sends at least one heartbeat in this time. */
 const currentHeartbeatAgeMaxMs = 4_000;
-/** Minimum age of a connection problem between data nodes, longer than a restart takes. */
+/**
+ * A connection problem between data nodes is reported once it has lasted this long, which is longer
+ * than a node needs to restart.
+ */
 const copyProblemAgeMinMs = 10_000;
 /**
- * Minimum age of a reported connection problem between a data node and a master. A data node checks
- * the masters one after the other, so it notices late that one is back.
+ * A connection problem between a data node and a master is reported once it has lasted this long. A
+ * data node checks the masters one after the other, so it notices late that one is back.
  */
 const masterProblemAgeMinMs = 60_000;
 
@@ -147,7 +150,10 @@ function partialAccessFindings(
   ];
 }
 
-/** Reports refused nodes that have no finding yet, merging identical reports of several masters. */
+/**
+ * Reports data nodes that a master refuses and that have no other finding here, merging identical
+ * reports of several masters.
+ */
 function refusalFindings(
   { masters }: NodeAccessFacts,
   reportedNodeIds: ReadonlySet<string>,

@@ -89,7 +89,8 @@ function adviceToEndDelay(state: ClusterState): Pick<Finding, "advice" | "comman
     const later = `When the copies are built, restore it with 'quidditch-admin settings unset ${key}'`;
     return { advice: `${advice}. ${later}`, commands: [`settings set ${key}=0`] };
   }
-  // The value 0 must not expire before the configured delay would have ended.
+  // The suggested command sets the delay to 0 for a limited time, which must not end before the
+  // configured delay would have ended.
   const minutes = Math.ceil(massLossDelayMs(state.settings) / 60_000);
   return { advice, commands: [`settings set ${key}=0 --expires ${String(minutes)}m`] };
 }
@@ -262,7 +263,10 @@ export function* findDanglingShards(state: ClusterState): Generator<undefined, D
   return { indexNames, indicesCount: unknown.size, unusedCount, unusedExample };
 }
 
-/** Shards that the cluster neither uses nor deletes, such as after restoring an old backup. */
+/**
+ * Reports dangling shards: those on data nodes that the cluster neither uses nor deletes, for
+ * example after an old backup was restored.
+ */
 function danglingFindings(dangling: DanglingShards): Finding[] {
   const { indexNames, indicesCount, unusedCount, unusedExample } = dangling;
   const findings: Finding[] = [];

@@ -178,8 +178,9 @@ interface Sources {
 }
 
 /**
- * Collects everything that this master refuses, and the problems with its certificates.
- * `recordDenial` is undefined without an audit log.
+ * Starts to record the connections and calls that this master refuses. The returned `ownFindings`
+ * lists them together with the problems of this master's certificates. `recordDenial` is undefined
+ * without an audit log.
  */
 export function refusalsOf(
   { clock, controlPlane, tls }: Sources,

@@ -9,7 +9,7 @@ export function counted(count: number, one: string, many: string = `${one}s`): s
 
 /**
  * `a`, `a and b`, `a, b and c`, or the first five and the number of the others. `othersCount` is
- * the number of names that are not in the list.
+ * the number of further names that the caller has left out of `names`.
  */
 export function listed(names: readonly string[], othersCount: number = 0): string {
   const shown = names.slice(0, namesMax);

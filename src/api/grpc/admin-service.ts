@@ -413,7 +413,7 @@ function logLevelMethod(
 
 /**
  * Moves the cluster between Raft and Kubernetes. Only the Raft leader can do that, so other members
- * return its address in `ask`.
+ * respond with its address in the field `ask`.
  */
 function moveCluster(
   deps: ServerDeps,
@@ -455,7 +455,10 @@ async function moveOrCancel(
   throw new MasterError("invalid_argument", text, { field: "to" });
 }
 
-/** Returns the host:port of the Raft leader, even if the cluster has moved to Kubernetes. */
+/**
+ * Returns the gRPC address of the Raft leader, or "" if it is unknown, even if the cluster has
+ * moved to Kubernetes.
+ */
 function raftLeaderAddress({ memberAdmin }: ServerDeps): string {
   const leader = memberAdmin?.known()?.members.find((one) => one.isLeader);
   return leader?.grpcAddress ?? "";

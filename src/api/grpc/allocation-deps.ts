@@ -13,7 +13,7 @@ import type { Clock } from "../../base/clock.js";
 export interface AllocationDeps extends WriteDeps {
   readonly leaderCalls: LeaderCalls;
   readonly plans: PlanCache;
-  /** Progress of drains, by intent and epoch. */
+  /** Caches the progress of each drain of a data node, separately for each elected leader. */
   readonly progress: Cache<DrainProgress>;
 }
 
@@ -35,8 +35,9 @@ export function withSharedCalls<Deps extends ServerDeps & { readonly reader: Rea
 }
 
 /**
- * The plans that PlanAllocation has computed on this member, by ID, for ApplyPlan. Evicting a plan
- * does little harm: it is probably outdated, and is fast to compute again.
+ * Keeps the plans (previews of shard moves) that PlanAllocation has computed on this member, so
+ * that ApplyPlan can find them by ID. Evicting a plan does little harm: it is probably outdated,
+ * and is fast to compute again.
  */
 export class PlanCache {
   readonly #clock: Clock;

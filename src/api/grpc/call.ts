@@ -105,13 +105,13 @@ export interface Gate {
   readonly watchOver?: WatchOver;
 }
 
-/** `NativeServer` knows the size of the metadata without decoding it. */
+/** `NativeServer` (net/grpc/server.ts) sets `metadataBytes` without decoding the metadata. */
 interface MetadataCall {
   readonly metadata: Metadata;
   readonly metadataBytes?: number;
 }
 
-/** `NativeServer` combines concurrent identical calls into one. */
+/** `NativeServer` combines `callsCount` concurrent identical calls into one such call. */
 interface SharedCall<Response> extends CancellableCall {
   readonly callsCount?: number;
   /** Returns a separate call for each client that still waits. */
@@ -308,7 +308,7 @@ export function toMasterError(failure: {
   return error;
 }
 
-/** Local calls have no caller, because no server has authenticated them. */
+/** Calls from within this process have no caller, because no server has authenticated them. */
 function callerOf(call: { readonly caller?: unknown }): Caller {
   return (call.caller as Caller | undefined) ?? nobody;
 }

@@ -43,7 +43,10 @@ export async function getClusterSettings(
   return { settings: toSettings(keys.filter(isRequested), state), cluster_version: state.version };
 }
 
-/** Also serves SetExpiringSettings, a separate method so that older masters reject it. */
+/**
+ * Also serves SetExpiringSettings, which is a separate gRPC method so that older masters reject the
+ * call instead of ignoring the expiry.
+ */
 export async function updateClusterSettings(
   request: UpdateClusterSettingsRequest__Output & { readonly expires_in_ms?: number },
   context: CallContext,

@@ -119,7 +119,7 @@ function withStaleness(message: Buffer, view: ReadView): Answer<ReadyBytes> {
   return { message, trailer };
 }
 
-/** ClusterStateResponse.routing_table = 6. */
+/** Protobuf tag of field number 6: ClusterStateResponse.routing_table. */
 const routingTableTag = 0x32;
 
 export interface StateQuery {
@@ -166,8 +166,8 @@ class BufferList {
 }
 
 /**
- * Encodes responses, and caches those with the whole state until the state, the leader or
- * `last_seen` changes. Use one instance per process.
+ * Encodes responses, and caches those that cover all indices until the state or the leader changes,
+ * or until the `last_seen` times of the nodes need an update. Use one instance per process.
  */
 export class StateAnswers {
   readonly #deps: Deps;

@@ -85,8 +85,8 @@ export function primaryLocationOf(shard: ShardRecord): Published {
 }
 
 /**
- * Lists omit the mappings, because the size of a message is limited. `settings` must always be
- * present: existing clients fail without it.
+ * Responses that list many indices omit the mappings, because the size of a message is limited.
+ * `settings` must always be present: existing clients fail without it.
  */
 export function toIndexMetadata(record: IndexRecord, withMappings: boolean): IndexMetadata {
   const { settings } = record;
@@ -331,7 +331,8 @@ export function toStats(stats: NodeStats__Output | null): ReportedStats {
     searchQueriesPerSec: finite(stats?.search_queries_per_sec),
     indexingRatePerSec: finite(stats?.indexing_rate_per_sec),
     disk: toDisk(stats),
-    // The load comes from the leader's probes: in a heartbeat, an unknown load looks like zero.
+    // The leader takes the load of a node (`heat`) only from its own calls to the node, because in
+    // a heartbeat an unknown load looks like zero.
     heat: undefined,
   };
 }

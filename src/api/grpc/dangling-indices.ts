@@ -122,9 +122,9 @@ function toAnswer({ uuid, shards }: FoundIndex, version: number): AdoptIndexResp
 
 interface RequestedIndex {
   readonly name: string;
-  /** Empty for the UUID that the data nodes report. */
+  /** Empty to use the UUID that the data nodes report. */
   readonly uuid: string;
-  /** 0 for the number that the data nodes report. */
+  /** 0 to derive the number from the shards that the data nodes report. */
   readonly shardsCount: number;
   /** One node for each shard, or empty to search all nodes. */
   readonly nodeIds: readonly string[];
@@ -406,7 +406,10 @@ function discardCommand(
   };
 }
 
-/** True if the copy was adopted, and its node has not reported since. */
+/**
+ * True if the copy was adopted, and is still listed as dangling only because its node has not
+ * reported since.
+ */
 function isInUse({ node, dangling }: DanglingCopy, { indices }: ClusterState): boolean {
   const index = indices.get(dangling.indexName);
   if (index === undefined || index.uuid !== dangling.indexUuid) return false;

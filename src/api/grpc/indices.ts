@@ -299,7 +299,10 @@ export class Writer {
     return { version, indexUuid: result.indexUuid, items: result.items };
   }
 
-  /** Also throws if an item of the command is rejected. */
+  /**
+   * Like {@link write}, but also throws if the cluster rejects a single item of the command, such
+   * as the assignment of one shard.
+   */
   async writeItem(command: Command, options: WriteOptions, check?: StateCheck): Promise<Committed> {
     const committed = await this.write(command, options, check);
     for (const item of committed.items) {

@@ -22,7 +22,9 @@ interface LargeAnswerCall {
 interface LargeAnswer {
   readonly bytes: number;
   readonly go: () => void;
-  /** Set when the response is sent, and fires if it is not read. */
+  /**
+   * Starts when the response is sent, and disconnects the client if it does not read it in time.
+   */
   unread?: TimerHandle;
 }
 

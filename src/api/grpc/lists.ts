@@ -93,7 +93,10 @@ export function listDataNodes(
   return encodedParts(parts(), responseSerialize, clock);
 }
 
-/** Returns the mean of the healthy nodes that report a workload, by tier. */
+/**
+ * Returns the mean workload of each storage tier, in milliseconds of work per second, over the
+ * healthy nodes that report one.
+ */
 function meanWorkloads(
   nodes: readonly NodeRecord[],
   queries: AllocationDeps["leaderQueries"],
@@ -332,7 +335,7 @@ function toSummary(index: IndexRecord): IndexSummary {
 
 const encodeMoves = wire.AllocationAdmin.service.ListMoves.responseSerialize;
 
-/** Returns the moves of one shard, or of all shards since a version. */
+/** Returns the past moves of one shard, or of all shards, since a version of the cluster state. */
 export async function listMoves(
   request: ListMovesRequest__Output,
   context: CallContext,

@@ -13,7 +13,10 @@ import { indexMethods } from "./master-service.js";
 type Definitions = typeof wire.MasterService.service & typeof wire.AllocationAdmin.service;
 const definitions: Definitions = { ...wire.MasterService.service, ...wire.AllocationAdmin.service };
 
-/** Methods whose handlers return a message with all fields set, or an encoded one. */
+/**
+ * Methods that can be called locally, because their handlers return either a message with all
+ * fields set or its encoded bytes.
+ */
 type LocalMethod =
   | ("UpdateIndexSettings" | "DeleteIndex" | "OpenIndex" | "CloseIndex" | "UpdateClusterSettings")
   | ("AdoptIndex" | "DiscardIndex" | "UndeleteIndex" | "Reroute" | "RetryFailed" | "ExplainShard")

@@ -96,7 +96,8 @@ async function tryToRegister(
       { nodeId: command.nodeId },
     );
   }
-  // If the call is forwarded, the leader would mistake the address of this member for the node's.
+  // Puts the resolved address into the request: if the call is forwarded, the leader would
+  // otherwise mistake the address of this member for the node's.
   const named = { ...request, bind_addr: command.bindAddr };
   const answer = await withRetries(context, deps, (attempt) => {
     const call = { method: "RegisterNode", request: named, context: attempt } as const;
@@ -110,7 +111,10 @@ async function tryToRegister(
   return answer;
 }
 
-/** Rejects mistakes that the cluster state would accept, and that old data nodes do not notice. */
+/**
+ * Rejects a missing node type or a malformed address, which the cluster state would accept and old
+ * data nodes would not notice.
+ */
 function requireUsable(request: RegisterNodeRequest__Output, { bindAddr }: NodeRegister): void {
   if (request.node_type === "NODE_TYPE_UNKNOWN") {
     const text = "node_type is required; a node that holds shards is NODE_TYPE_DATA";
@@ -169,9 +173,10 @@ async function register(
 }
 
 /**
- * Omits a capability that members of an older release cannot decode. After the upgrade, the node
- * registers again: see {@link LateCapabilities}. The newest state is read, because a new member
- * does not know the feature version yet.
+ * Removes from a registration the capabilities that masters of an older release cannot decode.
+ * After the upgrade, the node registers again: see {@link LateCapabilities}. The newest state is
+ * read, because a new member does not know the feature version yet, which shows whether the upgrade
+ * is finished.
  */
 async function withDecodableCapabilities(
   command: NodeRegister,
@@ -214,7 +219,8 @@ export async function unregisterNode(
 }
 
 /**
- * Only the leader uses heartbeats, so followers forward them. They do not change the cluster state.
+ * Only the leader uses heartbeats, so followers forward them. Heartbeats do not change the cluster
+ * state.
  */
 export async function nodeHeartbeat(
   request: NodeHeartbeatRequest__Output,

@@ -49,7 +49,7 @@ export async function planAllocation(
   return { plan: { ...toPlan(answer.plan, leaderStats.nowMs), changes } };
 }
 
-/** Applies the changes that the plan assumed, and starts its first round of moves. */
+/** Applies the drains and settings that the plan assumed, and starts its first round of moves. */
 export async function applyPlan(
   request: ApplyPlanRequest__Output,
   { context, leader }: AtLeader,
@@ -77,6 +77,7 @@ export async function applyPlan(
     const { reason, assignments } = first;
     const origin = originOf(request.owner);
     const committed = await deps.writer.write(
+      // Epoch 0 marks a command from an operator, which is valid under any leader.
       { kind: "shard.assign", epoch: 0, reason, plan: first.plan, origin, assignments },
       writeOptions(context),
     );
@@ -100,7 +101,7 @@ export async function applyPlan(
 
 /**
  * Proposes a change that the plan assumed, with the operator as its author. Returns the new cluster
- * version, or 0 if the change is a node intent that already exists.
+ * version, or 0 if the change is an order for a node, such as a drain, that already exists.
  */
 async function applyAssumption(
   command: Command,

@@ -135,6 +135,7 @@ function commandOf(checked: readonly OrderResult[], request: RerouteRequest__Out
   const { owner, reason } = request;
   return {
     kind: "shard.assign",
+    // Epoch 0 marks a command from an operator, which is valid under any leader.
     epoch: 0,
     reason: reason === "" ? "ordered by hand" : requireShort(reason, "reason"),
     plan: "",
@@ -158,8 +159,8 @@ function requireShort(text: string, field: string): string {
 }
 
 /**
- * Returns a warning for each complete copy that a forced primary would discard, although its node
- * can still return.
+ * Returns a warning for each complete copy that forcing a stale or empty primary would discard,
+ * although the node of that copy can still return.
  */
 function dataLossWarnings(order: Order, state: ClusterState, wallMs: number): readonly string[] {
   if (order.kind !== "stalePrimary" && order.kind !== "emptyPrimary") return [];

@@ -52,7 +52,7 @@ import { givenRequestId } from "../request-origin.js";
 export interface GrpcServerOptions {
   /** Clock for client deadlines and idle connections. */
   readonly networkClock: Clock;
-  /** IPv6 addresses without brackets. */
+  /** Address to listen on, without brackets if it is an IPv6 address. */
   readonly host: string;
   /** 0 for any free port. */
   readonly port: number;

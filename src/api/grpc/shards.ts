@@ -87,6 +87,7 @@ export async function rebalanceShards(
     const { items } = await deps.writer.write(
       {
         kind: "shard.assign",
+        // Epoch 0 marks a command from an operator, which is valid under any leader.
         epoch: 0,
         reason: "rebalance ordered",
         plan: "",

@@ -41,9 +41,10 @@ interface Progress {
 const progressOf = new WeakMap<readonly Change[], Progress>();
 
 /**
- * Returns the events of a version: one for each type, or more if they exceed `eventBytesTarget`. A
- * version without visible changes gets one empty BOOKMARK event, so that clients learn its version
- * number. Returns undefined if `isDue` interrupts the work. The next call then continues.
+ * Returns the events for one version of the cluster state: one for each event type, or several if
+ * one would exceed `eventBytesTarget`. A version without visible changes gets one empty BOOKMARK
+ * event, so that clients learn its version number. Returns undefined if `isDue` interrupts the
+ * work. The next call then continues.
  */
 export function eventsOf(delta: PastDelta, isDue: () => boolean): readonly Buffer[] | undefined {
   let progress = progressOf.get(delta.changes);

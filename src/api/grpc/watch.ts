@@ -37,7 +37,7 @@ import { requireCount } from "./convert.js";
 import { Slicer } from "./slicer.js";
 import { eventsOf, snapshotEvents } from "./watch-events.js";
 
-/** The method accepts encoded messages: see `withReadyBytes`. */
+/** Events can also be written as encoded bytes: see `withReadyBytes` in call.ts. */
 export type WatchCall = ServerWritableStream<
   WatchClusterStateRequest__Output,
   ClusterStateEvent | Buffer
@@ -108,7 +108,7 @@ export class Watches {
     watcher.run(this.#isOtherCluster(uuid) ? 0 : fromVersion);
   }
 
-  /** False while this member has no state to compare with. */
+  /** True if the client has named a cluster UUID, and this member has a state with another one. */
   #isOtherCluster(uuid: string | undefined): boolean {
     const { clusterUuid } = this.#deps.controlPlane.local().state;
     return uuid !== undefined && clusterUuid !== "" && uuid !== clusterUuid;

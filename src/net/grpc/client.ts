@@ -70,7 +70,7 @@ export class UnaryClient<Failure> implements ClientConnectionOwner, CallOwner {
     this.#heads = new CallHeads(options.scheme, options.authority);
   }
 
-  /** The promise never rejects. */
+  /** `deadlineMs` is the time that the call may take from now. The promise never rejects. */
   call<Request, Response>(
     { path, requestSerialize, responseDeserialize }: UnaryMethod<Request, Response>,
     request: Request,
@@ -275,7 +275,6 @@ class ClientCall implements AnswerListener {
     this.end({ code: grpcCodes.CANCELLED, details: "Cancelled on client" });
   }
 
-  /** Ends the gRPC call, unless it has already ended. */
   end(end: CallResult): void {
     if (this.isOver) return;
     this.isOver = true;
@@ -453,7 +452,8 @@ const groups = new Map<AbortSignal, CancelGroup>();
 function cancelGroupOf(signal: AbortSignal): CancelGroup {
   const known = groups.get(signal);
   if (known !== undefined) return known;
-  // There is a new signal for each leadership. Empty groups of old signals are removed here.
+  // A master uses a new signal each time it becomes the leader. Empty groups of old signals are
+  // removed here.
   for (const group of [...groups.values()]) if (group.isEmpty) group.close();
   const created = new CancelGroup(signal);
   groups.set(signal, created);

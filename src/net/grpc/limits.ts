@@ -2,7 +2,7 @@
 
 /** Maximum difference between the deadlines of calls that are coalesced (see equal-calls.ts). */
 export const sharedDeadlineMs = 10;
-/** Larger requests are not compared with others, because that takes too long. */
+/** Larger requests are not coalesced, because comparing them takes too long. */
 export const sharedRequestBytesMax = 1024;
 
 /** Time after which a connection attempt can be replaced. TCP retransmits only after a second. */

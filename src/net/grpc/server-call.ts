@@ -58,13 +58,13 @@ const timerMsMax: number = 2 ** 31 - 1;
 export class Call implements StreamListener, ServedCall {
   readonly head: RequestHead;
   readonly callsCount = 1;
-  /** Result of {@link NativeServerOptions.admit}. */
+  /** Identity of the client, as returned by the option `admit` in server.ts. */
   readonly caller: unknown;
   readonly #stream: Http2Stream;
   readonly #method: Method;
   readonly #server: CallServer;
   readonly #deadlineMs: number;
-  /** Defined for unary requests when `begin` is called. */
+  /** The decoded request if the client sends only one, set before the handler starts. */
   request: unknown;
   /** True if the call has ended. grpc-js uses the same name. */
   cancelled = false;
@@ -114,12 +114,12 @@ export class Call implements StreamListener, ServedCall {
     return (this.#metadata ??= metadataOf(this.head));
   }
 
-  /** Does not create the metadata. */
+  /** Computed from the headers, without creating a Metadata object. */
   get metadataBytes(): number {
     return metadataBytesOf(this.head);
   }
 
-  /** Does not create the metadata. */
+  /** Reads one header, without creating a Metadata object. */
   field(name: string): string | undefined {
     return fieldOf(this.head, name);
   }
@@ -162,7 +162,7 @@ export class Call implements StreamListener, ServedCall {
     this.#stream.sendData(bytes, false, onSent);
   }
 
-  /** Later calls have no effect. */
+  /** Does nothing if the call already has a status. */
   sendStatus(status: CallStatus): void {
     if (this.#hasStatus) return;
     this.#hasStatus = true;
@@ -191,7 +191,7 @@ export class Call implements StreamListener, ServedCall {
     return { head: answerHead, body: [prefixOf(bytes), bytes], tail };
   }
 
-  /** Later calls have no effect. */
+  /** Does nothing if the call already has a status. */
   end(outcome: Outcome): void {
     if (this.#hasStatus) return;
     if ("code" in outcome) {

@@ -41,7 +41,8 @@ export type RequestFailure =
   | { readonly kind: "reset"; readonly code: number };
 
 /**
- * No callback follows after `isLast`, `onTrailers` or `onBreach`, which reports a failed request.
+ * The last callback for a request is one with `isLast`, or `onTrailers`, or `onBreach` if the
+ * request has failed.
  */
 export interface AnswerListener {
   onHead(status: number, fields: readonly HeaderField[], isLast: boolean): void;
@@ -79,7 +80,10 @@ export class ClientStream implements SendingStream {
   receiveWindow: number = answerWindowBytes;
   hasHead = false;
   isSent = false;
-  /** Value of {@link Output.roundsCount} before the request was written. */
+  /**
+   * Number of flushes to the socket before the request was written: as long as there has been no
+   * further one, the request has not left this process.
+   */
   readonly roundsCount: number;
 
   constructor(id: number, listener: AnswerListener, { sendWindow, roundsCount }: StreamInit) {
@@ -173,7 +177,8 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
   request(message: HttpMessage, listener: AnswerListener): ClientStream {
     assert(this.hasRoom, "a request has a place");
     const { sender, output, counts } = this.#endpoint;
-    // The client has no timer for the frame limits, so each request refills them.
+    // The client has no timer that refills the rate limits for received frames, so each request
+    // refills them.
     counts.forgive();
     const init = { sendWindow: sender.streamWindow, roundsCount: output.roundsCount };
     const stream = new ClientStream(this.#nextStreamId, listener, init);

@@ -56,7 +56,9 @@ export class Endpoint<Stream extends SendingStream> {
   #settingsWaitMs = 0;
   #receivedBytes = 0;
 
-  /** `unsentBytesMax` limits the data that waits for a window of the other side. */
+  /**
+   * `unsentBytesMax` limits the data that waits for the other side to open its flow-control window.
+   */
   constructor(socket: Duplex, unsentBytesMax: number, owner: EndpointOwner<Stream>) {
     this.#owner = owner;
     this.output = new Output(socket, () => {
@@ -264,7 +266,7 @@ export class Endpoint<Stream extends SendingStream> {
   }
 }
 
-/** Differs from the payload of PINGs that only test the connection. */
+/** Payload of the PING in `afterRoundTrip`, which differs from that of keepalive PINGs. */
 const roundTripPayload = Buffer.alloc(8, 1);
 
 function unexpectedFrame(name: string): ConnectionError {

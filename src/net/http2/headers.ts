@@ -46,7 +46,7 @@ export class RequestHeads {
   }
 
   /**
-   * Returns true if the block may end a request.
+   * Returns true if the block is valid as the trailers of a request.
    *
    * @throws ConnectionError if it cannot be decoded.
    */

@@ -7,7 +7,7 @@ import { assert } from "../../base/assert.js";
 export const frameBytesMax: number = 16 * 1024;
 /** Receive window of a connection. It is replenished when half of it is used. */
 export const connectionWindowBytes: number = 4 * 1024 * 1024;
-/** Window of the other side before its first update. */
+/** Flow-control window of the other side before its first update. */
 export const windowBytesDefault = 65_535;
 export const windowBytesMax: number = 2 ** 31 - 1;
 
@@ -32,8 +32,8 @@ export const requestsUnsentBytesMax: number = 128 * 1024 * 1024;
 export const streamIdMax: number = 2 ** 31 - 1;
 
 /**
- * Number of reset streams whose late frames are ignored. It equals the maximum number of open
- * streams.
+ * Number of reset streams whose late frames are ignored. It is about the maximum number of open
+ * streams on a connection.
  */
 export const resetStreamsMax = 1024;
 /** Number of recently ended streams that are remembered, to choose the error for a late frame. */
@@ -42,7 +42,10 @@ export const endedStreamsMax = 64;
 /** Number of bytes after which the sender checks whether the socket accepts more. */
 export const writeRoundBytesMax: number = 128 * 1024;
 export const writeJoinedBytesMax: number = 64 * 1024;
-/** Data up to this size is copied into its frame. */
+/**
+ * Data up to this size is copied into the buffer of its frame header instead of being written
+ * separately.
+ */
 export const dataCopiedBytesMax = 2048;
 /**
  * Maximum size of a sent frame, even if the client accepts more. A larger frame would delay the

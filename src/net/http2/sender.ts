@@ -34,7 +34,7 @@ interface PendingWrite {
 
 export interface SendingStream {
   readonly id: number;
-  /** Negative if the other side has reduced its window. */
+  /** Number of bytes that may still be sent, negative if the other side has reduced its window. */
   sendWindow: number;
   /** Frames and data that could not be sent yet, in order. Undefined if there are none. */
   waiting: PendingWrite[] | undefined;

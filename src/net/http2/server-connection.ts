@@ -34,7 +34,7 @@ export interface ConnectionLimits extends AgeLimits {
   readonly streamWindowBytes: number;
   /** Maximum size of unprocessed data of all requests. */
   readonly heldBytesMax: number;
-  /** Maximum size of all responses that wait for a window of the client. */
+  /** Maximum size of all responses that wait for the client to open its flow-control window. */
   readonly unsentBytesMax: number;
   /** Time for requests to end after the connection has reached its maximum age. */
   readonly ageGraceMs: number;
@@ -68,7 +68,7 @@ export class Connection implements EndpointOwner<Http2Stream> {
    * called.
    */
   #drainMs: number | undefined;
-  /** Time since the first of two GOAWAY frames. */
+  /** Time since the first of the two GOAWAY frames that {@link drain} sends. */
   #sinceGoAwayMs = 0;
   /** True after the second GOAWAY frame. Requests with an ID above `#lastStreamId` are ignored. */
   #refusesRequests = false;

@@ -3,16 +3,18 @@ import type { ChannelOptions } from "@grpc/grpc-js";
 
 import { assert } from "../../base/assert.js";
 
-/** An append of the maximum size must fit. */
+/** Maximum size of a gRPC message between members, which must hold the largest Raft append. */
 export const peerMessageBytesMax: number = 16 * 1024 * 1024;
 /** Maximum size of the unsent messages for one peer. Further messages are dropped. */
 export const outboxBytesMax: number = 64 * 1024 * 1024;
 export const reconnectBackoffMaxMs: number = 1000;
 export const reconnectBackoffMinMs = 50;
 export const membersCountMax = 64;
-/** No cluster has this many removed members. */
+/** Maximum number of removed members that a message may list, more than any cluster has. */
 export const removedCountMax = 65_536;
-/** Maximum number of unknown members that are connected at the same time. */
+/**
+ * Maximum number of connected members that are not in the membership that this member has applied.
+ */
 export const guestsCountMax = 9;
 /** Each connection to port 9300 needs a file descriptor. */
 export const peerConnectionsMax = 1_024;
@@ -21,17 +23,21 @@ export const peerConnectionsPerHostMax = 256;
 export const peerAddressesMax = 6;
 export const memberTextCharsMax = 1024;
 /**
- * Time beyond the budget of a request to list or change members, so that its response can arrive.
+ * Time that is added to the timeout of a request to list or change members, so that its response
+ * can arrive.
  */
 export const administerGraceMs = 500;
 export const administerBudgetMsMax: number = 10 * 60 * 1000;
 export const frameMessagesMax = 1024;
-/** Size after which a frame accepts no more messages. */
+/** Size after which a frame (a batch of messages that is sent at once) accepts no more messages. */
 export const frameFullBytes: number = 1024 * 1024;
 /** Time for a connection attempt. It doubles after each attempt without any response. */
 export const openingPatienceMinMs: number = 2000;
 export const openingPatienceMaxMs: number = 60_000;
-/** A hello from the peer restarts a connection attempt that is older than this. */
+/**
+ * An attempt to connect to a peer is restarted if it is older than this when that peer connects to
+ * this member.
+ */
 export const openingStaleMs: number = 1000;
 /** Time without a response to a PING after which a connection is closed. */
 export const peerKeepaliveTimeoutMs = 2000;
@@ -71,12 +77,12 @@ assert(
 );
 assert(2 * frameFullBytes < peerMessageBytesMax, "a full frame has room for its last message");
 
-/** Trailer with the reason for which a hello was rejected. */
+/** Trailer with the reason for which a hello, the first message on a connection, was rejected. */
 export const refusalKey = "quidditch-refusal";
 
 /**
- * Options of grpc-js for port 9300. Connections between members have no age or idle limit. The
- * receiver of large data is always the client.
+ * Options of grpc-js for port 9300. Connections between members have no age or idle limit. Only the
+ * client has a large flow-control window, because it is the side that receives snapshots.
  */
 export const peerClientOptions: ChannelOptions = {
   "grpc.max_receive_message_length": peerMessageBytesMax,

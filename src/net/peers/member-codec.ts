@@ -1,7 +1,7 @@
 /**
- * Converts messages about members to and from protobuf: probes, state reports, and requests to list
- * or change the members. The decoders check all values, and throw a MasterError `invalid_argument`
- * with the name of an invalid field.
+ * Converts messages about members to and from protobuf: probes (with which masters find each
+ * other), state reports, and requests to list or change the members. The decoders check all values,
+ * and throw a MasterError `invalid_argument` with the name of an invalid field.
  */
 import type { MemberId } from "../../raft/types.js";
 import type {

@@ -1,7 +1,7 @@
 /**
  * The outgoing connection to a peer. It has a gRPC stream, which starts with a hello that
- * identifies both members. If the peer supports it, frequent messages use a faster connection
- * without gRPC (see plain/link.ts).
+ * identifies both members. If the peer supports it, frequent messages use a "plain" connection,
+ * which is faster because it does not use gRPC (see plain/link.ts).
  *
  * Messages that cannot be sent immediately are dropped. If the stream breaks, it is opened again
  * immediately. The peer is only reported as lost if that fails.
@@ -244,7 +244,7 @@ export class PeerLink {
   }
 
   /**
-   * The peer must be the leader of the request's epoch.
+   * Sends a proposal to the peer, which must be the leader that `request.epoch` identifies.
    *
    * @throws MasterError `leader_lost` if the result is unknown.
    */

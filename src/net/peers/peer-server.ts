@@ -150,7 +150,8 @@ export class PeerServer {
     await new Promise((resolve) => {
       setImmediate(resolve);
     });
-    // Without channelz, a forced shutdown does not close all connections. `stop` does.
+    // The listener closes the connections, because `forceShutdown` misses some of them while the
+    // channelz statistics of grpc-js are disabled.
     this.#listener.stop(0);
     this.#server.forceShutdown();
     this.#plain.close();
@@ -346,7 +347,7 @@ function decodeHello(hello: Hello__Output, sourceAddress: string): PeerHello {
 
 /**
  * Returns the address from which the hello came, with the port from the hello. The host name in the
- * hello may not be valid here.
+ * hello may not resolve on this machine.
  */
 function seenAddress(sourceAddress: string, peerAddress: string): string {
   const { host } = splitAddress(sourceAddress);

@@ -51,7 +51,10 @@ export interface GrpcTransportOptions {
   readonly peerAddress: string;
   /** Address of the MasterService of this member, as `host:port`. */
   readonly grpcAddress: string;
-  /** Random for each process. A member that receives this value from a probe has found itself. */
+  /**
+   * Random for each process. If the response to a probe contains this value, the member has called
+   * its own address.
+   */
   readonly nonce: number;
   readonly boot: PeerBoot;
   /** Highest feature version that this program supports. */

@@ -37,7 +37,7 @@ export interface CurrentMember extends PeerAddress {
 
 /** Response to a probe, which masters use to find each other and to form or join a cluster. */
 export interface ProbeAnswer {
-  /** Random for each process. */
+  /** Random for each process, so that a master notices when it has probed its own address. */
   readonly nonce: number;
   readonly memberId: MemberId;
   readonly nodeId: string;
@@ -52,7 +52,10 @@ export interface ProbeAnswer {
   readonly members: readonly CurrentMember[];
   /** IDs of removed members, as applied. */
   readonly removed: readonly MemberId[];
-  /** Epoch in which the member is leader, or 0 if it is not the leader. */
+  /**
+   * Epoch (a number that increases with each new leader) in which the member leads, or 0 if it is
+   * not the leader.
+   */
   readonly leaderEpoch: number;
   /** UUID of the configured cluster. Undefined accepts every cluster. */
   readonly wantedClusterUuid: string | undefined;
@@ -66,7 +69,10 @@ export interface ProbeAnswer {
   /** UUID of a cluster that has recently probed this member while this member had no cluster. */
   readonly probedBy?: string | undefined;
   readonly zone?: string | undefined;
-  /** True if a member with an empty disk can replace its previous identity. */
+  /**
+   * True if the cluster lets a master that returns with an empty disk replace its previous identity
+   * automatically.
+   */
   readonly takesEmptyDisks?: boolean;
 }
 
@@ -76,7 +82,10 @@ export interface KnownCluster {
 }
 
 export interface ProbeNotice {
-  /** If the receiver has founded a cluster alone, these founders invite it to theirs. */
+  /**
+   * Addresses of masters that are founding a cluster, and invite the receiver to join it if the
+   * receiver has founded one alone.
+   */
   readonly founders?: readonly string[];
   /** Cluster of the sender. A receiver without a cluster must not found a second one. */
   readonly cluster?: KnownCluster;
@@ -90,14 +99,19 @@ export interface Replacement {
 export interface PeerBoot {
   /** Number of starts with this data directory. 0 means that starts are not counted. */
   readonly count: number;
-  /** Random numbers of this start and the previous ones, newest first. */
+  /**
+   * One random number for this start and each recent one, newest first, by which peers detect an
+   * old copy of the data directory.
+   */
   readonly nonces: readonly number[];
 }
 
 export type RefusalCode =
   | "noCluster"
   | "otherCluster"
-  /** The receiver is not the member that the hello names. */
+  /**
+   * The receiver is not the member that the hello, the first message on a connection, is meant for.
+   */
   | "wrongReceiver"
   /**
    * The sender is not a member, and the receiver is already connected to too many unknown members.
@@ -119,7 +133,8 @@ export interface StateReport {
   /** Hash of the cluster state at `hashLogIndex`. */
   readonly stateHash: string;
   /**
-   * Log index that the leader last announced for comparing hashes, if the member has applied it.
+   * Log index at which the members compare their hashes: the last one that the leader has
+   * announced, if this member has applied it.
    */
   readonly hashLogIndex: number;
   /** True if the disk of the data directory is nearly full. */
@@ -174,7 +189,9 @@ export interface MemberDescription {
   readonly grpcAddress: string;
   readonly suffrage: Suffrage;
   readonly isLeader: boolean;
+  /** True for a learner that becomes a voter automatically once it has caught up. */
   readonly promotes: boolean;
+  /** Member that this learner replaces when it is promoted, or 0. */
   readonly replaces: MemberId;
   readonly spare?: boolean;
   readonly zone?: string | undefined;
@@ -219,6 +236,7 @@ export type AdministerResult =
 /** Identifies a proposal, so that its sender recognizes the entry when it is applied. */
 export interface ProposalTag {
   readonly member: MemberId;
+  /** Random number that is new for each process of the member. */
   readonly boot: number;
   readonly sequence: number;
 }

@@ -1,6 +1,6 @@
 /**
  * Listens for a gRPC server, with a limit for all connections and for those from one host. Without
- * it, a client that never closes its connections could use all file descriptors, and the
+ * these limits, a client that never closes its connections could use all file descriptors, and the
  * write-ahead log could not open its files.
  */
 import { createServer, type Server as TcpServer, type Socket } from "node:net";

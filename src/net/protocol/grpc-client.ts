@@ -105,7 +105,10 @@ export class FreshConnection<Client extends { close(): void }> {
     return (this.#client ??= this.#dial());
   }
 
-  /** Remembers whether there was a response. Rejects with the error of grpc-js. */
+  /**
+   * Runs `make` with the client, and remembers whether the server responded. Rejects with the error
+   * of grpc-js.
+   */
   async call<T>(waitMs: number, make: (client: Client) => Promise<T>): Promise<T> {
     const client = await this.ready(waitMs);
     const answersCount = this.#answersCount;

@@ -4,7 +4,10 @@ import type { Duplex } from "node:stream";
 
 import { credentials, type ChannelCredentials } from "@grpc/grpc-js";
 
-/** Performs the TLS handshake on accepted sockets, and passes the connections to `serve`. */
+/**
+ * Performs the TLS handshake on accepted sockets, and passes the connections to the callback
+ * `serve` of {@link IncomingSecurity.gate}.
+ */
 export interface Gate {
   take(socket: Socket): void;
   /** Closes connections whose handshake is not complete. */

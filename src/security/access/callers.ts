@@ -63,8 +63,8 @@ export type Permission =
 export interface Caller {
   readonly name: string;
   /**
-   * Method of authentication. Anonymous callers have `plain` without TLS, and the last value over
-   * TLS.
+   * Method of authentication. Anonymous callers have `plain` if they connect without TLS, and the
+   * last value in this list if they connect over TLS.
    */
   readonly via: "certificate" | "token" | "socket" | "plain" | "nobody";
   readonly roles: readonly AccessRole[];

@@ -1,8 +1,8 @@
 /**
  * Writes the audit log, which has a JSON line for each requested change, whether it succeeded or
  * not. Callers do not wait until their line is written. While the file cannot be written, lines
- * wait in memory. If there are too many, new ones are lost and counted. Depending on
- * `audit.required`, changes then continue or are rejected.
+ * wait in memory. If there are too many, new ones are lost and counted. If `audit.required` is set,
+ * changes are rejected as long as the file cannot be written.
  */
 import { type FileHandle, open, rename, stat, statfs } from "node:fs/promises";
 import { dirname } from "node:path";
@@ -330,8 +330,8 @@ interface Opened {
 
 /**
  * Appends to the audit file and rotates it when it is full. Also starts a new file if another
- * program, such as logrotate, has renamed or removed it. Only the owner can read the files. Calls
- * must not overlap.
+ * program, such as logrotate, has renamed or removed it. Only the owner can read the files that it
+ * creates. Calls must not overlap.
  */
 class AuditFile {
   readonly #options: AuditFileOptions;

@@ -175,7 +175,8 @@ export function dialerOfClient(material: () => Material, clock: Pick<Clock, "aft
 }
 
 /**
- * Creates the same dialer for a short-lived program, which reads the files once.
+ * Creates the dialer of {@link dialerOfClient} for a short-lived program, which reads the files
+ * once.
  *
  * @throws FatalError with exit status 78 if a file cannot be used.
  */

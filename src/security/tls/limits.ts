@@ -1,7 +1,6 @@
 /** Limits for connections with TLS and for certificate files. */
 import type { BucketSize } from "../../base/token-buckets.js";
 
-/** Maximum time for a handshake. */
 export const tlsHandshakeMsMax = 10_000;
 /** Maximum delay of a timer in Node. */
 export const timerMsMax: number = 2 ** 31 - 1;

@@ -106,7 +106,7 @@ export class PlainLink {
 
   /**
    * Sends all messages, or none. "dropped" means that too much data waits for the peer. "notPlain"
-   * means that a message must use gRPC.
+   * means that the caller must send the messages over gRPC.
    */
   send(messages: readonly Message[]): "taken" | "dropped" | "notPlain" {
     if (this.#state.kind !== "up") return "notPlain";

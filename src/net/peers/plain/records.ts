@@ -17,7 +17,7 @@ export type PlainMessage = Exclude<Message, { kind: "snapshot" }>;
 
 export type PlainRecord =
   | PlainMessage
-  /** The response has the same ID. */
+  /** A proposal for the leader, which responds with a `forwardResult` that has the same ID. */
   | { readonly kind: "forward"; readonly id: number; readonly request: ForwardRequest }
   | { readonly kind: "forwardResult"; readonly id: number; readonly result: ForwardResult }
   | { readonly kind: "alive" };
@@ -97,7 +97,7 @@ export function encodeFrame(records: readonly PlainRecord[], bodyBytes: number):
 }
 
 /**
- * Entries and commands refer to `body`, which must not change after the call.
+ * The returned entries and commands share memory with `body`, which must not change after the call.
  *
  * @throws MasterError `invalid_argument` with the name of the invalid field.
  */
@@ -396,9 +396,15 @@ function readMessage(reader: Reader, kind: FixedKind, { from, to }: Ends): Plain
   }
 }
 
-/** Version of the records. 0 in a hello means that plain connections are not supported. */
+/**
+ * Version of the records. In a hello, the first message of the gRPC stream between two members, 0
+ * means that plain connections are not supported.
+ */
 export const plainVersion = 1;
-/** Metadata of an accepted hello: the token in hexadecimal digits, and the version. */
+/**
+ * Metadata keys in the response to an accepted hello: the token that permits a plain connection, in
+ * hexadecimal digits, and the version.
+ */
 export const plainTokenKey = "quidditch-plain-token";
 export const plainVersionKey = "quidditch-plain-version";
 

@@ -91,8 +91,9 @@ interface Invitation {
 }
 
 /**
- * Each member receives a token with the response to its hello. The token is valid until the gRPC
- * stream with that hello ends. So plain connections have the same access control as gRPC.
+ * Each member receives a token with the response to its hello, the first message of its gRPC
+ * stream. The token is valid until the gRPC stream with that hello ends. So plain connections have
+ * the same access control as gRPC.
  */
 export class PlainAcceptor {
   readonly #deps: ServedDeps;
