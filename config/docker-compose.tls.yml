@@ -1,4 +1,4 @@
-# TLS alone for the cluster of docker-compose.yml, with certificates of an authority of its own:
+# Makes the cluster of docker-compose.yml require TLS, with certificates from a CA that it creates:
 #   docker compose -f config/docker-compose.yml -f config/docker-compose.tls.yml up
 x-tls-certificate: &certificate
   certificates: { condition: service_completed_successfully }
@@ -23,8 +23,8 @@ x-tls-data-node: &data-node
     - --key=/etc/quidditch/tls/tls.key
 
 services:
-  # Runs with each `up`, before the others, and renews their certificates. Each of them sees its own
-  # key only; that of the authority is in a volume that no running container has.
+  # Runs at each `up`, before the other services, and renews their certificates. Each service sees
+  # only its own key; the key of the CA is in a volume that no other service mounts.
   certificates:
     image: quidditch-master:${QUIDDITCH_TAG:-local}
     pull_policy: never

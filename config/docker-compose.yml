@@ -1,17 +1,19 @@
 # Three masters and three reference data nodes: docker compose -f config/docker-compose.yml up
-# docker-compose.tls.yml adds TLS. BASE_IMAGE names another base image where the default one cannot
-# be had. docs/docker.md has more.
+# docker-compose.tls.yml adds TLS. Set BASE_IMAGE if the default base image is not available. See
+# docs/docker.md.
 x-image: &image
   image: quidditch-master:${QUIDDITCH_TAG:-local}
-  # Built here, by master-1 alone: builds of one image for several services disturb each other.
+  # Only the service master-1 builds the image, because parallel builds of one image conflict.
   pull_policy: never
-  # Also after the host was restarted. Docker does not look at exit codes: a master that ends with 78
-  # (wrong configuration) or 79 (data refused) is started again and again until a person reads its log.
+  # Containers also restart after a reboot of the host. Docker ignores the exit status: a master
+  # that exits with 78 (wrong configuration) or 79 (rejected data) keeps restarting until you
+  # correct the cause in its log.
   restart: unless-stopped
 
 x-master: &master
   <<: *image
-  # The ports are open to this host alone, but a container sees no difference.
+  # The ports are published only to this host. --http-writes is still needed, because in a
+  # container, requests from the host do not come from localhost.
   command: ["--http-writes", "--peers", "master-1:9300,master-2:9300,master-3:9300"]
 
 x-data-node: &data-node

@@ -1,8 +1,7 @@
-# Configuration of quidditch-master, read from --config FILE, else from /etc/quidditch,
-# $HOME/.quidditch or the current directory. The lines that begin with # and a key show defaults, or
-# examples where there is none: remove the # to change one. What a flag or a QUIDDITCH_* variable
-# says wins over this file. `quidditch-master config check` shows what is wrong with it.
-# docs/configuration.md says more.
+# Configuration of quidditch-master, read from --config FILE, otherwise from /etc/quidditch,
+# $HOME/.quidditch or the current directory. Each commented-out key shows its default, or an example
+# if it has none: remove the # to set it. Flags and QUIDDITCH_* variables override this file.
+# `quidditch-master config check` reports errors in it. See docs/configuration.md.
 
 # == Member ==
 
