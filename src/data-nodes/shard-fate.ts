@@ -166,9 +166,12 @@ function isFormerPrimary({ node }: NodeContext, entry: ReportedShard, shard: Sha
 }
 
 /**
- * Returns true if the shard's history shows that this copy was cancelled on this node. An order to
- * create a copy can arrive after the copy was cancelled and removed from `superseded`. If the copy
- * counted as dangling, the node would get no copies of its index.
+ * Returns true if the history shows that the copy was assigned to this node and then cancelled. An
+ * order to create it can arrive after it was removed from `superseded`. As a dangling shard, it
+ * would keep all copies of its index away from the node.
+ *
+ * Returns false if a stale primary was forced on the node since the assignment. Its files may then
+ * have the only copy of some documents.
  */
 function wasCancelled(
   { state, node }: NodeContext,
@@ -176,11 +179,15 @@ function wasCancelled(
   shard: ShardRecord,
 ): boolean {
   if (allocationId === "" || shard.inSync.includes(allocationId)) return false;
+  let isCancelled = false;
   for (let seq = shard.lastMoveSeq; ;) {
     const move = state.moves.get(moveKey(seq));
     if (move?.seq !== seq) return false;
+    if (move.event === "stale_primary" && move.toNode === node.nodeId) return false;
     if (move.allocationId === allocationId) {
-      return move.event === "cancelled" && move.fromNode === node.nodeId;
+      if (isCancelled) return ["assigned", "relocating", "empty_primary"].includes(move.event);
+      if (move.event !== "cancelled" || move.fromNode !== node.nodeId) return false;
+      isCancelled = true;
     }
     seq = move.previous;
   }

@@ -1,5 +1,5 @@
 /** A node creates a copy late, after its cancellation, when the state no longer lists it. */
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 
 import type { ReportedShard } from "../../../src/data-nodes/data-node.js";
 import { shardDispositionOf } from "../../../src/data-nodes/shard-fate.js";
@@ -42,4 +42,38 @@ it("leaves a copy dangling if the history has no cancellation of it on this node
   const { cluster, late } = afterCancellation();
   expect(kindOn(cluster, "n2", { ...late, allocationId: "unknown" })).toBe("dangling");
   expect(kindOn(cluster, "n1", late)).toBe("dangling");
+});
+
+describe("files on a node that was forced to open an old copy", () => {
+  function force(
+    cluster: TestCluster,
+    action: "stalePrimary" | "emptyPrimary",
+    nodeId: string,
+  ): string {
+    const allocationId = cluster.freshId();
+    const decision = { action, slot: 0, nodeId, allocationId, acceptDataLoss: true } as const;
+    cluster.ok(cluster.decide("logs", decision));
+    return allocationId;
+  }
+
+  /** The operator gives up the old copy on n2, and starts an empty primary on n3. */
+  function afterSecondForce(): {
+    readonly cluster: TestCluster;
+    readonly cancelled: ReportedShard;
+    readonly stale: ReportedShard;
+  } {
+    const { cluster, late } = afterCancellation();
+    cluster.ok(cluster.decide("logs", { action: "cancel", slot: 1 }));
+    cluster.ok(nodeOffline("n1"));
+    const allocationId = force(cluster, "stalePrimary", "n2");
+    cluster.ok(cluster.decide("logs", { action: "cancel", slot: 0 }));
+    force(cluster, "emptyPrimary", "n3");
+    cluster.start("logs", 0);
+    return { cluster, cancelled: late, stale: { ...late, allocationId } };
+  }
+
+  it.each(["cancelled", "stale"] as const)("stay if they have the ID of the %s copy", (id) => {
+    const after = afterSecondForce();
+    expect(kindOn(after.cluster, "n2", after[id])).toBe("dangling");
+  });
 });
