@@ -140,7 +140,7 @@ class SmileReader {
     if (token === 0x20) return "";
     if (token >= 0x30 && token <= 0x33)
       return this.#backReference(this.#names, this.#longReferenceIndex(token));
-    if (token === 0x34) return this.#input.takeUntil(textEnd).toString();
+    if (token === 0x34) return remember(this.#names, this.#input.takeUntil(textEnd).toString());
     if (token >= 0x40 && token <= 0x7f) return this.#backReference(this.#names, token - 0x40);
     if (token >= 0x80 && token <= 0xbf) return this.#shortString(this.#names, token - 0x80 + 1);
     if (token >= 0xc0 && token <= 0xf7) return this.#shortString(this.#names, token - 0xc0 + 2);
@@ -163,10 +163,7 @@ class SmileReader {
   }
 
   #shortString(known: string[] | undefined, bytesCount: number): string {
-    const text = this.#input.take(bytesCount).toString();
-    if (known?.length === sharedCountMax) known.length = 0;
-    known?.push(text);
-    return text;
+    return remember(known, this.#input.take(bytesCount).toString());
   }
 
   #backReference(known: readonly string[] | undefined, number: number): string {
@@ -211,4 +208,11 @@ class SmileReader {
 
 function fromZigzag(zigzag: bigint): bigint {
   return (zigzag & 1n) === 0n ? zigzag >> 1n : -(zigzag >> 1n) - 1n;
+}
+
+/** Gives the text the next number for back references, and returns the text. */
+function remember(known: string[] | undefined, text: string): string {
+  if (known?.length === sharedCountMax) known.length = 0;
+  known?.push(text);
+  return text;
 }

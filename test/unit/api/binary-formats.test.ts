@@ -48,6 +48,12 @@ describe.each(formats)("%s", (format, toJson) => {
 });
 
 describe("a document of OpenSearch", () => {
+  it.each(["n".repeat(65), "\u00e9".repeat(30)])("in Smile repeats the long name %s", (name) => {
+    const hex = `3a290a01f8fa34${Buffer.from(name).toString("hex")}fcc28061c4fbfa40c241c4fbf9`;
+    const item = { [name]: 1, a: 2 };
+    expect(JSON.parse(smileToJson(Buffer.from(hex, "hex")))).toEqual([item, item]);
+  });
+
   const nodes = [
     { name: "o1", "node.role": "dimr", version: "2.19.6" },
     { name: "o2", "node.role": "dimr", version: "2.19.6" },
