@@ -55,8 +55,8 @@ export function newIndexWarnings(state: ClusterState, index: NewIndex): string[]
   return [...warnings, ...replicaWarnings(state, index)];
 }
 
-function canCopyShards(nodes: ClusterState["nodes"], tier: string): boolean {
-  const { nodes: eligibleNodes, withoutRecovery } = nodesOfTier(nodes, tier);
+function canCopyShards(state: ReplicasBasis, settings: IndexSettings): boolean {
+  const { nodes: eligibleNodes, withoutRecovery } = nodesOfIndexTier(state, { settings });
   return eligibleNodes.length === 0 || withoutRecovery.length < eligibleNodes.length;
 }
 
@@ -87,7 +87,10 @@ const tiersOf = new WeakMap<ClusterState["nodes"], ReadonlyMap<string, TierNodes
  * Prefers the first tier with a healthy node, as placement does. An index without a tier can be on
  * all data nodes.
  */
-function nodesOfIndexTier({ nodes }: ClusterState, { settings }: NewIndex): TierNodes {
+function nodesOfIndexTier(
+  { nodes }: ReplicasBasis,
+  { settings }: Pick<NewIndex, "settings">,
+): TierNodes {
   const tiers = indexAllocationSettings(settings).tiers.map((tier) => nodesOfTier(nodes, tier));
   if (tiers.length === 0) return nodesOfTier(nodes, "");
   const inUse = tiers.find((tier) => tier.nodes.some((node) => node.status === "healthy"));
@@ -324,12 +327,12 @@ export type ReplicasBasis = Pick<ClusterState, "nodes" | "settings">;
  * because the replicas would stay unassigned.
  */
 export function defaultReplicas(
-  { nodes, settings }: ReplicasBasis,
-  defaultTier: string,
+  state: ReplicasBasis,
+  index: IndexSettings,
 ): { readonly count: number; readonly warnings: readonly string[] } {
   const { key, form, fallback } = requestSettings.defaultReplicas;
-  const count = form.parse(settings[key] ?? "") ?? fallback;
-  if (count === 0 || canCopyShards(nodes, defaultTier)) return { count, warnings: [] };
+  const count = form.parse(state.settings[key] ?? "") ?? fallback;
+  if (count === 0 || canCopyShards(state, index)) return { count, warnings: [] };
   const text =
     "the index gets no replicas, because no data node can copy shards: " +
     "the loss of a node is a loss of documents";

@@ -14,6 +14,7 @@ import {
   isAddressFilter,
 } from "./allocation-settings.js";
 import type { IndexSettingsPatch } from "./commands/indices.js";
+import { patchRecord } from "./draft.js";
 import { defaultReplicas, type ReplicasBasis } from "./index-outlook.js";
 import type { ClusterState, IndexRecord, IndexSettings } from "./model.js";
 import { knownSetting } from "./opensearch/known-settings.js";
@@ -275,11 +276,12 @@ export function checkIndexSettings(
     else custom[one.key] = one.value;
   }
   const { numberOfShards, ...direct } = fields;
-  const { tiering = current.tiering } = direct;
   const usesDefaultReplicas = checked.some(
     ({ row, value }) => row === indexFields.numberOfReplicas && value === null,
   );
-  const replicas = usesDefaultReplicas ? defaultReplicas(state, tiering.defaultTier) : undefined;
+  const replicas = usesDefaultReplicas
+    ? defaultReplicas(state, withCustom({ ...current, ...direct }, custom))
+    : undefined;
   const patch = {
     ...direct,
     ...(replicas === undefined ? {} : { numberOfReplicas: replicas.count }),
@@ -287,6 +289,10 @@ export function checkIndexSettings(
   };
   const warnings = [...checked.flatMap(warningsOf), ...(replicas?.warnings ?? [])];
   return { patch, numberOfShards, warnings };
+}
+
+function withCustom(settings: IndexSettings, changes: Changes): IndexSettings {
+  return { ...settings, custom: patchRecord(settings.custom, changes) ?? settings.custom };
 }
 
 export function hasReplicas({ fields, named }: RequestedSettings): boolean {
@@ -363,7 +369,8 @@ export function checkWhatIfSettings(
   const checked = checkAll(changes, { scope: "index", stored: current.custom, featureVersion });
   const supposed = checked.map(({ name, key, value, row }): [string, string | null] => {
     if (row === indexFields.numberOfReplicas) {
-      const { count } = defaultReplicas(state, current.tiering.defaultTier);
+      const custom = Object.fromEntries(checked.map((one) => [one.key, one.value]));
+      const { count } = defaultReplicas(state, withCustom(current, custom));
       return [key, value ?? String(count)];
     }
     const isIndexField = Object.values(indexFields).some((field) => field === row);

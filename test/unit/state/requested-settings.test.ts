@@ -50,7 +50,7 @@ function goesBy(state: ClusterState): string {
       ...[allocationSettings(state.settings), indexAllocationSettings(settings)],
       ...[isWriteBlocked(index), numberOfReplicas, tiering, delayedTimeoutMs],
       ...[state.settings["action.destructive_requires_name"] === "true"],
-      ...[defaultReplicas(state, ""), replaceLostMastersAfterMs(state.settings)],
+      ...[defaultReplicas(state, settings), replaceLostMastersAfterMs(state.settings)],
       massLossDelayMs(state.settings),
       ...[keepDeletedMs(state.settings), deleteBlock(state, index)],
     ],

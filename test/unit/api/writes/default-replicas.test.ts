@@ -3,6 +3,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { creationOf } from "../../../../src/kubernetes/objects/index-spec.js";
 import type { IndexObject } from "../../../../src/kubernetes/objects/index-object.js";
+import { newIndexSettings } from "../../../../src/state/requested-settings.js";
 import { HttpWrites } from "../../../support/api/http-writes.js";
 import { nodeRegister } from "../../../support/state/commands.js";
 import { TestCluster } from "../../../support/state/test-cluster.js";
@@ -98,6 +99,43 @@ describe("the default number of replicas over HTTP", () => {
     expect(["a", "b"].map(replicasOf)).toEqual([0, 0]);
     expect(await ask("PUT /a/_settings", { number_of_replicas: null })).toContain(warning);
     expect(replicasOf("a")).toBe(0);
+  });
+
+  describe("with capable nodes in the tier hot, and only Go nodes in the tier cold", () => {
+    const preference = "index.routing.allocation.include._tier_preference";
+    beforeEach(() => {
+      const attributes = { ...nodeRegister("go").attributes, storageTier: "cold" };
+      http.controlPlane.accept(nodeRegister("go", { attributes, capabilities: [] }));
+    });
+
+    it.each([
+      [{ [preference]: "cold" }, 0],
+      [{ [preference]: "warm,cold,hot" }, 0],
+      [{ [preference]: "hot,cold" }, 1],
+    ])("follows the tier that placement uses for %j", async (settings, replicas) => {
+      await ask(`PUT /new${now}`, { settings });
+      await ask(`PUT /reset${now}`, { settings: { ...settings, number_of_replicas: 2 } });
+      await ask("PUT /reset/_settings", { number_of_replicas: null });
+      await ask(`PUT /moved${now}`, { settings: { number_of_replicas: 2 } });
+      await ask("PUT /moved/_settings", { ...settings, number_of_replicas: null });
+      expect(["new", "reset", "moved"].map(replicasOf)).toEqual([replicas, replicas, replicas]);
+    });
+
+    it.each([
+      ["cold", {}, 0],
+      ["warm,cold", {}, 0],
+      ["cold", { [preference]: "hot" }, 1],
+    ])("follows the default tier %s, unless %j replaces it", (defaultTier, named, replicas) => {
+      const fields = { tiering: { defaultTier, tierRules: {} } };
+      const { settings } = newIndexSettings({ fields, named }, http.controlPlane.state);
+      expect(settings.numberOfReplicas).toBe(replicas);
+    });
+
+    it("ignores a preference that the same request removes", async () => {
+      await ask(`PUT /a${now}`, { settings: { [preference]: "cold" } });
+      await ask("PUT /a/_settings", { [preference]: null, number_of_replicas: null });
+      expect(replicasOf("a")).toBe(1);
+    });
   });
 
   it("does not replace a value that cannot be read", async () => {
