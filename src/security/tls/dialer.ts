@@ -21,7 +21,7 @@ import { CallCredentials, ChannelCredentials, type experimental } from "@grpc/gr
 import type { Clock } from "../../base/clock.js";
 import { splitAddress } from "../../base/host-port.js";
 import type { OutgoingSecurity, SecuredAddress } from "../../net/protocol/security.js";
-import { type Expected, refusalOf } from "./identity.js";
+import { type Expected, identityOf, isRevoked, refusalOf } from "./identity.js";
 import { tlsHandshakeMsMax } from "./limits.js";
 import { judge, type Material, readTexts, type TlsPaths } from "./material.js";
 
@@ -132,11 +132,13 @@ export class Dialer extends ChannelCredentials implements OutgoingSecurity {
 
   #identityError(certificate: X509Certificate, host: string): Error | undefined {
     const { expected, trustsHostNames } = this.#options;
-    const refusal = refusalOf(certificate, expected, this.#material());
+    const material = this.#material();
+    const refusal = refusalOf(certificate, expected, material);
     if (refusal === undefined) return undefined;
     const matchesHostName =
       trustsHostNames &&
-      refusal.subject === certificate.subject &&
+      identityOf(certificate) === undefined &&
+      !isRevoked(certificate, material) &&
       checkServerIdentity(host, certificate.toLegacyObject()) === undefined;
     if (matchesHostName) return undefined;
     return new Error(`${host} is not trusted: ${refusal.reason}`, { cause: refusal });

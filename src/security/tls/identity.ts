@@ -63,15 +63,23 @@ export interface Expected {
 export function refusalOf(
   certificate: X509Certificate,
   expected: Expected,
-  { revokedSerials }: { readonly revokedSerials: ReadonlySet<string> },
+  revocations: Revocations,
 ): TlsRefusal | undefined {
   const identity = identityOf(certificate);
   const subject = identity === undefined ? certificate.subject : identityUri(identity);
-  if (revokedSerials.has(comparableSerial(certificate.serialNumber))) {
+  if (isRevoked(certificate, revocations)) {
     return { reason: "its certificate was revoked", subject };
   }
   const reason = identityMismatch(identity, expected);
   return reason === undefined ? undefined : { reason, subject };
+}
+
+interface Revocations {
+  readonly revokedSerials: ReadonlySet<string>;
+}
+
+export function isRevoked(certificate: X509Certificate, { revokedSerials }: Revocations): boolean {
+  return revokedSerials.has(comparableSerial(certificate.serialNumber));
 }
 
 function identityMismatch(identity: Identity | undefined, expected: Expected): string | undefined {

@@ -1,0 +1,24 @@
+/** Clients accept a master whose certificate has no role, for example one from a company's CA. */
+import { X509Certificate } from "node:crypto";
+import { createSecureContext } from "node:tls";
+
+import { expect, it } from "vitest";
+
+import { systemClock } from "../../../../src/host/system-clock.js";
+import { dialerOfClient } from "../../../../src/security/tls/dialer.js";
+import type { Material } from "../../../../src/security/tls/material.js";
+import { makeTestCertificate } from "../../../support/test-certificate.js";
+
+/** Has the serial number 1, and is valid for 127.0.0.1. */
+const certificate = new X509Certificate(makeTestCertificate().cert);
+
+it.each([
+  ["127.0.0.1", "2", undefined],
+  ["127.0.0.2", "2", "127.0.0.2 is not trusted: its certificate names no role in a cluster"],
+  ["127.0.0.1", "1", "127.0.0.1 is not trusted: its certificate was revoked"],
+])("at the host %s, with the revoked serial number %s, gives %s", (host, revoked, error) => {
+  const material = { revokedSerials: new Set([revoked]), context: createSecureContext() };
+  const dialer = dialerOfClient(() => material as unknown as Material, systemClock);
+  const { checkServerIdentity } = dialer.handshakeOptions(host);
+  expect(checkServerIdentity?.(host, certificate.toLegacyObject())?.message).toBe(error);
+});
