@@ -61,7 +61,7 @@ async function findMaster(context: CommandContext): Promise<CommandContext> {
   const endMs = context.endMs ?? clock.monotonicMs() + backupTimeoutDefaultMs;
   const budgetMs = Math.min(callTimeoutDefaultMs, callBudgetMs({ clock, endMs }));
   // Only tests the connection: no setting has this prefix, so the response is empty.
-  await client.look("GetClusterSettings", { prefixes: ["."] }, budgetMs);
+  await client.read("GetClusterSettings", { prefixes: ["."] }, budgetMs);
   return { ...context, endMs };
 }
 

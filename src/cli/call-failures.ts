@@ -18,23 +18,24 @@ export function changeFailure(
   call: {
     readonly endpoint: string;
     readonly budgetMs: number;
-    /** Command that shows whether the change took effect. */
-    readonly look: string;
+    /** Command that shows whether the change took effect. Undefined for a dry run. */
+    readonly checkCommand: string | undefined;
   },
 ): FatalError {
-  const { endpoint, budgetMs, look } = call;
+  const { endpoint, budgetMs, checkCommand } = call;
   const code = codeOf(error);
   const reason = reasonOf(error, budgetMs);
-  if (isUnsent(error)) {
+  const hasNoResult = error.code !== status.UNIMPLEMENTED && unknownOutcomeCodes.includes(code);
+  if (isUnsent(error) || (hasNoResult && checkCommand === undefined)) {
     return new FatalError(
       exitCode.temporary,
       `${endpoint}: ${reason}\nnothing was changed; try again`,
     );
   }
-  if (error.code !== status.UNIMPLEMENTED && unknownOutcomeCodes.includes(code)) {
+  if (hasNoResult && checkCommand !== undefined) {
     const text =
       `${endpoint}: ${reason}\nthe change may have been made. Before you repeat it, run: ` +
-      `quidditch-admin ${look}`;
+      `quidditch-admin ${checkCommand}`;
     return new FatalError(exitCode.temporary, text, { isOutcomeUnknown: true });
   }
   if (retryableCodes.includes(code)) {

@@ -63,7 +63,7 @@ export function callBudgetMs({ endMs, clock }: Pick<RunContext, "endMs" | "clock
  */
 export function changeCall(checkCommand: string, context: RunContext): ChangeCall {
   context.terminal.interruptNote = `the change may have been made; to check: quidditch-admin ${checkCommand}`;
-  return { budgetMs: callBudgetMs(context), look: checkCommand };
+  return { budgetMs: callBudgetMs(context), checkCommand };
 }
 
 /** Like `changeCall`, but Ctrl-C during a dry run does not warn of a possible change. */
@@ -73,7 +73,7 @@ export function changeOrDryRunCall(
   context: RunContext,
 ): ChangeCall {
   return isDryRun
-    ? { budgetMs: callBudgetMs(context), look: checkCommand }
+    ? { budgetMs: callBudgetMs(context), checkCommand: undefined }
     : changeCall(checkCommand, context);
 }
 

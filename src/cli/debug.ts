@@ -47,18 +47,18 @@ export async function writeDebugBundle(
   const endpoints = [...new Set(views.flatMap(httpAddressOf))];
   // Concurrent, so that one unresponsive master does not use up the time of the others.
   const parts = await Promise.all([
-    collect("members", client.look("ListMembers", {}, budgetMs)),
+    collect("members", client.read("ListMembers", {}, budgetMs)),
     collect(
       "data nodes",
-      allPages("nodes", (page) => client.look("ListDataNodes", page, leftMs())),
+      allPages("nodes", (page) => client.read("ListDataNodes", page, leftMs())),
     ),
     collect(
       "indices",
-      allPages("indices", (page) => client.look("ListIndices", page, leftMs())),
+      allPages("indices", (page) => client.read("ListIndices", page, leftMs())),
     ),
-    collect("settings", client.look("GetClusterSettings", {}, budgetMs)),
-    collect("intents", client.look("ListNodeIntents", {}, budgetMs)),
-    collect("moves", client.look("ListMoves", moves, budgetMs)),
+    collect("settings", client.read("GetClusterSettings", {}, budgetMs)),
+    collect("intents", client.read("ListNodeIntents", {}, budgetMs)),
+    collect("moves", client.read("ListMoves", moves, budgetMs)),
     ...endpoints.flatMap((endpoint) =>
       paths.map((path) => collect(`${endpoint}${path}`, httpGet(endpoint, path, http))),
     ),
@@ -130,7 +130,7 @@ export async function setLogLevel(
   const results = await Promise.allSettled(
     endpoints.map((endpoint) => {
       const client = new MasterClient([endpoint], clock, security);
-      const call = { budgetMs, look: "debug log-level --help" };
+      const call = { budgetMs, checkCommand: "debug log-level --help" };
       return client.changeNow("SetLogLevel", request, call).finally(() => {
         client.close();
       });

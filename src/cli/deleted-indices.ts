@@ -4,7 +4,7 @@ import { callBudgetMs, changeCall, type CommandContext, confirmed, show, warn } 
 import { renderTable, timeText } from "./table.js";
 
 export async function listDeleted(context: CommandContext): Promise<void> {
-  const response = await context.client.look("ListDeletedIndices", {}, callBudgetMs(context));
+  const response = await context.client.read("ListDeletedIndices", {}, callBudgetMs(context));
   show(response, () => tableOf(response.indices), context);
 }
 

@@ -30,7 +30,7 @@ export async function showEvents(
   const endMs = clock.monotonicMs() + budgetMs;
   const leftMs = (): number => endMs - clock.monotonicMs();
   const callMs = Math.min(budgetMs, callTimeoutDefaultMs);
-  const newest = await client.look("GetClusterState", {}, callMs);
+  const newest = await client.read("GetClusterState", {}, callMs);
   const untilVersion = follow ? Infinity : newest.version;
   const cluster = newest.cluster_uuid;
   // Starts at 1 or later, because for version 0 the master sends the whole state instead of events.

@@ -392,13 +392,13 @@ class TargetCluster {
   }
 
   async featureVersion(): Promise<{ readonly featureVersion: number }> {
-    const { upgrade } = await this.#client.look("GetUpgrade", {}, this.#budgetMs());
+    const { upgrade } = await this.#client.read("GetUpgrade", {}, this.#budgetMs());
     return { featureVersion: upgrade?.feature_version ?? 1 };
   }
 
   async nodes(): Promise<ReadonlyMap<string, NodeInfo__Output>> {
     const request = { include_nodes: true, consistency: "CONSISTENCY_LINEARIZABLE" } as const;
-    const { nodes } = await this.#client.look("GetClusterState", request, this.#budgetMs());
+    const { nodes } = await this.#client.read("GetClusterState", request, this.#budgetMs());
     return new Map(nodes.map((node) => [node.node_id, node]));
   }
 
@@ -427,7 +427,7 @@ class TargetCluster {
     let token = "";
     for (let page = 0; page < pagesCountMax; page += 1) {
       const request = { page_size: indicesPerPageCount, page_token: token };
-      const answer = await this.#client.look("ListIndices", request, this.#budgetMs());
+      const answer = await this.#client.read("ListIndices", request, this.#budgetMs());
       indices.push(...answer.indices);
       token = answer.next_page_token;
       if (token === "") break;

@@ -37,7 +37,7 @@ const replicasDefault = "1";
 
 export async function listIndices(context: CommandContext): Promise<void> {
   const page = (token: string): Promise<ListIndicesResponse__Output> =>
-    context.client.look(
+    context.client.read(
       "ListIndices",
       { page_size: indicesPerPageCount, page_token: token },
       callBudgetMs(context),
@@ -60,7 +60,7 @@ export async function showIndex(name: string, context: CommandContext): Promise<
     include_copies: true,
     consistency: "CONSISTENCY_LINEARIZABLE" as const,
   };
-  const state = await context.client.look("GetClusterState", request, callBudgetMs(context));
+  const state = await context.client.read("GetClusterState", request, callBudgetMs(context));
   const table = state.routing_table?.indices[name]?.shards ?? {};
   const shards = Object.values(table).sort((a, b) => a.shard_id - b.shard_id);
   show({ index, shards }, () => renderIndex(index, shards), context);
@@ -68,7 +68,7 @@ export async function showIndex(name: string, context: CommandContext): Promise<
 
 export async function showIndexSettings(name: string, context: CommandContext): Promise<void> {
   const request = { index_name: name, consistency: "CONSISTENCY_LINEARIZABLE" } as const;
-  const answer = await context.client.look("GetIndexMetadata", request, callBudgetMs(context));
+  const answer = await context.client.read("GetIndexMetadata", request, callBudgetMs(context));
   const settings = answer.metadata?.settings ?? undefined;
   show(answer, () => (settings === undefined ? [] : renderIndexSettings(settings)), context);
 }
@@ -142,7 +142,7 @@ async function warnOfUnassigned(name: string, context: CommandContext): Promise<
   const { client, terminal } = context;
   const request = { index_name: name, nodes_max: 1 };
   try {
-    const { advice, copies } = await client.look("ExplainShard", request, callBudgetMs(context));
+    const { advice, copies } = await client.read("ExplainShard", request, callBudgetMs(context));
     if (advice?.kind !== "KIND_FIX" && advice?.kind !== "KIND_CANNOT") return false;
     const placed = copies.filter((copy) => copy.state !== "SHARD_STATE_UNASSIGNED");
     const what = placed.length === 0 ? "its shards" : "some replicas";
@@ -166,7 +166,7 @@ export async function summaryOf(
   context: CommandContext,
 ): Promise<IndexSummary__Output> {
   const request = { index_names: [name] };
-  const { indices } = await context.client.look("ListIndices", request, callBudgetMs(context));
+  const { indices } = await context.client.read("ListIndices", request, callBudgetMs(context));
   const [index] = indices;
   if (index !== undefined) return index;
   throw new FatalError(

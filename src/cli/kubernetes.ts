@@ -63,7 +63,7 @@ async function call(
   // responds.
   const budgetMs = "to" in request ? Math.min(followCallMsMax, leftMs) : leftMs;
   try {
-    return await client.look("MoveCluster", request, budgetMs);
+    return await client.read("MoveCluster", request, budgetMs);
   } finally {
     client.close();
   }

@@ -102,8 +102,8 @@ type ResponseOf<M extends Method> = ReturnType<Services[M]["responseDeserialize"
 
 export interface ChangeCall {
   readonly budgetMs: number;
-  /** Command that shows whether the change took effect. */
-  readonly look: string;
+  /** Command that shows whether the change took effect. Undefined for a dry run. */
+  readonly checkCommand: string | undefined;
 }
 
 export class MasterClient {
@@ -126,7 +126,7 @@ export class MasterClient {
    * @throws FatalError if the call is rejected, or if no leader responds. If a master responded
    *   with an error, `details.said` has the text of that error.
    */
-  async look<M extends IdempotentMethod>(
+  async read<M extends IdempotentMethod>(
     method: M,
     request: RequestOf<M>,
     budgetMs: number,
@@ -200,20 +200,20 @@ export class MasterClient {
   async change<M extends ChangeMethod>(
     method: M,
     request: RequestOf<M>,
-    { budgetMs, look }: ChangeCall,
+    { budgetMs, checkCommand }: ChangeCall,
   ): Promise<ResponseOf<M>> {
     const endMs = this.#clock.monotonicMs() + budgetMs;
     // Finds a master that can reach a leader. No setting has this prefix, so the response is empty.
-    await this.look("GetClusterSettings", { prefixes: ["."] }, budgetMs);
+    await this.read("GetClusterSettings", { prefixes: ["."] }, budgetMs);
     const leftMs = Math.max(1, endMs - this.#clock.monotonicMs());
-    return this.changeNow(method, request, { budgetMs: leftMs, look });
+    return this.changeNow(method, request, { budgetMs: leftMs, checkCommand });
   }
 
   /** Like {@link change}, but does not search for a responding master first. */
   async changeNow<M extends ChangeMethod>(
     method: M,
     request: RequestOf<M>,
-    { budgetMs, look }: ChangeCall,
+    { budgetMs, checkCommand }: ChangeCall,
   ): Promise<ResponseOf<M>> {
     const endMs = this.#clock.monotonicMs() + budgetMs;
     let failure: FatalError | undefined;
@@ -226,7 +226,7 @@ export class MasterClient {
         return answer;
       } catch (thrown) {
         const error = thrown as ServiceError;
-        const reason = changeFailure(error, { endpoint, budgetMs: leftMs, look });
+        const reason = changeFailure(error, { endpoint, budgetMs: leftMs, checkCommand });
         if (!canUseOther(error)) throw reason;
         failure ??= reason;
       }
@@ -259,7 +259,9 @@ export class MasterClient {
       stream.on("data", onEvent);
       stream.on("end", resolve);
       stream.on("error", (error: ServiceError) => {
-        reject(changeFailure(error, { endpoint, budgetMs, look: `node intents ${nodeId}` }));
+        reject(
+          changeFailure(error, { endpoint, budgetMs, checkCommand: `node intents ${nodeId}` }),
+        );
       });
     });
   }

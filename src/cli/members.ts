@@ -74,7 +74,7 @@ export async function listMembers(context: CommandContext): Promise<void> {
   const budgetMs = callBudgetMs(context);
   const ownMs = (budgetMs * ownViewsPercent) / 100;
   try {
-    const response = await client.look("ListMembers", {}, budgetMs - ownMs);
+    const response = await client.read("ListMembers", {}, budgetMs - ownMs);
     const members = learnMembers(client, response);
     const { upgrade, moved } = response;
     if (moved !== undefined) terminal.err(`warning: ${moved}`);
@@ -115,7 +115,7 @@ function showMembers(
 }
 
 async function readMembers(client: MasterClient, budgetMs: number): Promise<Members__Output> {
-  return learnMembers(client, await client.look("ListMembers", {}, budgetMs));
+  return learnMembers(client, await client.read("ListMembers", {}, budgetMs));
 }
 
 /** Gives the client the addresses of the members in a response, and returns these members. */

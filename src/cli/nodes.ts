@@ -210,7 +210,7 @@ export async function clearIntents(
 /** Shows the intents of a node, or of all nodes if `nodeId` is empty. */
 export async function listIntents(nodeId: string, context: CommandContext): Promise<void> {
   const request = { node_id: nodeId };
-  const answer = await context.client.look("ListNodeIntents", request, callBudgetMs(context));
+  const answer = await context.client.read("ListNodeIntents", request, callBudgetMs(context));
   show(answer, () => renderIntents(answer.intents), context);
   if (nodeId === "" || answer.intents.length > 0) return;
   const problem = await unknownNodeText(nodeId, context);
@@ -221,7 +221,7 @@ type DataNodes = Omit<ListDataNodesResponse__Output, "next_page_token">;
 
 export async function allDataNodes(context: CommandContext): Promise<DataNodes> {
   const page = (token: string): Promise<ListDataNodesResponse__Output> =>
-    context.client.look(
+    context.client.read(
       "ListDataNodes",
       { page_size: nodesPerPageCount, page_token: token },
       callBudgetMs(context),
@@ -253,7 +253,7 @@ export async function showSafeToRestart(
   context: CommandContext,
 ): Promise<void> {
   const request = { node_ids: [...nodeIds] };
-  const response = await context.client.look("SafeToRestart", request, callBudgetMs(context));
+  const response = await context.client.read("SafeToRestart", request, callBudgetMs(context));
   show(response, () => renderRestart(response), context);
   const unsafe = nodeIds.filter((nodeId) => !response.together.includes(nodeId));
   if (unsafe.length === 0) return;

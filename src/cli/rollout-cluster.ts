@@ -21,7 +21,7 @@ import type { MasterClient } from "./master-client.js";
 import { processMark, recordChanges, recordPrefix, type RolloutRecord } from "./rollout-record.js";
 
 export interface RolloutContext extends Omit<CommandContext, "client" | "connection"> {
-  readonly client: Pick<MasterClient, "look" | "changeNow" | "rotate">;
+  readonly client: Pick<MasterClient, "read" | "changeNow" | "rotate">;
 }
 
 export interface RolloutNode {
@@ -92,12 +92,12 @@ export class RolloutCluster {
     const { client } = this.#context;
     const prefixes = [recordPrefix, awarenessKey];
     const { settings } = await this.#call((ms) =>
-      client.look("GetClusterSettings", { prefixes }, ms),
+      client.read("GetClusterSettings", { prefixes }, ms),
     );
-    const listed = await this.#call((ms) => client.look("ListNodeIntents", {}, ms));
+    const listed = await this.#call((ms) => client.read("ListNodeIntents", {}, ms));
     const intents = listed.intents.flatMap(({ intent }) => intent ?? []);
     const pages = await this.#pages((token, ms) =>
-      client.look("ListDataNodes", { page_size: nodesPerPageCount, page_token: token }, ms),
+      client.read("ListDataNodes", { page_size: nodesPerPageCount, page_token: token }, ms),
     );
     const awareness = settings.find(({ key }) => key === awarenessKey)?.value ?? "";
     const zoneLabel = /[^,\s]+/.exec(awareness)?.[0] ?? "zone";
@@ -118,7 +118,7 @@ export class RolloutCluster {
   async advice(nodeIds: readonly string[]): Promise<SafeToRestartResponse__Output | undefined> {
     const request = { node_ids: [...nodeIds] };
     try {
-      return await this.#call((ms) => this.#context.client.look("SafeToRestart", request, ms));
+      return await this.#call((ms) => this.#context.client.read("SafeToRestart", request, ms));
     } catch (thrown) {
       if (isRefusal(thrown) && thrown.message.includes("node not found")) return undefined;
       throw thrown;
@@ -132,7 +132,7 @@ export class RolloutCluster {
   async missingCopies(untilMs: number): Promise<{ count: number; newestIndexAtMs: number }> {
     const { client } = this.#context;
     const pages = await this.#pages((token, ms) =>
-      client.look("ListIndices", { page_size: indicesPerPageCount, page_token: token }, ms),
+      client.read("ListIndices", { page_size: indicesPerPageCount, page_token: token }, ms),
     );
     const missing = { count: 0, newestIndexAtMs: 0 };
     for (const index of pages.flatMap((page) => page.indices)) {
@@ -156,7 +156,7 @@ export class RolloutCluster {
     } as const;
     try {
       await this.#call((budgetMs) =>
-        client.changeNow("SetNodeIntent", request, { budgetMs, look: checkCommand }),
+        client.changeNow("SetNodeIntent", request, { budgetMs, checkCommand }),
       );
       return true;
     } catch (thrown) {
@@ -169,7 +169,7 @@ export class RolloutCluster {
     const { client } = this.#context;
     const request = { node_id: nodeId, kind: restartKind } as const;
     await this.#call((budgetMs) =>
-      client.changeNow("ClearNodeIntent", request, { budgetMs, look: checkCommand }),
+      client.changeNow("ClearNodeIntent", request, { budgetMs, checkCommand }),
     );
   }
 
@@ -181,7 +181,7 @@ export class RolloutCluster {
       this.#context.client.changeNow(
         "UpdateClusterSettings",
         { changes },
-        { budgetMs, look: checkCommand },
+        { budgetMs, checkCommand },
       ),
     );
   }

@@ -11,7 +11,7 @@ export async function showSettings(
   context: CommandContext,
 ): Promise<void> {
   const request = { prefixes: [...prefixes] };
-  const response = await context.client.look("GetClusterSettings", request, callBudgetMs(context));
+  const response = await context.client.read("GetClusterSettings", request, callBudgetMs(context));
   const { settings } = response;
   const none = `no setting starts with ${prefixes.join(" or ")}`;
   show(response, () => (settings.length === 0 ? [none] : renderSettings(settings)), context);
@@ -53,7 +53,7 @@ export async function showHistory(
   context: CommandContext,
 ): Promise<void> {
   const request = { prefixes: [...prefixes] };
-  const response = await context.client.look("ListSettingsHistory", request, callBudgetMs(context));
+  const response = await context.client.read("ListSettingsHistory", request, callBudgetMs(context));
   show(response, () => renderHistory(response.changes), context);
 }
 

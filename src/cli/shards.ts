@@ -85,7 +85,7 @@ export async function explainShards(
   const answers: ExplainShardResponse__Output[] = [];
   for (const one of named) {
     const request = { ...one, ...options };
-    answers.push(await context.client.look("ExplainShard", request, callBudgetMs(context)));
+    answers.push(await context.client.read("ExplainShard", request, callBudgetMs(context)));
   }
   const document = answers.length === 1 ? answers[0] : { shards: answers, ...answers[0] };
   const lines = (): string[] =>
@@ -125,7 +125,7 @@ export async function showMoves(command: MovesOptions, context: CommandContext):
     return;
   }
   const request = { since_version: since ?? 0, page_size: limit };
-  const answer = await context.client.look("ListMoves", request, callBudgetMs(context));
+  const answer = await context.client.read("ListMoves", request, callBudgetMs(context));
   // Scripts continue from the last version that they read, so they need the oldest moves first.
   const needsNewest = since === undefined && !context.json && answer.next_page_token !== "";
   const shown = needsNewest ? await newestMoves(answer.cluster_version, limit, context) : answer;
@@ -141,7 +141,7 @@ async function movesOf(
   const answers: ListMovesResponse__Output[] = [];
   for (const shard of shards) {
     const request = { ...shard, since_version: since, page_size: limit };
-    answers.push(await context.client.look("ListMoves", request, callBudgetMs(context)));
+    answers.push(await context.client.read("ListMoves", request, callBudgetMs(context)));
   }
   const moves = answers.flatMap((answer) => answer.moves).sort((a, b) => b.seq - a.seq);
   return {
@@ -171,7 +171,7 @@ async function movesSince(
   context: CommandContext,
 ): Promise<ListMovesResponse__Output> {
   const page = (token: string): Promise<ListMovesResponse__Output> =>
-    context.client.look(
+    context.client.read(
       "ListMoves",
       { since_version: since, page_size: listedRowsMax, page_token: token },
       callBudgetMs(context),
@@ -198,7 +198,7 @@ const columns: readonly Column[] = [
 
 export async function listRecoveries(limit: number, context: CommandContext): Promise<void> {
   const request = { page_size: limit };
-  const answer = await context.client.look("ListRecoveries", request, callBudgetMs(context));
+  const answer = await context.client.read("ListRecoveries", request, callBudgetMs(context));
   show(answer, () => renderRecoveries(answer), context);
 }
 
@@ -261,7 +261,7 @@ async function lossConfirmed(
   context: CommandContext,
 ): Promise<CommandContext> {
   if (context.terminal.ask === undefined || context.isConfirmed === true) return context;
-  const call = { budgetMs: callBudgetMs(context), look: checkCommandOf(order) };
+  const call = { budgetMs: callBudgetMs(context), checkCommand: undefined };
   const { answers } = await context.client.change("Reroute", { ...request, dry_run: true }, call);
   const [only] = answers;
   // The dry run was rejected, so no prompt is needed: the real request will fail with the reason.

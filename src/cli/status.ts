@@ -81,9 +81,9 @@ async function detailsWithoutLeader({ client }: CommandContext): Promise<Details
 
 async function detailsFromLeader(context: CommandContext): Promise<Details> {
   const { client } = context;
-  const { members: view } = await client.look("ListMembers", {}, callBudgetMs(context));
+  const { members: view } = await client.read("ListMembers", {}, callBudgetMs(context));
   const request = { include_nodes: true, consistency: "CONSISTENCY_LINEARIZABLE" } as const;
-  const state = await client.look("GetClusterState", request, callBudgetMs(context));
+  const state = await client.read("GetClusterState", request, callBudgetMs(context));
   const { nodes } = await allDataNodes(context);
   return {
     health: healthOf(state.status),
@@ -225,7 +225,7 @@ async function olderReleaseReport(context: CommandContext): Promise<Report> {
     [...troubles, ...warnings].map((text) => `Master ${members?.seen_by ?? ""}: ${text}`),
   );
   try {
-    const { status } = await client.look("GetClusterState", {}, callBudgetMs(context));
+    const { status } = await client.read("GetClusterState", {}, callBudgetMs(context));
     if (status === "CLUSTER_STATUS_RED") {
       const text = "Some shards have no usable copy";
       findings.push(finding("SEVERITY_CRITICAL", "shards_unusable", text, ["shard explain"]));

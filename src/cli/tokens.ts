@@ -23,7 +23,7 @@ export async function createToken(token: NewToken, context: CommandContext): Pro
 }
 
 export async function listTokens(context: CommandContext): Promise<void> {
-  const response = await context.client.look("ListTokens", {}, callBudgetMs(context));
+  const response = await context.client.read("ListTokens", {}, callBudgetMs(context));
   show(response, () => tableOf(response.tokens), context);
 }
 

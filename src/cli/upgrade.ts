@@ -35,7 +35,7 @@ import { obstaclesTo, stopOrder, type ClusterFacts, type Obstacle } from "./stop
 
 export async function finishUpgrade(given: CommandContext): Promise<void> {
   const { client } = given;
-  const before = await client.look("GetUpgrade", {}, callBudgetMs(given));
+  const before = await client.read("GetUpgrade", {}, callBudgetMs(given));
   // The client checks that all masters support the new feature version, because a leader of an
   // older release can accept a version that it does not know, and then exits.
   const lacking = before.upgrade?.waits_for ?? [];
@@ -190,7 +190,7 @@ async function leaderView(
 ): Promise<LeaderView | undefined> {
   try {
     const budgetMs = Math.max(1, callBudgetMs(context) - ownMs);
-    const response = await client.look("ListMembers", {}, budgetMs);
+    const response = await client.read("ListMembers", {}, budgetMs);
     return response.members === null ? undefined : { ...response, members: response.members };
   } catch (thrown) {
     const failure = temporaryOnly(thrown);

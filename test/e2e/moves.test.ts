@@ -57,7 +57,7 @@ function start(place: Place, raftPort: number, peers: readonly number[]): Manage
 async function listed({ grpcPort }: Place): Promise<string[]> {
   const client = new AdminClient([`127.0.0.1:${String(grpcPort)}`], systemClock);
   try {
-    const { members } = await client.look("ListMembers", {}, 2000);
+    const { members } = await client.read("ListMembers", {}, 2000);
     return (members?.members ?? []).map((one) => `${one.node_id} ${one.peer_address}`).sort();
   } finally {
     client.close();

@@ -158,13 +158,13 @@ async function administrate(address: string): Promise<void> {
   const budgetMs = 10_000;
   const page = { page_size: 1_000 };
   const lists = [
-    () => client.look("ListMembers", {}, budgetMs),
-    () => client.look("ListDataNodes", page, budgetMs),
-    () => client.look("ListIndices", page, budgetMs),
-    () => client.look("ListRecoveries", {}, budgetMs),
-    () => client.look("ListMoves", page, budgetMs),
-    () => client.look("ExplainShard", { index_name: "index-7", nodes_max: 5 }, budgetMs),
-    () => client.look("ExplainShard", { nodes_max: 5 }, budgetMs),
+    () => client.read("ListMembers", {}, budgetMs),
+    () => client.read("ListDataNodes", page, budgetMs),
+    () => client.read("ListIndices", page, budgetMs),
+    () => client.read("ListRecoveries", {}, budgetMs),
+    () => client.read("ListMoves", page, budgetMs),
+    () => client.read("ExplainShard", { index_name: "index-7", nodes_max: 5 }, budgetMs),
+    () => client.read("ExplainShard", { nodes_max: 5 }, budgetMs),
   ];
   for (let turn = 0; isRunning; turn += 1) {
     const beganMs = performance.now();

@@ -92,12 +92,12 @@ export class SimulatedRollout {
       const response = await service(method, request, caller).catch((thrown: unknown) => {
         const { code, message, metadata = new Metadata() } = thrown as Partial<ServiceError>;
         const error = { code, details: message, metadata } as ServiceError;
-        throw changeFailure(error, { endpoint: "m1", budgetMs: 0, look: "" });
+        throw changeFailure(error, { endpoint: "m1", budgetMs: 0, checkCommand: "" });
       });
       await travel();
       return response;
     };
-    return { look: call, changeNow: call, rotate: () => undefined } as RolloutContext["client"];
+    return { read: call, changeNow: call, rotate: () => undefined } as RolloutContext["client"];
   }
 }
 

@@ -59,7 +59,7 @@ it.each([
   const client = new MasterClient([`127.0.0.1:${String(harness.port)}`], systemClock, security);
   // The second call finds a connection that is being tried again.
   for (let call = 0; call < 2; call += 1) {
-    await expect(client.look("GetClusterState", {}, 3_000)).rejects.toThrow(text);
+    await expect(client.read("GetClusterState", {}, 3_000)).rejects.toThrow(text);
   }
   client.close();
 });
@@ -134,6 +134,6 @@ it("files count however they were saved, as by PowerShell in UTF-16", async () =
   const security = await openCredentials({ tls, tokenFile }, systemClock);
   expect(security).toMatchObject({ token: "qm_secret" });
   const client = new MasterClient([`127.0.0.1:${String(harness.port)}`], systemClock, security);
-  await client.look("GetClusterState", {}, 3_000);
+  await client.read("GetClusterState", {}, 3_000);
   client.close();
 });
