@@ -110,7 +110,7 @@ export class NodeChecks {
     this.#expiry.run(nowMs);
     if (!this.#versionsDirty) return;
     this.#versionsDirty = false;
-    this.#versions.look(this.#session.trackers.values());
+    this.#versions.check(this.#session.trackers.values());
   }
 
   #stageOf(tracker: NodeTracker): ReturnType<typeof diskStage> | undefined {
@@ -217,7 +217,7 @@ export class VersionWatch {
     this.#log = log;
   }
 
-  look(trackers: Iterable<NodeTracker>): void {
+  check(trackers: Iterable<NodeTracker>): void {
     const counts = countVersions(trackers);
     const isMixed = counts.size > 1;
     const parts = sortedStrings(counts.keys()).map(

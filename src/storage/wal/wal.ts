@@ -251,7 +251,7 @@ class InlineTransport implements WalTransport {
   }
 
   #wake(): void {
-    assert(this.#engine.hasWork, "a report contains new positions");
+    assert(this.#engine.hasWork, "the log is woken only when it has work");
     if (this.#isScheduled) return;
     this.#isScheduled = true;
     this.#schedule(() => {

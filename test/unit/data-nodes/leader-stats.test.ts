@@ -135,13 +135,13 @@ describe("versions", () => {
       child: () => log,
     };
     const watch = new VersionWatch(log);
-    watch.look(trackers("1.0", "1.0"));
+    watch.check(trackers("1.0", "1.0"));
     expect(lines).toEqual([]);
     const mixed = trackers("1.1", "1.0", "");
-    for (let times = 0; times < 3; times += 1) watch.look(mixed);
-    watch.look(trackers("1.1", "1.1", "1.0"));
-    watch.look(trackers("1.1", "1.1"));
-    watch.look(trackers("1.1"));
+    for (let times = 0; times < 3; times += 1) watch.check(mixed);
+    watch.check(trackers("1.1", "1.1", "1.0"));
+    watch.check(trackers("1.1", "1.1"));
+    watch.check(trackers("1.1"));
     expect(lines).toEqual([
       "warn unknown: 1, 1.0: 1, 1.1: 1",
       "warn 1.0: 1, 1.1: 2",
