@@ -186,7 +186,7 @@ const controlPlaneModes: ReadonlyMap<string, ControlPlaneMode> = new Map([
   ["auto", "auto"],
 ]);
 
-export const logFormat: Parser<"json"> = scalar("json, the only format there is", (text) =>
+export const logFormat: Parser<"json"> = scalar("json (no other format exists)", (text) =>
   text.toLowerCase() === "json" ? "json" : undefined,
 );
 

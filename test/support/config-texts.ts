@@ -54,7 +54,7 @@ function otherNames(): string {
     if (others.length === 0) return [];
     return [[`\`${labelOf(setting)}\``, others.map((name) => `\`${name}\``).join(", ")]];
   });
-  return tableOf(["setting", "also taken"], rows);
+  return tableOf(["setting", "other names"], rows);
 }
 
 function withoutEffect(): string {

@@ -141,7 +141,7 @@ const table: readonly (readonly [string, Reader, string, unknown, string, string
   ["data_dir", (c) => c.dataDir, "/d", "/d", '""', 'data_dir: "" is not a path'],
   ["disk_low_bytes", (c) => c.diskLowBytes, "1GiB", 1_073_741_824, "1MiB", "a size from"],
   ["log_level", (c) => c.logLevel, "WARN", "warn", "trace", "one of debug, info, warn, error"],
-  ["log_format", () => "json", "json", "json", "text", "the only format there is"],
+  ["log_format", () => "json", "json", "json", "text", "no other format exists"],
   [
     "peers",
     (c) => c.peers,

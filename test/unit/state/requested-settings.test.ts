@@ -191,7 +191,7 @@ describe("docs/settings.md", () => {
       );
     const ofRows = rows.map(({ row }) => [
       ...[`\`${row.key}\``, takes(row), shownDefault(row)],
-      `${row.help}${row.isFixed === true ? "; fixed then" : ""}`,
+      `${row.help}${row.isFixed === true ? "; fixed at creation" : ""}`,
     ]);
     const families = scopes.flatMap((scope) =>
       settingFamilies[scope].map(({ prefix, suffix, help }) => [
