@@ -7,7 +7,7 @@ export class BoundedQueue<T> {
   #head = 0;
 
   constructor(capacity: number) {
-    assert(Number.isInteger(capacity) && capacity > 0, "a queue holds at least one item");
+    assert(Number.isInteger(capacity) && capacity > 0, "queue capacity must be at least 1");
     this.capacity = capacity;
   }
 

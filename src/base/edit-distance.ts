@@ -40,7 +40,7 @@ export function nearestWord(word: string, candidates: Iterable<string>): Nearest
       nearest = { word: candidate, distance };
     }
   }
-  return assertDefined(nearest, "there is a candidate");
+  return assertDefined(nearest, "candidates must be non-empty");
 }
 
 /** Maximum number of wrong, missing, additional or swapped letters. */

@@ -183,8 +183,8 @@ const deniedFailure: SystemFailure = {
 const misplacedFailure: SystemFailure = {
   exit: exitCode.dataRefused,
   remedy:
-    "a file is in the place of a directory, or the reverse: restore the data from a copy, or replace " +
-    "this member with an empty one",
+    "found a file instead of a directory, or the reverse: restore the data from a copy, or " +
+    "replace this member with an empty one",
 };
 
 const systemFailures: ReadonlyMap<string, SystemFailure> = new Map([

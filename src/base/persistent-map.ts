@@ -72,7 +72,7 @@ export class PersistentMap<V> {
   }
 
   set(key: string, value: V): PersistentMap<V> {
-    assert(value !== undefined, "undefined means absent");
+    assert(value !== undefined, "values must be defined");
     const hash = hashOf(key);
     const leaf: Leaf<V> = { kind: "leaf", hash, key, value };
     if (this.#root === undefined) return new PersistentMap(leaf, 1);
@@ -173,7 +173,7 @@ function insert<V>(node: TrieNode<V>, leaf: Leaf<V>, shift: number): TrieNode<V>
 
 function join<V>(a: Leaf<V> | Collision<V>, b: Leaf<V>, shift: number): TrieNode<V> {
   if (a.hash === b.hash) {
-    assert(a.kind === "leaf", "a collision of this hash takes the leaf itself");
+    assert(a.kind === "leaf", "only two leaves can form a new collision node");
     const leaves = [a, b].sort((x, y) => compareStrings(x.key, y.key));
     return { kind: "collision", hash: a.hash, leaves };
   }
@@ -207,7 +207,7 @@ function remove<V>(
       const bit = bitOf(target.hash, shift);
       const at = childIndex(node.bitmap, bit);
       const child = node.children[at];
-      assert(child !== undefined, "the key is present");
+      assert(child !== undefined, "the key to remove must be in the map");
       const rest = remove(child, target, shift + bitsPerLevel);
       const kept = rest === undefined ? [] : [rest];
       const children = [...node.children.slice(0, at), ...kept, ...node.children.slice(at + 1)];

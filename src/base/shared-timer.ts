@@ -109,7 +109,7 @@ export class Bag<Member extends BagMember> {
   }
 
   add(member: Member): void {
-    assert(member.bagPosition < 0, "it is in no bag yet");
+    assert(member.bagPosition < 0, "a new member must not already be in a bag");
     member.bagPosition = this.#members.length;
     this.#members.push(member);
   }

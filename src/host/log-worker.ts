@@ -8,7 +8,7 @@ import { descriptorTarget, LineWriter } from "./line-writer.js";
 import { logCounter, type LogThreadOptions } from "./log-thread.js";
 
 const { shared, fileDescriptor } = workerData as LogThreadOptions;
-assert(parentPort !== null, "this is the program of a thread");
+assert(parentPort !== null, "the log worker must run in a worker thread");
 const port = parentPort;
 const counters = new Int32Array(shared);
 const lines = new LineWriter(descriptorTarget(fileDescriptor));

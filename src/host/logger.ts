@@ -162,7 +162,7 @@ export class LogLevels {
     this.#end = clock.after(forMs, () => {
       log.setLevel(this.configured);
       const fields = { event: "log-level-back", logLevel: this.configured };
-      log.info(fields, "the log has the level of the configuration again");
+      log.info(fields, "restored the configured log level");
     });
   }
 }

@@ -56,7 +56,7 @@ describe("a data directory", () => {
     await cluster.close();
   });
 
-  const isReplaced = /a file is in the place of a directory, or the reverse: restore the data/;
+  const isReplaced = /found a file instead of a directory, or the reverse: restore the data/;
   it.each([
     [
       "whose log is gone",

@@ -56,7 +56,7 @@ function scalarBytes(value: unknown, encoding: BinaryEncoding): Uint8Array {
   return /^-?\d+$/.test(text) ? encoding.integer(BigInt(text)) : encoding.double(Number(text));
 }
 
-const endsEarly = "it ends too early; send the whole body";
+const endsEarly = "unexpected end of data; send the whole body";
 
 /** Reads a binary request body. Its methods throw a RestError if the body is invalid. */
 export class ByteReader {
@@ -115,7 +115,7 @@ export class ByteReader {
 
   /** Returns the JSON text of a floating-point number, which is never written as an integer. */
   doubleText(value: number): string {
-    if (!Number.isFinite(value)) throw this.fault(`JSON has no number ${String(value)}`);
+    if (!Number.isFinite(value)) throw this.fault(`${String(value)} is not a valid JSON number`);
     const text = String(value);
     return /^-?\d+$/.test(text) ? `${text}.0` : text;
   }

@@ -203,7 +203,7 @@ function jsonBody(text: string, parserKind: ParserKind): unknown {
 function yamlBody(text: string, bytesCount: number): unknown {
   if (bytesCount > yamlBodyBytesMax) {
     const max = String(yamlBodyBytesMax);
-    throw parseError(`a YAML body has at most ${max} bytes; send JSON`);
+    throw parseError(`a YAML body can have at most ${max} bytes; send JSON`);
   }
   try {
     const value = parseYaml(text);
@@ -264,7 +264,7 @@ async function uncompressed(body: Buffer, header: string | undefined): Promise<B
 
 function tooLarge(when: string): RestError {
   const max = String(httpBodyBytesMax);
-  const text = `the request body has more than ${max} bytes${when}; send less at once`;
+  const text = `the request body has more than ${max} bytes${when}; split it into smaller requests`;
   return new RestError(413, "parse_exception", text);
 }
 
@@ -312,7 +312,7 @@ function restrictToJson(
       if (typeof node.value !== "number") return;
       const number = jsonNumberOf(node.source ?? "");
       if (number === undefined) {
-        throw faultAt(node.range?.[0] ?? 0, `JSON has no number \`${node.source ?? ""}\``);
+        throw faultAt(node.range?.[0] ?? 0, `\`${node.source ?? ""}\` is not a valid JSON number`);
       }
       node.value = parseJson(number);
     },

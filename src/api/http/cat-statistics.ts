@@ -67,7 +67,7 @@ const columnsByTopic = {
   script: [
     "script.compilations scrcc scriptCompilations: compiled scripts",
     "script.cache_evictions scrce scriptCacheEvictions: evictions from the script cache",
-    "script.compilation_limit_triggered scrclt scriptCacheCompilationLimitTriggered: rejections",
+    "script.compilation_limit_triggered scrclt scriptCacheCompilationLimitTriggered: rejected compilations",
   ],
   search: [
     "search.fetch_current sfc searchFetchCurrent: running fetch phases",
@@ -80,7 +80,7 @@ const columnsByTopic = {
     "search.concurrent_query_current scqc searchConcurrentQueryCurrent: running parallel queries",
     "search.concurrent_query_time scqti searchConcurrentQueryTime: time for parallel queries",
     "search.concurrent_query_total scqto searchConcurrentQueryTotal: parallel queries",
-    "search.concurrent_avg_slice_count casc searchConcurrentAvgSliceCount: slices of each query",
+    "search.concurrent_avg_slice_count casc searchConcurrentAvgSliceCount: mean slices per query",
     "search.scroll_current scc searchScrollCurrent: open scrolls",
     "search.scroll_time scti searchScrollTime: total time of scrolls",
     "search.scroll_total scto searchScrollTotal: completed scrolls",
@@ -95,7 +95,7 @@ const columnsByTopic = {
     "search.point_in_time_current spc searchPointInTimeCurrent: open points in time",
     "search.point_in_time_time spti searchPointInTimeTime: total time of points in time",
     "search.point_in_time_total spto searchPointInTimeTotal: completed points in time",
-    "search.search_idle_reactivate_count_total ssirct searchSearchIdleReactivateCountTotal: wake-ups",
+    "search.search_idle_reactivate_count_total ssirct searchSearchIdleReactivateCountTotal: idle-shard reactivations",
   ],
   segments: [
     "segments.count sc segmentsCount: segments",

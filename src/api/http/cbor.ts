@@ -88,7 +88,7 @@ function valueText(reader: ByteReader, level: number): string {
 }
 
 function memberText(reader: ByteReader, level: number): string {
-  if ((reader.peek() ?? 0) >> 5 !== major.text) throw reader.fault("a name must be a text");
+  if ((reader.peek() ?? 0) >> 5 !== major.text) throw reader.fault("a map key must be a string");
   return `${valueText(reader, level)}:${valueText(reader, level)}`;
 }
 
@@ -97,7 +97,7 @@ function taggedText(reader: ByteReader, tag: bigint, level: number): string {
   const isBig = tag === BigInt(bigTags.positive) || tag === BigInt(bigTags.negative);
   if (!isBig) return valueText(reader, level + 1);
   const first = reader.byte();
-  if (first >> 5 !== major.bytes) throw reader.fault("an integer must follow this tag");
+  if (first >> 5 !== major.bytes) throw reader.fault("a bignum tag requires a byte string");
   const digits = stringOf(reader, major.bytes, first & 31).toString("hex");
   const count = BigInt(`0x${digits === "" ? "0" : digits}`);
   return String(tag === BigInt(bigTags.negative) ? -1n - count : count);
@@ -110,7 +110,7 @@ function simpleText(reader: ByteReader, info: number): string {
   if (info === 25) return reader.doubleText(halfFloatOf(reader.take(2).readUInt16BE()));
   if (info === 26) return reader.doubleText(reader.take(4).readFloatBE());
   if (info === 27) return reader.doubleText(reader.take(8).readDoubleBE());
-  throw reader.fault("unknown kind of value");
+  throw reader.fault("unknown value type");
 }
 
 function halfFloatOf(bits: number): number {
@@ -125,7 +125,7 @@ function halfFloatOf(bits: number): number {
 
 function countOf(reader: ByteReader, info: number): bigint {
   if (info < 24) return BigInt(info);
-  if (info > 27) throw reader.fault("unknown length of a number");
+  if (info > 27) throw reader.fault("invalid length encoding");
   return BigInt(`0x${reader.take(2 ** (info - 24)).toString("hex")}`);
 }
 
@@ -134,7 +134,7 @@ function stringOf(reader: ByteReader, kind: number, info: number): Buffer {
   if (info !== indefinite) return reader.take(Number(countOf(reader, info)));
   const parts: Buffer[] = [];
   for (let first = reader.byte(); first !== breakByte; first = reader.byte()) {
-    if (first >> 5 !== kind) throw reader.fault("unexpected part of a text");
+    if (first >> 5 !== kind) throw reader.fault("a string chunk has the wrong type");
     parts.push(reader.take(Number(countOf(reader, first & 31))));
   }
   return Buffer.concat(parts);

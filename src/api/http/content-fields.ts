@@ -25,10 +25,10 @@ export function contentError(reason: string, cause?: ErrorCause): RestError {
   });
 }
 
-/** @throws RestError unless the value is a text or absent */
+/** @throws RestError unless the value is a string or absent */
 export function textField(value: unknown, path: string): string | undefined {
   if (value === undefined || typeof value === "string") return value;
-  throw contentError(`[${path}] must be a text, not ${shown(value)}`);
+  throw contentError(`[${path}] must be a string, not ${shown(value)}`);
 }
 
 /** Fractions are cut off, as in OpenSearch. @throws RestError unless it is a number or absent */

@@ -129,7 +129,7 @@ function numberText(time: ZonedTime, letters: string, letter: string): string {
   const value = Object.hasOwn(fields, field) ? fields[field]?.(time) : undefined;
   const isWord = length > 2 && ["M", "q", "e"].includes(field);
   if (value === undefined || isWord) {
-    const text = `date format [${letters}] does not give a number; use one such as [yyyy.MM.dd]`;
+    const text = `date format [${letters}] is not numeric; use a format such as [yyyy.MM.dd]`;
     throw new RestError(400, "parse_exception", text);
   }
   const isShortYear = length === 2 && ["y", "u", "Y"].includes(field);

@@ -61,7 +61,7 @@ export function decisionWordOf(decision: Decision | null | undefined): ShownDeci
 
 function shownAs(name: string, decision: Decision | undefined): ShownDecision {
   const { text = "" } = decision ?? {};
-  const explanation = text === "" ? "nothing forbids it" : text;
+  const explanation = text === "" ? "the decider allows allocation" : text;
   return { decider: name, decision: decisionWordOf(decision), explanation };
 }
 

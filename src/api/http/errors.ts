@@ -58,7 +58,7 @@ export function coordinationError(what: string, url: string | undefined): RestEr
   return new RestError(501, "unsupported_operation_exception", text, details);
 }
 
-export const listOfPaths = "GET /_openapi.json lists what masters serve";
+export const listOfPaths = "GET /_openapi.json lists the paths that masters serve";
 
 function errorBody(status: number, error: ErrorText, details: Details = {}): ErrorBody {
   const { caused_by: causedBy, ...otherDetails } = details;

@@ -107,7 +107,7 @@ export const textsField: Field = {
     const items: readonly unknown[] = Array.isArray(given) ? given : [given];
     const wrong = items.find((item) => isJsonObject(item) || Array.isArray(item) || item === null);
     if (wrong === undefined) return items.map(String);
-    throw illegalArgument(`a list of texts cannot contain ${shown(wrong)}`);
+    throw illegalArgument(`a list of strings cannot contain ${shown(wrong)}`);
   },
 };
 

@@ -68,18 +68,18 @@ function toParameter(name: string): Schema {
 }
 
 const pathParameters: Readonly<Record<string, string>> = {
-  index: "An index. Where several are allowed: a list with commas, aliases, and `*` as a wildcard",
-  name: "A name. Where several are allowed: a list with commas, and `*` as a wildcard",
+  index: "An index, or on some paths a comma-separated list of indices, aliases and `*` patterns",
+  name: "A name. Some paths also accept comma-separated lists and `*` wildcards",
   block: "The kind of block: delete, metadata, read, read_only or write",
   newIndex: "The new index. Default: the next number, such as `logs-000002` after `logs-000001`",
-  alias: "Names of aliases: a list with commas, and `*` as a wildcard",
+  alias: "Comma-separated alias names or `*` patterns",
   nodes: "Nodes by ID, address, role or label, or `_all`, `_local` or `_master`",
   nodeId: "Nodes by ID, address, role or label, or `_all`, `_local` or `_master`",
   metrics: "Parts of the response, separated by commas, or `_all`",
   task_id: "A task as NODE:NUMBER",
   metric: "Parts of the response, separated by commas, or `_all`",
   index_metric: "Parts of the index statistics, separated by commas, or `_all`",
-  indices: "Indices: a list with commas, aliases, and `*` as a wildcard",
+  indices: "Comma-separated indices, aliases or `*` patterns",
   attribute: "Name of an awareness attribute, such as `zone`",
   value: "Value of the attribute, such as the name of a zone",
   node_name: "Names of masters",
@@ -87,8 +87,8 @@ const pathParameters: Readonly<Record<string, string>> = {
   snapshot: "A snapshot",
   id: "An ID",
   index_uuid: "UUID or name of an index with dangling shards",
-  fields: "Names of fields: a list with commas, and `*` as a wildcard",
-  thread_pool_patterns: "Names of thread pools: a list with commas, and `*` as a wildcard",
+  fields: "Comma-separated field names or `*` patterns",
+  thread_pool_patterns: "Comma-separated thread pool names or `*` patterns",
 };
 
 function successResponses({ response, status, problemStatus }: ApiRoute): Schema {
@@ -99,7 +99,7 @@ function successResponses({ response, status, problemStatus }: ApiRoute): Schema
     ...(name !== undefined && { "application/json": { schema } }),
   };
   return {
-    [status ?? 200]: { description: status === 404 ? "There is nothing" : "Success", content },
+    [status ?? 200]: { description: status === 404 ? "Not found" : "Success", content },
     ...(problemStatus && { [problemStatus]: { description: "Not ready yet", content } }),
   };
 }

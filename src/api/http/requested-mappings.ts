@@ -15,7 +15,7 @@ import { RestError } from "./errors.js";
  */
 export function mappingOf(given: unknown): string {
   if (isJsonObject(given) && isJsonObject(given["_doc"]) && Object.keys(given).length === 1) {
-    const text = "The mapping definition cannot be nested under a type [_doc]; leave it out";
+    const text = "The mapping definition cannot be nested under a type [_doc]; remove that level";
     throw new MasterError("invalid_argument", text, { field: "mappings" });
   }
   return withRestErrors(() => parseMapping(given));

@@ -48,7 +48,7 @@ function tableIndexRoute(path: string): ApiRoute {
     methods: ["GET"],
     paths: [path],
     permission: "read",
-    summary: "Names of the tables",
+    summary: "List the table endpoints",
     parameters: [],
     response: plainText,
     respond: () => () => {

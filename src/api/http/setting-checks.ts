@@ -173,7 +173,7 @@ export function requireOneKindOfWatermark(settings: Readonly<Record<string, stri
   const isUsedSpace = watermarks.map(({ value }) => /^[\d.]+%?$/.test(value));
   if (new Set(isUsedSpace).size === 1) return;
   const all = watermarks.map(({ key, value }) => `[${key}=${value}]`).join(", ");
-  const reason = `unable to consistently parse ${all} as percentage or bytes; set all three in one kind`;
+  const reason = `unable to consistently parse ${all} as percentage or bytes; use percentages for all three, or bytes for all three`;
   throw invalid({ reason, cause: { type: "parse_exception", reason } });
 }
 

@@ -144,7 +144,7 @@ class SmileReader {
     if (token >= 0x40 && token <= 0x7f) return this.#backReference(this.#names, token - 0x40);
     if (token >= 0x80 && token <= 0xbf) return this.#shortString(this.#names, token - 0x80 + 1);
     if (token >= 0xc0 && token <= 0xf7) return this.#shortString(this.#names, token - 0xc0 + 2);
-    throw this.#input.fault("a name must follow");
+    throw this.#input.fault("expected a field name");
   }
 
   #text(token: number): string | undefined {
@@ -168,10 +168,10 @@ class SmileReader {
 
   #backReference(known: readonly string[] | undefined, number: number): string {
     const text = known?.[number];
-    if (text === undefined) throw this.#input.fault("it repeats a text that does not exist");
+    if (text === undefined) throw this.#input.fault("invalid back reference to a string");
     this.#referencedLength += text.length;
     if (this.#referencedLength > httpBodyBytesMax)
-      throw this.#input.fault("it repeats too many texts");
+      throw this.#input.fault("back references expand beyond the body size limit");
     return text;
   }
 
@@ -183,7 +183,7 @@ class SmileReader {
     if (token === 0x28) return this.#input.doubleText(this.#bits(5, 4).readFloatBE());
     if (token === 0x29) return this.#input.doubleText(this.#bits(10, 8).readDoubleBE());
     if (token >= 0xc0 && token <= 0xdf) return String(fromZigzag(BigInt(token - 0xc0)));
-    throw this.#input.fault("unknown kind of value");
+    throw this.#input.fault("unknown value type");
   }
 
   #variableInteger(): bigint {

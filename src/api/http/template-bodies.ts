@@ -86,7 +86,7 @@ export function invalidRequest(problem: string): RestError {
 export function templateText(body: JsonObject): string {
   const text = canonicalJson(body, limits.jsonDepthMax);
   if (text !== undefined) return text;
-  throw new MasterError("invalid_argument", "the template nests too deep");
+  throw new MasterError("invalid_argument", "the template is nested too deeply");
 }
 
 /** Legacy templates can have a single pattern in the key `template`. */

@@ -189,7 +189,7 @@ const alternatives: readonly (readonly [paths: string, text: string])[] = [
   ["_ingest", "coordination nodes manage pipelines at /api/v1/pipelines"],
   [
     "_snapshot",
-    "there are no snapshots of documents; 'quidditch-admin backup create' saves the state of the " +
+    "index snapshots are not supported; 'quidditch-admin backup create' saves the state of the " +
       "cluster",
   ],
   ["_data_stream", "there are no data streams; use an index template and an alias"],

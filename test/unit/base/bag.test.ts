@@ -24,5 +24,5 @@ it("has what a Set would have after the same steps", () => {
   if (kept !== undefined)
     expect(() => {
       bag.add(kept);
-    }).toThrow("in no bag yet");
+    }).toThrow("must not already be in a bag");
 });

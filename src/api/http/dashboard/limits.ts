@@ -56,5 +56,5 @@ export const masterSilentMs: number = 3_000;
 /** Replaces `masterSilentMs` in Kubernetes mode, where masters report only every 10 seconds. */
 export const kubernetesMasterSilentMs: number = 25_000;
 
-assert(leaderBudgetMs < overviewWaitMs, "an overview waits for longer than one question");
-assert(reasonsExplainedMax <= reasonsListedMax, "what is explained is listed");
+assert(leaderBudgetMs < overviewWaitMs, "a leader call must time out before the overview does");
+assert(reasonsExplainedMax <= reasonsListedMax, "every explained reason must be listed");

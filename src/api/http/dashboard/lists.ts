@@ -206,7 +206,7 @@ interface MutableGroup extends Mutable<Omit<GroupWithoutAdvice, "examples">> {
 
 const reasons = {
   index_created: "the index is new",
-  index_adopted: "its index was taken over, and its node has not shown it yet",
+  index_adopted: "its index was adopted, and its node has not reported it yet",
   replica_added: "the replica is new",
   node_left: "its node left",
   copy_missing: "its node lost the files",

@@ -68,7 +68,7 @@ export class OverviewFeed {
     const { clock } = this.#deps;
     const untilMs = clock.monotonicMs() + overviewWaitMs;
     if (this.#waitersCount >= overviewWaitersMax) {
-      const text = `too many open pages (${String(overviewWaitersMax)}); open the page of another master`;
+      const text = `too many open dashboards (${String(overviewWaitersMax)}); use another master`;
       throw new MasterError("overloaded", text);
     }
     this.#waitersCount += 1;

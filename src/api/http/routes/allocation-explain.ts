@@ -31,7 +31,7 @@ export const allocationExplainRoutes: readonly ApiRoute[] = [
   readRoute({
     methods: ["GET", "POST"],
     paths: ["/_cluster/allocation/explain"],
-    summary: "Why a copy is on its node, or on none. Without a body: any unassigned copy",
+    summary: "Explain the allocation of a shard copy. Default: any unassigned copy",
     parameters: ["include_yes_decisions", "include_disk_info"],
     body: optionalBody(
       object({

@@ -21,7 +21,7 @@ const weightsBody = optionalBody(object({ "weights?": mapOf(open), "_version?": 
 export const awarenessRoutes: readonly ApiRoute[] = [
   readRoute({
     paths: ["/_cluster/decommission/awareness/:attribute/_status"],
-    summary: "State of the decommissioning of a zone. Always empty",
+    summary: "Decommissioning status of a zone. Always empty",
     parameters: [],
     response: responseBody("Decommissioning", open),
     respond: () => ({ body: {} }),
@@ -39,7 +39,7 @@ export const awarenessRoutes: readonly ApiRoute[] = [
       const { awarenessAttributes, awarenessForced } = allocationSettings(state.settings);
       const isForced = awarenessForced.get(attribute)?.includes(value) === true;
       if (awarenessAttributes.includes(attribute) && isForced) throw unsupported(useExclusion);
-      const text = `[${attribute}=${value}] is not a value of forced awareness; ${useExclusion}`;
+      const text = `[${attribute}=${value}] is not a forced awareness value; ${useExclusion}`;
       throw new RestError(400, "decommissioning_failed_exception", text);
     },
   }),
@@ -47,7 +47,7 @@ export const awarenessRoutes: readonly ApiRoute[] = [
     methods: ["DELETE"],
     paths: ["/_cluster/decommission/awareness"],
     permission: "operate",
-    summary: "Cancel the decommissioning of a zone. There is never one",
+    summary: "Recommissioning has no effect, because zones are never decommissioned",
     parameters: [],
     response: acknowledged,
     respond: () => Promise.resolve({ acknowledged: true }),
@@ -128,7 +128,7 @@ function requireWeights(body: unknown): void {
   for (const [zone, weight] of Object.entries(weights)) {
     const place = `[weights.${zone}]`;
     if (typeof weight !== "string") {
-      throw parseError(`${place} must be a number as a text, not ${shown(weight)}`);
+      throw parseError(`${place} must be a string that contains a number, not ${shown(weight)}`);
     }
     if (weight.trim() !== "" && !Number.isNaN(Number(weight))) continue;
     const text = `${place} must be a number, not ${shown(weight)}`;

@@ -13,8 +13,8 @@ export const catAliases: ApiRoute = tableRoute({
   parameters: ["expand_wildcards"],
   columns: [
     "alias a: name of the alias",
-    "index i idx: index to which it refers",
-    "filter f fi: * if it has a filter",
+    "index i idx: index that the alias points to",
+    "filter f fi: * if the alias has a filter",
     "routing.index ri routingIndex: routing of documents",
     "routing.search rs routingSearch: routing of searches",
     "is_write_index w isWriteIndex: true if documents are written to this index",

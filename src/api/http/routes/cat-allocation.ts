@@ -8,15 +8,15 @@ import type { ApiRoute, ReadRequest } from "../route.js";
 
 export const catAllocation: ApiRoute = tableRoute({
   paths: ["/_cat/allocation", "/_cat/allocation/:nodes"],
-  summary: "Copies and disks of the data nodes",
+  summary: "Shard count and disk usage of each data node",
   parameters: ["nodes"],
   columns: [
     right("shards s: number of shards on node"),
-    right("disk.indices di diskIndices: size of these copies"),
+    right("disk.indices di diskIndices: disk space used by shards"),
     right("disk.used du diskUsed: used disk space"),
     right("disk.avail da diskAvail: free disk space"),
     right("disk.total dt diskTotal: size of the disk"),
-    right("disk.percent dp diskPercent: used share of the disk"),
+    right("disk.percent dp diskPercent: percentage of disk used"),
     ...["host h: host of the node", "ip: address of the node", "node n: name of the node"],
   ],
   defaultColumns: [

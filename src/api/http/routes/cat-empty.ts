@@ -52,20 +52,20 @@ const segmentColumns: EmptyTable["columns"] = [
   right("docs.deleted dd docsDeleted: deleted documents"),
   right("size si: size on disk"),
   right("size.memory sm sizeMemory: size in memory"),
-  "committed ic isCommitted: true if it is on disk",
-  "searchable is isSearchable: true if searches use it",
+  "committed ic isCommitted: true if the segment is on disk",
+  "searchable is isSearchable: true if the segment is searchable",
   "version v ver: version of Lucene",
-  "compound ico isCompound: true if it is one file",
+  "compound ico isCompound: true if the segment is a compound file",
 ];
 
 const taskColumns: EmptyTable["columns"] = [
   ...["id: id of the task with the node", "action ac: kind of task", "task_id ti: ID of the task"],
-  ...["parent_task_id pti: ID of the task that started it", "type ty: type of the task"],
-  ...["start_time start: start in milliseconds", "timestamp ts hms hhmmss: start as time of day"],
+  ...["parent_task_id pti: ID of the parent task", "type ty: type of the task"],
+  ...["start_time start: start time in epoch ms", "timestamp ts hms hhmmss: start time of day"],
   ...["running_time_ns time: duration in nanoseconds", "running_time time: duration"],
   ...["node_id ni: ID of the node", "ip i: address of the node", "port po: port of the node"],
   ...["node n: name of the node", "version v: version of the node"],
-  "x_opaque_id x: ID that the client has set",
+  "x_opaque_id x: X-Opaque-Id header of the request",
 ];
 const rareTaskColumns = ["id", "running_time_ns", "node_id", "port", "version", "x_opaque_id"];
 const tasks = emptyTable(taskColumns, rareTaskColumns);
@@ -78,10 +78,10 @@ const snapshots = emptyTable(
   [
     ...["id id snapshot: unique snapshot", "status s status: state of the snapshot"],
     ...[
-      "start_epoch ste startEpoch: start in seconds",
-      "start_time sti startTime: time of the start",
+      "start_epoch ste startEpoch: start time in epoch seconds",
+      "start_time sti startTime: start time",
     ],
-    ...["end_epoch ete endEpoch: end in seconds", "end_time eti endTime: time of the end"],
+    ...["end_epoch ete endEpoch: end time in epoch seconds", "end_time eti endTime: end time"],
     right("duration dur duration: duration"),
     right("indices i indices: number of indices"),
     right("successful_shards ss successful_shards: complete shards"),
@@ -93,7 +93,7 @@ const snapshots = emptyTable(
   ({ part }) => {
     const repository = part("repository");
     if (repository === "") throw invalid("repository is missing");
-    const text = `[${repository}] missing: there are no snapshots of documents`;
+    const text = `[${repository}] missing: index snapshots are not supported`;
     throw new RestError(404, "repository_missing_exception", text);
   },
 );
@@ -102,7 +102,10 @@ const pointInTimeSegments = emptyTable(segmentColumns, ["id"], ({ body }) => {
   const { pit_id: given = [] } = (body ?? {}) as { readonly pit_id?: unknown };
   const [id] = [given].flat() as readonly unknown[];
   if (id === undefined) throw invalid("no pit ids specified");
-  throw new MasterError("invalid_argument", `invalid id: ${JSON.stringify(id)}; masters have none`);
+  throw new MasterError(
+    "invalid_argument",
+    `invalid id: ${JSON.stringify(id)}; masters have no PITs`,
+  );
 });
 
 function invalid(problem: string): RestError {
@@ -182,12 +185,12 @@ export const catEmptyRoutes: readonly ApiRoute[] = [
     ...emptyTable(
       [
         ...["shardId s: shard Id", "target_node tnode: node of the replica"],
+        ...["target_host thost: host of the replica", "checkpoints_behind cpb: checkpoint lag"],
+        ...["bytes_behind bb: lag in bytes", "current_lag clag: replication lag"],
         ...[
-          "target_host thost: host of the replica",
-          "checkpoints_behind cpb: missing checkpoints",
+          "last_completed_lag lcl: lag of the last completed replication",
+          "rejected_requests rr: rejected requests",
         ],
-        ...["bytes_behind bb: missing bytes", "current_lag clag: delay of the replica"],
-        ...["last_completed_lag lcl: previous delay", "rejected_requests rr: rejected requests"],
       ],
       [],
       selectedIndices,
@@ -195,7 +198,7 @@ export const catEmptyRoutes: readonly ApiRoute[] = [
   }),
   readRoute({
     paths: ["/_cat/pit_segments"],
-    summary: "Segments of a point in time. Masters have none",
+    summary: "Segments of a point in time (PIT). Masters have no PITs",
     parameters: tableParameters,
     body: optionalBody(object({ "pit_id?": open })),
     response: tableResponse,

@@ -65,8 +65,8 @@ export const indicesTable: Pick<Table<IndexRow>, "columns" | "defaultColumns" | 
     }),
     right("docs.count dc docsCount: documents", ({ totals }) => totals?.primaries.docsCount),
     right("docs.deleted dd docsDeleted: deleted documents", ({ totals }) => totals && 0),
-    left("creation.date cd: time of creation in milliseconds", ({ index }) => index.createdAtMs),
-    left("creation.date.string cds: time of creation", ({ index }) => {
+    left("creation.date cd: creation time in epoch ms", ({ index }) => index.createdAtMs),
+    left("creation.date.string cds: creation time", ({ index }) => {
       return new Date(index.createdAtMs).toISOString();
     }),
     right("store.size ss storeSize: size of all copies", ({ totals }) => sizeOf(totals?.total)),
@@ -112,7 +112,7 @@ export const catIndices: ApiRoute = tableRoute({
 
 export const catCount: ApiRoute = tableRoute({
   paths: ["/_cat/count", "/_cat/count/:index"],
-  summary: "Documents, as data nodes last reported them",
+  summary: "Document count, as last reported by data nodes",
   parameters: ["index", "q"],
   columns: [
     "epoch t time: seconds since 1970-01-01 00:00:00",

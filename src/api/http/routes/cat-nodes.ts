@@ -38,7 +38,7 @@ function bytesOfProcess(cellOf: (stats: ProcessStats) => number): (row: NodeRow)
 
 function loadColumn(names: string, at: 0 | 1 | 2, minutes: string): Column<NodeRow> {
   const valueOf = ofProcess(({ loads }) => loads[at]);
-  return right(`${names}: average load of ${minutes}`, (row) => withTwoDecimals(valueOf(row)));
+  return right(`${names}: load average over ${minutes}`, (row) => withTwoDecimals(valueOf(row)));
 }
 
 function withTwoDecimals(value: number): Figure {
@@ -96,7 +96,7 @@ export const catNodes: ApiRoute = tableRoute<NodeRow>({
       ofDisk(({ totalBytes, usedBytes }) => new Quantity("bytes", totalBytes - usedBytes)),
     ),
     right(
-      "disk.used_percent dup diskUsedPercent: used share of the disk",
+      "disk.used_percent dup diskUsedPercent: percentage of disk used",
       ofDisk(({ totalBytes, usedBytes }) => withTwoDecimals((100 * usedBytes) / totalBytes)),
     ),
     right(
@@ -104,7 +104,7 @@ export const catNodes: ApiRoute = tableRoute<NodeRow>({
       bytesOfProcess(({ heap }) => heap.usedBytes),
     ),
     right(
-      "heap.percent hp heapPercent: used share of the heap",
+      "heap.percent hp heapPercent: percentage of heap used",
       ofProcess(({ heap }) => heap.usedPercent),
     ),
     right(
@@ -116,7 +116,7 @@ export const catNodes: ApiRoute = tableRoute<NodeRow>({
       bytesOfProcess(({ memory }) => memory.totalBytes - memory.freeBytes),
     ),
     right(
-      "ram.percent rp ramPercent: used share of the memory",
+      "ram.percent rp ramPercent: percentage of memory used",
       ofProcess(({ memory }) => memory.usedPercent),
     ),
     right(
@@ -128,14 +128,14 @@ export const catNodes: ApiRoute = tableRoute<NodeRow>({
       ofProcess(({ files }) => files.openCount),
     ),
     right(
-      "file_desc.percent fdp fileDescriptorPercent: share of the possible open files",
+      "file_desc.percent fdp fileDescriptorPercent: percentage of file limit used",
       ofProcess(({ files }) => Math.floor((100 * files.openCount) / Math.max(1, files.maxCount))),
     ),
     right(
       "file_desc.max fdm fileDescriptorMax: maximum number of open files",
       ofProcess(({ files }) => files.maxCount),
     ),
-    right("cpu cpu: used share of the processors", ({ own, figures }) => {
+    right("cpu cpu: CPU usage in percent", ({ own, figures }) => {
       return own?.cpuPercent ?? Math.round(figures?.cpu_percent ?? 0);
     }),
     loadColumn("load_1m l", 0, "1 minute"),
@@ -194,7 +194,7 @@ export const catNodes: ApiRoute = tableRoute<NodeRow>({
 
 export const catMaster: ApiRoute = tableRoute({
   paths: ["/_cat/cluster_manager", "/_cat/master"],
-  summary: "The master that leads",
+  summary: "The current leader",
   columns: ["id: node id", "host h: host name", "ip: address", "node n: name of the node"],
   defaultColumns: ["id", "host", "ip", "node"],
   find: ({ view }, deps) => {

@@ -20,36 +20,36 @@ export const catRecovery: ApiRoute = tableRoute<RecoveryRow>({
   columns: [
     "index i idx: index name",
     "shard s sh: shard number",
-    left("start_time start: time of the start", ({ startMs }) => new Date(startMs).toISOString()),
-    left("start_time_millis start_millis: start in milliseconds", ({ startMs }) => startMs),
-    left("stop_time stop: time of the end", ({ stopMs }) => new Date(stopMs).toISOString()),
-    left("stop_time_millis stop_millis: end in milliseconds", ({ stopMs }) => stopMs),
+    left("start_time start: start time", ({ startMs }) => new Date(startMs).toISOString()),
+    left("start_time_millis start_millis: start time in epoch ms", ({ startMs }) => startMs),
+    left("stop_time stop: stop time", ({ stopMs }) => new Date(stopMs).toISOString()),
+    left("stop_time_millis stop_millis: stop time in epoch ms", ({ stopMs }) => stopMs),
     left("time t ti: duration", ({ startMs, stopMs, isDone, nowMs }) => {
       return new Quantity("ms", Math.max(0, (isDone ? stopMs : nowMs) - startMs));
     }),
-    left("type ty: source of the documents", ({ type }) => type.toLowerCase()),
-    left("stage st: index while it runs, then done", ({ isDone }) => (isDone ? "done" : "index")),
+    left("type ty: type of the recovery source", ({ type }) => type.toLowerCase()),
+    left("stage st: index (running) or done", ({ isDone }) => (isDone ? "done" : "index")),
     left("source_host shost: host that sends the copy", ({ source }) => source?.host ?? "n/a"),
     left("source_node snode: node that sends the copy", ({ source }) => source?.id ?? "n/a"),
-    left("target_host thost: host of the copy", ({ target }) => target.host),
-    left("target_node tnode: node of the copy", ({ target }) => target.id),
+    left("target_host thost: host that receives the copy", ({ target }) => target.host),
+    left("target_node tnode: node that receives the copy", ({ target }) => target.id),
     left("repository rep: never set", () => "n/a"),
     left("snapshot snap: never set", () => "n/a"),
     // Data nodes do not report files and operations.
     left("files f: files to copy", () => 0),
     left("files_recovered fr: copied files", () => 0),
-    left("files_percent fp: share of the files that is copied", () => "0.0%"),
+    left("files_percent fp: percentage of files copied", () => "0.0%"),
     left("files_total tf: number of files", () => 0),
     left("bytes b: bytes to copy", bytesOf),
     left("bytes_recovered br: copied bytes", copiedBytes),
-    left("bytes_percent bp: share of the bytes that is copied", (recovery) => {
+    left("bytes_percent bp: percentage of bytes copied", (recovery) => {
       const bytes = bytesOf(recovery);
       return `${(bytes === 0 ? 0 : (100 * copiedBytes(recovery)) / bytes).toFixed(1)}%`;
     }),
     left("bytes_total tb: size of the shard", bytesOf),
-    left("translog_ops to: operations to repeat", ({ isDone }) => (isDone ? 0 : -1)),
-    left("translog_ops_recovered tor: repeated operations", () => 0),
-    left("translog_ops_percent top: share of the operations that is repeated", ({ isDone }) => {
+    left("translog_ops to: translog operations to replay", ({ isDone }) => (isDone ? 0 : -1)),
+    left("translog_ops_recovered tor: translog operations replayed", () => 0),
+    left("translog_ops_percent top: percentage of translog operations replayed", ({ isDone }) => {
       return isDone ? "100.0%" : "-1.0%";
     }),
   ],

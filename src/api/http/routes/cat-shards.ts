@@ -69,21 +69,21 @@ export const shardsTable: Pick<Table<ShardRow>, "columns" | "defaultColumns"> = 
     left("id: ID of the node", ({ copy }) => (copy.state === "UNASSIGNED" ? null : copy.nodeId)),
     left("node n: name of the node", nodeCell),
     left("sync_id sync_id: never set", () => null),
-    left("unassigned.reason ur: reason why the copy has no node", ({ copy }) => {
+    left("unassigned.reason ur: reason why the copy is unassigned", ({ copy }) => {
       return copy.state === "UNASSIGNED" ? reasonNames[copy.reason] : null;
     }),
-    left("unassigned.at ua: time at which the copy lost its node", ({ copy }) => {
+    left("unassigned.at ua: time when the copy became unassigned", ({ copy }) => {
       return copy.state === "UNASSIGNED" ? new Date(copy.sinceMs).toISOString() : null;
     }),
-    left("unassigned.for uf: time without a node", ({ copy, known }) => {
+    left("unassigned.for uf: time spent unassigned", ({ copy, known }) => {
       if (copy.state !== "UNASSIGNED") return null;
       return new Quantity("ms", Math.max(0, known.nowMs - copy.sinceMs));
     }),
-    left("unassigned.details ud: more about the reason", ({ copy }) => {
+    left("unassigned.details ud: details of why the copy is unassigned", ({ copy }) => {
       const why = copy.state === "UNASSIGNED" ? whyUnassigned(copy) : "";
       return why === "" ? null : why;
     }),
-    left("recoverysource.type rs: source of the documents of a new copy", sourceCell),
+    left("recoverysource.type rs: recovery source of a new copy", sourceCell),
     ...statisticColumns<ShardRow>(
       [
         ...(["completion", "fielddata", "query_cache", "flush", "get", "indexing"] as const),

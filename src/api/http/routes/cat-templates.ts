@@ -10,7 +10,7 @@ export const catTemplates: ApiRoute = tableRoute({
   summary: "Index templates",
   columns: [
     "name n: name of the template",
-    "index_patterns t: names of indices that use it",
+    "index_patterns t: index patterns of the template",
     "order o p: order or priority",
     "version v: version",
     "composed_of c: component templates",

@@ -15,7 +15,7 @@ interface PoolRow {
 
 export const catThreadPool: ApiRoute = tableRoute<PoolRow>({
   paths: ["/_cat/thread_pool", "/_cat/thread_pool/:thread_pool_patterns"],
-  summary: "Thread pools of registered nodes. Figures are 0, because no node reports them",
+  summary: "Thread pools of registered nodes. Statistics are 0, because no node reports them",
   columns: [
     left("node_name nn: node name", ({ node }) => node.id),
     left("node_id id: ID of the node", ({ node }) => node.id),

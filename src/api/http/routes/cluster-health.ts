@@ -163,7 +163,7 @@ async function waitUntil(
   waiters: WaiterCount,
 ): Promise<boolean> {
   if (waiters.count >= healthWaitersMax) {
-    throw new MasterError("overloaded", "too many requests wait for a health status; try again");
+    throw new MasterError("overloaded", "too many health requests are waiting; try again");
   }
   waiters.count += 1;
   try {
@@ -234,7 +234,7 @@ function nodesCondition(text: string): Conditions["ofNodes"] {
 
 function activeShardsOf(text: string): number {
   if (/^\+?\d{1,9}$/.test(text)) return Number(text);
-  const reason = `[wait_for_active_shards] must be a number from 0 or [all], not [${text}]`;
+  const reason = `[wait_for_active_shards] must be a non-negative integer or [all], not [${text}]`;
   const cause = { type: "number_format_exception", reason };
   const details = /^-\d+$/.test(text) ? {} : { caused_by: cause };
   throw new RestError(400, "illegal_argument_exception", reason, details);

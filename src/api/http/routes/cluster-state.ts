@@ -169,7 +169,7 @@ function awaitedVersion({ wait_for_metadata_version: given }: Query): number | u
   if (given === undefined) return undefined;
   const version = /^[-+]?\d{1,15}$/.test(given) ? Number(given) : undefined;
   if (version !== undefined && version >= 1) return version;
-  const text = `[wait_for_metadata_version] must be a version from 1, not [${given}]`;
+  const text = `[wait_for_metadata_version] must be a positive integer, not [${given}]`;
   const cause = { type: "number_format_exception", reason: `[${given}] is not a number` };
   const details = version === undefined ? { caused_by: cause } : {};
   throw new RestError(400, "illegal_argument_exception", text, details);

@@ -117,7 +117,7 @@ async function adopt(change: ChangeRequest, { api: api }: HttpDeps): Promise<unk
   if (!flagOf(query, "accept_data_loss")) {
     const text =
       "accept_data_loss must be set to true: documents are routed by the number of shards, and the " +
-      "index gets only as many shards as data nodes show now; to set the number, use " +
+      "index gets only as many shards as data nodes report now; to set the number, use " +
       "`quidditch-admin index adopt`";
     throw new MasterError("invalid_argument", text);
   }

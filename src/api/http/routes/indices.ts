@@ -252,7 +252,7 @@ export function copiesMinOf(query: Query): number | "all" {
   const given = query[waitParameter] ?? "1";
   if (given === "all") return given;
   if (/^\d{1,4}$/.test(given)) return Number(given);
-  const text = `[${waitParameter}] is [${given}]; use a number of copies or [all]`;
+  const text = `invalid value [${given}] for [${waitParameter}]; use a number of copies or [all]`;
   const cause = { type: "number_format_exception", reason: `[${given}] is not a number` };
   const details = /^-\d+$/.test(given) ? {} : { caused_by: cause };
   throw new RestError(400, "illegal_argument_exception", text, details);

@@ -31,7 +31,7 @@ export const nodeActionRoutes: readonly ApiRoute[] = [
       ...["/_nodes/usage", "/_nodes/usage/:metric"],
       ...["/_nodes/:nodeId/usage", "/_nodes/:nodeId/usage/:metric"],
     ],
-    summary: "Features that clients have used. Nodes do not count them",
+    summary: "Feature usage. Nodes do not collect these statistics",
     parameters: ["timeout"],
     response: responseBody(
       "NodesUsage",
@@ -89,7 +89,7 @@ export const nodeActionRoutes: readonly ApiRoute[] = [
   readRoute({
     methods: ["POST"],
     paths: ["/_nodes/reload_secure_settings", "/_nodes/:nodeId/reload_secure_settings"],
-    summary: "Changes nothing, because there is no keystore",
+    summary: "Reloading secure settings has no effect, because there is no keystore",
     parameters: ["timeout"],
     body: optionalBody(object({ "secure_settings_password?": text })),
     response: responseBody(

@@ -15,7 +15,7 @@ export const probeRoutes: readonly ApiRoute[] = [
     methods: ["GET"],
     paths: ["/livez", "/health"],
     permission: "open",
-    summary: "The process is running",
+    summary: "Liveness check: succeeds while the process is running",
     response: responseBody("Alive", object({ status: text })),
     handler: () => () => ({ status: "alive" }),
   },
@@ -23,7 +23,7 @@ export const probeRoutes: readonly ApiRoute[] = [
     methods: ["GET"],
     paths: ["/ready"],
     permission: "open",
-    summary: "Whether this master can serve requests, or the reasons why not",
+    summary: "Readiness check: succeeds if this master can serve requests, or lists the problems",
     response: responseBody("Readiness", object({ ready: flag, reasons: listOf(text) })),
     problemStatus: 503,
     handler: (deps) => (_request, reply) => {

@@ -18,7 +18,7 @@ import { listOf, object, open, responseBody, text } from "../schema.js";
 export const resolveIndexRoutes: readonly ApiRoute[] = [
   readRoute({
     paths: ["/_resolve/index/:name"],
-    summary: "Indices and aliases that an expression names",
+    summary: "Indices and aliases that match an expression",
     parameters: selectionParameters,
     response: responseBody(
       "ResolvedNames",

@@ -19,7 +19,7 @@ import { listOf, mapOf, object, open, responseBody } from "../schema.js";
 export const shardStoreRoutes: readonly ApiRoute[] = [
   readRoute({
     paths: ["/_shard_stores", "/:index/_shard_stores"],
-    summary: "Nodes that have files of a shard. Default: of shards that are yellow or red",
+    summary: "Nodes that have files of a shard. Default: only yellow and red shards",
     parameters: [...selectionParameters, "status"],
     response: responseBody(
       "ShardStores",

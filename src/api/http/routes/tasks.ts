@@ -44,7 +44,7 @@ export const taskRoutes: readonly ApiRoute[] = [
   readRoute({
     methods: ["POST"],
     paths: ["/_tasks/_cancel", "/_tasks/:task_id/_cancel"],
-    summary: "Changes nothing, because there are no tasks",
+    summary: "Cancelling tasks has no effect, because there are none",
     parameters: [...listParameters, "wait_for_completion"],
     response: tasks,
     respond: (request, deps) => {

@@ -17,7 +17,7 @@ export const votingExclusionRoutes: readonly ApiRoute[] = [
     methods: ["POST"],
     paths: ["/_cluster/voting_config_exclusions", "/_cluster/voting_config_exclusions/:node_name"],
     permission: "operate",
-    summary: "Prepare the cluster for masters to stop",
+    summary: "Prepare to stop masters: check that a majority remains, and move the leadership",
     parameters: ["node_ids", "node_names"],
     response: emptyResponse,
     respond: exclude,
@@ -26,7 +26,7 @@ export const votingExclusionRoutes: readonly ApiRoute[] = [
     methods: ["DELETE"],
     paths: ["/_cluster/voting_config_exclusions"],
     permission: "operate",
-    summary: "Include stopped masters again",
+    summary: "Clearing voting exclusions has no effect, because they are not stored",
     parameters: ["wait_for_removal"],
     response: emptyResponse,
     // Exclusions are not stored, so there is nothing to remove.
