@@ -138,18 +138,18 @@ export class Admission {
 
 function refusal(caller: Caller, name: string, permission: Permission | undefined): MasterError {
   if (permission === undefined || permission === "open") {
-    const text = `${name} is not in the table of permissions, so it cannot be called`;
+    const text = `${name} has no entry in the permission table, so it cannot be called`;
     return new MasterError("permission_denied", text);
   }
   const role = leastRoleFor(permission);
   if (caller.via === "nobody") {
-    const text = `${name} takes the role ${role}: use a certificate or token with this role`;
+    const text = `${name} requires the role ${role}: use a certificate or token with this role`;
     return new MasterError("unauthenticated", text);
   }
   const { roles } = caller;
   const own = roles.length === 0 ? "no role" : `the role ${roles.join(" and ")}`;
-  const who = caller.via === "plain" ? "a caller in plain text" : caller.name;
-  const text = `${who} has ${own}, and ${name} takes the role ${role}`;
+  const who = caller.via === "plain" ? "a client without TLS" : caller.name;
+  const text = `${who} has ${own}, but ${name} requires the role ${role}`;
   return new MasterError("permission_denied", text);
 }
 

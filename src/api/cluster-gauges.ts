@@ -59,7 +59,7 @@ function exposeHealth({ controlPlane, metrics }: Deps): void {
   const stateOf = (): ClusterState => controlPlane.local().state;
   new Gauge({
     name: "quidditch_master_cluster_status",
-    help: "1 for the status of the cluster, 0 for the others; without a cluster there is none",
+    help: "Cluster health: 1 for the current status, 0 for the others; absent until a cluster has formed",
     labelNames: ["status"],
     registers,
     collect() {
@@ -74,7 +74,7 @@ function exposeHealth({ controlPlane, metrics }: Deps): void {
   });
   const red = {
     name: "quidditch_master_cluster_red_shards",
-    help: "Shards without a primary that can be used, but for new ones",
+    help: "Shards without an active primary, excluding newly created shards",
     registers,
   };
   gauge(red, () => clusterHealth(stateOf()).redShards);
@@ -87,7 +87,7 @@ function exposeHealth({ controlPlane, metrics }: Deps): void {
 function exposeFindings({ metrics, findings }: Deps): void {
   new Gauge({
     name: "quidditch_master_findings",
-    help: "Conditions that an operator should know about, as shown by quidditch-admin status",
+    help: "Problems and notices that quidditch-admin status shows, by severity",
     labelNames: ["severity"],
     registers: [metrics.registry],
     async collect() {
@@ -128,12 +128,12 @@ function exposeLossRisks({ metrics, lossReport }: Deps): void {
   };
   perLoss(
     "quidditch_master_loss_harm_days",
-    "Days until the loss of a node or zone would do harm; +Inf if none is predicted",
+    "Days until losing one data node or zone would destroy shards or leave too little capacity to rebuild their copies; +Inf if not predicted (leader only)",
     (risk) => (risk === undefined ? Infinity : (risk.days ?? 0)),
   );
   perLoss(
     "quidditch_master_loss_harm_shards",
-    "Shards that this loss would leave without a copy, or without a place for one",
+    "Shards that would lose all copies, or have no capacity to rebuild a copy, if the most critical data node or zone were lost (leader only)",
     (risk) => (risk === undefined ? 0 : risk.unplacedCount + risk.destroyedCount),
   );
 }
@@ -155,7 +155,7 @@ function exposeState({ controlPlane, metrics, memberStatus, clock }: Deps): void
   });
   new Gauge({
     name: "quidditch_master_cluster_shards",
-    help: "Shard copies",
+    help: "Shard copies per index",
     labelNames: ["index", "state"],
     registers,
     async collect() {
@@ -168,7 +168,7 @@ function exposeState({ controlPlane, metrics, memberStatus, clock }: Deps): void
   });
   new Gauge({
     name: "quidditch_node_count",
-    help: "Nodes by role; masters are those that have a say",
+    help: "Nodes by role; for the role master, only voting masters count",
     labelNames: ["role"],
     registers,
     collect() {
@@ -189,7 +189,7 @@ function exposeState({ controlPlane, metrics, memberStatus, clock }: Deps): void
   });
   new Gauge({
     name: "quidditch_shard_count",
-    help: "Shard copies of all indices",
+    help: "Shard copies of all indices, by state",
     labelNames: ["state"],
     registers,
     collect() {
@@ -198,20 +198,21 @@ function exposeState({ controlPlane, metrics, memberStatus, clock }: Deps): void
       }
     },
   });
-  const indices = { name: "quidditch_master_cluster_indices_total", help: "Indices", registers };
-  gauge(indices, () => stateOf().indices.size);
+  const indices = "quidditch_master_cluster_indices_total";
+  gauge({ name: indices, help: "Indices in the cluster", registers }, () => stateOf().indices.size);
   const name = "quidditch_master_cluster_state_version";
-  gauge({ name, help: "Applied version", registers }, () => stateOf().version);
+  gauge({ name, help: "Last applied cluster state version", registers }, () => stateOf().version);
 }
 
 function exposeUpgrade({ controlPlane, upgradeAdmin, metrics }: Deps): void {
   const registers = [metrics.registry];
   const name = "quidditch_master_cluster_feature_version";
-  gauge({ name, help: "Feature version that all members follow", registers }, () => {
+  gauge({ name, help: "Feature version that the cluster uses", registers }, () => {
     return controlPlane.local().state.featureVersion;
   });
   const pending = "quidditch_master_cluster_upgrade_can_finish";
-  const help = "Whether all members know a newer feature version: quidditch-admin upgrade finish";
+  const help =
+    "1 if all members support a newer feature version; to enable it, run quidditch-admin upgrade finish";
   gauge({ name: pending, help, registers }, () => {
     const view = upgradeAdmin?.upgrade();
     return Number(view !== undefined && canFinish(view));
@@ -232,7 +233,7 @@ function exposeShards({ controlPlane, nodeReports, metrics, clock }: Deps): void
   };
   new Gauge({
     name: "quidditch_master_cluster_documents_total",
-    help: "Documents",
+    help: "Documents in all indices, as reported by data nodes (leader only)",
     registers,
     async collect() {
       const all = await read();
@@ -259,8 +260,8 @@ function exposeShards({ controlPlane, nodeReports, metrics, clock }: Deps): void
       },
     });
   };
-  perShard("shard_documents", "Documents of a shard", ({ docsCount }) => docsCount);
-  perShard("shard_size_bytes", "Size of a shard's primary", ({ sizeBytes }) => sizeBytes);
+  perShard("shard_documents", "Documents per shard (leader only)", ({ docsCount }) => docsCount);
+  perShard("shard_size_bytes", "Primary shard size (leader only)", ({ sizeBytes }) => sizeBytes);
 }
 
 /** Values of one shard, or the totals of all shards beyond the limit `metricShardsMax`. */
@@ -295,14 +296,14 @@ function exposeRaft({ controlPlane, raftStatus, metrics }: RaftDeps): void {
   const of = (name: string, help: string, value: () => number): void => {
     gauge({ name: `quidditch_master_raft_${name}`, help, registers }, value);
   };
-  of("leader", "Whether this member leads", () => Number(raftStatus().isLeader));
-  of("term", "Term", () => raftStatus().term);
-  of("commit_index", "Last position known to be committed", () => raftStatus().commitIndex);
-  of("applied_index", "Last applied position", () => raftStatus().appliedIndex);
-  of("voters", "Voting members", () => raftStatus().votersCount);
+  of("leader", "1 if this member is the Raft leader", () => Number(raftStatus().isLeader));
+  of("term", "Current Raft term", () => raftStatus().term);
+  of("commit_index", "Last committed Raft index", () => raftStatus().commitIndex);
+  of("applied_index", "Last applied Raft index", () => raftStatus().appliedIndex);
+  of("voters", "Voting Raft members", () => raftStatus().votersCount);
   of(
     "dropped_messages",
-    "Messages between members that were dropped",
+    "Raft messages that this member has dropped since the process started",
     () => raftStatus().droppedMessages,
   );
   const wal = (name: string, help: string, value: (figures: WalFigures) => number): void => {
@@ -311,12 +312,12 @@ function exposeRaft({ controlPlane, raftStatus, metrics }: RaftDeps): void {
       return figures === undefined ? 0 : value(figures);
     });
   };
-  wal("batches", "Batches synced since the start", (figures) => figures.batchesCount);
-  wal("written_bytes", "Bytes written since the start", (figures) => figures.writtenBytes);
-  wal("queued", "Appends that wait for the disk", (figures) => figures.queuedCount);
-  wal("last_sync_seconds", "Duration of the last sync", (figures) => figures.lastSyncMs / 1000);
-  wal("max_sync_seconds", "Longest sync since the start", (figures) => figures.maxSyncMs / 1000);
-  of("leader_known", "Whether a leader is known", () =>
+  wal("batches", "WAL batches synced since startup", (figures) => figures.batchesCount);
+  wal("written_bytes", "Bytes written to the WAL since startup", (figures) => figures.writtenBytes);
+  wal("queued", "WAL appends waiting to be written to disk", (figures) => figures.queuedCount);
+  wal("last_sync_seconds", "Last WAL sync duration", (figures) => figures.lastSyncMs / 1000);
+  wal("max_sync_seconds", "Longest WAL sync since startup", (figures) => figures.maxSyncMs / 1000);
+  of("leader_known", "1 if this member knows the current leader", () =>
     Number(controlPlane.leader().nodeId !== ""),
   );
 }
@@ -336,7 +337,7 @@ function exposeMemberChecks({ raftStatus, metrics }: RaftDeps): void {
   // No value is better than a zero, which would look like a full disk.
   new Gauge({
     name: "quidditch_data_disk_free_bytes",
-    help: "Free bytes under the data directory",
+    help: "Free space on the disk of the data directory",
     registers,
     collect() {
       const freeBytes = raftStatus().care?.diskFreeBytes;
@@ -344,20 +345,21 @@ function exposeMemberChecks({ raftStatus, metrics }: RaftDeps): void {
       else this.set(freeBytes);
     },
   });
-  of("data_disk_low", "Whether the data directory is nearly full", (care) => Number(care.diskLow));
+  of("data_disk_low", "1 if the data disk is nearly full", (care) => Number(care.diskLow));
   of(
     "raft_dropped_appends",
-    "Appends that were dropped because the data directory is nearly full",
+    "Raft appends dropped because the disk of the data directory was nearly full",
     (care) => care.droppedAppendsCount,
   );
   of(
     "raft_differing_members",
-    "Members whose state differs from this one's",
+    "Members whose cluster state differs from the state of this member",
     (care) => care.differingMembersCount,
   );
   const suspect = "quidditch_raft_member_suspect";
-  gauge({ name: suspect, help: "Whether this member's data is not trusted", registers }, () =>
-    Number(raftStatus().isSuspect),
+  gauge(
+    { name: suspect, help: "1 if this member's data may be damaged or outdated", registers },
+    () => Number(raftStatus().isSuspect),
   );
   const lag = (name: string, help: string, value: (lag: MemberLag) => number): void => {
     new Gauge({
@@ -373,8 +375,16 @@ function exposeMemberChecks({ raftStatus, metrics }: RaftDeps): void {
       },
     });
   };
-  lag("entries", "Entries that a member lacks", ({ entriesCount }) => entriesCount);
-  lag("seconds", "How old the oldest of them is", ({ seconds }) => seconds);
+  lag(
+    "entries",
+    "Raft entries that a follower is missing (leader only)",
+    ({ entriesCount }) => entriesCount,
+  );
+  lag(
+    "seconds",
+    "Age of the oldest Raft entry that a follower is missing (leader only)",
+    ({ seconds }) => seconds,
+  );
 }
 
 function measureElections({ controlPlane, metrics, clock }: Deps): void {
@@ -468,15 +478,15 @@ function exposeKubernetes({ memberStatus, kubernetesFigures, metrics }: Kubernet
       },
     });
   };
-  of("leader", "Whether this member leads", () => Number(memberStatus().isLeader));
-  of("epoch", "Leadership that this member knows", ({ epoch }) => epoch);
-  of("log_position", "Last applied position", () => memberStatus().appliedIndex);
-  of("written_bytes", "Bytes written to the API since the start", ({ writes }) => {
+  of("leader", "1 if this member is the leader", () => Number(memberStatus().isLeader));
+  of("epoch", "Latest leader epoch known to this member, like a Raft term", ({ epoch }) => epoch);
+  of("log_position", "Last applied log position", () => memberStatus().appliedIndex);
+  of("written_bytes", "Bytes written to the Kubernetes API since startup", ({ writes }) => {
     return writes.writtenBytes;
   });
   new Gauge({
     name: "quidditch_master_kubernetes_log_writes",
-    help: "Writes to the log since the start; taken = another master had the position first",
+    help: "Writes to the cluster log in Kubernetes since startup, by outcome; 'taken' means that another master wrote that log position first",
     labelNames: ["outcome"],
     registers,
     collect() {

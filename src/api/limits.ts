@@ -276,20 +276,26 @@ export const barredNodesShownCount = 10;
 export const certificateLeftMsMin: number = 86_400_000;
 export const logLevelMsMax = 86_400_000;
 
-assert(firstSliceMs < sliceBesideWritesMs, "a late task gets less time");
-assert(sliceBesideWritesMs < encodeSliceMs, "long tasks get less time during writes");
-assert(pageBytesTarget < answerBytesMax, "a page fits into an answer");
-assert(answerBytesMax <= answerCacheBytesMax, "the cache holds at least one answer");
-assert(requestBytesMax <= requestsHeldBytesMax, "any request fits");
-assert(answerBytesMax <= unsentPerConnectionBytesMax, "any response fits");
-assert(unsentPerConnectionBytesMax < unsentBytesMax, "one connection does not keep others waiting");
-assert(eventBytesTarget < eventBytesMax, "an event has room for one more item");
-assert(eventBytesMax < watcherBytesMax, "a watcher can wait for at least one event");
-assert(staleRetryMs < staleAfterMs, "later tries are shorter than the first");
-assert(staleAfterMs < callBudgetDefaultMs, "a stale answer comes before the budget ends");
-assert(activeShardsWaitMaxMs < callBudgetDefaultMs, "the wait leaves time to commit");
-assert(watchersPerHostMax < watchersCountMax, "one host cannot take all watches");
-assert(connectionsPerHostMax < connectionsMax, "one host cannot take all connections");
-assert(leaderRetryMs < callBudgetDefaultMs, "a call can retry");
-assert(drainWatchIntervalMs < drainWatchSilenceMs, "most checks send nothing");
-assert(callBudgetDefaultMs < callBudgetMaxMs, "a caller may ask for more than the default");
+assert(firstSliceMs < sliceBesideWritesMs, "a task's first slice must be the shortest");
+assert(sliceBesideWritesMs < encodeSliceMs, "time slices must be shorter during writes");
+assert(pageBytesTarget < answerBytesMax, "a page must fit into a response");
+assert(answerBytesMax <= answerCacheBytesMax, "the cache must hold at least one response");
+assert(requestBytesMax <= requestsHeldBytesMax, "the request buffer must hold any request");
+assert(answerBytesMax <= unsentPerConnectionBytesMax, "the send buffer must hold any response");
+assert(
+  unsentPerConnectionBytesMax < unsentBytesMax,
+  "one connection must not fill the send buffer",
+);
+assert(eventBytesTarget < eventBytesMax, "the target event size must be below the maximum");
+assert(eventBytesMax < watcherBytesMax, "a watcher's queue must hold at least one event");
+assert(staleRetryMs < staleAfterMs, "later reads must wait less for a leader than the first");
+assert(staleAfterMs < callBudgetDefaultMs, "a stale read must return before the call times out");
+assert(activeShardsWaitMaxMs < callBudgetDefaultMs, "the shard wait must leave time to commit");
+assert(watchersPerHostMax < watchersCountMax, "one host must not take all watches");
+assert(connectionsPerHostMax < connectionsMax, "one host must not take all connections");
+assert(leaderRetryMs < callBudgetDefaultMs, "a call must have time to retry before it times out");
+assert(
+  drainWatchIntervalMs < drainWatchSilenceMs,
+  "drain checks must be more frequent than repeats of unchanged progress",
+);
+assert(callBudgetDefaultMs < callBudgetMaxMs, "the default timeout must be below the maximum");

@@ -50,7 +50,7 @@ export interface ClusterMetrics {
 export function exposeWarnings(registry: Registry, warnings: () => readonly string[]): void {
   new Gauge({
     name: "quidditch_master_warnings",
-    help: "Warnings about this master, as shown by quidditch-admin status",
+    help: "Warnings about this master that quidditch-admin status shows",
     registers: [registry],
     collect() {
       this.set(warnings().length);
@@ -95,7 +95,7 @@ export function createMetrics(logLinesDropped: () => number = () => 0): ClusterM
   const state = stateMetrics(registry);
   const orders = new Counter({
     name: "quidditch_master_shard_operations_total",
-    help: "Orders to data nodes",
+    help: "Shard operations that this master sent to data nodes, by operation and outcome",
     labelNames: ["operation", "status"],
     registers: [registry],
   });
@@ -121,7 +121,7 @@ export function createMetrics(logLinesDropped: () => number = () => 0): ClusterM
 function grpcMetrics(registry: Registry): Pick<ClusterMetrics, "grpcCall"> {
   const calls = new Counter({
     name: "quidditch_master_grpc_requests_total",
-    help: "gRPC calls",
+    help: "Completed gRPC calls",
     labelNames: ["method", "status"],
     registers: [registry],
   });
@@ -143,7 +143,7 @@ function grpcMetrics(registry: Registry): Pick<ClusterMetrics, "grpcCall"> {
 function httpMetrics(registry: Registry): Pick<ClusterMetrics, "httpRequest"> {
   const requests = new Counter({
     name: "quidditch_master_http_requests_total",
-    help: "HTTP requests",
+    help: "Completed HTTP requests",
     labelNames: ["method", "path", "status"],
     registers: [registry],
   });
@@ -158,7 +158,7 @@ function httpMetrics(registry: Registry): Pick<ClusterMetrics, "httpRequest"> {
   const sizes = [100, 1_000, 10_000, 100_000, 1_000_000, 10_000_000];
   const duration = of("request_duration_seconds", "Duration of HTTP requests", latencyBuckets);
   const requestSize = of("request_size_bytes", "Size of HTTP requests", sizes);
-  const responseSize = of("response_size_bytes", "Size of HTTP answers", sizes);
+  const responseSize = of("response_size_bytes", "Size of HTTP responses", sizes);
   return {
     httpRequest: ({ method, path, status, seconds, requestBytes, responseBytes }) => {
       requests.inc({ method, path, status: String(status) });
@@ -180,25 +180,37 @@ function stateMetrics(registry: Registry): StateMetrics {
   const gauge = (name: string, help: string): Gauge => new Gauge({ name, help, registers });
   const histogram = (name: string, help: string): Histogram =>
     new Histogram({ name, help, buckets: latencyBuckets, registers });
-  const stale = counter("quidditch_master_stale_reads_total", "Reads answered without a leader");
+  const stale = counter(
+    "quidditch_master_stale_reads_total",
+    "Reads served from possibly stale local state because no leader responded",
+  );
   const near = counter(
     "quidditch_master_cluster_state_near_limit_total",
-    "Cluster states of at least 80 % of what one message may hold",
+    "GetClusterState responses that reached at least 80% of the maximum message size",
   );
-  const size = gauge("quidditch_cluster_state_size_bytes", "Size of the last cluster state sent");
-  const watchers = gauge("quidditch_master_watchers", "Running watches");
-  const slow = counter("quidditch_master_watchers_slow_total", "Watches ended as too slow");
-  const commit = histogram("quidditch_raft_commit_latency_seconds", "Proposal to applied");
+  const size = gauge(
+    "quidditch_cluster_state_size_bytes",
+    "Size of the last GetClusterState response",
+  );
+  const watchers = gauge("quidditch_master_watchers", "Open WatchClusterState streams");
+  const slow = counter(
+    "quidditch_master_watchers_slow_total",
+    "WatchClusterState streams closed because the client read too slowly",
+  );
+  const commit = histogram(
+    "quidditch_raft_commit_latency_seconds",
+    "Time from proposing a change on this member until it is applied",
+  );
   const stages = new Histogram({
     name: "quidditch_raft_write_stage_seconds",
-    help: "Time of a write until the log is durable, a quorum has it, and it is applied",
+    help: "Duration of the stages of a Raft write: log (sync to disk), commit (by a quorum), apply",
     labelNames: ["stage"],
     buckets: latencyBuckets,
     registers,
   });
   const election = histogram(
     "quidditch_raft_leader_election_duration_seconds",
-    "Time without a known leader",
+    "Duration of periods in which this member knew no leader",
   );
   return {
     staleRead: () => {

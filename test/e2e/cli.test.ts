@@ -311,7 +311,7 @@ describe("what is wrong", () => {
       expect([line, exit, text]).toEqual([
         ...[line, refusedExit],
         expect.stringMatching(
-          /^refused: prometheus has the role metrics, and .* takes the role \w+/,
+          /^refused: prometheus has the role metrics, but .* requires the role \w+/,
         ),
       ]);
     }

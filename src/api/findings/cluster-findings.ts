@@ -53,7 +53,7 @@ function clusterMovedFinding(movedTo: string): Finding {
     kind: "cluster_moved",
     subjects: [],
     severity: "critical",
-    text: `The cluster is not here: ${movedTo}`,
+    text: `These masters no longer serve the cluster: ${movedTo}`,
     consequences: [],
     advice: "",
     commands: [],

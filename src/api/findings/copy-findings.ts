@@ -105,7 +105,7 @@ const causeTexts: Readonly<
   copy_failed: (group) => ({
     kind: "copy_failed",
     text: `Copies failed too often: ${group.detail === "" ? "no reason was reported" : group.detail}`,
-    advice: "Remove the reason, then retry",
+    advice: "Fix the cause, then retry",
     commands: [`shard retry ${group.example.indexName} ${String(group.example.shard)}`],
   }),
   too_few_nodes: (group, { state }) => {
@@ -125,7 +125,7 @@ const causeTexts: Readonly<
     const reason = found === undefined || found.reason === "" ? "" : `: ${found.reason}`;
     return {
       kind: "copies_unassigned",
-      text: `No data node may take some copies${reason}`,
+      text: `Some copies cannot be allocated to any data node${reason}`,
       advice: found?.advice ?? "",
       commands: found?.commands ?? [explainCommand(group)],
     };

@@ -157,7 +157,7 @@ function riskFinding(risk: LossRisk, { checkedMs, forecastDays }: LossResult): F
       ...(reason === "" ? [] : [`For example, ${reason}`]),
       ...(others.length === 0
         ? []
-        : [`Other losses that do harm${also}: ${listed(others.map(nameOf))}`]),
+        : [`Other losses that would put shards at risk${also}: ${listed(others.map(nameOf))}`]),
     ],
     advice: adviceFor(risk),
     commands: [

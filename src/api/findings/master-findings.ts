@@ -210,7 +210,7 @@ function lostMasterAdvice(facts: ClusterFacts, master: MasterFacts): string {
   if (!isReplaceable(facts, master)) return "";
   const reason = "'journalctl -u quidditch-master -n 20' on its machine shows the reason";
   if (isReplacedSoon(facts, master)) {
-    return `${reason}. If it stays away, a spare takes its vote: 'quidditch-admin member list' shows when`;
+    return `${reason}. If it does not return, a spare master replaces it as a voter: 'quidditch-admin member list' shows when`;
   }
   return (
     `${reason}. Only if its machine or its data is lost for good, start a new master with --join, ` +
@@ -358,13 +358,13 @@ export function ownFindings({
         finding(
           "master_state_differs",
           `Its state differs from that of ${counted(differingCount, "other master")}`,
-          { advice: "Keep all masters running until this has ended" },
+          { advice: "Keep all masters running until the difference is resolved" },
         ),
     ],
     [
       moveAdmin?.isMoving === true,
       () =>
-        finding("cluster_moving", "It moves the cluster to another place", {
+        finding("cluster_moving", "It is moving the cluster between Raft and Kubernetes", {
           severity: "info",
           commands: ["cluster move"],
         }),

@@ -144,7 +144,7 @@ function partialAccessFindings(
   return [
     warning("node_cannot_report", [nodeId], {
       text: `Data node ${nodeId} can only use some of the masters: ${reasonsOf(lasting)}`,
-      consequences: ["If the other masters fail, it cannot report"],
+      consequences: ["If the other masters fail, it cannot send heartbeats or shard reports"],
       advice: adviceOf(first),
     }),
   ];

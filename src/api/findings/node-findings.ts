@@ -360,7 +360,7 @@ function intentFinding(facts: ClusterFacts, intent: NodeIntent): Finding {
         : []),
     ],
     advice: isOld
-      ? `This was ordered ${durationText(ageMs)} ago. If the node stays in the cluster, end it`
+      ? `This was requested ${durationText(ageMs)} ago. If the node should stay in the cluster, cancel the request`
       : "",
     commands: [isEmptying ? `node undrain ${nodeId}` : `node include ${nodeId}`],
     startedMs: sinceMs,

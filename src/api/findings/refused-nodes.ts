@@ -135,7 +135,7 @@ function findingFor(refusal: RefusedNode, nodes: readonly NodeRecord[]): Finding
     subjects: [nodeId],
     severity: "warning",
     text: `${what} of data node ${nodeId} at ${host} is rejected: ${reason}`,
-    consequences: ["It cannot register or report"],
+    consequences: ["It cannot register or send heartbeats"],
     advice: remedyText(remedy),
     commands: cause === "certificate" ? [`tls issue node ${nodeId}`] : [],
   };
@@ -155,7 +155,7 @@ function anonymousPeerFinding(
     subjects: isKnown ? names : [host],
     severity: isKnown ? "warning" : "info",
     text: `Connections from ${who} are refused: ${reason}`,
-    consequences: ["A data node that connects like this cannot register or report"],
+    consequences: ["A data node that connects like this cannot register or send heartbeats"],
     advice:
       cause === "plain_text"
         ? "Start the data node with --ca, --cert and --key, or set tls.mode to optional on the masters"

@@ -255,7 +255,10 @@ async function withCertificateProblems(
 function localMembers(admin: MemberAdmin): MembersView {
   const view = admin.known();
   if (view !== undefined) return view;
-  throw new MasterError("no_leader", "this member is in no cluster, or does not trust its data");
+  throw new MasterError(
+    "no_leader",
+    "this member is not in a cluster, or its data may be damaged or outdated",
+  );
 }
 
 async function administer(
@@ -307,8 +310,8 @@ function requireMemberAdmin(deps: ServerDeps): MemberAdmin {
 function requireLogAdmin({ logAdmin }: ServerDeps): LogAdmin {
   if (logAdmin !== undefined) return logAdmin;
   const text =
-    "the masters of this cluster keep its log on their own disks: for a cluster that lost most of " +
-    "them there is `quidditch-admin cluster revive`";
+    "this operation needs a cluster log in Kubernetes, but this cluster uses Raft; if most masters " +
+    "lost their disks, use `quidditch-admin cluster revive`";
   throw new MasterError("unimplemented", text);
 }
 
@@ -382,7 +385,7 @@ function logLevelMethod(
       ({ level: given, for_ms: forMs }, { origin, requestId }) => {
         const { logLevels, log, clock, self } = deps;
         if (logLevels === undefined) {
-          throw new MasterError("unimplemented", "the level of this log cannot be changed");
+          throw new MasterError("unimplemented", "this process cannot change its log level");
         }
         const level = loggedLevels.find((one) => one === given);
         if (level === undefined) {
@@ -390,7 +393,7 @@ function logLevelMethod(
           throw new MasterError("invalid_argument", text, { field: "level" });
         }
         if (forMs < 1 || forMs > logLevelMsMax) {
-          const text = `for_ms is ${String(forMs)}; use 1 to ${String(logLevelMsMax)}, a day`;
+          const text = `for_ms is ${String(forMs)}; use 1 to ${String(logLevelMsMax)} (one day)`;
           throw new MasterError("invalid_argument", text, { field: "for_ms" });
         }
         // Logged before the change, because the new level can suppress this line.

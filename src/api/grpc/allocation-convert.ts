@@ -159,7 +159,7 @@ function changeText(change: Change, { indexName }: ShardName, why: Decision): st
     why.text.startsWith(`${change.nodeId} `);
   if (!isRefusal) return describeChange(change, indexName);
   return (
-    `read the reason in the log of data node [${change.nodeId}], remove it, and ` +
+    `read the reason in the log of data node [${change.nodeId}], fix the cause, and ` +
     "restart the node or wait for the next attempt"
   );
 }

@@ -49,7 +49,7 @@ export function readBackup(deps: ServerDeps, gate: Gate): (call: BackupCall) => 
       async () => {
         admitStream(call, gate);
         if (running.count >= backupsMax) {
-          const text = `this member sends ${String(backupsMax)} backups, the maximum: use another one`;
+          const text = `this member is already sending ${String(backupsMax)} backups, the maximum: use another member`;
           throw new MasterError("overloaded", text);
         }
         running.count += 1;

@@ -373,7 +373,7 @@ async function runHandler<Request, Response>(
 function requireOwnNode(request: unknown, caller: Caller): void {
   const { node_id: nodeId = "" } = request as { readonly node_id?: string };
   if (nodeId === "" || mayActAsNode(caller, nodeId)) return;
-  const text = `${caller.name} speaks for the data node ${String(caller.nodeId)} alone, not for ${nodeId}`;
+  const text = `${caller.name} may act only for data node ${String(caller.nodeId)}, not for ${nodeId}`;
   throw new MasterError("permission_denied", text);
 }
 

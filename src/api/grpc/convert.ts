@@ -230,9 +230,13 @@ export function requireText(value: string, field: string): string {
 
 export function requireCount(value: number, field: string): number {
   if (Number.isSafeInteger(value) && value >= 0) return value;
-  throw new MasterError("invalid_argument", `${field} is ${String(value)}, which is no count`, {
-    field,
-  });
+  throw new MasterError(
+    "invalid_argument",
+    `${field} is ${String(value)}, but must be a non-negative integer`,
+    {
+      field,
+    },
+  );
 }
 
 export function pageSizeOf(requested: number, defaultCount: number): number {

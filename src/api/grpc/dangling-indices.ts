@@ -166,7 +166,7 @@ function findIndex(requested: RequestedIndex, sources: Sources): FoundIndex {
       ? nodeIds.map((nodeId, shard) => findOnNode(withUuid, { nodeId, shard }, sources))
       : findOnAllNodes(withUuid, sources);
   if (shards.length === 0) {
-    const text = `no data node shows a dangling shard of an index [${name}]; GET /_dangling lists them`;
+    const text = `no data node reports a dangling shard of index [${name}]; GET /_dangling lists them`;
     throw new MasterError("index_not_found", text, { index: name });
   }
   return { uuid: uuid === "" ? sources.newId() : uuid, shards };
@@ -186,7 +186,7 @@ function uuidOf({ name, nodeIds }: RequestedIndex, { state, shownShards }: Sourc
   uuids.delete("");
   const [uuid = "", ...others] = uuids;
   if (others.length === 0) return uuid;
-  const text = `data nodes hold shards of several indices [${name}]; name one of their uuids`;
+  const text = `data nodes hold shards of several indices named [${name}]; specify one of their UUIDs`;
   throw new MasterError("invalid_argument", `${text}: ${[...uuids].sort().join(", ")}`, {
     index: name,
   });
@@ -208,13 +208,13 @@ function findOnNode(
   if (reported !== undefined) {
     const copy = reported.find((one) => isUsableCopyOf(one, requested));
     if (copy !== undefined) return toFoundShard({ node, copy }, newId);
-    const text = `${where} is not on node [${nodeId}], so that its documents are not there`;
+    const text = `${where} is not on node [${nodeId}], so its documents cannot be adopted from there`;
     throw new MasterError("wrong_state", text, details);
   }
   if (!hasCapability(node, "peer_recovery")) {
     return { nodeId, allocationId: newId(), primaryTerm: 0, isAway: true };
   }
-  const text = `${where}: node [${nodeId}] does not answer, and only it knows its copy; start it first`;
+  const text = `${where}: node [${nodeId}] does not answer, so its copy cannot be identified; start the node first`;
   throw new MasterError("wrong_state", text, details);
 }
 
@@ -259,7 +259,7 @@ function requireHoldersRespond(
   );
   if (holder === undefined) return;
   const text =
-    `shard [${name}][${String(shard)}] is on node [${holder.nodeId}], too, which does not answer and ` +
+    `shard [${name}][${String(shard)}] is also on node [${holder.nodeId}], which does not answer and ` +
     "may have the latest documents; start it, or accept that documents may be missing";
   throw new MasterError("wrong_state", text, { index: name, shard, nodeId: holder.nodeId });
 }
@@ -287,8 +287,8 @@ function shardsCountOf(
   }
   if (acceptDataLoss) return least;
   const text =
-    `say how many shards index [${name}] had, because its documents are found by that number; ` +
-    `nodes show the first ${String(least)}`;
+    `specify how many shards index [${name}] had, because document routing depends on it; ` +
+    `the reported shards imply at least ${String(least)}`;
   throw new MasterError("invalid_argument", text, details);
 }
 
@@ -313,8 +313,8 @@ function newestCopy(
   if (isClear || acceptDataLoss) return best;
   const who = all.map(({ node }) => node.nodeId).join(", ");
   const text =
-    `${where} is on several nodes (${who}), and nothing tells which of them has all documents; ` +
-    "stop those that do not count, or accept that documents may be missing";
+    `${where} is on several nodes (${who}), and it is unknown which copy has all documents; ` +
+    "stop the nodes with outdated copies, or accept that documents may be missing";
   throw new MasterError("wrong_state", text, details);
 }
 
@@ -393,7 +393,7 @@ function discardCommand(
   }
   const uuids = [...new Set(found.map(({ dangling }) => dangling.indexUuid))].sort();
   if (uuids.length > 1) {
-    const text = `data nodes hold shards of several indices [${index}]; name one of their uuids`;
+    const text = `data nodes hold shards of several indices named [${index}]; specify one of their UUIDs`;
     throw new MasterError("invalid_argument", `${text}: ${uuids.filter(Boolean).join(", ")}`);
   }
   const { indexName: name, indexUuid: uuid } = first.dangling;
@@ -428,8 +428,8 @@ function toStrayShard(
   const where = `shard [${indexName}][${String(shard)}]`;
   const text =
     reported === undefined
-      ? `${where}: node [${nodeId}] does not answer; start it, or name the nodes that are meant`
-      : `${where}: node [${nodeId}] no longer holds it; ask again in a moment`;
+      ? `${where}: node [${nodeId}] does not answer; start it, or specify the nodes to delete from`
+      : `${where}: node [${nodeId}] no longer holds it; try again in a moment`;
   throw new MasterError("wrong_state", text, { index: indexName, shard, nodeId });
 }
 
@@ -438,7 +438,7 @@ function cannotDeleteError({
   dangling: { indexName },
 }: DanglingCopy): MasterError {
   const text =
-    `node [${nodeId}] tells shards apart by their names and keeps their files; stop it, move the ` +
+    `node [${nodeId}] identifies shards only by name and does not delete their files; stop it, move the ` +
     `folder ${indexName} out of its data directory, and start it again`;
   return new MasterError("wrong_state", text, { index: indexName, nodeId });
 }

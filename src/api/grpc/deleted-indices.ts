@@ -112,7 +112,7 @@ async function findDeleted(
   );
   if (first !== undefined) return [first, ...others];
   const reason = state.indices.has(index)
-    ? "the index with this name exists"
+    ? "an index with this name exists and is not deleted"
     : "it was purged, or was never on a data node";
   const text =
     `deleted index not found: ${index}; ${reason}; to list the deleted indices: ` +

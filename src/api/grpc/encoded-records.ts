@@ -150,7 +150,7 @@ export function routingEntryBytes(record: IndexRecord): Buffer {
   at = writeHead(out, tag.second, valueBytes, at);
   at = writeText(out, name, at);
   for (const [number, tail] of shardTails.entries()) at = writeShard(out, number, tail, at);
-  assert(at === out.length, "the size was computed as it is written");
+  assert(at === out.length, "the encoded size must equal the computed size");
   return out;
 }
 

@@ -180,7 +180,7 @@ export class LeaderCalls {
     isRetry: boolean,
   ): Promise<Response | undefined> {
     if (this.#pendingCount >= leaderCallsMax) {
-      const text = `${String(leaderCallsMax)} calls wait for the leader here: use another member`;
+      const text = `${String(leaderCallsMax)} calls on this member are already waiting for the leader: use another member`;
       throw new MasterError("overloaded", text);
     }
     const { changeFacts = {} } = call.context;

@@ -173,7 +173,7 @@ function toCommand(request: SetNodeIntentRequest__Output, nowMs: number): NodeIn
   }
   const expiresInMs = requireCount(request.expires_in_ms, "expires_in_ms");
   if (intent === "restart" && expiresInMs === 0) {
-    const text = "a restart needs expires_in_ms: until then its copies wait for the node";
+    const text = "a restart requires expires_in_ms, the maximum time that copies wait for the node";
     throw new MasterError("invalid_argument", text, { field: "expires_in_ms" });
   }
   const expiresAtMs = expiresInMs === 0 ? 0 : Math.round(nowMs) + expiresInMs;
@@ -299,7 +299,7 @@ export class DrainWatches {
     admitStream(call, this.#gate);
     const nodeId = requireText(call.request.node_id, "node_id");
     if (this.#cancellers.size >= drainWatchesMax) {
-      const text = `this master watches ${String(drainWatchesMax)} drains, the maximum: use another one`;
+      const text = `this master watches ${String(drainWatchesMax)} drains, the maximum: use another master`;
       throw new MasterError("overloaded", text);
     }
     const aborter = new AbortController();

@@ -435,7 +435,7 @@ export async function removeNode(
   const nodeId = requireText(request.node_id, "node_id");
   const node = leader.view.state.nodes.get(nodeId);
   if (node === undefined) {
-    const text = `node not found: ${nodeId}; 'node list' shows those that are registered`;
+    const text = `node not found: ${nodeId}; 'node list' shows the registered nodes`;
     throw new MasterError("node_not_found", text, { nodeId });
   }
   requireOffline(node);
@@ -466,7 +466,7 @@ function requireOffline({ nodeId, nodeType, status }: NodeRecord): void {
 }
 
 function stillAliveError(nodeId: string, how: string): MasterError {
-  const text = `node [${nodeId}] is not gone: ${how}; stop it first, and try again in a moment`;
+  const text = `node [${nodeId}] may still be running: ${how}; stop it first, and try again in a moment`;
   return new MasterError("wrong_state", text, { nodeId });
 }
 
@@ -483,8 +483,8 @@ function requireNoLastCopy(view: ClusterView, nodeId: string): void {
   const rest = shards.length - namedShardsMax;
   const more = rest > 0 ? ` and ${String(rest)} more` : "";
   const text =
-    `node [${nodeId}] has the only complete copy of ${named}${more}; start it again, or give the ` +
-    "documents up: delete the index, or see 'shard allocate-stale-primary --help'";
+    `node [${nodeId}] has the only complete copy of ${named}${more}; start it again, or accept ` +
+    "data loss: delete the index, or see 'shard allocate-stale-primary --help'";
   throw new MasterError("wrong_state", text, { nodeId, shardsCount: shards.length });
 }
 

@@ -41,7 +41,7 @@ export function addReflection(server: Server, file: string, names: readonly stri
     const path = `/grpc.reflection.${version}.ServerReflection/${methodName}`;
     const reflection = (): Reflection => {
       byPath ??= reflectionsOf(files, services);
-      return assertDefined(byPath.get(path), "the library has both versions");
+      return assertDefined(byPath.get(path), "the reflection library must provide v1 and v1alpha");
     };
     const method: MethodDefinition<object, object> = {
       ...{ path, requestStream: true, responseStream: true },
@@ -102,16 +102,20 @@ function splitDescriptorSet(bytes: Buffer, file: string): Buffer[] {
 }
 
 function invalidDescriptorsError(file: string): FatalError {
-  return new FatalError(exitCode.bug, `${file} is no descriptor set; run "npm run build"`, {
-    file,
-  });
+  return new FatalError(
+    exitCode.bug,
+    `${file} is not a protobuf descriptor set; run "npm run build"`,
+    {
+      file,
+    },
+  );
 }
 
 function readDescriptors(file: string): Buffer {
   try {
     return readFileSync(file);
   } catch (thrown) {
-    const text = `${file} cannot be read; it is made by "npm run build" and belongs beside the program`;
+    const text = `${file} cannot be read; "npm run build" creates it, and it must be installed with the program`;
     throw new FatalError(exitCode.bug, text, { file }, thrown);
   }
 }

@@ -101,7 +101,7 @@ export async function retryFailed(
     ({ version } = committed);
   }
   const logFields = { shards: failed.length, origin: context.origin };
-  deps.log.info({ event: "failed-copies-retried", ...logFields }, "failed copies are tried again");
+  deps.log.info({ event: "failed-copies-retried", ...logFields }, "retrying failed shard copies");
   return { shards_count: failed.length, cluster_version: version };
 }
 
@@ -125,7 +125,7 @@ function dryRunOutcomes(
     if (!result.ok) return result;
     const item = items[position];
     position += 1;
-    return item ?? { ok: false, message: "nothing is known of this order" };
+    return item ?? { ok: false, message: "the result of this command is unknown" };
   });
 }
 

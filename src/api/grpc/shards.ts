@@ -287,7 +287,7 @@ function requireHolderOrPrimary(state: ClusterState, report: Report): void {
 function holderOf(state: ClusterState, report: Report): string | undefined {
   const { nodeId, allocationId } = report;
   if (!state.nodes.has(nodeId)) {
-    const text = `node [${nodeId}] is not registered; register it before it reports`;
+    const text = `node [${nodeId}] is not registered; it must register before it reports shards`;
     throw new MasterError("node_not_found", text, { nodeId });
   }
   return shardOf(state, report)?.copies.find((copy) => copy.allocationId === allocationId)?.nodeId;

@@ -90,12 +90,12 @@ export class Watches {
     admitStream(call, this.#gate);
     const fromVersion = requireCount(call.request.from_version, "from_version");
     if (this.#watchers.size >= watchersCountMax) {
-      const text = `this master serves ${String(watchersCountMax)} watches, the maximum: use another one`;
+      const text = `this master serves ${String(watchersCountMax)} watches, the maximum: use another master`;
       throw new MasterError("overloaded", text);
     }
     const ofHost = [...this.#watchers.values()].filter((host) => host === context.peerHost);
     if (ofHost.length >= watchersPerHostMax) {
-      const text = `${context.peerHost} has ${counted(ofHost.length, "watch", "watches")} here: end some of them first`;
+      const text = `${context.peerHost} has ${counted(ofHost.length, "watch", "watches")} on this master: close some of them first`;
       throw new MasterError("overloaded", text);
     }
     this.#watchers.set(watcher, context.peerHost);

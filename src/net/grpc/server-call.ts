@@ -266,7 +266,8 @@ export class Call implements StreamListener, ServedCall {
       this.#isPaused = this.surface?.onMessage(message) === false;
       return;
     }
-    if (this.#hasRequest) throw new MessageError(grpcCodes.UNIMPLEMENTED, "a second request");
+    if (this.#hasRequest)
+      throw new MessageError(grpcCodes.UNIMPLEMENTED, "unexpected second request message");
     this.#hasRequest = true;
     this.request = message;
   }

@@ -175,7 +175,7 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
 
   /** {@link hasRoom} must be true. */
   request(message: HttpMessage, listener: AnswerListener): ClientStream {
-    assert(this.hasRoom, "a request has a place");
+    assert(this.hasRoom, "the connection must have capacity for another request");
     const { sender, output, counts } = this.#endpoint;
     // The client has no timer that refills the rate limits for received frames, so each request
     // refills them.
@@ -335,7 +335,7 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
   /** Handles a frame that the server sent before it knew that the request had ended. */
   #onLateFrame(streamId: number): void {
     if (streamId === 0 || this.isIdle(streamId)) {
-      throw new ConnectionError(errorCode.protocol, "a frame on a stream that is not open");
+      throw new ConnectionError(errorCode.protocol, "frame on unopened stream");
     }
     this.#endpoint.counts.add("reset");
   }

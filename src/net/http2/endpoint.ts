@@ -67,7 +67,9 @@ export class Endpoint<Stream extends SendingStream> {
     this.sender = new Sender(this.output, this.counts, {
       unsentBytesMax,
       onUnread: () => {
-        owner.onUnread(new ConnectionError(errorCode.enhanceYourCalm, "responses are not read"));
+        owner.onUnread(
+          new ConnectionError(errorCode.enhanceYourCalm, "peer stopped reading responses"),
+        );
       },
     });
     this.#reader = new FrameReader((frame) => {
@@ -92,7 +94,7 @@ export class Endpoint<Stream extends SendingStream> {
     const { output } = this;
     output.write(frame);
     if (output.unsentBytes <= limits.controlUnsentBytesMax + limits.writeRoundBytesMax) return;
-    const text = "the other side does not read";
+    const text = "the peer does not read control frames";
     this.#owner.onUnread(new ConnectionError(errorCode.enhanceYourCalm, text));
   }
 
@@ -117,7 +119,7 @@ export class Endpoint<Stream extends SendingStream> {
     if (this.#block === undefined) return undefined;
     this.#block.openMs += ms;
     const isLate = this.#block.openMs > limits.headerBlockMsMax;
-    return isLate ? "a header block takes too long" : undefined;
+    return isLate ? "header block timed out" : undefined;
   }
 
   #onFrame(frame: Frame): void {
@@ -251,7 +253,8 @@ export class Endpoint<Stream extends SendingStream> {
     this.counts.add("windowUpdate");
     const increment = uint31(bytes, start);
     if (streamId === 0) {
-      if (increment === 0) throw new ConnectionError(errorCode.protocol, "a window update is 0");
+      if (increment === 0)
+        throw new ConnectionError(errorCode.protocol, "WINDOW_UPDATE increment is 0");
       this.sender.widen(increment);
       return;
     }
@@ -350,7 +353,7 @@ export class OpenStreams<Stream extends { readonly id: number }> {
   }
 
   add(stream: Stream): void {
-    assert((this.#streams.at(-1)?.id ?? 0) < stream.id, "ids of streams grow");
+    assert((this.#streams.at(-1)?.id ?? 0) < stream.id, "stream IDs must increase");
     this.#streams.push(stream);
   }
 

@@ -82,7 +82,8 @@ export class FrameWriter {
   }
 
   done(): Buffer {
-    if (this.#at !== this.#out.length) throw new RangeError("frames do not fill their buffer");
+    if (this.#at !== this.#out.length)
+      throw new RangeError("the encoded frames must fill their buffer exactly");
     return this.#out;
   }
 }
@@ -243,7 +244,7 @@ export class FrameReader {
 function payloadLength(bytes: Buffer, at: number): number {
   const length = bytes.readUIntBE(at, 3);
   if (length <= frameBytesMax) return length;
-  throw new ConnectionError(errorCode.frameSize, `a frame has ${String(length)} bytes`);
+  throw new ConnectionError(errorCode.frameSize, `frame too large: ${String(length)} bytes`);
 }
 
 export interface HeaderBlock {
@@ -330,7 +331,7 @@ export function greeting(settings: readonly (readonly [number, number])[]): Buff
  */
 export function readSettings(frame: Frame): PeerSettings | undefined {
   const { bytes, start, end, flags, streamId } = frame;
-  if (streamId !== 0) throw new ConnectionError(errorCode.protocol, "SETTINGS on a stream");
+  if (streamId !== 0) throw new ConnectionError(errorCode.protocol, "SETTINGS requires stream 0");
   const isAck = (flags & frameFlag.ack) !== 0;
   if ((end - start) % 6 !== 0 || (isAck && end > start)) {
     throw new ConnectionError(errorCode.frameSize, "a SETTINGS frame has an invalid length");
@@ -363,5 +364,5 @@ function invalidSetting(
   name: string,
   value: number,
 ): ConnectionError {
-  return new ConnectionError(code, `setting ${name} is ${String(value)}`);
+  return new ConnectionError(code, `invalid setting: ${name}=${String(value)}`);
 }

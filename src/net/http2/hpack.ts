@@ -121,7 +121,7 @@ export class HeaderDecoder {
     while (this.#at < end) {
       const first = bytes[this.#at] ?? 0;
       if (first >= 0x20 && first < 0x40) {
-        if (listBytes > 0) throw compressionError("a table size update after fields");
+        if (listBytes > 0) throw compressionError("a table size update follows a header field");
         this.#resize(this.#integer(0x1f));
         continue;
       }
@@ -165,7 +165,7 @@ export class HeaderDecoder {
 
   #resize(bytesMax: number): void {
     if (bytesMax > headerTableBytesMax)
-      throw compressionError(`a table has ${String(bytesMax)} bytes`);
+      throw compressionError(`the table size ${String(bytesMax)} exceeds the limit`);
     this.#changesCount += 1;
     this.#tableBytesMax = bytesMax;
     this.#evict();
@@ -190,7 +190,7 @@ export class HeaderDecoder {
       value += (byte & 0x7f) * factor;
       if (byte < 0x80) return value;
     }
-    throw compressionError("a number is too long");
+    throw compressionError("an integer is too long");
   }
 
   #text(): string {
@@ -198,7 +198,7 @@ export class HeaderDecoder {
     const length = this.#integer(0x7f);
     const start = this.#at;
     const end = start + length;
-    if (end > this.#end) throw compressionError("a text is incomplete");
+    if (end > this.#end) throw compressionError("a string is truncated");
     this.#at = end;
     if (!isHuffman) return this.#bytes.toString("latin1", start, end);
     const text = decodeHuffman(this.#bytes, start, end);

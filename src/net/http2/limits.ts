@@ -109,6 +109,9 @@ export const frameAllowances: Readonly<Record<LimitedFrame, FrameAllowance>> = {
  */
 export const windowUpdatesPerDataFrame = 4;
 
-assert(frameBytesMax * continuationsCountMax >= headerBlockBytesMax, "a full block fits");
-assert(writeJoinedBytesMax <= writeRoundBytesMax, "what is joined leaves in one round");
-assert(sentFrameBytesMax <= writeRoundBytesMax, "no frame is more than a round");
+assert(
+  frameBytesMax * continuationsCountMax >= headerBlockBytesMax,
+  "the allowed CONTINUATION frames must hold the largest header block",
+);
+assert(writeJoinedBytesMax <= writeRoundBytesMax, "joined buffers must fit into one write round");
+assert(sentFrameBytesMax <= writeRoundBytesMax, "a frame must fit into one write round");

@@ -319,7 +319,7 @@ export class Connection implements EndpointOwner<Http2Stream> {
   #onLateFrame(streamId: number): void {
     if (streamId === 0 || streamId > this.#lastStreamId) {
       if (streamId !== 0 && this.#refusesRequests) return;
-      throw new ConnectionError(errorCode.protocol, "a frame on a stream that is not open");
+      throw new ConnectionError(errorCode.protocol, "frame on unopened stream");
     }
     if (this.#ended.isReset(streamId)) return;
     this.#endpoint.counts.add("reset");

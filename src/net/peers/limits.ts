@@ -68,14 +68,14 @@ export const confirmationDelayMs = 5;
  */
 export const plainForwardsMax = 32_768;
 
-assert(peerMessageBytesMax < outboxBytesMax, "the outbox holds at least one message");
-assert(reconnectBackoffMinMs < reconnectBackoffMaxMs, "back-off grows");
-assert(openingPatienceMinMs < openingPatienceMaxMs, "connection attempts can get more time");
+assert(peerMessageBytesMax < outboxBytesMax, "the outbox must hold at least one message");
+assert(reconnectBackoffMinMs < reconnectBackoffMaxMs, "invalid reconnect back-off range");
+assert(openingPatienceMinMs < openingPatienceMaxMs, "invalid connect timeout range");
 assert(
   openingStaleMs < openingPatienceMinMs,
-  "a stale connection attempt is replaced before it times out",
+  "a stale connection attempt must be replaced before it times out",
 );
-assert(2 * frameFullBytes < peerMessageBytesMax, "a full frame has room for its last message");
+assert(2 * frameFullBytes < peerMessageBytesMax, "a full frame must still fit its last message");
 
 /** Trailer with the reason for which a hello, the first message on a connection, was rejected. */
 export const refusalKey = "quidditch-refusal";

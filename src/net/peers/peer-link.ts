@@ -362,7 +362,10 @@ export class PeerLink {
     // If a member is silent, its previous addresses are tried repeatedly. Other members may be
     // there now.
     else if (code === "wrongReceiver") {
-      this.#log.debug({ ...fields, event: "peer-not-there" }, "another member answers there");
+      this.#log.debug(
+        { ...fields, event: "peer-not-there" },
+        "a different member answers at the address of a peer",
+      );
     } else this.#log.info(fields, "a peer refused the connection");
     if (code !== undefined) this.#events.onRefused(code);
   }
@@ -486,7 +489,7 @@ class PeerAddresses {
   }
 
   get recorded(): string {
-    return assertDefined(this.#all[0], "a member has an address");
+    return assertDefined(this.#all[0], "member has no address");
   }
 
   get isLast(): boolean {

@@ -304,7 +304,10 @@ export class PeerServer {
     const isSameCluster = this.#context.cluster()?.clusterUuid === request.cluster_uuid;
     const chunks = isSameCluster ? this.#context.handlers.openSnapshot(id) : undefined;
     if (chunks === undefined) {
-      call.emit("error", { code: status.NOT_FOUND, details: "no such snapshot here" });
+      call.emit("error", {
+        code: status.NOT_FOUND,
+        details: "requested snapshot not found",
+      });
       return;
     }
     for await (const chunk of chunks) {

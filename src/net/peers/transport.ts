@@ -116,13 +116,13 @@ export class GrpcTransport implements Transport {
   }
 
   join(cluster: ClusterPeers): void {
-    assert(this.#cluster === undefined, "a member joins one cluster");
+    assert(this.#cluster === undefined, "a member must not join a second cluster");
     this.#cluster = cluster;
     this.setPeers(cluster);
   }
 
   setPeers({ members, removed }: PeerSet): void {
-    assert(this.#cluster !== undefined, "peers are those of a cluster");
+    assert(this.#cluster !== undefined, "a member must join a cluster before its peers are set");
     this.#cluster = { ...this.#cluster, members, removed };
     for (const member of [...this.#links.keys()]) {
       if (members.some((peer) => peer.memberId === member)) this.#guests.delete(member);
@@ -187,7 +187,8 @@ export class GrpcTransport implements Transport {
 
   fetchSnapshot(from: MemberId, snapshot: SnapshotId): AsyncIterable<Uint8Array> {
     const link = this.#links.get(from);
-    if (link === undefined) throw new MasterError("internal", "a snapshot of an unknown member");
+    if (link === undefined)
+      throw new MasterError("internal", "cannot fetch a snapshot from an unknown member");
     return link.fetchSnapshot(snapshot);
   }
 

@@ -127,7 +127,7 @@ export class HostLimit {
     this.#loggedMs = nowMs;
     const { countMax, perHostCountMax } = this.#bounds;
     const fields = { event: "connections-refused", host, countMax, perHostCountMax };
-    const text = "Connections were refused: there are too many, in all or from this host";
+    const text = "Connections were refused: the total or per-host connection limit was reached";
     this.#deps.log.warn({ ...fields, refusedCount: this.#refusedCount }, text);
     this.#refusedCount = 0;
   }

@@ -32,8 +32,8 @@ export const deniedPerSecondCount = 10;
 /** Maximum time for writing the last lines when the daemon stops. */
 export const lastLinesMs = 200;
 
-assert(writtenAtOnceBytesMax <= waitingBytesMax, "what is written waited before");
-assert(waitingBytesMax <= freeBytesMin, "there is room for what waits");
+assert(writtenAtOnceBytesMax <= waitingBytesMax, "one write must not exceed the queue limit");
+assert(waitingBytesMax <= freeBytesMin, "the free space minimum must cover a full queue");
 
 export interface AuditEntry {
   readonly caller: {
@@ -136,7 +136,7 @@ export class AuditLog implements Audit {
     if (this.#failure === undefined) return undefined;
     const { path, isRequired } = this.#options;
     const lost = `${String(this.#lostCount)} lost`;
-    const counts = `${counted(this.#waiting.length, "line waits", "lines wait")}, ${lost}`;
+    const counts = `${counted(this.#waiting.length, "line queued", "lines queued")}, ${lost}`;
     const effect = isRequired ? "; changes are rejected, because audit.required is set" : "";
     return `the audit log ${path} cannot be written (${this.#failure}): ${counts}${effect}`;
   }
@@ -160,7 +160,7 @@ export class AuditLog implements Audit {
     const read = (): [number, number] => [this.#lostCount, this.#waiting.length];
     new Counter({
       name: "quidditch_master_audit_lines_lost_total",
-      help: "Audit lines that could not be written",
+      help: "Audit log lines lost because they could not be written",
       registers: [registry],
       collect() {
         this.reset();
@@ -169,7 +169,7 @@ export class AuditLog implements Audit {
     });
     new Gauge({
       name: "quidditch_master_audit_lines_waiting",
-      help: "Audit lines that are not written yet",
+      help: "Audit log lines waiting to be written",
       registers: [registry],
       collect() {
         this.set(read()[1]);
@@ -259,7 +259,8 @@ export class AuditLog implements Audit {
     const { path } = this.#options;
     const freeBytes = await this.#file.freeBytes().catch(() => undefined);
     const isFull = freeBytes !== undefined && freeBytes < freeBytesMin;
-    const why = this.#failure ?? (isFull ? `${String(freeBytes)} bytes are free there` : undefined);
+    const why =
+      this.#failure ?? (isFull ? `${String(freeBytes)} bytes free on its disk` : undefined);
     if (why === undefined) return;
     throw new MasterError(
       "overloaded",

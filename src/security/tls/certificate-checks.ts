@@ -43,7 +43,7 @@ export async function checkMasterCertificate(
   const commands = [renewalOf({ role: "master", name })];
   const uri = `quidditch://${clusterName}/master/${name}`;
   if (chain === undefined || identity?.role !== "master") {
-    const reason = `this is not the certificate of a master: it has to name ${uri}`;
+    const reason = `this is not the certificate of a master: it must contain the URI ${uri}`;
     throw new RejectedFile(path, { reason, commands });
   }
   if (identity.cluster !== clusterName) {
@@ -299,7 +299,12 @@ export function clientProblem(
   if (missingUsage !== undefined) {
     const reason = `${missingUsage}, which masters require from clients`;
     const commands = identity === undefined ? [] : [renewalOf(identity)];
-    return { path: paths.cert ?? "", reason, advice: "issue a certificate with it", commands };
+    return {
+      path: paths.cert ?? "",
+      reason,
+      advice: "issue a certificate with this usage",
+      commands,
+    };
   }
   return validityProblems(paths, material, nowMs).find(
     ({ kind }) => kind !== "certificate_expires_soon",

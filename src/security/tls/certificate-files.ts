@@ -199,7 +199,7 @@ export class CertificateFiles {
     for (const problem of distrust) {
       if (this.#logged.has(problem.reason)) continue;
       const fields = { event: "tls-certificate-distrusted", reason: problemText(problem) };
-      this.#deps.log.error(fields, "others reject the certificate of this process");
+      this.#deps.log.error(fields, "peers reject the certificate of this process");
     }
     this.#logged = new Set(distrust.map(({ reason }) => reason));
   }

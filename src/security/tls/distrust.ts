@@ -77,8 +77,8 @@ const distrustByCode: ReadonlyMap<string, Distrust> = new Map([
   [
     "ERR_SSL_WRONG_VERSION_NUMBER",
     {
-      reason: "it speaks plain text, and tls.mode of this master is required",
-      remedy: "set up TLS there, or set tls.mode to optional here until that is done",
+      reason: "it does not use TLS, but this master has tls.mode set to 'required'",
+      remedy: "set up TLS on that peer; until then, set tls.mode to 'optional' on this master",
     },
   ],
 ]);

@@ -147,7 +147,7 @@ function serialsIn(path: string, text: string): Set<string> {
     const word = line.replace(/#.*/, "").replaceAll(":", "").trim();
     if (word === "") continue;
     if (!/^[\da-f]+$/i.test(word)) {
-      const reason = "this is no serial number in hexadecimal digits";
+      const reason = "this line is not a hexadecimal serial number";
       throw new RejectedFile(`${path}:${String(at + 1)}`, { reason });
     }
     serials.add(comparableSerial(word));

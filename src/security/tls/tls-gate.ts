@@ -180,7 +180,7 @@ export class TlsGate implements Gate {
     const identity = identityOf(certificate);
     setConnectionCaller(connection, identity === undefined ? nobody : certifiedCaller(identity));
     if (this.#holders.add(connection, certificate)) return undefined;
-    return { reason: "its holder has too many connections", subject: certificate.subject };
+    return { reason: "too many connections use its certificate", subject: certificate.subject };
   }
 }
 

@@ -63,7 +63,7 @@ describe("the server", () => {
     expect((await harness.call("GetClusterState", {})).error).toBeUndefined();
     expect(await harness.refused("DeleteIndex", { index_name: "logs" })).toEqual({
       code: status.PERMISSION_DENIED,
-      text: "a caller in plain text has the role reader, and DeleteIndex takes the role coordination",
+      text: "a client without TLS has the role reader, but DeleteIndex requires the role coordination",
       errorCode: "permission_denied",
     });
     expect(denied).toMatchObject([{ name: "DeleteIndex", caller: { via: "plain" } }]);

@@ -81,7 +81,7 @@ describe("intents", () => {
     expect(noKind.text).toContain("kind is required");
     const kind = "NODE_INTENT_KIND_RESTART";
     const endless = await client.refused("SetNodeIntent", { node_id: "n1", kind, owner: "eve" });
-    expect(endless.text).toContain("needs expires_in_ms");
+    expect(endless.text).toContain("requires expires_in_ms");
     const nameless = await client.refused("SetNodeIntent", { kind, expires_in_ms: 5 });
     expect(nameless.code).toBe(status.INVALID_ARGUMENT);
     const unnamed = await client.refused("ClearNodeIntent", {});
@@ -297,7 +297,7 @@ describe("a node that is gone", () => {
       return `${String(code)} ${text}`;
     };
     expect(await refused("n9")).toContain(`${String(status.NOT_FOUND)} node not found: n9`);
-    expect(await refused("n1")).toContain("node [n1] is not gone: it is healthy, not offline");
+    expect(await refused("n1")).toContain("node [n1] may still be running: it is healthy, not offline");
     scene.lose("n1");
     scene.lose("n2");
     // The primary of logs went to n2, so that n1 has the only copy of books alone.

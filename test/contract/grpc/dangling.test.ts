@@ -107,15 +107,15 @@ describe("AdoptIndex", () => {
     harness.deps.leaderQueries.shown.delete("n2");
     const request = { index_name: "books", settings: { number_of_shards: 1 } };
     const refused = await client.refused("AdoptIndex", request);
-    expect(refused.text).toMatch(/on node \[n2\], too, which does not answer/);
+    expect(refused.text).toMatch(/also on node \[n2\], which does not answer/);
     const { shards } = await client.ok("AdoptIndex", { ...request, accept_data_loss: true });
     expect(shards).toMatchObject([{ node_id: "n1" }]);
   });
 
   it.each([
-    ["a name that no node shows", { index_name: "none" }, /no data node shows a dangling/],
+    ["a name that no node shows", { index_name: "none" }, /no data node reports a dangling/],
     ["no name", {}, /index_name is required/],
-    ["no number of shards", { index_name: "books" }, /say how many shards index \[books\] had/],
+    ["no number of shards", { index_name: "books" }, /specify how many shards index \[books\] had/],
     [
       "too small a number",
       { index_name: "books", settings: { number_of_shards: 1 } },
@@ -185,12 +185,12 @@ describe("DiscardIndex", () => {
     [
       "two indices of a name",
       { index_name: "twice", ...accepted },
-      /name one of their uuids: t, u/,
+      /specify one of their UUIDs: t, u/,
     ],
     [
       "what is known by name only",
       { index_name: "plain", ...accepted },
-      /node \[g1\] tells shards/,
+      /node \[g1\] identifies shards/,
     ],
     ["what a node away holds", { index_name: "away", ...accepted }, /\[n3\] does not answer/],
   ])("refuses %s", async (_, request, text) => {

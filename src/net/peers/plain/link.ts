@@ -100,7 +100,7 @@ export class PlainLink {
     );
     this.#state = { kind: "opening", connection };
     this.#setTimer(plainOpeningTimeoutMs, () => {
-      connection.abort("it was not accepted in time");
+      connection.abort("the peer did not accept the connection in time");
     });
   }
 
@@ -130,7 +130,7 @@ export class PlainLink {
       const id = this.#forwardId;
       const timer = this.#clock.after(timeoutMs, () => {
         this.#forwards.delete(id);
-        reject(unanswered("it took too long"));
+        reject(unanswered("the request timed out"));
       });
       this.#forwards.set(id, { resolve, reject, timer });
       state.connection.sendWithOthers({ kind: "forward", id, request });
@@ -140,7 +140,7 @@ export class PlainLink {
   /** Closes the connection and does not reopen it. */
   close(): void {
     const state = this.#state;
-    this.#markDown("it was closed");
+    this.#markDown("the connection was closed");
     if (state.kind !== "down") state.connection.close();
   }
 

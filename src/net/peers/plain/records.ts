@@ -90,7 +90,7 @@ export function encodeFrame(records: readonly PlainRecord[], bodyBytes: number):
   const frame = Buffer.allocUnsafe(frameHeadBytes + bodyBytes);
   const writer = new Writer(frame, frameHeadBytes);
   for (const record of records) writeRecord(writer, record);
-  assert(writer.at === frame.length, "a frame is as long as its records");
+  assert(writer.at === frame.length, "the frame size must equal the size of its records");
   frame.writeUInt32LE(bodyBytes, 0);
   frame.writeUInt32LE(crc32(frame.subarray(frameHeadBytes)), 4);
   return frame;
@@ -136,7 +136,7 @@ class Writer {
   }
 
   number(value: number): void {
-    assert(Number.isSafeInteger(value) && value >= 0, "a number in a frame is a safe integer");
+    assert(Number.isSafeInteger(value) && value >= 0, "frame values must be safe integers >= 0");
     this.#view.setUint32(this.at, value % wordRange, true);
     this.#view.setUint32(this.at + 4, Math.floor(value / wordRange), true);
     this.at += 8;
@@ -421,13 +421,13 @@ export const openingBytes: number = 4 + tokenBytes;
 export function encodeOpening(token: string): Buffer {
   const opening = Buffer.from([plainFirstByte, 0x51, 0x44, plainVersion]);
   const bytes = Buffer.concat([opening, Buffer.from(token, "hex")]);
-  assert(bytes.length === openingBytes, "a token has its length");
+  assert(bytes.length === openingBytes, "invalid connection token length");
   return bytes;
 }
 
 /** Returns the token, or undefined if the version is unknown. */
 export function decodeOpening(bytes: Buffer): string | undefined {
-  assert(bytes.length === openingBytes, "an opening is complete");
+  assert(bytes.length === openingBytes, "incomplete connection opening");
   const token = bytes.toString("hex", openingBytes - tokenBytes);
   return encodeOpening(token).equals(bytes) ? token : undefined;
 }

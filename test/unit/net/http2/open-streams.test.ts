@@ -24,5 +24,5 @@ it("finds by their ids what a Map would after the same steps", () => {
   }
   expect(() => {
     streams.add({ id: 1 });
-  }).toThrow("ids of streams grow");
+  }).toThrow("stream IDs must increase");
 });

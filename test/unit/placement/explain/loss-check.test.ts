@@ -65,7 +65,7 @@ describe("the simulation of losses", () => {
         text: "If zone a is lost, 12 shards cannot be placed",
         consequences: [
           expect.stringMatching(/^For example, \w+ would use 86.7 % of its 100.0 GiB disk, above/),
-          "Other losses that do harm: zone b and zone c",
+          "Other losses that would put shards at risk: zone b and zone c",
         ],
         advice: "Add data nodes, delete data, or raise the limit",
         commands: ["plan --remove-zone zone=a", "node list"],

@@ -143,7 +143,7 @@ it("lets changes go on while the disk is full, keeps lines, and counts those tha
   const request = { owner: "o".repeat(200) };
   const count = Math.ceil(waitingBytesMax / 200);
   for (let version = 1; version <= count; version += 1) audit.write({ ...entry, request, version });
-  expect(audit.trouble).toMatch(/ENOSPC.* [1-9]\d* lines wait, [1-9]\d* lost/);
+  expect(audit.trouble).toMatch(/ENOSPC.* [1-9]\d* lines queued, [1-9]\d* lost/);
   expect(log.lines.filter(({ level }) => level === "error")).toHaveLength(1);
   rmSync(path);
   clock.advance(retryMs);

@@ -138,7 +138,7 @@ const mistakes: readonly (readonly [string, RegExp, () => void])[] = [
   ],
   [
     "a certificate of another role",
-    /m1\/tls\.crt: this is not the certificate of a master: it has to name quidditch:\/\/c\/master/,
+    /m1\/tls\.crt: this is not the certificate of a master: it must contain the URI quidditch:\/\/c\/master/,
     () => {
       copyFileSync(
         certificates.path("node", "certificate"),
@@ -165,7 +165,7 @@ const mistakes: readonly (readonly [string, RegExp, () => void])[] = [
   ],
   [
     "a list of revoked certificates that is none",
-    /m1\/revoked\.txt:2: this is no serial number/,
+    /m1\/revoked\.txt:2: this line is not a hexadecimal serial number/,
     () => {
       writeFileSync(certificates.path("m1", "revoked"), "# numbers\nm2\n");
     },

@@ -141,7 +141,7 @@ const unusable: readonly (readonly [name: string, files: Files, reason: RegExp, 
   [
     "for a data node",
     filesOf(issued({ uri: "quidditch://c/node/m1" })),
-    /this is not the certificate of a master: it has to name quidditch:\/\/c\/master\/m1/,
+    /this is not the certificate of a master: it must contain the URI quidditch:\/\/c\/master\/m1/,
     command,
   ],
   [
