@@ -200,11 +200,11 @@ export const backupSyncEveryBytes: number = 8 * 1024 * 1024;
 /** Size of the buffer with which `backup restore` copies a backup file. */
 export const copiedBytesMax: number = 1024 * 1024;
 
-assert(failoverJitterMs < failoverTurnMs, "the random part does not reorder members");
-assert(failoverTurnMs < failoverRetryMs, "the next member tries before a repetition");
-assert(syncSlowMs < syncStalledMs, "a warning precedes the end");
+assert(failoverJitterMs < failoverTurnMs, "jitter does not reorder the candidates");
+assert(failoverTurnMs < failoverRetryMs, "the next candidacy starts before a retry");
+assert(syncSlowMs < syncStalledMs, "a slow sync causes a warning before it ends the process");
 assert(syncWatchGapMs < syncStalledMs, "a paused process is not reported as a slow disk");
-assert(diskCriticalPercent < 100, "critical is less than low");
-assert(diskEnoughPercent > 100, "the upper mark is above the lower one");
-assert(steadyChecksMin < steadyChecksMax, "interruptions prolong the time to a vote");
+assert(diskCriticalPercent < 100, "the critical disk threshold is below disk_low_bytes");
+assert(diskEnoughPercent > 100, "the threshold for enough space is above disk_low_bytes");
+assert(steadyChecksMin < steadyChecksMax, "the wait before a promotion can increase");
 assert(2 * memberSearchIntervalMs <= foundingDelayMs, "founders notice an existing cluster");

@@ -31,7 +31,7 @@ export function nameCluster(
       if (state.clusterName === clusterName) return;
       log.warn(
         { event: "cluster-name-differs", configured: clusterName, actual: state.clusterName },
-        "the cluster has another name than the configuration; the configured name has no effect",
+        "the configured cluster name has no effect, because the cluster already has a different name",
       );
       return;
     }

@@ -119,7 +119,7 @@ export class DaemonTls {
     const all = this.#files;
     new Gauge({
       name: "quidditch_master_tls_certificate_expiry_seconds",
-      help: "Time until a certificate of this member ends",
+      help: "Time until a TLS certificate of this member expires",
       labelNames: ["file"],
       registers: [registry],
       collect() {
@@ -154,7 +154,7 @@ export class DaemonTls {
         onPlain: isRequired
           ? undefined
           : (address) => {
-              const text = "a peer speaks no TLS yet; the connection is plain text";
+              const text = "a peer does not use TLS yet; the connection is not encrypted";
               log.info({ event: "tls-plain-peer", listener, address }, text);
             },
       },

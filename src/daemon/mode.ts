@@ -242,7 +242,7 @@ function belongsToRaftCluster(dataDir: string): boolean {
   } catch (thrown) {
     const code = systemCode(thrown);
     const text =
-      `cannot read data_dir ${dataDir} (${code}), so it is unknown if it belongs to a cluster. Make it ` +
+      `cannot read data_dir ${dataDir} (${code}), which may belong to a Raft cluster. Make it ` +
       "readable, or set control_plane_mode: raft, or change data_dir";
     throw new FatalError(exitCode.config, text, { directory: dataDir }, thrown);
   }

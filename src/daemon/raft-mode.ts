@@ -211,7 +211,7 @@ function openLog(config: MasterConfig, { log, soon, onFatal, advertiseHost }: Mo
   const { access, namespace, cluster } = placeOf(config, ownPod());
   if (access.server === "") {
     const text =
-      "this master does not know the Kubernetes API. Set kubernetes_server, kubernetes_ca_file and " +
+      "this master has no Kubernetes API configured. Set kubernetes_server, kubernetes_ca_file and " +
       "kubernetes_token_file on every master, or run it as a pod, and restart it";
     throw new MasterError("wrong_state", text);
   }

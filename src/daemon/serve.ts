@@ -175,7 +175,7 @@ async function run(
     delete started.daemon;
     log.warn(
       { event: "called", founders },
-      "restarting, because initial members of another cluster list this one",
+      "restarting to form a cluster with other masters that list this member in peers",
     );
     stopDaemon(daemon)
       .then(() => run(founders, started, deps))
@@ -212,7 +212,7 @@ function reload(running: RunningConfig, log: ProcessLogger): void {
   } catch (thrown) {
     if (!(thrown instanceof FatalError)) throw thrown;
     const fields = { event: "config-refused", mistakes: thrown.message.split("\n") };
-    log.error(fields, "the new configuration is wrong; the current one remains");
+    log.error(fields, "the new configuration is invalid; keeping the current one");
   }
 }
 
@@ -470,8 +470,8 @@ async function advertiseHostOf(config: MasterConfig, log: ProcessLogger): Promis
     const { address, isOwn } = found;
     const fields = { event: "advertise-addr-found", address };
     const doubt =
-      "no interface of this host has the address of its name. If the address is wrong, set advertise_addr";
-    if (isOwn) log.info(fields, "other machines use this address");
+      "the host name resolves to an address that no local interface has. If the address is wrong, set advertise_addr";
+    if (isOwn) log.info(fields, "detected the address to advertise to other machines");
     else log.warn(fields, doubt);
     return address;
   }

@@ -98,7 +98,7 @@ describe("a data directory", () => {
       () => {
         rmSync(paths.snapshots, { recursive: true });
       },
-      /no snapshot reaches that far: none is in .*\/snapshots; restore the data directory/,
+      /no snapshot reaches that far: there is no snapshot in .*\/snapshots; restore the data directory/,
     ],
     [
       "whose snapshots were cut",

@@ -37,7 +37,7 @@ export class StateBackups implements BackupAdmin {
     // Resolves once this member has applied the newest version.
     await controlPlane.read("linearizable", options);
     const masters = await this.#masters(options);
-    const state = assertDefined(applied(), "a member that responds takes part");
+    const state = assertDefined(applied(), "a member that serves reads has a state");
     const { cluster } = state;
     const { clusterUuid, clusterName, version } = cluster;
     if (clusterUuid === "" || state.logIndex === 0) {

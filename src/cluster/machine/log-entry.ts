@@ -45,7 +45,7 @@ export function encodeEnvelope(envelope: Envelope): Uint8Array {
   assert(envelope.uuid.length === uuidBytes, "a uuid has 22 characters");
   const { epoch, timeMs, tag } = envelope;
   const numbers = [epoch, timeMs, tag.member, tag.boot, tag.sequence];
-  assert(numbers.every(isWhole), "numbers of an entry are whole and safe");
+  assert(numbers.every(isWhole), "an entry's numbers are non-negative safe integers");
   // Thousands of entries stay in memory. A slice of Node's shared buffer pool would keep the whole
   // pool alive.
   const bytes = Buffer.allocUnsafeSlow(fixedBytes + origin.length + envelope.payload.length);
@@ -74,7 +74,7 @@ export function payloadText({ payload }: Pick<Envelope, "payload">): string {
 /** Returns an error message if this release cannot decode the entry. */
 export function decodeEnvelope(data: Uint8Array): Envelope | string {
   const bytes = Buffer.from(data.buffer, data.byteOffset, data.byteLength);
-  if (bytes.length < fixedBytes) return `an entry of ${String(bytes.length)} bytes is no envelope`;
+  if (bytes.length < fixedBytes) return `the entry is too short (${String(bytes.length)} bytes)`;
   const version = bytes.readUInt8(0);
   if (version !== envelopeVersion)
     return `entry format ${String(version)} is newer than this release`;
@@ -96,7 +96,7 @@ export function decodeEnvelope(data: Uint8Array): Envelope | string {
     isWhole(tag.member) &&
     isWhole(tag.boot) &&
     isWhole(tag.sequence);
-  if (!areWhole) return "a number of the entry is none of this format";
+  if (!areWhole) return "the entry contains an invalid number";
   return {
     kind,
     epoch,

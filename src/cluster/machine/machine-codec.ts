@@ -199,7 +199,7 @@ export function buildMachineState(
   meta: MachineMeta,
   { hash, decoded }: { readonly hash: string; readonly decoded: DecodedState },
 ): MachineState | string {
-  if (hash !== meta.hash) return `the items hash to ${hash}, recorded is ${meta.hash}`;
+  if (hash !== meta.hash) return `the items hash to ${hash}, but the recorded hash is ${meta.hash}`;
   if (!decoded.ok) return decoded.problem;
   const { leader, timeMs, directory } = meta;
   const { logIndex, term } = at;

@@ -122,7 +122,7 @@ export class Machine {
   }
 
   replace(state: MachineState): void {
-    assert(state.logIndex > this.#state.logIndex, "a snapshot leads forward");
+    assert(state.logIndex > this.#state.logIndex, "a snapshot is newer than the current state");
     this.#state = state;
     this.#holdings = Holdings.of(state.cluster);
     this.#hash.restart(state.hash);
@@ -203,7 +203,7 @@ export class Machine {
     const before = this.#state.cluster;
     this.#holdings.follow(applied.changes);
     const moved = applied.state !== before;
-    assert(moved === applied.changes.length > 0, "changes say whether the state changed");
+    assert(moved === applied.changes.length > 0, "changes exist if and only if the state changed");
     if (!moved) {
       this.#advance(entry, { timeMs });
       return { ...nothing, tag, result: applied.result };

@@ -107,7 +107,7 @@ export function revivedDirectory(
     replaces: noMember,
   }));
   const [own] = foundingDirectory([{ memberId, nodeId, address }]).members;
-  const members = [...others, assertDefined(own, "one member begins")];
+  const members = [...others, assertDefined(own, "the founding member exists")];
   members.sort((a, b) => compareNumbers(a.memberId, b.memberId));
   const gone = former.members.filter((one) => !others.some((o) => o.memberId === one.memberId));
   const learners = others.map((one) => one.memberId);
@@ -190,11 +190,11 @@ export function noteOfEntry(data: Uint8Array): MembershipNote | undefined {
 /** Returns an error message if this release cannot apply the entry. */
 export function applyMembershipEntry(directory: Directory, data: Uint8Array): Directory | string {
   const change = decodeMembershipChange(data);
-  if (change === undefined) return "the membership change is of an unknown format";
+  if (change === undefined) return "the membership change has an unknown format";
   const note = decodeNote(change.context);
   if (typeof note === "string") return note;
   const outcome = changeMembership(directory.membership, change);
-  if (!outcome.ok) return `the membership change does not fit: ${outcome.problem}`;
+  if (!outcome.ok) return `the membership change is invalid: ${outcome.problem}`;
   const { membership } = outcome;
   const ids = allMembers(membership);
   const records = new Map(directory.members.map((member) => [member.memberId, member]));
@@ -246,7 +246,7 @@ function decodeNote(context: MembershipChange["context"]): MembershipNote | stri
     typeof origin !== "string" ||
     (add !== undefined && record === undefined) ||
     changes.length < sets.length;
-  if (isMalformed) return "what accompanies the membership change is malformed";
+  if (isMalformed) return "the metadata of the membership change is malformed";
   return {
     origin,
     ...(typeof what === "string" && { what }),
@@ -260,7 +260,7 @@ function parseContext(context: Uint8Array): Readonly<Record<string, unknown>> | 
   try {
     value = JSON.parse(new TextDecoder("utf-8", { fatal: true }).decode(context));
   } catch {
-    return "what accompanies the membership change cannot be read";
+    return "the metadata of the membership change cannot be read";
   }
   if (typeof value !== "object" || value === null) return "the membership change is malformed";
   return value as Record<string, unknown>;
@@ -312,7 +312,7 @@ export function directoryProblem(directory: Directory): string | undefined {
   const ids = allMembers(membership);
   const listed = members.map((member) => member.memberId);
   if (listed.length !== ids.length || !ids.every((id, at) => listed[at] === id)) {
-    return `members ${listed.join(",")} are recorded, ${ids.join(",")} are configured`;
+    return `the member list has IDs ${listed.join(",")}, but the Raft configuration has ${ids.join(",")}`;
   }
   const alsoRemoved = ids.find((id) => removed.includes(id));
   return alsoRemoved === undefined
@@ -335,7 +335,7 @@ export function directoryText(directory: Directory): string {
     ...[voters, votersOutgoing, learners, learnersNext, autoLeave],
     ...[members, directory.removed],
   ]);
-  assert(text.length > 0, "a directory has a text");
+  assert(text.length > 0, "the text of a member directory is not empty");
   return text;
 }
 

@@ -36,7 +36,7 @@ export class WatchHub {
 
   publish(delta: StateDelta): void {
     assert(delta.before === this.#state, "deltas follow each other");
-    assert(delta.after.version === delta.before.version + 1, "one entry is one version");
+    assert(delta.after.version === delta.before.version + 1, "a delta increases the version by 1");
     this.#state = delta.after;
     this.#history.push(pastOf(delta, this.#history.at(-1)));
     this.#historyBytes += weightOf(delta);

@@ -431,8 +431,8 @@ export class RaftMember implements ClusterMember {
   #onRefused(from: MemberId, code: RefusalCode): void {
     if (code === "bootRegress") {
       const detail =
-        `member ${String(from)} has seen later starts of this data directory than number ` +
-        `${String(this.#openedDir.boot.count)}: it is an old copy`;
+        `member ${String(from)} has recorded a start count above this data directory's ` +
+        `${String(this.#openedDir.boot.count)}, so the directory is an old copy`;
       this.#onSuspicion({ reason: "boot-regress", detail });
       return;
     }

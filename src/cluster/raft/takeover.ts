@@ -62,7 +62,7 @@ export async function takeOverCluster(
     const copied = await copy.finish(state);
     const copiedMs = clock.monotonicMs();
     recordCluster(disk, dataDir, { ...copied.formation, logCreated: true });
-    if (signal.aborted) throw new MasterError("stopping", "stopped when the cluster had moved");
+    if (signal.aborted) throw new MasterError("stopping", "stopped after taking over the cluster");
     const durations = {
       takeOverMs: Math.round(takenMs - sinceMs),
       lastEntriesMs: Math.round(copiedMs - takenMs),
@@ -155,7 +155,7 @@ class FollowingCopy implements FollowedCluster {
       this.#onAllApplied = resolve;
       this.#appendWaiting();
     });
-    const copied = assertDefined(this.#openedCopy, "a cluster is followed before it is taken over");
+    const copied = assertDefined(this.#openedCopy, "the local copy is open before the takeover");
     assert(copied.running.machine.state.hash === hash, "the copy is the state that was taken over");
     return copied;
   }

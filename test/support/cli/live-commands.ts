@@ -105,7 +105,7 @@ export const liveCommands: readonly LiveCommand[] = [
   { line: "debug bundle {scratch}/bundle.gz", says: /^\S+bundle\.gz$/m },
   { line: "debug log-level debug --for 1m", says: /^log level of m1: debug until .* info$/ },
   { line: "cluster rewrite", says: /but this cluster uses Raft/, exit: refused },
-  { line: "cluster move --to kubernetes", says: /does not know the Kubernetes API/, exit: refused },
+  { line: "cluster move --to kubernetes", says: /has no Kubernetes API configured/, exit: refused },
   { line: "tls init --dir {scratch}/tls", says: /^created the CA certificate/ },
   { line: "tls issue node n1 --dir {scratch}/tls", says: /certificate for the node n1/ },
   { line: "tls list --dir {scratch}/tls", says: /\bn1\b/ },

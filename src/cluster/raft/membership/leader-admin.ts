@@ -163,7 +163,7 @@ export class LeaderAdmin {
       texts.push(`Last automatic change, ${ago} ago: ${what}.`);
     }
     if (this.#isComplete || this.#next?.kind !== "none") return texts;
-    const { reason = "all members are checked first", earliestInChecks } = this.#next;
+    const { reason = "the leader must check all members first", earliestInChecks } = this.#next;
     const next =
       earliestInChecks === undefined
         ? "No automatic change is possible now"
@@ -238,7 +238,7 @@ export class LeaderAdmin {
         return plan.memberId;
       case "handOver":
         await this.#handOver(budget);
-        throw new MasterError("not_leader", "leadership was transferred first");
+        throw new MasterError("not_leader", "leadership was transferred before the change");
       case "change": {
         const { logIndex, term } = this.#propose(plan);
         await this.#awaitChange(logIndex, term, budget);

@@ -131,7 +131,7 @@ export class RaftMemberAdmin implements MemberAdmin {
   /** The outcome is unknown if any leader may have received the operation. */
   #timeoutError(firstLeader: MemberId, lastError: string): MasterError {
     if (firstLeader !== noMember) {
-      return new MasterError("deadline", "the result is unknown: list the members");
+      return new MasterError("deadline", "the result is unknown: check the member list");
     }
     return this.#stopped
       ? new MasterError("stopping", this.#waitsBecause() ?? stoppingText)

@@ -145,7 +145,7 @@ export function planRejoin(
   const outdated = refuseOutdated(view, newcomer, peerAddress);
   if (outdated !== undefined) return outdated;
   if (newcomer.memberId !== newMemberId) {
-    const message = `at ${peerAddress} is member ${String(newcomer.memberId)}, not ${String(newMemberId)}`;
+    const message = `the member at ${peerAddress} has ID ${String(newcomer.memberId)}, not ${String(newMemberId)}`;
     return { kind: "refuse", code: "wrong_state", message };
   }
   const add = recordFor(view, { ...newcomer, nodeId }, peerAddress);
@@ -204,7 +204,7 @@ export function planUpdate(
   const label = labelOf(directory, memberId);
   if (found.memberId !== memberId) {
     const who = `${found.nodeId} (id ${String(found.memberId)})`;
-    const message = `at ${address} is ${who}, not ${label}`;
+    const message = `the member at ${address} is ${who}, not ${label}`;
     return { kind: "refuse", code: "invalid_argument", message };
   }
   const what = `moving ${label} from ${record.address} to ${address}`;
@@ -286,7 +286,7 @@ export function quorumProblem(
   isReachable: (member: MemberId) => boolean,
 ): string | undefined {
   const outcome = changeMembership(directory.membership, planned.change);
-  if (!outcome.ok) return `${planned.what} does not fit the members: ${outcome.problem}`;
+  if (!outcome.ok) return `${planned.what} is an invalid membership change: ${outcome.problem}`;
   const { voters, votersOutgoing } = outcome.membership;
   const before = directory.membership.voters;
   const isSame = voters.length === before.length && voters.every((id) => before.includes(id));

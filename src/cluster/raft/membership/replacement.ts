@@ -141,7 +141,7 @@ function obstacleTo(sight: ReplacementInput, members: readonly Member[]): string
   const { view, isBusy, lostAfterChecks } = sight;
   const { featureVersion = 1, directory } = view;
   if (!isEnabled({ featureVersion }, "spares")) {
-    return "lost masters are not replaced before `quidditch-admin upgrade finish`";
+    return "lost masters are replaced only after you run `quidditch-admin upgrade finish`";
   }
   if (isBusy || directory.membership.votersOutgoing.length > 0) {
     return "another change of the members is running";

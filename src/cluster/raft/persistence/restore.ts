@@ -99,7 +99,7 @@ export class Stores {
     if (stored !== undefined) {
       witnesses.push({ source: "the state store", logIndex: stored.logIndex });
     }
-    const lacking = doubts.join("; ") || `none is in ${this.snapshots.directory}`;
+    const lacking = doubts.join("; ") || `there is no snapshot in ${this.snapshots.directory}`;
     return { stored, snapshot, lacking, witnesses };
   }
 

@@ -190,7 +190,7 @@ async function* piecesOf(
 
 export function nothingToRestore(floorLogIndex: number, why: string): FatalError {
   const text =
-    `the log begins behind position ${String(floorLogIndex)}, and no snapshot reaches that far: ` +
+    `the log starts after position ${String(floorLogIndex)}, and no snapshot reaches that far: ` +
     `${why}; restore the data directory from a copy, or replace this member`;
   return new FatalError(exitCode.dataRefused, text, { floorLogIndex });
 }

@@ -37,8 +37,8 @@ const bootsKind: SmallFileKind = {
   name: "boots",
   version: 1,
   remedy:
-    "it counts the starts of this data directory, and the other members would take a wrong count " +
-    "for an old copy of the disk: restore the file, or replace this member with an empty one",
+    "the file counts the starts of this data directory, and a wrong count makes the other members " +
+    "treat it as an old copy: restore the file, or replace this member with an empty one",
 };
 
 export class BootLedger {

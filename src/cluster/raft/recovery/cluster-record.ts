@@ -101,7 +101,7 @@ export function compareWithDirectory(
 export function outdatedError(nodeId: string, featureVersion: number): FatalError {
   const text =
     `the other members reject ${nodeId}, because this release supports feature versions up to ` +
-    `${String(featureVersion)} and the cluster has a newer one: start the release of the others`;
+    `${String(featureVersion)} and the cluster has a newer one: start this member with their release`;
   return new FatalError(exitCode.dataRefused, text, { featureVersion });
 }
 

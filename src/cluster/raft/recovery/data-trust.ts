@@ -81,7 +81,7 @@ export function openDataDirectory(
     const detail = thrown.message;
     if (othersOf(options, identity, disk).length === 0) {
       const text =
-        "the number of starts is damaged and restarts at 1: no other member depends on it";
+        "reset the data directory's damaged start counter to 1, because no other member depends on it";
       deps.logger.warn({ event: "boots-damaged", detail }, text);
       const ledger = BootLedger.beginAnew(dataDir, nonce, counting);
       return { identity, boot: ledger.own, ledger, suspicion: undefined };
@@ -136,7 +136,7 @@ export async function healDirectory(
   const members = await announceCluster({ identity, options }, deps, () =>
     awaitLeader(old, { ...deps, log: logger }),
   );
-  if (deps.signal.aborted) throw new MasterError("stopping", "stopped while waiting to heal");
+  if (deps.signal.aborted) throw new MasterError("stopping", "stopped while waiting to rejoin");
   const { reason } = suspicion;
   const addresses = members.filter((address) => address !== peerAddress);
   refuseAnswering({ memberId, nonce, peerAddress, dataDir }, await probeAll(addresses, deps));

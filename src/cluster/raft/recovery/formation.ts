@@ -171,8 +171,8 @@ function decideWithoutCluster(
 }
 
 function severalClusters(verdicts: readonly PeerVerdict[]): FormationStep {
-  const places = verdicts.map(({ address, formation }) => `${address} to ${formation.clusterUuid}`);
-  const text = `the peers belong to different clusters (${places.join(", ")}): list the members of one`;
+  const places = verdicts.map(({ address, formation }) => `${address} in ${formation.clusterUuid}`);
+  const text = `the peers belong to different clusters (${places.join(", ")}): list only members of one cluster in peers`;
   return { kind: "refuse", exit: exitCode.config, text };
 }
 
@@ -356,7 +356,7 @@ function decideFounding(probed: readonly ProbedAddress[], self: FormingMember): 
   const waiting = probed.flatMap(({ answer }) => (answer?.joining === true ? answer.memberId : []));
   const founder = members.find(({ memberId }) => !waiting.includes(memberId));
   if (founder?.memberId !== self.memberId) {
-    return { kind: "wait", why: `${founder?.nodeId ?? "no member"} founds the cluster` };
+    return { kind: "wait", why: `${founder?.nodeId ?? "no member"} will create the cluster` };
   }
   return { kind: "found", members, featureVersion: commonFeatureVersion(probed) };
 }

@@ -94,7 +94,7 @@ export async function awaitLeader(
   const addresses = new Set(old.addresses);
   let lastMajority = "";
   for (;;) {
-    if (deps.signal.aborted) throw new MasterError("stopping", "stopped while waiting to heal");
+    if (deps.signal.aborted) throw new MasterError("stopping", "stopped while waiting to rejoin");
     const probed = await probeAll(sortedStrings(addresses), deps);
     for (const address of knownAddresses(probed, old)) addresses.add(address);
     const step = decideHealing(probed, old);
@@ -102,7 +102,7 @@ export async function awaitLeader(
     const majority = step.kind === "heal" ? step.processes.join() : "";
     if (step.kind === "heal" && majority === lastMajority) return step.addresses;
     lastMajority = majority;
-    const why = step.kind === "wait" ? step.why : `checking the majority of ${step.leader} again`;
+    const why = step.kind === "wait" ? step.why : `rechecking the quorum of ${step.leader}`;
     deps.onWait?.(why);
     if (deps.clock.monotonicMs() - loggedAtMs >= healingReminderMs) {
       loggedAtMs = deps.clock.monotonicMs();

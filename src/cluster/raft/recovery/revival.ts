@@ -117,8 +117,8 @@ export function decideRevival(
   if (former.isBackup === true) {
     if (present.size === 0) return { kind: "begin" };
     const why =
-      `${names} has newer data of the cluster than the backup: restart the cluster from that ` +
-      "(`quidditch-admin cluster revive`), or stop it permanently";
+      `${names} has newer data than the backup: restart the cluster from that member ` +
+      "(`quidditch-admin cluster revive`), or stop that member permanently";
     return { kind: "wait", why };
   }
   const { voters, votersOutgoing } = former.directory.membership;

@@ -201,7 +201,7 @@ export class SelfCheck {
     const theirs = hashes.get(majority[0] ?? self) ?? "";
     const detail =
       `at log position ${String(at)} this member's state hashes to ${hashes.get(self) ?? ""}, ` +
-      `that of the members ${majority.join(", ")} to ${theirs}`;
+      `but the state of members ${majority.join(", ")} hashes to ${theirs}`;
     this.#deps.onSuspicion({ reason: "state-diverged", detail });
   }
 
@@ -252,7 +252,7 @@ type ComparisonVerdict =
 
 export function compareStates({ self, membership, hashes }: Comparison): ComparisonVerdict {
   const own = hashes.get(self);
-  assert(own !== undefined, "a member compares with itself");
+  assert(own !== undefined, "the compared hashes include this member's hash");
   const members = [...hashes.keys()].sort(compareNumbers);
   const differing = members.filter((member) => hashes.get(member) !== own);
   if (differing.length === 0) return { kind: "equal" };
@@ -320,7 +320,7 @@ export class StateHashes {
 
   /** Records the hash at `logIndex`. Positions that a snapshot has skipped are never compared. */
   onApplied(logIndex: number, source: HashSource): void {
-    assert(logIndex >= this.#last.logIndex, "what is applied only grows");
+    assert(logIndex >= this.#last.logIndex, "the applied log position never decreases");
     const at = new OwnHash(logIndex, source);
     this.#own.set(logIndex, at);
     this.#changesCount += at.changesCount;

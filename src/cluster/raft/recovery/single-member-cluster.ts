@@ -106,7 +106,7 @@ export class FounderInvitations {
     const fields = { event: "call-not-followed", founders, why };
     logger.warn(
       fields,
-      "other masters invite this member to form a cluster, which is not possible yet",
+      "other masters have invited this member to form a cluster, but it cannot join them yet",
     );
   }
 }

@@ -388,7 +388,7 @@ export class WalWatchdog {
     }
     if (!this.#warned) {
       this.#warned = true;
-      this.#deps.log.warn({ event: "disk-slow", waitedMs }, "the disk of the log is slow");
+      this.#deps.log.warn({ event: "disk-slow", waitedMs }, "syncing the Raft log to disk is slow");
     }
     if (waitedMs < syncStalledMs) return;
     const { dataDir, onFatal } = this.#deps;

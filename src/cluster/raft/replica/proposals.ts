@@ -382,7 +382,7 @@ export class LeaderRoute {
     const { tag, origin } = proposal;
     const { role, term } = driver.softState;
     if (role !== "leader" || term !== proposal.epoch) {
-      return rejection("not_leader", "not the leader of that epoch");
+      return rejection("not_leader", "this member is not the leader in the proposal's epoch");
     }
     if (this.#appendedTags.has(tag)) return { accepted: true };
     if (disk.refusal !== undefined) return rejection("overloaded", disk.refusal);
@@ -449,7 +449,7 @@ export class LeaderRoute {
     const electedAtMs = time.nowMs();
     const { aheadMs } = time;
     if (aheadMs >= timeAheadMs) {
-      const text = "the last entry has a later time than this clock: one of the clocks was wrong";
+      const text = "the last log entry's timestamp is in the future: check the masters' clocks";
       logger.warn({ event: "time-ahead", aheadMs }, text);
     }
     const leader: EpochLeader = { epoch, memberId, nodeId, grpcAddress, electedAtMs };
@@ -464,7 +464,7 @@ export class LeaderRoute {
     });
     const result = driver.withNode((node) => node.propose([entry]));
     if (!result.ok) {
-      logger.error({ event: "epoch-refused", reason: result.reason }, "cannot lead");
+      logger.error({ event: "epoch-refused", reason: result.reason }, "cannot assume leadership");
     }
   }
 }

@@ -82,8 +82,8 @@ describe("envelope", () => {
     ["no version", 0, 0, "entry format 0"],
     ["a newer kind", 1, 2, "entry kind 2 is newer"],
     ["an origin beyond the end", 2, 255, "origin is cut off"],
-    ["a number that is none", 4, 0xff, "a number of the entry"],
-    ["a negative number", 12, 0xc0, "a number of the entry"],
+    ["a number that is none", 4, 0xff, "an invalid number"],
+    ["a negative number", 12, 0xc0, "an invalid number"],
   ])("%s is refused in words", (_, at, value, words) => {
     const bytes = encodeEnvelope({
       kind: "command",
@@ -112,7 +112,7 @@ describe("envelope", () => {
     const tag = { member: 2 ** 60, boot: 1, sequence: 1 };
     const head = { kind: "command", epoch: 1, timeMs: 1, tag, uuid: "u".repeat(22) } as const;
     expect(() => encodeEnvelope({ ...head, origin: "", payload: new Uint8Array() })).toThrow(
-      "whole and safe",
+      "non-negative safe integers",
     );
   });
 });

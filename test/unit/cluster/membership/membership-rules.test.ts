@@ -222,7 +222,7 @@ describe("a member that comes back under a new id", () => {
   it.each<[string, PlanView, ProbeAnswer, Partial<typeof request>, string]>([
     ["from elsewhere", three, back, { peerAddress: "h9:1" }, "m3 is at h3:1, not at h9:1"],
     ["of nobody", three, back, { memberId: 9 }, "node_not_found"],
-    ["that is not there", three, newcomer(6), {}, "at h3:1 is member 6, not 7"],
+    ["that is not there", three, newcomer(6), {}, "the member at h3:1 has ID 6, not 7"],
     [
       "with an id of old",
       { ...three, directory: { ...three.directory, removed: [7] } },
@@ -402,7 +402,7 @@ describe("a member that moved", () => {
     expect(moved.directory.membership).toEqual(three.directory.membership);
     expect(planUpdate(moved, newcomer(2), moveSecond)).toEqual({ kind: "done", memberId: 2 });
     const another = planUpdate(three, newcomer(3), moveSecond);
-    expect(refusal(another)).toBe("invalid_argument: at h7:1 is m3 (id 3), not m2");
+    expect(refusal(another)).toBe("invalid_argument: the member at h7:1 is m3 (id 3), not m2");
     const nobody = planUpdate(three, newcomer(9), { ...moveSecond, memberId: 9 });
     expect(refusal(nobody)).toContain("node_not_found");
   });

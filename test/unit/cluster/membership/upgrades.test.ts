@@ -184,7 +184,7 @@ describe("the feature version", () => {
     const [thrown] = members.takeFatal();
     expect(thrown).toBeInstanceOf(FatalError);
     expect(thrown).toMatchObject({ exit: exitCode.dataRefused });
-    expect(String(thrown)).toContain("start the release of the others");
+    expect(String(thrown)).toContain("start this member with their release");
     const refused = members.events.filter(({ event }) => event === "member-outdated");
     expect(refused.map(({ at, member }) => [at, member])).toContainEqual([0, "m3"]);
   });

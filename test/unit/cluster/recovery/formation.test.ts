@@ -161,7 +161,7 @@ describe("one round of probes", () => {
 
   it("the others wait for the founder", () => {
     const step = decideFormation(all, { ...self, nonce: 102, memberId: 2 });
-    expect(step).toEqual({ kind: "wait", why: "m1 founds the cluster" });
+    expect(step).toEqual({ kind: "wait", why: "m1 will create the cluster" });
   });
 
   it.each([
@@ -345,7 +345,7 @@ describe("one round of probes", () => {
     const other = answer(7, { formation: { ...formationOf(7), clusterUuid: "another" } });
     const step = decideFormation(probes(undefined, mine, other), self);
     expect(step).toMatchObject({
-      text: expect.stringContaining("(b:1 to theirs, c:1 to another)") as string,
+      text: expect.stringContaining("(b:1 in theirs, c:1 in another)") as string,
     });
   });
 

@@ -553,7 +553,7 @@ describe("a change of the members", () => {
     const removing = failureOf(members.admin(asked).administer(operation, { budgetMs: 300 }));
     expect(await members.settle(removing)).toEqual({
       code: "deadline",
-      message: "the result is unknown: list the members",
+      message: "the result is unknown: check the member list",
     });
     members.resume(leader);
     await endsRemoved(members, gone);
