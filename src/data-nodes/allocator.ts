@@ -32,8 +32,8 @@ interface PlanRequest {
 }
 
 /**
- * Proposes one set of assignments at a time, because the next set depends on the result. The
- * planner keeps running while a proposal is pending.
+ * Proposes assignments of copies to nodes, one set at a time, because the next set depends on the
+ * result. The planner keeps running while a proposal is pending.
  */
 export class Allocator {
   readonly #session: Session;
@@ -90,7 +90,8 @@ export class Allocator {
   }
 
   /**
-   * Called after a change outside the state: statistics, reports or rejected orders of data nodes.
+   * Requests an allocator run and a plan after a change outside the state: statistics, reports or
+   * rejected orders of data nodes.
    */
   noteChange(nowMs: number): void {
     this.#isDue = true;
@@ -128,8 +129,8 @@ export class Allocator {
   }
 
   /**
-   * Runs while no data node is ready to get copies (see `NodeTracker.ready`). Proposes
-   * `shard.noPlace`, the command that records that no data node can take a new shard.
+   * Proposes `shard.noPlace`, the command that records that no data node can take a new shard. Runs
+   * while no data node is ready to get copies (see `NodeTracker.ready`).
    */
   #reportMissingNodes(nowMs: number): void {
     const isDue = this.#isDue || nowMs >= this.#wakeAtMs;
@@ -160,10 +161,10 @@ export class Allocator {
   }
 
   /**
-   * Urgent plan requests wait only for a minimum time since the previous plan. Others wait until no
-   * copy is being placed, created or moved, but at most for `planUnsettledMs`. Others also wait
-   * briefly after the creation of an index, whose copies are already spread evenly when they are
-   * placed.
+   * Starts the requested plan when it is due: an urgent request waits only for a minimum time since
+   * the previous plan. Others wait until no copy is being placed, created or moved, but at most for
+   * `planUnsettledMs`. Others also wait briefly after the creation of an index, whose copies are
+   * already spread evenly when they are placed.
    */
   #startPlan(nowMs: number): void {
     if (this.#isStuck(nowMs)) this.#requestPlan(true, nowMs);
@@ -256,7 +257,7 @@ export class Allocator {
     const fields = { event: "no-place", count: refused.length, index, shard };
     log.warn(
       fields,
-      "no data node may take the new shards; to see why: quidditch-admin shard explain",
+      "new shards cannot be assigned to any data node; to see why: quidditch-admin shard explain",
     );
   }
 
@@ -500,8 +501,8 @@ export class NewIndexPlacer {
   }
 
   /**
-   * Entries must expire, because {@link note} is never called for an `index.create` command that
-   * was rejected.
+   * Removes expired pending creations, because {@link note} is never called for an `index.create`
+   * command that was rejected.
    */
   #removeExpired(nowMs: number): void {
     for (const [name, { sinceMs }] of this.#pendingCreations) {

@@ -42,7 +42,7 @@ export interface LeaderQueries {
   view(): ClusterView | undefined;
   /** Moves of copies that the planner has chosen, and that have not started yet. */
   moves(): UpcomingMoves | undefined;
-  /** Undefined if the node is not a registered data node. */
+  /** Figures of a node, or undefined if it is not a registered data node. */
   nodeFigures(nodeId: string): NodeFigures | undefined;
   /** Bytes of a copy that a recovering node has reported, or undefined if it has reported none. */
   recoveredBytes(nodeId: string, copy: RecoveringCopy): number | undefined;
@@ -56,7 +56,7 @@ export interface LeaderQueries {
 
 /** Runs one {@link LeaderSession} while this member leads. */
 export interface Controller {
-  /** Has no effect if this member does not lead. */
+  /** Records the heartbeat of a node, but only if this member leads. */
   heartbeat(nodeId: string, stats: ReportedStats): void;
   /**
    * Returns the wall-clock time of the node's last heartbeat or response, or undefined if this

@@ -28,8 +28,9 @@ export interface CallLimits {
 /** A client for one data node, which connects on demand. */
 export interface DataNodeClient {
   /**
-   * If `leader` is given, a node with the capability `fencing` stores its epoch, and from then on
-   * rejects the orders of earlier leaders.
+   * Requests the statistics of the node, and optionally its shards. If `leader` is given, a node
+   * with the capability `fencing` stores its epoch, and from then on rejects the orders of earlier
+   * leaders.
    */
   getNodeStats(
     options: {

@@ -246,7 +246,7 @@ export function answerWith(stats: StatsMessage, shards: readonly ReportedShard[]
   };
 }
 
-/** Ignores impossible figures. */
+/** Returns the reported workloads of copies, omitting those with impossible figures. */
 function workloadsOf({ load }: StatsMessage): readonly ReportedWorkload[] | undefined {
   const isSane = (msPerSec: number): boolean =>
     msPerSec >= 0 && msPerSec <= bounds.workloadMsPerSecMax;
@@ -275,7 +275,7 @@ function problemsOf({
   }));
 }
 
-/** Ignores impossible figures. */
+/** Returns the reported disk usage, or undefined if it is missing or impossible. */
 function diskOf(stats: StatsMessage): DiskFigures | undefined {
   const { disk_total_bytes: totalBytes, disk_used_bytes: usedBytes } = stats;
   if (totalBytes === undefined || usedBytes === undefined) return undefined;
@@ -334,7 +334,7 @@ export class NodeAnswerReader {
   #previousShards: readonly ReportedShard[] = [];
   #nextPosition = 0;
 
-  /** @throws RangeError if the message is invalid. */
+  /** Parses one answer, or throws a RangeError if the message is invalid. */
   read(bytes: Buffer): NodeAnswer {
     const fields = new ProtoBytes(bytes);
     const stats: Mutable<StatsMessage> = emptyStats();
@@ -547,5 +547,5 @@ function isSame(known: ReportedShard, shard: ReportedShard): boolean {
 }
 
 function mustEndAt(fields: ProtoBytes, end: number): void {
-  if (fields.at !== end) throw new RangeError("a field ends outside its message");
+  if (fields.at !== end) throw new RangeError("a field extends beyond the end of its message");
 }

@@ -121,7 +121,7 @@ export class DeletedIndices {
     this.#purge(purges);
   }
 
-  /** If the proposal is lost, the next check repeats it. */
+  /** Proposes the purge of a batch, which the next check repeats if the proposal is lost. */
   #purge({ reasons, isFull }: PurgeBatch): void {
     if (reasons.size === 0) return;
     const { proposer, log, clock } = this.#deps;
@@ -146,8 +146,9 @@ export class DeletedIndices {
   }
 
   /**
-   * Ignores nodes without the capability `peer_recovery`, because they keep the files even after a
-   * purge.
+   * Adds the deleted indices whose name is in use again, if one of their nodes cannot store two
+   * indices with one name. Ignores nodes without the capability `peer_recovery`, because they keep
+   * the files even after a purge.
    */
   #addNameConflicts(name: string, purges: PurgeBatch): PurgeBatch {
     const { indices, nodes, tombstones } = this.#deps.view.state;
@@ -164,7 +165,7 @@ export class DeletedIndices {
       purges.add(
         uuid,
         this.#restorable.get(uuid),
-        `${holder} cannot have two indices with one name`,
+        `${holder} cannot store two indices with the same name`,
       );
     }
     return purges;
@@ -180,7 +181,11 @@ export class DeletedIndices {
         this.#restorable.size - purges.reasons.size > limits.keptIndicesCountMax ||
         shardsLeft > limits.keptShardsCountMax;
       if ((!isDue && !isTooMany) || purges.isFull) break;
-      purges.add(uuid, kept, isDue ? "its time has passed" : "too many deleted indices are kept");
+      purges.add(
+        uuid,
+        kept,
+        isDue ? "retention period expired" : "too many deleted indices are kept",
+      );
       shardsLeft -= kept.shardsCount;
     }
     return purges;
@@ -254,7 +259,10 @@ export class DeletedIndices {
   }
 }
 
-/** Returns undefined if a purge frees no space, because the node keeps the files anyway. */
+/**
+ * Returns the disk usage after a purge, or undefined if the usage is unknown or the node keeps the
+ * files anyway.
+ */
 function diskAfter({ disk, record }: NodeTracker, freedBytes: number): DiskFigures | undefined {
   if (disk === undefined || !hasCapability(record, "peer_recovery")) return undefined;
   return { ...disk, usedBytes: disk.usedBytes - freedBytes };

@@ -74,7 +74,10 @@ export class DiskGuard {
     );
   }
 
-  /** Returns false if the limit for proposals is reached. */
+  /**
+   * Proposes to set or remove the block of an index, or returns false if the limit for proposals is
+   * reached.
+   */
   #propose(
     name: string,
     change: { readonly value: string | null; readonly why: string; readonly nowMs: number },

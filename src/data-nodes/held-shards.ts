@@ -54,9 +54,9 @@ interface ShardEntries {
 }
 
 /**
- * Unchanged shards stay the same objects, so that a report needs memory only for its changes. If a
- * node reports no allocation IDs, its shards get their IDs from the orders that it has acknowledged
- * to this leader.
+ * Stores the shards of one node, and reuses the objects of unchanged shards, so that a report needs
+ * memory only for its changes. If a node reports no allocation IDs, its shards get their IDs from
+ * the orders that it has acknowledged to this leader.
  */
 export class HeldShards implements HeldView {
   #requestedAtVersion = 0;
@@ -120,7 +120,7 @@ export class HeldShards implements HeldView {
     return { changed, resized, incomplete };
   }
 
-  /** `startsAtOnce` is true if the copy needs no recovery. */
+  /** Applies an acknowledged order, where `startsAtOnce` means that the copy needs no recovery. */
   acknowledge(order: Order, startsAtOnce: boolean): void {
     const key = shardKey(order.indexName, order.shard);
     const others = this.of(key).filter((entry) => !isTargetOf(entry, order));

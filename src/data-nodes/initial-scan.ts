@@ -31,7 +31,7 @@ export class InitialScan {
     this.#steps = scanIndices(state, nowMs, timeMs);
   }
 
-  /** Returns undefined until the last part is scanned. */
+  /** Scans the next part of the state, and returns the result after the last part. */
   scanSome(): ScannedState | undefined {
     for (let shards = 0; shards < limits.scannedShardsPerIterationCountMax;) {
       const step = this.#steps.next();
@@ -42,7 +42,7 @@ export class InitialScan {
   }
 }
 
-/** Yields the number of scanned shards. */
+/** Scans one index per step, and yields its number of shards. */
 function* scanIndices(
   state: ClusterState,
   nowMs: number,

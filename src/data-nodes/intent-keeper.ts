@@ -44,7 +44,10 @@ export class IntentKeeper {
     }
   }
 
-  /** `intent` is undefined if it was removed, and `timeMs` is the current wall-clock time. */
+  /**
+   * Tracks a changed intent (undefined if it was removed), and schedules its expiry relative to the
+   * current wall-clock time `timeMs`.
+   */
   noteIntent(
     key: string,
     intent: NodeIntent | undefined,

@@ -44,9 +44,9 @@ export interface SessionStats {
 }
 
 /**
- * Runs from the first applied entry of an epoch until this member no longer leads. An event
- * schedules an iteration, in which each component processes the changes since the last iteration. A
- * closed session sends and proposes nothing.
+ * Manages the data nodes from the first applied entry of an epoch until this member no longer
+ * leads. An event schedules an iteration, in which each component processes the changes since the
+ * last iteration. A closed session sends and proposes nothing.
  */
 export class LeaderSession {
   readonly #deps: ControllerDeps;
@@ -384,8 +384,8 @@ export class LeaderSession {
   }
 
   /**
-   * A node that became ready can get copies. Lost nodes need no handling here, because their loss
-   * changes the cluster state.
+   * Reschedules the probes of changed nodes, and wakes the allocator if a node became ready. Lost
+   * nodes need no handling here, because their loss changes the cluster state.
    */
   #processChanged(nowMs: number): void {
     const { agenda, trackers, readiness, view } = this.#session;

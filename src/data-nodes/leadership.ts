@@ -35,7 +35,7 @@ export class LeadershipFence {
     this.#tickedAtMs = deps.clock.monotonicMs();
   }
 
-  /** Must be called regularly to detect pauses of the process. */
+  /** Detects pauses of the process, and must be called regularly. */
   tick(): void {
     const nowMs = this.#deps.clock.monotonicMs();
     if (nowMs - this.#tickedAtMs > this.#deps.gapMs) this.doubt();
@@ -117,12 +117,18 @@ export class Proposer {
       const { result } = await controlPlane.propose(command, options);
       if (!result.ok) {
         const { code, message } = result;
-        log.debug({ event: "command-rejected", command: command.kind, code, message }, "rejected");
+        log.debug(
+          { event: "command-rejected", command: command.kind, code, message },
+          "command rejected",
+        );
       }
       return result;
     } catch (thrown) {
       const { code, message } = MasterError.from(thrown);
-      log.warn({ event: "proposal-failed", command: command.kind, code, message }, "not applied");
+      log.warn(
+        { event: "proposal-failed", command: command.kind, code, message },
+        "proposal failed",
+      );
       return undefined;
     }
   }

@@ -255,12 +255,15 @@ assert(
 );
 assert(limits.pollMaxMs < limits.recoveryIdleMs, "a recovery is checked before it is cancelled");
 assert(limits.planGapMs < limits.planReplaceGapMs, "a plan has time to complete");
-assert(limits.ordersPerNodeCountMax < limits.ordersCountMax, "one node cannot use all slots");
+assert(limits.ordersPerNodeCountMax < limits.ordersCountMax, "one node cannot use all order slots");
 assert(
   limits.suspectFloorMs >
     limits.probeIntervalMs * (1 + limits.probeJitterPercent / 200) + limits.probeDeadlineMs,
   "one lost probe never makes a node unhealthy",
 );
 assert(limits.suspectFloorMs < limits.lostFloorMs, "a node is unhealthy before it is lost");
-assert(limits.lostFloorMs < limits.lostAfterMs, "a known history can shorten the limit");
-assert(limits.lostAfterMs < limits.lostCeilingMs, "a known history can extend the limit");
+assert(limits.lostFloorMs < limits.lostAfterMs, "the timeout for a lost node is above its floor");
+assert(
+  limits.lostAfterMs < limits.lostCeilingMs,
+  "the timeout for a lost node is below its ceiling",
+);

@@ -164,7 +164,10 @@ export function isSurelyHealthy(liveness: Liveness, nowMs: number): boolean {
   );
 }
 
-/** Ignores a change of the reason if the node stays `offline`. */
+/**
+ * True if the status or its reason has changed, except for the reason of a node that stays
+ * `offline`.
+ */
 export function isNewVerdict(
   known: { readonly status: NodeStatus; readonly statusReason: string },
   verdict: Verdict,

@@ -159,7 +159,10 @@ export class NodeStatusProposer {
     this.#tickAtMs = session.clock.monotonicMs();
   }
 
-  /** Must be called every `limits.tickMs`. Returns the milliseconds by which this call is late. */
+  /**
+   * Checks the status of all nodes, and must be called every `limits.tickMs`. Returns the
+   * milliseconds by which this call is late.
+   */
   tick(nowMs: number): number {
     const lateMs = Math.max(0, nowMs - this.#tickAtMs - limits.tickMs);
     this.#tickAtMs = nowMs;

@@ -35,8 +35,8 @@ export class NodeRoster {
   }
 
   /**
-   * Called after a change was applied to the view. `version` is that of the cluster state with the
-   * change.
+   * Updates the trackers and their marks after a change was applied to the view. `version` is that
+   * of the cluster state with the change.
    */
   note(change: Change, version: number): void {
     switch (change.kind) {

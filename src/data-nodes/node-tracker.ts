@@ -41,8 +41,9 @@ export interface AppliedReport {
 }
 
 /**
- * Only the components of a {@link LeaderSession} change a tracker. Shards are identified by
- * `shardKey`, and all times except `lastSeenWallMs` are on the leader's monotonic clock.
+ * Data about one node, which only the components of a {@link LeaderSession} change. Shards are
+ * identified by `shardKey`, and all times except `lastSeenWallMs` are on the leader's monotonic
+ * clock.
  */
 export class NodeTracker {
   readonly #agenda: NodeAgenda<NodeTracker>;
@@ -215,15 +216,15 @@ export class NodeTracker {
     this.requestReport(nowMs);
   }
 
-  /** Nodes with many shards send fewer reports. */
+  /** Minimum time between reports, which is longer for nodes with many shards. */
   get #reportGapMs(): number {
     const minMs = ((this.held?.count ?? 0) * 1_000) / limits.polledShardsPerSecCount;
     return Math.max(limits.reportGapMs, minMs);
   }
 
   /**
-   * Must be called when a report is requested, because the report may miss the effect of orders
-   * that end before it arrives.
+   * Starts to record the orders that end, because a requested report may miss their effect. Must be
+   * called when a report is requested.
    */
   awaitReport(): void {
     this.#endedSinceRequest = new Set<string>();
@@ -281,7 +282,9 @@ export class NodeTracker {
     this.requestReport(nowMs);
   }
 
-  /** If `stats` lacks the disk usage or the load, the previous usage and mean load are kept. */
+  /**
+   * Stores reported statistics, but keeps the previous disk usage or mean load if `stats` lacks it.
+   */
   applyStats(stats: ReportedStats, nowMs: number): void {
     // Keeps the old objects if the values are equal, because thousands of responses per second
     // would cause much garbage.
@@ -325,7 +328,7 @@ export class NodeTracker {
     this.refusals.set(key, nowMs + waitMs);
   }
 
-  /** `delayMs` is the maximum time until the leader requests the next report. */
+  /** Marks a shard as recovering, so that the leader requests the next report within `delayMs`. */
   startRecovering(key: string, nowMs: number, delayMs: number): void {
     if (this.recovering.has(key)) return;
     this.recovering.add(key);

@@ -203,7 +203,7 @@ export class OrderDriver {
     for (const key of this.#overlooked(tracker, context, keys)) {
       this.#session.log.warn(
         { event: "shard-overlooked", nodeId, shard: key },
-        "a regular review found a shard that should have been checked earlier",
+        "a periodic review found a shard that should have been checked earlier",
       );
       tracker.mark(key);
     }
@@ -227,7 +227,7 @@ export class OrderDriver {
       ? deleting
       : [...deleted.values()].flatMap((some) => [...some]);
     for (const indexUuid of uuids) {
-      const tombstone = assertDefined(view.state.tombstones.get(indexUuid), "it has a tombstone");
+      const tombstone = assertDefined(view.state.tombstones.get(indexUuid), "the tombstone exists");
       const { indexName, holders } = tombstone;
       const keys = (ownValue(holders, tracker.nodeId) ?? []).map((n) => shardKey(indexName, n));
       // A running order for the deleted index could create a shard again.

@@ -28,7 +28,7 @@ export interface OrderSenderDeps {
 }
 
 /**
- * An order that has waited in the queue is recomputed from the current state before it is sent.
+ * Queues and sends orders, and first recomputes from the current state those that have waited.
  * Before a deletion, a quorum must confirm this leader.
  */
 export class OrderSender {
@@ -280,7 +280,7 @@ export class OrderQueue {
     return this.#closed ? 0 : this.#limits.queuedCountMax - this.#queued;
   }
 
-  /** Returns false if the queue is full or closed. */
+  /** Starts or queues a task, or returns false if the queue is full or closed. */
   push(nodeId: string, task: NodeTask): boolean {
     if (this.room <= 0) return false;
     const nodeQueue = this.#nodeQueues.get(nodeId) ?? { waiting: [], running: 0 };
@@ -362,7 +362,7 @@ export class NodeContexts {
     for (const shard of change.before?.shards ?? []) this.#noteShard(shard, undefined);
   }
 
-  /** Must be called before an order to create the copy is sent. */
+  /** Records that the copy may exist, and must be called before an order to create it is sent. */
   noteOrdered(allocationId: string): void {
     this.#maybeOrdered.add(allocationId);
   }
@@ -420,7 +420,7 @@ export class NodeContexts {
     else if (!this.#deletionVersions.has(indexUuid)) this.#deletionVersions.set(indexUuid, version);
   }
 
-  /** Earlier orders only matter until the copy has started or was replaced. */
+  /** Forgets the earlier orders for a copy when it has started or was replaced. */
   #noteShard(before: ShardRecord | undefined, after: ShardRecord | undefined): void {
     for (const copy of before?.copies ?? []) {
       if (copy.state !== "INITIALIZING") continue;

@@ -14,7 +14,7 @@ import type { NodeTracker } from "./node-tracker.js";
 import type { Session } from "./session.js";
 import { TimeQueue } from "../placement/view/time-queue.js";
 
-/** Each node has its own probe schedule, which its tracker may delay. */
+/** Probes each node on a separate schedule, which the tracker of the node may delay. */
 export class Prober {
   readonly #session: Session;
   readonly #checks: Pick<NodeChecks, "noteStats" | "noteReport">;
@@ -37,7 +37,10 @@ export class Prober {
     this.#rotateAtMs = this.#ranAtMs + limits.rotationMs;
   }
 
-  /** Must be called regularly. `lateMs` is the time by which this call is overdue. */
+  /**
+   * Adjusts the timing of probes and rotates the full reports, and must be called regularly.
+   * `lateMs` is the time by which this call is overdue.
+   */
   tick(nowMs: number, lateMs: number): void {
     // Responses may wait unread in a busy leader, so this value extends the deadlines of probes.
     this.#lateMs = Math.max(lateMs, 0.9 * this.#lateMs);
@@ -246,7 +249,7 @@ export class Prober {
     if (sign.kind === "answered") tracker.lastSeenWallMs = this.#session.clock.wallMs();
   }
 
-  /** A reset connection can be a short problem, so another probe follows soon. */
+  /** Schedules an early probe after the first reset connection, which can be a brief problem. */
   #probeAgainSoon(tracker: NodeTracker, nowMs: number): void {
     if (tracker.liveness.refusals !== 1) return;
     tracker.nextProbeAtMs = Math.min(tracker.nextProbeAtMs, nowMs + limits.refusedRetryMs);
@@ -258,10 +261,11 @@ export class Prober {
 
   /** Returns the reason why the answer is not from this node, or an empty text. */
   #mismatchOf(tracker: NodeTracker, answer: NodeAnswer): string {
-    if (answer.nodeId !== tracker.nodeId) return `wrong_node: [${answer.nodeId}] answers there`;
+    if (answer.nodeId !== tracker.nodeId)
+      return `wrong_node: node [${answer.nodeId}] answers at this address`;
     const { processUuid } = tracker.record;
     if (processUuid !== "" && answer.processUuid !== "" && answer.processUuid !== processUuid) {
-      return "wrong_process: another process of the node answers than the one that registered";
+      return "wrong_process: the process that answers is not the one that registered";
     }
     const { clusterUuid } = this.#session.view.state;
     if (answer.clusterUuid === "" || answer.clusterUuid === clusterUuid) return "";
@@ -274,8 +278,8 @@ export class Prober {
    */
   #newerEpochProblemOf({ epoch }: NodeAnswer): string {
     if (epoch <= this.#session.epoch) return "";
-    const epochs = `it obeyed epoch ${String(epoch)}, the leader's is ${String(this.#session.epoch)}`;
-    return `refuses every order: ${epochs}, so the masters' data is older than the node's`;
+    const epochs = `leader epoch ${String(epoch)} (current: ${String(this.#session.epoch)})`;
+    return `rejects all orders: it has accepted ${epochs}, so its data is newer than the masters'`;
   }
 
   #nextProbeMs(): number {
@@ -337,13 +341,16 @@ export class ProbeTimes {
     return this.#times.nextMs();
   }
 
-  /** Must be called when the time of the next probe may have changed, and after each answer. */
+  /**
+   * Schedules the next probe, and must be called after each answer and when the time of that probe
+   * may have changed.
+   */
   note(tracker: NodeTracker): void {
     if (tracker.probing) return;
     this.#schedule(tracker.nodeId, Math.min(tracker.nextProbeAtMs, tracker.pollAtMs));
   }
 
-  /** Callers must send a probe to the returned node. */
+  /** Removes and returns the next node that is due, to which the caller must send a probe. */
   next(nowMs: number, hasReportSlot: boolean): NodeTracker | undefined {
     for (const nodeId of this.#times.takeDue(nowMs)) {
       this.#scheduled.delete(nodeId);
@@ -386,8 +393,8 @@ export class ProbeTimes {
 }
 
 /**
- * Nodes with unanswered probes are probed without their shards, so that they do not occupy slots
- * for full reports.
+ * True if the next probe may request a full report: one is needed, and the node has no unanswered
+ * probes. This keeps silent nodes from occupying the slots for full reports.
  */
 export function mayReport({
   wantsReport,

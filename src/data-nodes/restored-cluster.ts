@@ -392,7 +392,7 @@ export async function reconcileRestoredCluster(
       changedCount,
       undecidedCount,
     },
-    "compared the state with what the data nodes hold",
+    "compared the cluster state with the shards on the data nodes",
   );
   return { cluster: settled.cluster, epoch };
 }
@@ -409,7 +409,9 @@ async function runInSlices<T>(steps: Generator<number, T>, clock: Clock): Promis
   }
 }
 
-/** Addresses from registrations replace those in the state. */
+/**
+ * Returns the data nodes of the state and of new registrations, whose addresses take precedence.
+ */
 function knownNodes(
   cluster: ClusterState,
   arrived: Iterable<ArrivedNode>,
@@ -439,7 +441,10 @@ function expectedNodes(
   return expected;
 }
 
-/** Returns undefined if there is no answer, or if it is from another node or cluster. */
+/**
+ * Requests a full report, and returns undefined if there is no answer or it is from another node or
+ * cluster.
+ */
 async function answerOf(
   nodeId: NodeRecord["nodeId"],
   client: DataNodeClient,

@@ -31,8 +31,9 @@ export interface ShardEventsDeps {
 }
 
 /**
- * Events that arrive while a command is pending share the next command, so that a thousand started
- * copies need only a few log entries. If an event is lost, the next check finds it again.
+ * Combines the events that arrive while a command is pending into the next command, so that a
+ * thousand started copies need only a few log entries. If an event is lost, the next check finds it
+ * again.
  */
 export class ShardEvents {
   readonly #deps: ShardEventsDeps;
@@ -66,7 +67,7 @@ export class ShardEvents {
     if (known.size > 0) this.#cleaned.set(nodeId, known);
   }
 
-  /** Failures come first, because they can free capacity. */
+  /** Proposes the collected events, failures first, because they can free capacity. */
   flush(): void {
     if (this.#failed.size + this.#started.size + this.#cleaned.size === 0) return;
     const { epoch } = this.#deps;
@@ -130,8 +131,8 @@ export class ShardEvents {
 }
 
 /**
- * Events of one shard stay in one command, because an empty replica (one of a new shard, which
- * needs no recovery) can only start together with its primary.
+ * Returns the end of a batch that keeps the events of one shard together, because an empty replica
+ * (one of a new shard, which needs no recovery) can only start together with its primary.
  */
 function endOfBatch(entries: readonly (readonly [string, ShardRef])[], at: number): number {
   const endMax = at + limits.itemsPerCommandCountMax;
@@ -191,7 +192,7 @@ export class NewShardStartGate {
     this.#check(key, shard);
   }
 
-  /** Must be called for each change of the state, so that the wait for a lost replica ends. */
+  /** Ends the wait for replicas that are lost, and must be called for each change of the state. */
   note(change: Change): void {
     if (change.kind === "shard") {
       const lateCount = countLate(change.before, change.after);

@@ -193,7 +193,10 @@ function wasCancelled(
   }
 }
 
-/** A superseded (replaced) copy is deleted after another in-sync copy has started. */
+/**
+ * Decides to keep a superseded (replaced) copy until another in-sync copy has started, and then to
+ * delete it.
+ */
 function supersededFate(
   context: NodeContext,
   place: IndexAndShard,
@@ -216,7 +219,7 @@ function supersededFate(
   return { kind: "delete", indexUuid: place.index.uuid, allocationId: old.allocationId };
 }
 
-/** An empty reported ID matches any ID, because some nodes do not know IDs. */
+/** True if the reported ID equals the known one, or is empty because some nodes do not know IDs. */
 export function fits(reported: string, known: string): boolean {
   return reported === "" || reported === known;
 }

@@ -131,7 +131,7 @@ function reconcileReturned(
   if (context.held.requestedAtVersion < shard.version) return { stale: true };
   // Only after the node has opened the copy does it know whether the copy is usable.
   if (entry?.phase === "initializing") return { recovering: true, opening: true };
-  const problem = entry === undefined ? "the node returned without the shard" : entry.failure;
+  const problem = entry === undefined ? "the node rejoined without the shard" : entry.failure;
   if (problem === "" || copy.reason === "copy_missing") return {};
   return { failed: missingCopyFailure(place, copy, problem) };
 }
@@ -203,8 +203,8 @@ function reconcileActive(
 }
 
 /**
- * A node without the capability `peer_recovery` would open existing files with this name instead of
- * creating a copy. Files of a shard that never started are empty and can be used.
+ * True if a node without the capability `peer_recovery` would open existing files with this name
+ * instead of creating a copy. Files of a shard that never started are empty and can be used.
  */
 function hasConflictingFiles(
   { node, held }: NodeContext,
@@ -296,7 +296,10 @@ function isWaitingHere(
   return entries.length === 0 || entries.some((one) => fits(one.allocationId, copy.allocationId));
 }
 
-/** A primary of a deleted index must reject the writes of clients with an old routing table. */
+/**
+ * Returns the order that makes a primary of a deleted index reject writes, which clients with an
+ * old routing table may still send.
+ */
 function writeBlockOrder(
   context: NodeContext,
   entry: ReportedShard,

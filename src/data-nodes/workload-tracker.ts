@@ -42,7 +42,7 @@ class NodeEntries implements NodeWorkload {
   }
 }
 
-/** All times are on the leader's monotonic clock. */
+/** Averages the reported workloads, with all times on the leader's monotonic clock. */
 export class WorkloadTracker {
   readonly #view: ClusterView;
   readonly #time: Pick<ControlPlane, "nowMs">;
@@ -70,7 +70,10 @@ export class WorkloadTracker {
     return this.#changed.size > 0;
   }
 
-  /** Returns undefined unless a node reached `busyMsPerSecMin` within about `workloadLastsMs`. */
+  /**
+   * Returns the workloads, but only if a node reached `busyMsPerSecMin` within about
+   * `workloadLastsMs`.
+   */
   current(nowMs: number): Workloads | undefined {
     if (!this.#isBusy) return undefined;
     const isComplete = this.#changed.size <= limits.sentWorkloadsPerIterationCountMax;
@@ -128,7 +131,10 @@ export class WorkloadTracker {
     return true;
   }
 
-  /** An undefined report means that the node does not measure workloads. */
+  /**
+   * Adds a report to the averages, or forgets a node that measures no workloads (`report` is
+   * undefined).
+   */
   noteReport(nodeId: string, report: readonly ReportedWorkload[] | undefined, nowMs: number): void {
     if (report === undefined) {
       this.#forgetNode(nodeId);
@@ -158,7 +164,7 @@ export class WorkloadTracker {
     this.#busyUntilMs = nowMs + limits.workloadLastsMs;
   }
 
-  /** Must be called for each change, after the view has applied it. */
+  /** Updates the entries, and must be called for each change after the view has applied it. */
   noteChange(change: Change): void {
     if (change.kind === "node" && change.after === undefined) {
       this.#forgetNode(change.nodeId);
@@ -265,7 +271,7 @@ export class WorkloadTracker {
     if (node !== undefined) this.#set(node, key, entry);
   }
 
-  /** The only method that changes entries, so that the sums match them. */
+  /** Sets or removes an entry and updates the sums, so no other method may change entries. */
   #set(node: NodeEntries, key: string, entry: Entry | undefined): void {
     const { entries } = node;
     const [before, after] = [totalOf(entries.get(key)), totalOf(entry)];

@@ -229,7 +229,10 @@ assert(
   limits.waitingMovesCountMax < limits.movesPerPlanCountMax,
   "waiting moves do not block a plan",
 );
-assert(limits.fairWorkloadRatio < limits.highWorkloadRatio, "a fair workload is not high");
-assert(limits.retryBaseMs < limits.retryMaxMs, "the delay grows");
+assert(
+  limits.fairWorkloadRatio < limits.highWorkloadRatio,
+  "the fair workload ratio is below the high one",
+);
+assert(limits.retryBaseMs < limits.retryMaxMs, "retry delays can grow");
 assert(limits.interimGrowthRatio > 1, "interim plans become rarer");
 assert(limits.unitsPerCheckCount <= limits.unitsPerSliceCount, "each slice checks the clock");

@@ -128,7 +128,7 @@ const stateFlags = {
   RELOCATING: cellStates.none,
 } as const;
 
-/** The target of a moving primary counts as a primary. */
+/** True for a primary, and for the target of a moving primary. */
 function isPrimary(shard: ShardRecord, copy: ShardCopy): boolean {
   if (copy.role === "primary") return true;
   if (copy.state !== "INITIALIZING" || copy.relocatesSlot < 0) return false;
@@ -196,7 +196,7 @@ export class Packer {
   readonly #unannouncedIds: string[] = [];
   #extras: Extra[] = [];
 
-  /** The returned items must be applied in order. */
+  /** Packs a change into items that must be applied in order. */
   *pack(item: FeedItem): Generator<PackedItem, undefined> {
     const packed = this.#pack(item);
     for (const nodeId of this.#unannouncedIds) yield { kind: "nodeNumbered", nodeId };

@@ -252,7 +252,7 @@ class NodeCounts {
     else if (before === this.#most && nodesWith[before] === 0) this.#most = after;
   }
 
-  /** `nodes` must contain every node whose count is not 0. */
+  /** Resets all counts, given `nodes` that include every node whose count is not 0. */
   clear(nodes: Iterable<number>): void {
     for (const node of nodes) this.of[node] = 0;
     this.#nodesWith.length = 1;
@@ -378,7 +378,7 @@ export function sourceOf(index: IndexColumns, shard: number): number {
   return -1;
 }
 
-/** Any unassigned primary counts as new, because the planner places only new primaries. */
+/** True for any unassigned primary, because the planner places only new primaries. */
 export function isNewPrimary(flags: number): boolean {
   return stateOf(flags) === cellStates.unassigned && (flags & cellBits.primary) !== 0;
 }

@@ -48,7 +48,7 @@ export function* planLeaving(draft: PlacementDraft): Generator<undefined, undefi
   return undefined;
 }
 
-/** Returns false if no rule can force a copy to leave, which saves a check of each copy. */
+/** True if some rule can force a copy to leave; otherwise, the copies need no check. */
 function mayHaveLeavers(draft: PlacementDraft, index: IndexColumns): boolean {
   const { isLeaving, labels, copiesPerNodeMax } = draft.rules.of(index);
   const { totalShardsPerNode } = draft.rules.settings;
@@ -129,7 +129,10 @@ function staysOn(cells: Int32Array, at: number): number {
   return int(cells, at + plannedNodeAt) === currentNode ? currentNode : -1;
 }
 
-/** Returns false if no node may take the copy, or if no active copy can send the data. */
+/**
+ * Plans a move of the copy off its node, or returns false if no node may take it or no active copy
+ * can send the data.
+ */
 function moveAway(draft: PlacementDraft, index: IndexColumns, at: number): boolean {
   const { cells, stride } = index;
   const flags = int(cells, at + flagsAt);

@@ -197,7 +197,10 @@ export class Model {
   }
 
   #applyShard(packed: PackedShard): void {
-    const index = assertDefined(this.#indices.get(packed.indexName), "a shard follows its index");
+    const index = assertDefined(
+      this.#indices.get(packed.indexName),
+      "an index arrives before its shards",
+    );
     this.#countShard(index, packed.shard, -1);
     index.replaceShard(packed);
     this.#countShard(index, packed.shard, 1);
@@ -362,7 +365,7 @@ class NodeColumns {
   }
 
   entry(node: number): NodeEntry {
-    return assertDefined(this.entries[node], "the number was given to a node");
+    return assertDefined(this.entries[node], "the node number is in use");
   }
 
   find(nodeId: string): NodeEntry | undefined {

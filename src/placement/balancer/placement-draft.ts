@@ -77,8 +77,8 @@ export interface Swap {
 }
 
 /**
- * Nodes are given by their numbers. A copy is given by `at`, the position of its cell (see
- * cells.ts) in the current index, which {@link enter} selects.
+ * A plan under construction, in which nodes are given by their numbers. A copy is given by `at`,
+ * the position of its cell (see cells.ts) in the current index, which {@link enter} selects.
  */
 export class PlacementDraft {
   readonly model: Model;
@@ -160,12 +160,12 @@ export class PlacementDraft {
   }
 
   get index(): IndexColumns {
-    assert(this.#index !== undefined, "an index was entered");
+    assert(this.#index !== undefined, "an index is selected");
     return this.#index;
   }
 
   get indexRules(): IndexRules {
-    assert(this.#indexRules !== undefined, "an index was entered");
+    assert(this.#indexRules !== undefined, "an index is selected");
     return this.#indexRules;
   }
 
@@ -357,7 +357,7 @@ export class PlacementDraft {
   handOver(at: number, giver: number): void {
     const { index } = this;
     const shard = index.shardOf(at);
-    assert(!this.isSettled(index, shard), "a shard takes one step");
+    assert(!this.isSettled(index, shard), "one step per shard");
     const to = int(index.cells, at + currentNodeAt);
     this.movePrimary(giver, to);
     this.workloads?.handOver(index, shard, giver, to);

@@ -192,7 +192,7 @@ export function feedOfDelta(delta: StateDelta, nowMs: number): FeedItem[] {
 }
 
 export interface PlanHandle {
-  /** No result arrives after this call. Has no effect after the final result. */
+  /** Cancels the request, so that no more results arrive. Has no effect after the final result. */
   cancel(): void;
 }
 
@@ -205,6 +205,6 @@ export interface PlannerPort {
    * previous one.
    */
   request(request: PlanRequest, onResult: (result: PlanResult) => void): PlanHandle;
-  /** No callback follows this call. */
+  /** Stops the planner, so that no more callbacks follow. */
   close(): void;
 }

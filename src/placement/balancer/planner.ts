@@ -28,9 +28,9 @@ import { planRelieving } from "./relieving.js";
 import { planSwapping } from "./swapping.js";
 
 /**
- * The result depends only on the changes and the request, not on a clock or on unseeded random
- * numbers. Copies that are moving count as if they had arrived. The allocator checks the rules
- * again before each step.
+ * Computes a plan that depends only on the changes and the request, not on a clock or on unseeded
+ * random numbers. Copies that are moving count as if they had arrived. The allocator checks the
+ * rules again before each step.
  */
 export class Planner {
   readonly #model = new Model();
@@ -116,7 +116,10 @@ export class Planner {
     return counts;
   }
 
-  /** Later plans skip an index for which this plan has no steps, until the index changes. */
+  /**
+   * Marks the indices with planned or postponed steps, so that later plans skip the others until
+   * they change.
+   */
   #markIndicesToRecheck(draft: PlacementDraft): void {
     for (const index of this.#model.indices) index.needsCheck = false;
     for (const { index } of draft.relocations) index.needsCheck = true;
@@ -300,7 +303,7 @@ export class PlanRunner {
 
   /** Starts a request, which replaces any running one. */
   request(requestNo: number, request: PlanRequest): void {
-    assert(requestNo !== this.#request?.requestNo, "each request has another number");
+    assert(requestNo !== this.#request?.requestNo, "a new request has a new number");
     this.#endSearch();
     this.#request = { requestNo, request };
     this.#isSearching = true;
@@ -319,9 +322,9 @@ export class PlanRunner {
     this.#delayedItems = [];
   }
 
-  /** Returns the final plan if the search ends in this slice. */
+  /** Continues the search for one slice, and returns the final plan if the search ends. */
   slice(unitsMax: number): NumberedResult | undefined {
-    const current = assertDefined(this.#request, "there is work");
+    const current = assertDefined(this.#request, "a request is running");
     if (!this.#hasBegun) {
       this.#hasBegun = true;
       this.#planner.begin(current.request);

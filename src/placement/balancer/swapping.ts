@@ -146,7 +146,10 @@ function giversOf(draft: PlacementDraft, { crowded, totals }: GiverBounds): numb
   return found;
 }
 
-/** Faster than the search for chains, but finds only single role changes. */
+/**
+ * Hands primary roles from nodes with too many directly to replicas on nodes with fewer, which is
+ * faster than the search for chains but finds only single role changes.
+ */
 function handOverDirectly(
   draft: PlacementDraft,
   index: IndexColumns,

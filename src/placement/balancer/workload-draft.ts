@@ -136,7 +136,7 @@ export class WorkloadDraft {
     return this.#postpones(index, index.createdAtMs + limits.newIndexRestMs);
   }
 
-  /** Must be called before the cell gets its new node. */
+  /** Moves the workload of a copy to a node, and must be called before the cell gets that node. */
   move(index: IndexColumns, at: number, to: number): void {
     this.#shift(copyWorkload(index, at), int(index.cells, at + plannedNodeAt), to);
   }

@@ -245,7 +245,10 @@ function leavingOf({ index, shard, copy, key, leaderStats }: CopyQuestion): Leav
   };
 }
 
-/** Copies with the fewest others come first, then the largest, because they take longest. */
+/**
+ * Sorts the copies whose shards have the fewest other copies first, then the largest, because they
+ * take longest.
+ */
 function compareRisk(a: LeavingCopy, b: LeavingCopy): number {
   return (
     a.otherCopies - b.otherCopies ||

@@ -123,8 +123,9 @@ export interface ExplainOptions {
 }
 
 /**
- * Returns undefined if there is no such shard or slot (the number of a copy within its shard). Each
- * step explains one copy in the current state, which may change between the steps.
+ * Explains the copies of a shard, or returns undefined if there is no such shard or slot (the
+ * number of a copy within its shard). Each step explains one copy in the current state, which may
+ * change between the steps.
  */
 export function* explainShardInSteps(
   view: ClusterView,

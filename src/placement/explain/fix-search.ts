@@ -70,7 +70,10 @@ function costOf(changes: readonly Change[]): number {
   return cost;
 }
 
-/** A new limit takes less effort than giving up a rule or moving a whole index. */
+/**
+ * Extra cost of a setting: a new limit takes less effort than giving up a rule or moving a whole
+ * index.
+ */
 function settingCost(change: Change): number {
   if (change.kind !== "setting") return 0;
   if (change.key.endsWith("._tier_preference")) return 1.5;

@@ -57,7 +57,7 @@ export interface Trend {
 
 const noTrend: Trend = { riseBytes: 0, perDayBytes: 0 };
 
-/** `days` has the samples of each day, the newest day first. */
+/** Estimates the growth of disk usage from the samples of each day, the newest day first. */
 export function trendOf(days: readonly (readonly number[])[], currentBytes: number): Trend {
   if (days.length < historyDaysMin) return noTrend;
   const means = days.map((samples) => sum(samples, (bytes) => bytes) / samples.length);
@@ -97,7 +97,10 @@ export interface Forecast {
   readonly after: (days: number) => Sizes;
 }
 
-/** Returns undefined if the history is too short. All shards of a tier grow by the same factor. */
+/**
+ * Forecasts the disk usage, or returns undefined if the history is too short. All shards of a tier
+ * grow by the same factor.
+ */
 export function forecastOf(
   view: ClusterView,
   sizes: Sizes,
@@ -154,7 +157,10 @@ interface NodeDisk extends DiskFigures {
   readonly copiesBytes: number;
 }
 
-/** Growth above the low watermark goes to the other disks, as new and moved copies do. */
+/**
+ * Returns the disks after their growth, where growth above the low watermark goes to the other
+ * disks, as new and moved copies do.
+ */
 function distributeGrowth(
   view: ClusterView,
   disks: readonly NodeDisk[],

@@ -73,7 +73,10 @@ export function movesSince(
   };
 }
 
-/** Binary search, because versions grow with the sequence numbers. */
+/**
+ * Finds the first move after `version` by binary search, because versions grow with the sequence
+ * numbers.
+ */
 function firstSeqAfter(state: ClusterState, version: number, oldest: number): number {
   let low = oldest;
   let high = state.lastMoveSeq + 1;

@@ -119,7 +119,7 @@ interface LostNodes extends Loss {
   readonly nodes: readonly NodeRecord[];
 }
 
-/** Omits zones of one node, because each node is checked anyway. */
+/** Lists the zones with more than one running node, because single nodes are checked anyway. */
 function zonesOf({ state, dataNodes }: ClusterView): LostNodes[] {
   const running = dataNodes.filter(({ status }) => status !== "offline");
   return zoneLabels(state.settings).flatMap((label) => {
@@ -410,7 +410,10 @@ class Trial {
     return count;
   }
 
-  /** Lets the search skip full disks without the cost of the rules. */
+  /**
+   * Cached free space below the low watermark, with which the search skips full disks without the
+   * cost of the rules.
+   */
   #freeBytesOf(nodeId: string): number {
     let bytes = this.#freeBytes.get(nodeId);
     if (bytes === undefined) {

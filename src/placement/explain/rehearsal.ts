@@ -28,7 +28,7 @@ import type {
 
 export type Rehearsed = Omit<WhatIfPlan, "id" | "version" | "hypothetical">;
 
-/** Must be used only once. */
+/** Simulates the steps of one plan, and must be used only once. */
 export class Rehearsal {
   readonly simulation: Simulation;
   readonly #before: ClusterView;
@@ -88,7 +88,7 @@ export class Rehearsal {
     return planner.result();
   }
 
-  /** Hypothetical nodes count as reporting their workloads. */
+  /** Returns the workload summary, with the hypothetical nodes added to those that report. */
   #workload(): WorkloadSummary | undefined {
     const { view, leaderStats } = this.simulation;
     const summary = leaderStats.workloads?.summary;
@@ -277,7 +277,10 @@ function fromNodeOf(
   return kind === "relocate" ? (copy?.nodeId ?? "") : "";
 }
 
-/** New primaries are empty, and a copy that resumes on its former node already has its files. */
+/**
+ * True if the assignment copies data, unlike that of a new primary or of a copy that resumes on its
+ * former node.
+ */
 function isCopied(assignment: Assignment): boolean {
   if (assignment.action === "relocate") return true;
   return assignment.action === "assign" && assignment.source === "peer";

@@ -159,7 +159,10 @@ function filterRemedies(question: NodeQuestion, key: string): readonly Change[] 
   return others.length === 0 ? [removed] : [setting(question, key, others.join(",")), removed];
 }
 
-/** Returns undefined for the name or address of a hypothetical node, which no filter can name. */
+/**
+ * Returns an attribute of a node, or undefined for the name or address of a hypothetical node,
+ * which no filter can name.
+ */
 function nameableValue(node: NodeRecord, attribute: string): string | undefined {
   const isHypothetical = node.nodeId.startsWith(hypotheticalNodePrefix);
   if (isHypothetical && ["_name", "_id", "_ip", "_host"].includes(attribute)) return undefined;

@@ -47,10 +47,10 @@ export interface RestartAdvice {
 }
 
 /**
- * `candidates` defaults to all data nodes. A copy counts only if its node is reliable: healthy or
- * degraded, and with its shards reported. A node whose restart an operator has announced (the
- * intent `restart`) is reliable only if it is a candidate. Other work can run between the steps,
- * each of which checks one index.
+ * Checks which `candidates` (by default, all data nodes) can restart safely, alone and together. A
+ * copy counts only if its node is reliable: healthy or degraded, and with its shards reported. A
+ * node whose restart an operator has announced (the intent `restart`) is reliable only if it is a
+ * candidate. Other work can run between the steps, each of which checks one index.
  */
 export function* checkRestartInSteps(
   view: ClusterView,
@@ -192,7 +192,7 @@ class RestartCheck {
       const others = holders.filter((position) => position !== only);
       const names = others.map((position) => this.#candidates[position] ?? "").join(", ");
       const lost = `[${indexName}][${String(shard)}] would have no active in-sync copy`;
-      conflicts.set(only, `alone, but not together with ${names}: ${lost}`);
+      conflicts.set(only, `safe to restart alone, but not together with ${names}: ${lost}`);
     }
     return conflicts;
   }
@@ -366,7 +366,7 @@ class ChosenSet {
   }
 
   take(member: number): void {
-    assert(!this.#members.has(member), "a member is taken once");
+    assert(!this.#members.has(member), "a member is added once");
     this.#members.add(member);
     for (const group of this.groupsOf(member)) {
       this.#counts[group] = (this.#counts[group] ?? 0) + 1;
@@ -374,7 +374,7 @@ class ChosenSet {
   }
 
   drop(member: number): void {
-    assert(this.#members.delete(member), "only a taken member is dropped");
+    assert(this.#members.delete(member), "the member to drop is in the set");
     for (const group of this.groupsOf(member)) {
       this.#counts[group] = (this.#counts[group] ?? 0) - 1;
     }

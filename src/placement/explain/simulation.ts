@@ -22,7 +22,7 @@ interface Overrides {
   readonly restarted: Set<string>;
 }
 
-/** All delays have expired in a simulation. */
+/** A copy of the cluster in which all delays have expired. */
 export class Simulation {
   readonly view: ClusterView;
   readonly leaderStats: LeaderStats;
@@ -142,8 +142,8 @@ export class Simulation {
 }
 
 /**
- * All healthy nodes count as ready. A node counts as having the files of its copies, except for
- * copies that were reported missing.
+ * Returns the statistics for a simulation, in which all healthy nodes count as ready. A node counts
+ * as having the files of its copies, except for copies that were reported missing.
  */
 function simulatedLeaderStats(
   view: ClusterView,

@@ -46,7 +46,9 @@ export type PlanApplication =
       readonly stale: readonly { readonly indexName: string; readonly shard: number }[];
     };
 
-/** `createPlanner` must return a planner without data. */
+/**
+ * Plans the steps after hypothetical changes, using a planner without data from `createPlanner`.
+ */
 export function planWhatIf(
   view: ClusterView,
   leaderStats: LeaderStats,
@@ -176,7 +178,10 @@ function zoneNodes(
   return nodes.map((node) => node.nodeId);
 }
 
-/** New nodes get the newest version, so that they can receive all copies. */
+/**
+ * Returns the newest version of any data node, which new nodes get so that they can receive all
+ * copies.
+ */
 function newestVersion(view: ClusterView): string {
   let newest: NodeRecord["attributes"] | undefined;
   for (const { attributes } of view.dataNodes) {
@@ -290,7 +295,10 @@ export function planRebalance(
   return relocations;
 }
 
-/** All data nodes count as ready, because only the leader knows which of them can get copies. */
+/**
+ * Runs the planner with all data nodes counted as ready, because only the leader knows which of
+ * them can get copies.
+ */
 function desiredMoves({ state, dataNodes }: ClusterView): readonly DesiredMove[] {
   const planner = new Planner();
   planner.feed(feedOfState(state, 0));

@@ -43,9 +43,9 @@ interface Moved {
 }
 
 /**
- * Copies that must leave their node come first. They move even if rebalancing is off. Role changes
- * need no data and happen immediately. A copy that was moved for balance then stays for a while,
- * unless nodes or settings change.
+ * Carries out the steps of a plan, starting with the copies that must leave their node. They move
+ * even if rebalancing is off. Role changes need no data and happen immediately. A copy that was
+ * moved for balance then stays for a while, unless nodes or settings change.
  */
 export class DesiredMoves {
   #planId = "";
@@ -220,7 +220,9 @@ export class DesiredMoves {
     return { reason, plan: this.#planId, ...relocate(scope, question, to.nodeId) };
   }
 
-  /** Returns undefined if the copy may move for balance now. */
+  /**
+   * Returns the result for a step that must not move its copy for balance now, or else undefined.
+   */
   #objectionToBalance(question: CopyQuestion, move: DesiredMove): StepResult | undefined {
     if (move.cause === "must_leave" || this.#wasMovedHereRecently(question)) return "dropped";
     const cooldown = decideMoveCooldown(
@@ -289,7 +291,9 @@ export class DesiredMoves {
     this.#moved.set(name, { topologyNo: view.topologyNo, untilMs });
   }
 
-  /** Stops at the first entry that stays, because `#moved` is sorted by expiry time. */
+  /**
+   * Removes expired and surplus entries from the start of `#moved`, which is sorted by expiry time.
+   */
   #forgetOld(nowMs: number): void {
     for (const [name, moved] of this.#moved) {
       const isFull = this.#moved.size > limits.movedCopiesCountMax;

@@ -186,7 +186,7 @@ export class OperatorOrderChecker {
     }
     if (!acceptDataLoss) {
       const text =
-        "this loses the documents that only the lost copies have; " +
+        "this discards documents that exist only on the lost copies; " +
         "if none of these copies can return, set accept_data_loss";
       return refused(order, text);
     }

@@ -234,7 +234,10 @@ export function reservePlace(
   loads.reserve({ key, slot: copy.slot, nodeId });
 }
 
-/** A copy that was assigned before does not get a reservation while it may return to its node. */
+/**
+ * True if the copy is an unassigned replica that may get a reservation, which excludes one that may
+ * still return to its former node.
+ */
 function mayReserve(question: CopyQuestion): boolean {
   const { copy } = question;
   if (copy.state !== "UNASSIGNED" || copy.role === "primary") return false;

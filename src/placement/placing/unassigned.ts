@@ -162,7 +162,9 @@ function placeEmptyReplicas(
   });
 }
 
-/** An empty replica needs this capability on its own node and on the node of the primary. */
+/**
+ * True if the node supports empty replicas, which the nodes of both replica and primary must do.
+ */
 function takesEmptyReplicas({ state }: ClusterView, nodeId: string): boolean {
   const node = state.nodes.get(nodeId);
   return node !== undefined && hasCapability(node, "empty_replicas");

@@ -18,7 +18,7 @@ const highSetting = "cluster.routing.allocation.disk.watermark.high";
 const clusterTotalSetting = "cluster.routing.allocation.total_shards_per_node";
 const indexTotalSetting = "index.routing.allocation.total_shards_per_node";
 
-/** A limit of 0 means no limit. */
+/** True if `count` has reached `limit`, where 0 means no limit. */
 export function isFull(count: number, limit: number): boolean {
   return limit > 0 && count >= limit;
 }
@@ -31,7 +31,7 @@ export function decideMaxShards({ node, loads }: NodeQuestion): Decision {
   const { maxShards } = node.attributes;
   const held = loads.held(node.nodeId);
   if (!isFull(held, maxShards)) return yes;
-  const text = `${node.nodeId} holds ${counted(held, "shard")}, the maximum that it registered with`;
+  const text = `${node.nodeId} holds ${counted(held, "shard")}, its configured maximum`;
   return { verdict: "no", code: "max_shards", text: `${text} (max_shards=${String(maxShards)})` };
 }
 
@@ -229,7 +229,7 @@ export function areCalm(meanPercent: number): boolean {
   return meanPercent < limits.calmCpuPercentMax;
 }
 
-/** Ignores nodes that report no CPU usage. */
+/** Mean CPU usage of the nodes that report it. */
 export function meanCpuPercent(heats: Iterable<NodeHeat | undefined>): number {
   let sum = 0;
   let count = 0;
@@ -251,7 +251,7 @@ export function decideNodeHeat(question: NodeQuestion): Decision {
   const mean = cachedMean(loads, eligibleNodes(question), leaderStats);
   if (!areCalm(mean)) return yes;
   const usage = `${node.nodeId} uses ${heat.cpuPercent.toFixed(0)} % of its CPU`;
-  const text = `${usage}, the nodes for this index use ${mean.toFixed(0)} % on average`;
+  const text = `${usage}; the nodes eligible for this index use ${mean.toFixed(0)} % on average`;
   return { verdict: "not_preferred", code: "node_heat", text };
 }
 

@@ -54,7 +54,10 @@ export function decideEnable({ view, index, copy, shard }: CopyQuestion): Decisi
   return { verdict: "no", code: "allocation_disabled", text, setting };
 }
 
-/** `isNew` is true if the shard has never started. */
+/**
+ * True if `enable` allows a copy of this role, where `isNew` means that the shard has never
+ * started.
+ */
 export function isAllocationEnabled(
   enable: AllocationSettings["allocationEnable"],
   role: CopyRole,

@@ -142,7 +142,7 @@ export function canSendTo(sender: NodeRecord, receiver: NodeRecord): boolean {
   return hasCapability(sender, "peer_recovery") && !isOlder(receiver.attributes, sender.attributes);
 }
 
-/** Returns false if either version is not a semantic version. */
+/** True if `a` has an older version than `b`, and both are semantic versions. */
 export function isOlder(
   a: Pick<NodeAttributes, "version">,
   b: Pick<NodeAttributes, "version">,
@@ -210,7 +210,7 @@ export function decideRefused({ node, index, shard, leaderStats }: NodeQuestion)
   const ref = { indexName: index.name, indexUuid: index.uuid, shard: shard.number };
   if (!leaderStats.isRefused(nodeId, ref)) return yes;
   const rejection = `${nodeId} rejected ${index.name}[${String(shard.number)}]`;
-  const text = `${rejection}; it is tried again after a while, or after ${nodeId} restarts`;
+  const text = `${rejection}; allocation is retried later, or after ${nodeId} restarts`;
   return { verdict: "no", code: "refused", text };
 }
 
@@ -227,7 +227,7 @@ export function decideStaleFiles(question: NodeQuestion): Decision {
   const neverDeletesFiles = !hasCapability(node, "peer_recovery");
   const { danglingShardsPerNodeMax: listedMax } = limits;
   if (neverDeletesFiles && dangling.length >= listedMax) {
-    const shards = `${String(listedMax)} or more dangling shards, of which not all are listed`;
+    const shards = `${String(listedMax)} or more dangling shards, too many to list`;
     return staleFiles(`${nodeId} has ${shards}; delete those that are not needed`);
   }
   const { deleted, superseded } = view.load(nodeId);

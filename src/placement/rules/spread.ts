@@ -135,7 +135,7 @@ export function decideIndexSpread(question: NodeQuestion): Decision {
   const count = loads.indexCopies(node.nodeId, index.name);
   if (count < share) return yes;
   const copies = `${counted(count, "copy", "copies")} of index ${index.name}`;
-  const text = `${node.nodeId} has ${copies}, its even share is ${String(share)}`;
+  const text = `${node.nodeId} has ${copies}; an even spread would give it ${String(share)}`;
   return { verdict: "not_preferred", code: "index_spread", text };
 }
 

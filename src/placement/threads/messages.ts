@@ -167,7 +167,7 @@ export class PlacementDecoder {
   }
 
   /**
-   * Must be called after all parts have arrived.
+   * Builds the view from the parts, which must all have arrived.
    *
    * @throws Error if the parts are not a valid state.
    */

@@ -120,7 +120,7 @@ export class WhatIfThreads {
   ): Promise<Answer> {
     return new Promise((resolve, reject) => {
       const onAbort = (): void => {
-        reject(new MasterError("cancelled", "the caller has gone"));
+        reject(new MasterError("cancelled", "cancelled by the caller"));
       };
       signal.addEventListener("abort", onAbort, { once: true });
       worker.on("message", resolve);

@@ -120,7 +120,7 @@ export class WorkerPlanner implements PlannerPort {
     let copies = 0;
     let sentCount = 0;
     while (sentCount < this.#unsent.length && copies < limits.packedCopiesPerSliceCountMax) {
-      const unsent = assertDefined(this.#unsent[sentCount], "it waits");
+      const unsent = assertDefined(this.#unsent[sentCount], "the unsent item exists");
       if (unsent.kind === "order") {
         post();
         this.#worker.postMessage(unsent.order);

@@ -30,7 +30,7 @@ import {
   type Urgency,
 } from "./pending-shards.js";
 
-/** The key is unique, because index names contain no slash. */
+/** Returns `index/shard`, which is unique because index names contain no slash. */
 export function shardKey(indexName: string, shard: number): string {
   return `${indexName}/${String(shard)}`;
 }
@@ -104,7 +104,7 @@ interface Observation {
   readonly atMs: number;
 }
 
-/** Many components read the view, but only its owner may call `apply`. */
+/** Lookup tables that many components read, but that only their owner may update with `apply`. */
 export class ClusterView {
   readonly pending: PendingShards = new PendingShards();
   readonly reserved: NodeReservations = new NodeReservations((nodeId, by) => {
@@ -254,7 +254,7 @@ export class ClusterView {
     return this.lostNodes.isAnyAwaited(nowMs);
   }
 
-  /** Callers must not change the result. */
+  /** Returns the load of a node, which callers must not change. */
   load(nodeId: string): NodeLoad {
     return this.#loads.get(nodeId) ?? sharedEmptyLoad;
   }
@@ -281,9 +281,9 @@ export class ClusterView {
     return this.#observationsOf(key)?.get(slot)?.atMs ?? this.#topologyAtMs;
   }
 
-  /** `nowMs` is on the leader's monotonic clock. */
+  /** Updates the view to the next state version, at `nowMs` on the leader's monotonic clock. */
   apply(delta: StateDelta, nowMs: number): void {
-    assert(delta.before.version === this.#state.version, "versions follow each other");
+    assert(delta.before.version === this.#state.version, "state versions are consecutive");
     this.#state = delta.after;
     for (const change of delta.changes) this.#applyChange(change, nowMs);
     this.lostNodes.update(nowMs);
@@ -415,7 +415,9 @@ export class ClusterView {
     this.touchAllUnassigned();
   }
 
-  /** Reservations and the sorted node lists depend on nodes, settings and intents. */
+  /**
+   * Discards the reservations and sorted node lists, which depend on nodes, settings and intents.
+   */
   #invalidateChoices(): void {
     this.#topologyNo += 1;
     this.reserved.clear();
@@ -628,7 +630,7 @@ function sharedLoad(copies: number, primaries: number, held: number): IndexLoad 
 const oneReplica: IndexLoad = { copies: 1, primaries: 0, held: 1 };
 const onePrimary: IndexLoad = { copies: 1, primaries: 1, held: 1 };
 
-/** The target of a moving primary counts as a primary. */
+/** True for a primary, and for the target of a moving primary. */
 function willBePrimary(shard: ShardRecord, copy: ShardCopy): boolean {
   if (copy.role === "primary") return true;
   if (copy.state !== "INITIALIZING" || copy.relocatesSlot < 0) return false;

@@ -54,9 +54,9 @@ export interface WorkloadSummary {
 
 export interface Workloads {
   readonly summary: WorkloadSummary;
-  /** Returns undefined if the node reports no workload. */
+  /** Workload of a node in milliseconds per second, or undefined if it reports none. */
   ofNode(nodeId: string): number | undefined;
-  /** Returns undefined if all copies are idle. */
+  /** Workload of a shard, or undefined if all its copies are idle. */
   ofShard(key: string): ShardWorkload | undefined;
   /**
    * Returns the number of copies of new shards that the node got recently. A copy counts less as it

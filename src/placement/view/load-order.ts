@@ -32,7 +32,7 @@ export class LoadOrder {
     [this.#order, this.#positions, this.#copies] = columns;
   }
 
-  /** Nodes with equal numbers of copies are sorted by ID. */
+  /** Sorts nodes by their number of copies, then by ID. */
   static of(nodes: readonly NodeRecord[], copiesOn: (nodeId: string) => number): LoadOrder {
     const sorted = [...nodes].sort((a, b) => compareStrings(a.nodeId, b.nodeId));
     const numbers = new Map(sorted.map(({ nodeId }, number) => [nodeId, number]));
@@ -118,7 +118,7 @@ export class LoadOrder {
   }
 
   #put(at: number, number: number): void {
-    assert(at >= 0 && at < this.#order.length, "inside the order");
+    assert(at >= 0 && at < this.#order.length, "the position is in range");
     this.#order[at] = number;
     this.#positions[number] = at;
   }
@@ -142,7 +142,7 @@ export class LoadOrders {
    */
   readonly #changes = new Map<string, number>();
 
-  /** Callers must copy the result before they change it. */
+  /** Returns the cached order of these nodes, which callers must copy before they change it. */
   of(nodes: readonly NodeRecord[], copiesOn: (nodeId: string) => number): LoadOrder {
     for (const [nodeId, by] of this.#changes) {
       for (const order of this.#orders.values()) order.countSorted(nodeId, by);

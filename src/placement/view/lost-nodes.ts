@@ -88,7 +88,7 @@ export class LostNodes {
     return found;
   }
 
-  /** Returns undefined if the node was not part of a mass loss. */
+  /** End of the wait for a node, or undefined if the node was not part of a mass loss. */
   massLossEnd(nodeId: string): MassLossEnd | undefined {
     return this.#ends.get(nodeId);
   }
@@ -109,13 +109,16 @@ export class LostNodes {
     this.#isChanged = true;
   }
 
-  /** Must be called when nodes, settings or intents change. */
+  /** Invalidates the cached results, and must be called when nodes, settings or intents change. */
   noteChange(): void {
     this.#isChanged = true;
     this.#hasSilentNode = undefined;
   }
 
-  /** Must be called after all changes of a state version. */
+  /**
+   * Recomputes the waits after a mass loss, and must be called after all changes of a state
+   * version.
+   */
   update(nowMs: number): void {
     if (!this.#isChanged) return;
     this.#isChanged = false;

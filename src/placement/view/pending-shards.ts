@@ -247,7 +247,7 @@ class KeyQueue {
     return few;
   }
 
-  /** An existing key keeps its position. */
+  /** Appends a key, unless the queue already contains it. */
   add(key: string): void {
     this.#keys.add(key);
   }
@@ -333,10 +333,13 @@ export class NodeReservations {
     if (slots === undefined || nodeId === undefined) return;
     slots.delete(slot);
     if (slots.size === 0) this.#nodeBySlot.delete(key);
-    const reserved = assertDefined(this.#nodes.get(nodeId), "reservations are counted");
+    const reserved = assertDefined(this.#nodes.get(nodeId), "the node has reservations");
     reserved.copies -= 1;
     this.#onCount(nodeId, -1);
-    const keys = assertDefined(reserved.indices.get(indexNameOf(key)), "counted by index");
+    const keys = assertDefined(
+      reserved.indices.get(indexNameOf(key)),
+      "the index has reservations",
+    );
     keys.delete(key);
     if (keys.size === 0) reserved.indices.delete(indexNameOf(key));
   }

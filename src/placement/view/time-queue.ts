@@ -8,9 +8,9 @@ interface Due {
 }
 
 /**
- * To change the time of a key, add the key again. `isValid` must then return true only for the new
- * time. Invalid entries are skipped when their time comes, or removed when they outnumber the valid
- * ones.
+ * Keys sorted by time, where adding a key again changes its time. `isValid` must then return true
+ * only for the new time. Invalid entries are skipped when their time comes, or removed when they
+ * outnumber the valid ones.
  */
 export class TimeQueue {
   readonly #isValid: (key: string, atMs: number) => boolean;
@@ -83,6 +83,6 @@ export class TimeQueue {
   }
 
   #at(position: number): Due {
-    return assertDefined(this.#heap[position], "inside the heap");
+    return assertDefined(this.#heap[position], "the heap position exists");
   }
 }

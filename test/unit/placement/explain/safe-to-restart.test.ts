@@ -41,7 +41,7 @@ describe("a node that is left out", () => {
     expect(together).toEqual(["n1", "n3"]);
     expect(nodes[1]).toMatchObject({ nodeId: "n2", isSafe: true });
     expect(nodes[1]?.why).toBe(
-      "alone, but not together with n1: [logs][0] would have no active in-sync copy",
+      "safe to restart alone, but not together with n1: [logs][0] would have no active in-sync copy",
     );
     expect(ask(cluster, ["n2"]).nodes[0]?.why).toContain("on another node");
   });

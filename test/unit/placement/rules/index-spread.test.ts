@@ -23,7 +23,7 @@ function answer(cluster: TestCluster): string {
 
 function over(here: number, share: number): string {
   const held = `n1 has ${String(here)} copies of index logs`;
-  return `not_preferred index_spread: ${held}, its even share is ${String(share)}`;
+  return `not_preferred index_spread: ${held}; an even spread would give it ${String(share)}`;
 }
 
 describe("index_spread", () => {

@@ -14,7 +14,7 @@ function answer(maxShards: number, held: number): string {
 }
 
 function full(held: number, most: number): string {
-  const what = `n1 holds ${String(held)} shards, the maximum that it registered with`;
+  const what = `n1 holds ${String(held)} shards, its configured maximum`;
   return `no max_shards: ${what} (max_shards=${String(most)})`;
 }
 

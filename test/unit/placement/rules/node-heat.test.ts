@@ -24,8 +24,8 @@ function answer(leaderStats: Partial<LeaderStats>, cluster = TestCluster.withNod
 
 function hot(percent: number, mean: number): string {
   const busy = `n1 uses ${String(percent)} % of its CPU`;
-  const others = `the nodes for this index use ${String(mean)} % on average`;
-  return `not_preferred node_heat: ${busy}, ${others}`;
+  const others = `the nodes eligible for this index use ${String(mean)} % on average`;
+  return `not_preferred node_heat: ${busy}; ${others}`;
 }
 
 describe("node_heat", () => {

@@ -5,7 +5,7 @@ import { askNode, said } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/pictures.js";
 import { TestCluster } from "../../../support/state/test-cluster.js";
 
-const refusal = "n1 rejected logs[1]; " + "it is tried again after a while, or after n1 restarts";
+const refusal = "n1 rejected logs[1]; " + "allocation is retried later, or after n1 restarts";
 
 describe("refused", () => {
   it.each([

@@ -37,7 +37,7 @@ describe("stale_files", () => {
     expect(said(decideStaleFiles(askNode(cluster, "g1", { name: "zebra" })))).toBe("yes");
     listOf(limits.danglingShardsPerNodeMax + 1);
     const no =
-      "no stale_files: g1 has 1000 or more dangling shards, of which not all are listed; " +
+      "no stale_files: g1 has 1000 or more dangling shards, too many to list; " +
       "delete those that are not needed";
     expect(said(decideStaleFiles(askNode(cluster, "g1", { name: "zebra" })))).toBe(no);
     expect(said(decideStaleFiles(askNode(cluster, "n1", { name: "zebra" })))).toBe("yes");
