@@ -168,10 +168,10 @@ assert(
 );
 assert(
   leaseRetryMs + shutdownRetryAfterMs < leaseRenewMs,
-  "one rejected renewal does not cost the Lease",
+  "a leader keeps the Lease after one rejected renewal",
 );
 assert(
   batchBytesMax * (4 / 3) < objectTextLengthMax,
   "an incompressible batch fits into an object",
 );
-assert(masterSilentMs > 3 * masterRenewMs, "a master may miss a renewal");
+assert(masterSilentMs > 3 * masterRenewMs, "a master stays listed after one missed renewal");

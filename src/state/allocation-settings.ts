@@ -214,7 +214,7 @@ export function clusterSettingsConflict(settings: Settings): string | undefined 
   const named = marks.map((mark) => ({ key: mark.key, value: read(settings, mark) }));
   const all = named.map(({ key, value }) => `[${key}=${value.text}]`).join(", ");
   const isMixed = named.some(({ value }) => value.kind !== named[0]?.value.kind);
-  if (isMixed) return `${all} mix used and free space; set all three in one kind`;
+  if (isMixed) return `${all} mix used and free space; use the same kind for all three`;
   const isOrdered = named.every(({ value }, at) => {
     const below = named[at - 1]?.value;
     return below === undefined || fullness(below) <= fullness(value);
@@ -308,5 +308,5 @@ function filterProblem(prefix: string, key: string, featureVersion: number): str
     : specialAttributes;
   if (attribute !== "" && (!isSpecial || known.includes(attribute))) return undefined;
   const names = known.join(", ");
-  return `setting [${key}] names no attribute of nodes; use one of [${names}] or a label`;
+  return `setting [${key}] names an unknown node attribute; use one of [${names}] or a label`;
 }

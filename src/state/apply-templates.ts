@@ -154,7 +154,7 @@ function mappingOver(
 ): IndexCreate["mappings"] {
   const text = mappingText(overlaid(below, toMappingTree(requested)));
   if (text !== undefined) return text;
-  throw new MasterError("invalid_argument", "mappings and those of templates nest too deep");
+  throw new MasterError("invalid_argument", "the merged template mappings nest too deep");
 }
 
 /** Flat names of the settings that each field of a request sets. */

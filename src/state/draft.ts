@@ -271,7 +271,7 @@ export class Draft {
 
   #moveRecords(index: IndexRecord, shard: ShardRecord, history: History): readonly MoveRecord[] {
     const lastSeq = this.#lastMoveSeq;
-    assert(shard.lastMoveSeq <= lastSeq, "no record of a shard is newer than the newest record");
+    assert(shard.lastMoveSeq <= lastSeq, "a shard's lastMoveSeq never exceeds the cluster's");
     const { reason, plan, origin } = history.cause;
     return history.steps.map((step, number) => ({
       seq: lastSeq + 1 + number,

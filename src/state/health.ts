@@ -290,5 +290,5 @@ function publicTotals(totals: Totals): ShardTotals {
 }
 
 export function whyUnassigned({ noPlace, detail }: UnassignedCopy): string {
-  return noPlace === true ? "the rules allow no data node; see shard explain" : detail;
+  return noPlace === true ? "allocation rules exclude all data nodes; see shard explain" : detail;
 }

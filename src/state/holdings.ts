@@ -106,10 +106,10 @@ export class Holdings {
   #remove(ref: number, shard: ShardRecord): void {
     for (const { state, nodeId } of shard.copies) {
       if (state === "UNASSIGNED") continue;
-      const refs = assertDefined(this.#refsByNode.get(nodeId), "what is taken away was added");
+      const refs = assertDefined(this.#refsByNode.get(nodeId), "a removed copy was added before");
       const at = refs.indexOf(ref);
       const last = refs.pop();
-      assert(at >= 0 && last !== undefined, "what is taken away was added");
+      assert(at >= 0 && last !== undefined, "a removed copy was added before");
       if (at < refs.length) refs[at] = last;
       if (refs.length === 0) this.#refsByNode.delete(nodeId);
     }

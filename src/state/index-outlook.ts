@@ -196,7 +196,7 @@ export function replicaWarnings(
   const limit = `index.routing.allocation.total_shards_per_node=${String(perNode)}`;
   const excess = copies - capacity;
   const what = `${String(excess)} of ${counted(copies, "copy", "copies")} of index [${name}]`;
-  const because = `${counted(nodes.length, "data node")} can have ${String(capacity)} [${limit}]`;
+  const because = `${counted(nodes.length, "data node")} can hold ${String(capacity)} [${limit}]`;
   return [
     `${what} ${neverAllocated}, because ${because}${advice(Math.floor(capacity / shards) - 1)}`,
   ];
@@ -314,7 +314,7 @@ function tightestBound(
     const countMax = Math.ceil(copies / Math.max(1, perValue.size));
     const count = [...perValue.values()].reduce((sum, held) => sum + Math.min(held, countMax), 0);
     const limit = `[cluster.routing.allocation.awareness.attributes=${attribute}]`;
-    const each = `each value of [${attribute}] can have ${String(countMax)}`;
+    const each = `each value of [${attribute}] can hold ${counted(countMax, "copy", "copies")}`;
     bounds.push({ count, why: `${each}, and some have too few nodes ${limit}` });
   }
   return bounds.reduce((least, one) => (one.count < least.count ? one : least));
@@ -335,6 +335,6 @@ export function defaultReplicas(
   if (count === 0 || canCopyShards(state, index)) return { count, warnings: [] };
   const text =
     "the index gets no replicas, because no data node can copy shards: " +
-    "the loss of a node is a loss of documents";
+    "if a node is lost, its documents are lost";
   return { count: 0, warnings: [text] };
 }

@@ -287,7 +287,7 @@ export class StateParts {
     }
     const recorded = Math.min(meta.lastMoveSeq, limits.moveRecordsCountMax);
     if (this.#moves.size !== recorded) {
-      const text = `there are ${counted(this.#moves.size, "record")} of moves`;
+      const text = `the state has ${counted(this.#moves.size, "move record")}`;
       return { ok: false, problem: `${text} instead of ${String(recorded)}` };
     }
     const state: ClusterState = {

@@ -69,13 +69,15 @@ export function nodeNotFound(nodeId: string): Rejection {
 
 export function clusterMovedRejection(home: Home): Rejection {
   const where = home === "raft" ? "masters in Raft mode" : "masters in Kubernetes mode";
-  return rejection("wrong_state", `the cluster has moved to ${where}: ask one of those`, { home });
+  return rejection("wrong_state", `the cluster has moved to ${where}: connect to one of them`, {
+    home,
+  });
 }
 
 export function epochMismatch(epoch: number, current: number): Rejection {
   return rejection(
     "wrong_state",
-    `decided under leadership epoch ${String(epoch)}, but ${String(current)} is current; drop it`,
+    `the command is from leadership epoch ${String(epoch)}, but the current epoch is ${String(current)}; discard it`,
     { epoch, currentEpoch: current },
   );
 }

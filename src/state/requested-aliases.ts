@@ -26,7 +26,7 @@ export function parseAlias(name: string, given: unknown): GivenAlias {
   const indexRouting = routingOf(name, definition, "index_routing") ?? routing;
   const searchRouting = routingOf(name, definition, "search_routing") ?? routing;
   if (indexRouting?.includes(",") === true) {
-    throw aliasError(name, "has several index routing values, and may have one");
+    throw aliasError(name, "has several index routing values, but only one is allowed");
   }
   const isWriteIndex = flagOf(name, definition, "is_write_index");
   const isHidden = flagOf(name, definition, "is_hidden");
@@ -71,7 +71,7 @@ export function requireExactFilters(
 function filterOf(name: string, { filter }: { readonly filter?: unknown }): string {
   if (filter === undefined || filter === null) return "";
   if (typeof filter === "string") return filter;
-  if (!isJsonObject(filter)) throw aliasError(name, "has a [filter] that is no query");
+  if (!isJsonObject(filter)) throw aliasError(name, "has a [filter] that is not a query");
   if (canonicalJson(filter, limits.jsonDepthMax) === undefined) {
     throw aliasError(name, "has a [filter] that nests too deep");
   }
@@ -84,7 +84,7 @@ function routingOf(name: string, definition: JsonObject, key: string): string | 
   const value = definition[key];
   if (value === undefined || value === null) return undefined;
   if (typeof value === "string" || isJsonNumber(value)) return String(value);
-  throw aliasError(name, `has a [${key}] that is no text`);
+  throw aliasError(name, `has a [${key}] that is not a string`);
 }
 
 function flagOf(name: string, definition: JsonObject, key: string): boolean | undefined {

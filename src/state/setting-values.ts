@@ -76,8 +76,8 @@ export function wordForm<T extends string>(...words: readonly T[]): SettingForm<
 export function integerForm(min: number): SettingForm<number> {
   const allowed =
     min < 0
-      ? `an integer from ${String(min)}, which means no limit`
-      : `an integer from ${String(min)}`;
+      ? `an integer of at least ${String(min)} (${String(min)} means no limit)`
+      : `an integer of at least ${String(min)}`;
   return {
     allowed,
     parse: (text) => {
@@ -111,7 +111,7 @@ export const switchForm: SettingForm<boolean> = {
 };
 
 export const listForm: SettingForm<readonly string[]> = {
-  allowed: "words between commas",
+  allowed: "a comma-separated list",
   parse: listOf,
 };
 

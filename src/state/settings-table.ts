@@ -84,19 +84,19 @@ export const clusterSettings: SettingsTable<ClusterSettings> = {
     `${allocation}.enable`,
     allocationEnableForm,
     "all",
-    "copies that are allocated",
+    "kinds of copies that can be allocated",
   ),
   rebalanceEnable: row<RebalanceEnable>(
     "cluster.routing.rebalance.enable",
     rebalanceEnableForm,
     "all",
-    "copies that can be moved to balance the cluster",
+    "kinds of copies that can be moved to balance the cluster",
   ),
   allowRebalance: row<AllowRebalance>(
     `${allocation}.allow_rebalance`,
     wordForm("always", "indices_primaries_active", "indices_all_active"),
     "always",
-    "state of the cluster in which copies are moved to balance it",
+    "condition that the cluster must meet before copies are rebalanced",
   ),
   clusterConcurrentRebalance: row(
     `${allocation}.cluster_concurrent_rebalance`,
@@ -150,7 +150,7 @@ export const clusterSettings: SettingsTable<ClusterSettings> = {
     `${allocation}.awareness.attributes`,
     listForm,
     [],
-    "node labels over whose values copies are spread; nodes without these labels get no copies",
+    "node labels to spread copies across, such as zone; nodes without these labels get no copies",
   ),
   diskThresholdEnabled: row(
     `${allocation}.disk.threshold_enabled`,
@@ -162,19 +162,19 @@ export const clusterSettings: SettingsTable<ClusterSettings> = {
     `${allocation}.disk.watermark.low`,
     watermarkForm,
     usedRatio("85%", 0.85),
-    "a disk with more used space gets no new copies",
+    "disk usage above which a node gets no new copies",
   ),
   diskHigh: row(
     `${allocation}.disk.watermark.high`,
     watermarkForm,
     usedRatio("90%", 0.9),
-    "copies leave a disk with more used space",
+    "disk usage above which copies are moved off a node",
   ),
   diskFlood: row(
     `${allocation}.disk.watermark.flood_stage`,
     watermarkForm,
     usedRatio("95%", 0.95),
-    "indices on a disk with more used space reject writes",
+    "disk usage above which the indices on a node reject writes",
   ),
 };
 
@@ -211,13 +211,13 @@ export const requestSettings: SettingsTable<{
     "cluster.masters.replace_lost_after",
     delayForm(limits.delayedTimeoutMsMax),
     600_000,
-    "time without contact after which a spare master takes the vote of a lost one",
+    "time without contact after which a spare master replaces a lost voting master",
   ),
   massLossDelay: row(
     `${allocation}.mass_loss_delay`,
     delayForm(limits.delayedTimeoutMsMax),
     1_800_000,
-    "time that copies wait if a fifth of the data nodes, or a zone, is lost within a minute",
+    "delay before rebuilding copies if a fifth of the data nodes, or a zone, is lost within a minute",
   ),
 };
 
@@ -245,13 +245,13 @@ export const indexSettings: SettingsTable<{
     `${indexAllocation}.enable`,
     allocationEnableForm,
     "all",
-    "copies of the index that are allocated; overrides the cluster setting",
+    "kinds of copies of the index that can be allocated; overrides the cluster setting",
   ),
   rebalanceEnable: row<RebalanceEnable>(
     "index.routing.rebalance.enable",
     rebalanceEnableForm,
     "all",
-    "copies of the index that can be moved for balance; overrides the cluster setting",
+    "kinds of copies of the index that can be rebalanced; overrides the cluster setting",
   ),
   totalShardsPerNode: row(
     `${indexAllocation}.total_shards_per_node`,
@@ -295,7 +295,7 @@ export const indexSettings: SettingsTable<{
       "index.blocks.metadata",
       switchForm,
       false,
-      "stored only: roles of callers protect settings and mappings",
+      "stored only: use roles to protect settings and mappings",
     ),
     isForNodes: true,
     warning: "does not protect settings and mappings: give callers roles that cannot change them",
@@ -324,7 +324,7 @@ export const indexSettings: SettingsTable<{
     "index.unassigned.node_left.delayed_timeout",
     timeForm(limits.delayedTimeoutMsMax),
     60_000,
-    "time that copies wait for a node that has left, before others replace them",
+    "delay before the copies of a node that has left are rebuilt on other nodes",
   ),
 };
 
@@ -405,7 +405,7 @@ export const filterActions: readonly FilterAction[] = ["include", "require", "ex
 const filterHelps: Readonly<Record<FilterAction, string>> = {
   include: "copies go to nodes that match one of these filters",
   require: "copies go to nodes that match all of these filters",
-  exclude: "copies go to no node that matches one of these filters",
+  exclude: "copies never go to nodes that match one of these filters",
 };
 
 export const filterPrefixes: Readonly<Record<"cluster" | "index", string>> = {

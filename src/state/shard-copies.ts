@@ -308,7 +308,7 @@ function initializing(old: UnassignedCopy, to: NewCopy): InitializingCopy {
 /** Assigns a copy to a node, and marks the files of its previous assignment as superseded. */
 export function assignCopy(shard: ShardRecord, old: UnassignedCopy, to: NewCopy): ShardRecord {
   const dropped = dropInSync(shard, old.allocationId);
-  assert(!dropped.inSync.includes(old.allocationId), "the last in-sync copy is only resumed");
+  assert(!dropped.inSync.includes(old.allocationId), "the last in-sync copy is never reassigned");
   const copy = initializing(old, to);
   const term = old.role === "primary" ? 1 : 0;
   const assigned = { ...withCopy(dropped, copy), primaryTerm: shard.primaryTerm + term };
@@ -325,8 +325,8 @@ export function assignCopy(shard: ShardRecord, old: UnassignedCopy, to: NewCopy)
  * copies on that node are removed from `superseded`, so that the files are not deleted.
  */
 export function forcePrimary(shard: ShardRecord, old: UnassignedCopy, to: NewCopy): ShardRecord {
-  assert(old.role === "primary" && shard.everStarted, "a started shard's primary is forced");
-  assert(!shard.copies.some(isActive), "no primary is forced upon active copies");
+  assert(old.role === "primary" && shard.everStarted, "only a once-started primary is forced");
+  assert(!shard.copies.some(isActive), "no copy is active when a primary is forced");
   const { nodeId, allocationId, reason } = old;
   const copy = { ...initializing(old, to), former: { nodeId, allocationId, reason } };
   const superseded =
@@ -395,7 +395,7 @@ export function resumeCopy(shard: ShardRecord, copy: UnassignedCopy): ShardRecor
 export function swapPrimary(shard: ShardRecord, replica: ShardCopy): ShardRecord {
   const primary = assertDefined(primaryOf(shard), "a shard has a primary");
   assert(shard.inSync.includes(replica.allocationId), "only an in-sync copy becomes primary");
-  assert(isActive(replica) && replica.role === "replica", "an active replica becomes primary");
+  assert(isActive(replica) && replica.role === "replica", "only an active replica is promoted");
   const demoted = withCopy(shard, { ...primary, role: "replica" });
   const promoted = withCopy(demoted, { ...replica, role: "primary" });
   return { ...promoted, primaryTerm: shard.primaryTerm + 1 };
@@ -447,7 +447,7 @@ export function loseCopy(shard: ShardRecord, copy: ShardCopy, loss: Loss): Shard
       return loseActive(shard, copy, loss);
     case "RELOCATING": {
       const target = assertDefined(copyInSlot(shard, copy.targetSlot), "a move has a target");
-      assert(target.state === "INITIALIZING", "a target initializes");
+      assert(target.state === "INITIALIZING", "the target of a move is INITIALIZING");
       if (copy.role === "primary") return loseActive(withoutCopy(shard, target), copy, loss);
       return withoutCopy(withCopy(shard, { ...target, relocatesSlot: -1 }), copy);
     }

@@ -79,7 +79,7 @@ export function bodyProblem(kind: TemplateKind, body: JsonObject): string | unde
     return "[composed_of] must be a list of names of component templates";
   }
   const isPriority = isInteger(priority) && (priority === undefined || Number(priority) >= 0);
-  return isPriority ? undefined : "[priority] must be an integer from 0";
+  return isPriority ? undefined : "[priority] must be a non-negative integer";
 }
 
 function isInteger(value: unknown): boolean {

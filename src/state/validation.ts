@@ -79,7 +79,7 @@ export function batchProblem<T>(
 ): Rejection | undefined {
   const max = limits.batchItemsCountMax;
   if (items.length > max) {
-    const text = `a batch of ${counted(items.length, "item")}; split it into at most ${String(max)}`;
+    const text = `batch has ${counted(items.length, "item")}; send at most ${String(max)} at once`;
     return rejection("limit_exceeded", text, { count: items.length, limit: max });
   }
   for (const item of items) {

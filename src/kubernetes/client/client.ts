@@ -293,7 +293,7 @@ class WatchStream {
   #restartIdleTimer(): void {
     this.#idleTimer?.cancel();
     this.#idleTimer = this.#clock.after(watchIdleMs, () => {
-      this.end("silent for too long");
+      this.end("no data received in time");
     });
   }
 }

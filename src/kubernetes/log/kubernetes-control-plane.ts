@@ -347,7 +347,10 @@ export class KubernetesControlPlane implements ControlPlane {
 
   #onRestored({ position, state }: Restored): void {
     const { version } = state.cluster;
-    this.#deps.logger.info({ event: "snapshot-restored", position, version }, "took a snapshot");
+    this.#deps.logger.info(
+      { event: "snapshot-restored", position, version },
+      "restored a snapshot",
+    );
     this.#hub.replace(state.cluster);
     this.#snapshotKeeper.onRestored(position);
     this.#election.onEpoch(false);

@@ -200,7 +200,7 @@ export class LogFollower {
 
   restore(restored: Restored): void {
     const { machine, clock } = this.#deps;
-    assert(restored.position > this.#position, "a snapshot leads forward");
+    assert(restored.position > this.#position, "a snapshot is ahead of the applied position");
     machine.replace(restored.state);
     this.#position = restored.position;
     this.#base = restored.base;

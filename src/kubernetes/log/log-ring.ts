@@ -64,7 +64,7 @@ export class LogRing {
   readonly #timeoutMs: number;
 
   constructor(kube: KubeApi, options: RingOptions) {
-    assert(options.ringSize <= 10 ** placeDigits, "a place in the ring has four digits");
+    assert(options.ringSize <= 10 ** placeDigits, "a ring index has at most four digits");
     this.#kube = kube;
     this.#path = customPath(options.namespace, "quidditchlogs");
     this.#prefix = `${options.cluster}-`;
@@ -175,7 +175,7 @@ const lengthBytes = 4;
 
 /** Joins the entries, each preceded by its length, and encodes them with gzip and base64. */
 export function encodeBatch(envelopes: readonly Uint8Array[]): string {
-  assert(envelopes.length > 0, "a batch holds an entry");
+  assert(envelopes.length > 0, "a batch is never empty");
   const parts = envelopes.flatMap((bytes) => {
     const length = Buffer.allocUnsafe(lengthBytes);
     length.writeUInt32BE(bytes.length);

@@ -310,7 +310,7 @@ export class LogWriter {
     const data = encodeBatch(envelopes);
     assert(
       follower.position === position - 1,
-      "an entry is written for the state that it is applied to",
+      "a batch directly follows the last applied position",
     );
     const offeredBefore = batch.map((one) => one.offeredAt);
     for (const one of batch) one.offeredAt = position;

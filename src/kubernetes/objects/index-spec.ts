@@ -292,8 +292,8 @@ export function evaluateSpec(
       return settled("InForce", "the index matches spec");
     }
     if (!wasAccepted) return { kind: "change", change };
-    const text = `spec would change ${change.text}, because the index was changed elsewhere`;
-    return settled("ChangedElsewhere", `${text}; the next change of spec is applied completely`);
+    const text = `the index was changed elsewhere; applying spec would change ${change.text}`;
+    return settled("ChangedElsewhere", `${text}; the next edit of spec applies all of spec`);
   } catch (thrown) {
     if (!(thrown instanceof MasterError)) throw thrown;
     return settled("Refused", thrown.message);

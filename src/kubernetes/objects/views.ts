@@ -90,7 +90,7 @@ export function clusterStatusOf(
     reason: areIndicesShown ? "FewEnough" : "TooMany",
     message: areIndicesShown
       ? "every index has a QuidditchIndex"
-      : `${many}: only those created with kubectl are shown; quidditch-admin index list has all`,
+      : `${many}: only those created with kubectl are shown; \`quidditch-admin index list\` shows all`,
   };
   return {
     observedGeneration,

@@ -131,7 +131,7 @@ function adoptProblem(command: IndexAdopt, featureVersion: number): Rejection | 
     () => {
       if (shards.length === settings.numberOfShards) return undefined;
       const needed = counted(settings.numberOfShards, "shard");
-      const text = `has ${counted(shards.length, "place")} for ${needed}; name the node of each`;
+      const text = `has ${counted(shards.length, "location")} for ${needed}; name a node for each`;
       return invalid("shards", text);
     },
     ...shards.map(
@@ -151,7 +151,10 @@ function discardProblem({ name, uuid, shards }: IndexDiscard): Rejection | undef
     () => wordProblem("index uuid", uuid, limits.uuidLengthMax),
     () => {
       if (shards.length > 0 && shards.length <= countMax) return undefined;
-      return invalid("shards", `there are ${String(shards.length)}, not 1 to ${String(countMax)}`);
+      return invalid(
+        "shards",
+        `must have 1 to ${String(countMax)} items, not ${String(shards.length)}`,
+      );
     },
     ...shards.map(
       ({ nodeId, shard, allocationId }) =>
@@ -172,7 +175,7 @@ function adopt(draft: Draft, command: IndexAdopt): CommandResult {
   const { uuid, state, createdAtMs } = command;
   const record = newIndexRecord(draft, command);
   const shards = record.shards.map((shard) =>
-    adoptedShard(shard, assertDefined(command.shards[shard.number], "each shard has a place")),
+    adoptedShard(shard, assertDefined(command.shards[shard.number], "each shard has a node")),
   );
   draft.createIndex({ ...record, uuid, state, createdAtMs, shards });
   return done(uuid);
@@ -256,7 +259,7 @@ function conflictOf(
 ): Rejection | undefined {
   for (const other of draft.before.indices.values()) {
     if (other.uuid !== uuid || other === index) continue;
-    const text = `index [${other.name}] has the uuid [${uuid}], not one named [${name}]`;
+    const text = `uuid [${uuid}] belongs to index [${other.name}], not to [${name}]`;
     return rejection("wrong_state", text, { index: name, indexUuid: uuid });
   }
   for (const stray of shards) {
@@ -280,7 +283,7 @@ function strayHolderProblem(
   if (!holder.found) return holder.why;
   if (hasCapability(holder.node, "peer_recovery")) return undefined;
   const text =
-    `shard [${name}][${String(shard)}]: node [${nodeId}] keeps the files of shards that it deletes; ` +
+    `shard [${name}][${String(shard)}]: node [${nodeId}] cannot delete the files of shards; ` +
     "stop it, move the folder of the index away, and start it again";
   return rejection("wrong_state", text, { index: name, shard, nodeId });
 }
@@ -298,7 +301,7 @@ function usedCopyProblem(
   return shardRejection(
     index,
     shard,
-    `the copy on node [${nodeId}] belongs to it, and is not dangling`,
+    `the copy on node [${nodeId}] belongs to this shard and is not dangling`,
   );
 }
 

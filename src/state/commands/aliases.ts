@@ -78,7 +78,10 @@ export const aliasCommands: CommandTable<IndexAliases> = {
       const max = limits.aliasActionsCountMax;
       if (actions.length === 0) return invalid("actions", "are missing; name at least one");
       if (actions.length > max) {
-        return invalid("actions", `are ${String(actions.length)}; use at most ${String(max)}`);
+        return invalid(
+          "actions",
+          `have ${String(actions.length)} items; use at most ${String(max)}`,
+        );
       }
       return firstOf(...actions.map((action) => () => actionProblem(action, featureVersion)));
     },
@@ -107,7 +110,8 @@ export function newAliasesProblem(
   }
   for (const [alias, options] of Object.entries(aliasOptions)) {
     const where = `options of alias [${alias}]`;
-    if (!Object.hasOwn(aliases, alias)) return invalid(where, "are for no alias of the index");
+    if (!Object.hasOwn(aliases, alias))
+      return invalid(where, "refer to an alias that the index does not have");
     const problem = optionsProblem(options);
     if (problem !== undefined) return problem;
   }

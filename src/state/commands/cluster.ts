@@ -78,7 +78,7 @@ export const clusterCommands: CommandTable<
     codec: { to: oneOf("raft", "kubernetes") },
     apply: (draft, { to }) => {
       if (draft.before.clusterUuid === "") {
-        return rejected(rejection("wrong_state", "there is no cluster yet that could move"));
+        return rejected(rejection("wrong_state", "there is no cluster to move yet"));
       }
       if (homeOf(draft.before) !== to) draft.setCluster(homeField(to));
       return done();
@@ -112,8 +112,8 @@ function recordBackup(draft: Draft, { version }: ClusterBackedUp): CommandResult
   const { before, context } = draft;
   if (version > before.version) {
     const text =
-      `a backup with version ${String(version)} of the state is not of this cluster, whose state ` +
-      `has version ${String(before.version)}`;
+      `the backup is not from this cluster: it has state version ${String(version)}, but the ` +
+      `cluster is only at version ${String(before.version)}`;
     return rejected(rejection("invalid_argument", text, { version }));
   }
   if (before.backups.some((backup) => backup.version === version)) return done();

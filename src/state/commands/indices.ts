@@ -142,7 +142,8 @@ export const indexCommands: CommandTable<IndexCreate | IndexSettingsUpdate | Ind
     apply: createIndex,
     since: (state, { places, aliasOptions, mappings, rollover }) =>
       (rollover && upgradeNeeded(state, "rollover", "a rollover")) ??
-      (places && upgradeNeeded(state, "emptyReplicas", "an index that is placed at once")) ??
+      (places &&
+        upgradeNeeded(state, "emptyReplicas", "allocating the shards of an index at creation")) ??
       (aliasOptions && upgradeNeeded(state, "aliases", "an alias with more than a filter")) ??
       exactMappingsProblem(state, mappings),
   },

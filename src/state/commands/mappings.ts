@@ -100,7 +100,8 @@ function fieldsProblem(
 
 function jsonFieldsProblem(fields: unknown, depth: number, budget: Budget): Rejection | undefined {
   if (fields === undefined) return undefined;
-  if (!isJsonObject(fields)) return invalid("mappings", "must have fields by name, in an object");
+  if (!isJsonObject(fields))
+    return invalid("mappings", "must list fields in an object, keyed by name");
   const problem = levelProblem(fields, depth, budget);
   if (problem !== undefined) return problem;
   for (const [name, field] of Object.entries(fields)) {

@@ -153,7 +153,7 @@ function addressProblem(address: string): Rejection | undefined {
   if (problem !== undefined) return problem;
   if (/[\s/\\]/.test(address)) return invalid("bind_addr", "must be a host name or IP address");
   if (!wildcards.includes(address)) return undefined;
-  const text = `is the wildcard ${address}; register an address that can be dialled`;
+  const text = `is the wildcard ${address}; register an address that other hosts can reach`;
   return invalid("bind_addr", text);
 }
 
@@ -249,7 +249,7 @@ function setStatus(draft: Draft, command: NodeVerdict): CommandResult {
 }
 
 function staleIncarnation({ nodeId, incarnation }: NodeRecord, advice: string): Rejection {
-  const text = `node [${nodeId}] has registered again since it was judged; ${advice}`;
+  const text = `node [${nodeId}] has registered again since this command was created; ${advice}`;
   return rejection("wrong_state", text, { nodeId, currentIncarnation: incarnation });
 }
 

@@ -195,7 +195,7 @@ export const shardAssignCommands: CommandTable<ShardAssign> = {
         (item) => item.action === "stalePrimary" && item.replacesActive !== undefined,
       );
       if (!isReplacing) return undefined;
-      return upgradeNeeded(state, "replacing", "a primary in the place of active copies");
+      return upgradeNeeded(state, "replacing", "forcing a primary that replaces active copies");
     },
   },
 };
@@ -291,11 +291,11 @@ function primarySourceProblem(
   source: RecoverySource,
 ): Rejection | undefined {
   if (shard.everStarted) {
-    const text = "its primary held documents, so it is only resumed, never created again";
+    const text = "its primary held documents, so it can only be resumed, not created again";
     return shardRejection(index, shard, text);
   }
   if (source === "empty") return undefined;
-  return shardRejection(index, shard, "a primary that never started has no peer and no files");
+  return shardRejection(index, shard, "a primary that never started must be created empty");
 }
 
 function replicaSourceProblem(
@@ -400,7 +400,7 @@ function decideSwap(subject: Subject, copy: ShardCopy): Decided {
   const { shard } = subject;
   const slot = `slot ${String(copy.slot)}`;
   if (copy.role !== "replica" || copy.state !== "STARTED") {
-    return reject(subject, `${slot} is no started replica`);
+    return reject(subject, `${slot} is not a started replica`);
   }
   if (!shard.inSync.includes(copy.allocationId)) return reject(subject, `${slot} is not in-sync`);
   const primary = activePrimary(shard);
@@ -445,7 +445,7 @@ function decideForced(
     targetNodeProblem(subject, item) ??
     (source === "stale" ? staleProblem(after, nodeId) : undefined);
   if (why !== undefined) return { why };
-  assert(copy.state === "UNASSIGNED", "a forced primary was unassigned");
+  assert(copy.state === "UNASSIGNED", "only an unassigned primary is forced");
   const to = { nodeId, allocationId, source, sinceMs } as const;
   const step = stepOnto(source === "stale" ? "stale_primary" : "empty_primary", copy, item);
   if (!shard.everStarted) return { shard: assignCopy(shard, copy, to), steps: [step] };
@@ -456,8 +456,8 @@ function decideForced(
 
 function consentMissing({ index, shard }: Subject): Rejection {
   const text =
-    `shard [${index.name}][${String(shard.number)}]: every document that only its lost copies ` +
-    "have would be lost; wait for their nodes, or repeat with acceptDataLoss";
+    `shard [${index.name}][${String(shard.number)}]: documents that exist only on its lost ` +
+    "copies would be lost; wait for their nodes, or repeat with acceptDataLoss";
   return rejection("invalid_argument", text, { index: index.name, shard: shard.number });
 }
 
@@ -465,7 +465,7 @@ function forceProblem({ index, shard }: Subject, copy: ShardCopy): Rejection | u
   const slot = String(copy.slot);
   const active = shard.copies.find(isActive);
   if (active !== undefined) {
-    const text = `its copy on node [${active.nodeId}] is active; no primary need be forced`;
+    const text = `its copy on node [${active.nodeId}] is active; no forced primary is needed`;
     return shardRejection(index, shard, text);
   }
   if (copy.role !== "primary") {
@@ -487,7 +487,7 @@ function mayReturnProblem({ draft, index, shard }: Subject): Rejection | undefin
   if (waiting === undefined) return undefined;
   const text =
     `node [${waiting.nodeId}] is healthy and may have its complete copy ` +
-    `${waiting.allocationId}; it will be resumed, or reported missing, which allows this`;
+    `${waiting.allocationId}; wait for it to resume, or retry if it is reported missing`;
   return shardRejection(index, shard, text);
 }
 

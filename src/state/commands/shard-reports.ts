@@ -251,7 +251,7 @@ export const shardReportCommands: CommandTable<
       if (stale !== undefined) return rejected(stale);
       return doneItems(items.map((item) => markPlace(draft, item)));
     },
-    since: introducedBy("noPlace", "marking a copy without a place"),
+    since: introducedBy("noPlace", "marking a copy as unallocatable"),
   },
   "shard.retry": {
     codec: { shards: list(shardRefCodec) },
@@ -277,7 +277,7 @@ function reporterProblem(
   const known = draft.node(nodeId);
   if (known === undefined) return nodeNotFound(nodeId);
   if (known.processUuid === processUuid) return undefined;
-  const text = `another process than ${processUuid} is registered as node ${nodeId}`;
+  const text = `node ${nodeId} is registered by another process, not by ${processUuid}`;
   return rejection("wrong_state", text, { nodeId, currentProcess: known.processUuid });
 }
 
@@ -362,7 +362,7 @@ function fail(draft: Draft, item: ShardFailedItem): ItemResult {
   // The reporting primary must be checked before the copy, because a report about an unknown copy
   // is accepted below. A former primary whose report is accepted would wrongly acknowledge a write.
   if (reason === "primary_failed" && !isCurrentPrimary(shard, item.byPrimary)) {
-    const text = "only its present primary, in its term, fails a replica";
+    const text = "only the current primary, in the current primary term, can fail a replica";
     return rejected(shardRejection(index, shard, text));
   }
   const copy = copyOfAllocation(shard, allocationId);
@@ -379,11 +379,11 @@ function fail(draft: Draft, item: ShardFailedItem): ItemResult {
     return accepted;
   }
   if (!isLegal(copy, reason)) {
-    const text = `copy ${allocationId} is ${copy.state}, which is no case of ${reason}`;
+    const text = `copy ${allocationId} is ${copy.state}, so it cannot fail with reason ${reason}`;
     return rejected(shardRejection(index, shard, text));
   }
   if (reason === "primary_failed" && primaryOf(shard) === copy) {
-    return rejected(shardRejection(index, shard, "a primary does not fail itself"));
+    return rejected(shardRejection(index, shard, "a primary cannot fail itself"));
   }
   const loss = { reason, nowMs: draft.context.nowMs, detail: item.detail };
   const after = loseCopy(shard, copy, loss);
@@ -460,7 +460,7 @@ function markPlace(draft: Draft, item: NoPlaceItem): ItemResult {
   if (conflict !== undefined) return rejected(conflict);
   const primary = primaryOf(shard);
   if (primary?.state !== "UNASSIGNED" || shard.everStarted) {
-    return rejected(shardRejection(index, shard, "its primary does not wait for a first place"));
+    return rejected(shardRejection(index, shard, "its primary is not new and unassigned"));
   }
   const { noPlace, ...unmarked } = primary;
   if (item.hasPlace === (noPlace === undefined)) return accepted;

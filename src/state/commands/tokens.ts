@@ -95,7 +95,7 @@ function setToken(draft: Draft, command: TokenSet): CommandResult {
 /** An unknown token is an error, because the caller may have meant another one. */
 function deleteToken(draft: Draft, { name }: TokenDelete): CommandResult {
   if (!draft.before.tokens.has(name)) {
-    const text = `there is no token [${name}]; \`quidditch-admin token list\` names them all`;
+    const text = `there is no token [${name}]; \`quidditch-admin token list\` lists all tokens`;
     return rejected(rejection("token_not_found", text, { token: name }));
   }
   draft.setToken(name, undefined);
@@ -130,8 +130,8 @@ function secretProblem(draft: Draft, hash: string): Rejection | undefined {
  */
 function roleProblem({ name, role }: AccessToken, newRole: string): Rejection {
   const text =
-    `token [${name}] has role [${role}]: its former secret cannot stay valid beside one with ` +
-    `role [${newRole}]; revoke it immediately (--overlap 0s), or choose another name`;
+    `token [${name}] has role [${role}]: its old secret cannot stay valid if the role changes to ` +
+    `[${newRole}]; revoke the old secret immediately (--overlap 0s), or choose another name`;
   return rejection("wrong_state", text, { token: name, role });
 }
 
