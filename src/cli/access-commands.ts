@@ -132,12 +132,12 @@ function certificateOf(line: CommandLine): CertificateRequest {
 function certifiedRole(line: CommandLine): CertificateRequest["role"] {
   const kinds = ["master", "node", "client"] as const;
   const kind = kinds.find((one) => one === line.operand(0));
-  if (kind === undefined) throw line.error(`KIND is one of ${kinds.join(", ")}`);
+  if (kind === undefined) throw line.error(`KIND must be one of ${kinds.join(", ")}`);
   const text = line.text("role");
   if (text === undefined) return kind;
   if (kind !== "client") throw line.error(`--role is only for clients, not for a ${kind}`);
   const roles = accessRoles.filter((one) => one !== "node");
   const role = roles.find((one) => one === text);
-  if (role === undefined) throw line.error(`--role is one of ${roles.join(", ")}`);
+  if (role === undefined) throw line.error(`--role must be one of ${roles.join(", ")}`);
   return role;
 }

@@ -24,7 +24,7 @@ export async function getPath(
   const { status, body } = await firstResponse(path, { ...resolved, timeoutMs: leftMs });
   if (body !== "") terminal.out(body.trimEnd());
   if (status >= 400)
-    throw new FatalError(refusedExit, `the response has the status ${String(status)}`);
+    throw new FatalError(refusedExit, `the master responded with HTTP status ${String(status)}`);
 }
 
 /** If `connection.apis` lists gRPC addresses, asks the masters there for their HTTP ports. */

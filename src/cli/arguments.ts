@@ -90,7 +90,8 @@ function formOf(line: CommandLine): OutputForm {
       `'${callOf(command)}' has the output formats ${forms.join(", ")}, not ${text}`,
     );
   }
-  if (line.has("json") && form !== "json") throw line.error("--json and -o exclude each other");
+  if (line.has("json") && form !== "json")
+    throw line.error("--json and -o cannot be used together");
   return form;
 }
 

@@ -99,8 +99,8 @@ const retryableCodes: readonly (string | undefined)[] = [
  * because clients other than quidditch-admin receive the same messages.
  */
 const hints: Readonly<Record<string, string>> = {
-  index_not_found: "'quidditch-admin index list' shows the existing ones",
-  node_not_found: "'quidditch-admin node list' shows the registered ones",
+  index_not_found: "'quidditch-admin index list' shows the existing indices",
+  node_not_found: "'quidditch-admin node list' shows the registered nodes",
   permission_denied: "use another identity with --cert and --key, or with --token-file",
 };
 
@@ -176,7 +176,7 @@ export function reasonOf(error: ServiceError, budgetMs: number): string {
   if (error.code === status.DEADLINE_EXCEEDED) return `no response within ${span(budgetMs)}`;
   if (error.code === status.UNIMPLEMENTED) {
     return (
-      "this port does not know the call: use the gRPC port of the master (9301 by default), not its " +
+      "this port does not implement the gRPC method: use the gRPC port of the master (9301 by default), not its " +
       "Raft port; an older master may not support the command"
     );
   }

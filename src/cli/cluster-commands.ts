@@ -227,7 +227,7 @@ function moveOf(line: CommandLine): MoveRequest {
   const to = line.text("to");
   if (line.has("cancel")) {
     if (to === undefined) return { cancel: true };
-    throw line.error("--to and --cancel exclude each other");
+    throw line.error("--to and --cancel cannot be used together");
   }
   if (to === "raft") return { to };
   if (to === "kubernetes" || to === "k8s") return { to: "kubernetes" };

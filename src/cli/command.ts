@@ -73,7 +73,9 @@ const flags = {
   "accept-health": {
     text: "continue even if more nodes or copies are down than when the rollout began",
   },
-  "take-over": { text: "resume an interrupted set now; the earlier run or script must have ended" },
+  "take-over": {
+    text: "resume interrupted restarts now; the earlier run or script must have ended",
+  },
   future: { text: "accept a node that has not joined yet" },
   follow: { text: "wait for new changes until Ctrl-C" },
   limit: { value: "N", text: "maximum number of events (50)" },

@@ -84,7 +84,7 @@ function tlsOf(line: CommandLine, variables: ConnectionVariables): TlsPaths | un
     fileOf(name, line, variables),
   );
   if ((cert === undefined) !== (key === undefined)) {
-    throw line.error("--cert and --key belong together");
+    throw line.error("--cert and --key must be used together");
   }
   if (ca !== undefined) return { ca, cert, key };
   if (cert === undefined) return undefined;

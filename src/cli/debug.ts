@@ -125,7 +125,7 @@ export async function setLogLevel(
   { connection, clock, terminal, json }: CommandContext,
 ): Promise<void> {
   const { endpoints, security, timeoutMs: budgetMs = callTimeoutDefaultMs } = connection;
-  terminal.interruptNote = "changed levels stay in effect until their time ends";
+  terminal.interruptNote = "changed log levels stay in effect until they expire";
   const request = { level, for_ms: forMs };
   const results = await Promise.allSettled(
     endpoints.map((endpoint) => {

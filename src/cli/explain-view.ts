@@ -76,7 +76,7 @@ function copyLines(copy: CopyExplanation__Output): string[] {
       `next: ${nextText(copy.next)}`,
       ...(copy.remain === null || isYes(copy.remain)
         ? []
-        : [`must not stay: ${decisionText(copy.remain)}`]),
+        : [`cannot remain here: ${decisionText(copy.remain)}`]),
       ...nodeLines(copy),
     ]),
   ];
@@ -120,7 +120,7 @@ const columns: readonly Column[] = [
   { title: "COST", align: "right" },
   { title: "COPIES", align: "right" },
   { title: "OF INDEX", align: "right" },
-  { title: "AGAINST IT", align: "left" },
+  { title: "OBJECTIONS", align: "left" },
 ];
 
 function nodeLines(copy: CopyExplanation__Output): string[] {

@@ -71,7 +71,7 @@ export async function readGoCluster(from: HostPort, deadlineMs: number): Promise
 function clusterOf(answer: ClusterStateResponse__Output, address: string): GoCluster {
   if (answer.cluster_uuid !== "") {
     const text = `${address} is not a Go master, but belongs to cluster ${answer.cluster_uuid}`;
-    throw new FatalError(exitCode.usage, `${text}. Use the Go master for --from`);
+    throw new FatalError(exitCode.usage, `${text}. Set --from to the address of the Go master`);
   }
   if (answer.master_node === null) {
     const text = `the Go master at ${address} is not the leader yet; try again in a moment`;

@@ -73,6 +73,14 @@ function usageOf(command: Command): string {
   return [callOf(command), ...command.operands].join(" ");
 }
 
+/** Flags must come before `--`, because all later words are operands. */
+function usageWithFlagsOf(command: Command): string {
+  const { operands } = command;
+  const dashesAt = operands.findIndex((operand) => operand.startsWith("[-- "));
+  const flagsAt = dashesAt < 0 ? operands.length : dashesAt;
+  return [callOf(command), ...operands.toSpliced(flagsAt, 0, "[flags]")].join(" ");
+}
+
 export function helpText(command: Command): string {
   const flags = [...command.flags, "help" as const]
     .map((name) => ({ name, ...flagOf(name, command) }))
@@ -83,7 +91,7 @@ export function helpText(command: Command): string {
     ]);
   const width = Math.max(22, ...flags.map(([call = ""]) => call.length));
   return [
-    `usage: quidditch-admin ${usageOf(command)} [flags]`,
+    `usage: quidditch-admin ${usageWithFlagsOf(command)}`,
     "",
     `${command.summary}.`,
     ...paragraphsOf(command).flatMap((words) => wrapped(words, lineLengthMax)),

@@ -82,7 +82,7 @@ function locateSingleCopy(
   const where = `shard ${String(shard)} of index ${name}`;
   if (nodeId === "") {
     const problem =
-      `${where} never had a node, so documents can be missing. Create a new index here, and index the ` +
+      `${where} was never assigned to a node, so documents may be missing. Create a new index here, and index the ` +
       "documents again";
     return { problem };
   }

@@ -245,7 +245,10 @@ async function missingShards(
         return `${indexName} (${sortedStrings(new Set(nodes)).join(", ")})`;
       });
     }
-    progress.report("served", `${counted(count, "index waits", "indices wait")} for shards`);
+    progress.report(
+      "served",
+      `${counted(count, "index is", "indices are")} waiting for shards to start`,
+    );
     await pause(clock, followIntervalMs);
   }
 }
@@ -346,7 +349,7 @@ function importLines(report: ImportReport): string[] {
       "imported without replicas, because Go data nodes cannot copy shards",
       withoutReplicas.map(nameOf),
     ),
-    ...listed("waiting for their nodes", waiting),
+    ...listed("indices that are waiting for their nodes", waiting),
     ...listed(
       "dangling shards on the nodes (to list them: quidditch-admin api get /_dangling)",
       leftOver,

@@ -5,7 +5,7 @@ import { online, type Command, type CommandLine } from "./command.js";
 import { settingOf, settingsOf, type SettingChange } from "./setting-arguments.js";
 import type { SettingsOptions } from "./settings.js";
 
-const expiresText = "time until the old values return, such as 30m or 2h (never)";
+const expiresText = "time until the old values are restored, such as 30m or 2h (never)";
 const deletedIndex = "INDEX is a name or a UUID from 'index deleted'.";
 
 export const indexCommands: readonly Command[] = [
@@ -215,9 +215,9 @@ export const indexCommands: readonly Command[] = [
     },
     summary: "Create an index from dangling shards",
     details: [
-      "Dangling shards are on data nodes, but belong to no index. To list them, run",
-      "'api get /_dangling'. The new index has their documents, but not the previous settings,",
-      "mappings and aliases.",
+      "Dangling shards are copies on data nodes that the cluster does not use. To list them, run",
+      "'api get /_dangling'. Use this command if their index is not in the cluster. The new index",
+      "has their documents, but not the previous settings, mappings and aliases.",
     ],
     read: (line) => {
       const shardsCount = line.count("shards");

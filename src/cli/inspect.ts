@@ -111,7 +111,7 @@ function runWal(paths: WalPaths, { verb, json }: ReportOptions, deps: InspectDep
   const isIntact = verdict.decision === "open" || verdict.decision === "torn";
   if (isIntact || verb === "inspect") return exitCode.clean;
   if (isRunning)
-    terminal.err("a batch that is being written looks damaged. Stop the master, then verify again");
+    terminal.err("a write in progress can look like damage. Stop the master, then verify again");
   return exitCode.dataRefused;
 }
 
@@ -276,10 +276,10 @@ function readMeta(bytes: Uint8Array): Readonly<Record<string, unknown>> | undefi
 }
 
 const decisions: Readonly<Record<WalVerdict["decision"], string>> = {
-  open: "sound",
-  torn: "sound, except for an incomplete last batch that was never acknowledged. The master removes it",
-  suspect: "damaged or missing at its end. Acknowledged entries can be lost",
-  refuse: "damaged. The master does not start",
+  open: "intact",
+  torn: "intact, except for an incomplete last batch that was never acknowledged. The master removes it",
+  suspect: "damaged or missing at its end. Acknowledged entries may be lost",
+  refuse: "damaged. The master will not start",
 };
 
 function walFacts(wal: WalVerdict): string[] {

@@ -121,8 +121,14 @@ export const rolloutLimits = {
 /** Matches `{node}` and `{host}`, but not shell variables such as `${node}`. */
 export const rolloutPlaceholders: RegExp = /(?<!\$)\{(node|host)\}/g;
 
-assert(rolloutLimits.takeOverMs > 2 * rolloutLimits.renewIntervalMs, "one renewal can be late");
-assert(followIntervalMs < progressIntervalMs, "progress lines are rarer than checks");
-assert(followCallMsMax < followTimeoutDefaultMs, "one check does not use all the time");
-assert(drainTimeoutDefaultMs <= timeoutMsMax, "--timeout accepts the default of a drain");
-assert(restartMsDefault >= intentMsMin, "--expires accepts the default of a restart");
+assert(
+  rolloutLimits.takeOverMs > 2 * rolloutLimits.renewIntervalMs,
+  "a takeover waits longer than two renewal intervals",
+);
+assert(
+  followIntervalMs < progressIntervalMs,
+  "the poll interval is shorter than the progress interval",
+);
+assert(followCallMsMax < followTimeoutDefaultMs, "one poll is shorter than the default timeout");
+assert(drainTimeoutDefaultMs <= timeoutMsMax, "the default drain timeout is a valid --timeout");
+assert(restartMsDefault >= intentMsMin, "the default restart time is a valid --expires");

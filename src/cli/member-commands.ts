@@ -47,11 +47,11 @@ export const memberCommands: readonly Command[] = [
       const spare = line.has("spare");
       const learner = spare || line.has("learner");
       if (spare && line.has("learner")) {
-        throw line.error("--spare and --learner exclude each other: a learner never votes");
+        throw line.error("--spare and --learner cannot be used together: a learner never votes");
       }
       if (learner && line.has("wait")) {
         const name = spare ? "spare" : "learner";
-        throw line.error(`--wait and --${name} exclude each other: a ${name} has no vote`);
+        throw line.error(`--wait and --${name} cannot be used together: a ${name} has no vote`);
       }
       return {
         name: "add" as const,
@@ -181,7 +181,7 @@ function addressOf(line: CommandLine, position: number): string {
 
 function shouldWait(line: CommandLine): boolean {
   if (line.has("wait") && line.has("no-wait")) {
-    throw line.error("--wait and --no-wait exclude each other");
+    throw line.error("--wait and --no-wait cannot be used together");
   }
   return !line.has("no-wait");
 }

@@ -108,7 +108,7 @@ export function idOf(word: string, view: Members__Output): number {
     throw new FatalError(refusedExit, `member ${word} was removed permanently`);
   }
   const names = view.members.map(nameOf).join(", ");
-  throw new FatalError(refusedExit, `there is no member ${word}; there are: ${names}`);
+  throw new FatalError(refusedExit, `there is no member ${word}; the members are ${names}`);
 }
 
 export function isVoter(member: Member__Output): boolean {

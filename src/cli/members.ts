@@ -124,7 +124,10 @@ function learnMembers(
   { members }: Pick<ListMembersResponse__Output, "members">,
 ): Members__Output {
   if (members === null) {
-    throw new FatalError(exitCode.temporary, "the response of a master has no members; try again");
+    throw new FatalError(
+      exitCode.temporary,
+      "the response of the master lists no members; try again",
+    );
   }
   const addresses = members.members.map((member) => member.grpc_address);
   client.learn(addresses.filter((address) => address !== ""));
@@ -326,7 +329,7 @@ function notYetVoter(member: Member__Output, waitedMs: number): FatalError {
 }
 
 function stepOf(member: Member__Output): { readonly kind: string; readonly text: string } {
-  if (isVoter(member)) return { kind: "voting", text: "finishing the change of the voters" };
+  if (isVoter(member)) return { kind: "voting", text: "finishing the membership change" };
   if (member.last_contact_ms === undefined) {
     return { kind: "silent", text: "waiting for its first heartbeat" };
   }

@@ -131,7 +131,7 @@ function intentSentence({ intent, nodeId, replacementId }: IntentOptions): strin
     case "exclude":
       return `${nodeId} receives no new copies`;
     case "restart":
-      return `announced a restart of ${nodeId}; its copies wait`;
+      return `announced a restart of ${nodeId}; its copies are not rebuilt elsewhere`;
     case "replace":
       return `replacing ${nodeId}: all copies move to ${replacementId}`;
   }
@@ -366,7 +366,7 @@ function progressText(progress: DrainProgress__Output): string {
   const waiting = Object.entries(progress.waiting)
     .sort(([a], [b]) => (a < b ? -1 : 1))
     // `ok` means that the rules allow the move, but other moves come first.
-    .map(([code, count]) => `${code === "ok" ? "due" : code} ${String(count)}`);
+    .map(([code, count]) => `${code === "ok" ? "queued" : code} ${String(count)}`);
   const { eta_seconds: eta, copies_left: left, bytes_left: bytes } = progress;
   return [
     `${String(Math.floor(progress.fraction_done * 100))}% done`,
@@ -429,7 +429,7 @@ function renderRestart(answer: SafeToRestartResponse__Output): string[] {
   ]);
   const down = answer.already_down.map((one) => `[${one.index_name}][${String(one.shard_id)}]`);
   const others = answer.already_down_count - down.length;
-  const downLine = `shards without a usable primary before that: ${down.join(", ")}${others > 0 ? ` and ${String(others)} more` : ""}`;
+  const downLine = `shards that already have no usable primary: ${down.join(", ")}${others > 0 ? ` and ${String(others)} more` : ""}`;
   return [head, "", ...renderTable(columns, rows), ...(down.length === 0 ? [] : ["", downLine])];
 }
 

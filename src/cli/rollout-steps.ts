@@ -62,7 +62,7 @@ export const acceptAdvice: string =
   "  quidditch-admin status";
 
 function worseHealthStep(cause: string, problem: string): WaitStep {
-  const text = `the cluster is worse than before the rollout: ${problem}. ${acceptAdvice}`;
+  const text = `the cluster is less healthy than before the rollout: ${problem}. ${acceptAdvice}`;
   const stop = { afterMs: rolloutLimits.worseWaitMs, exit: unhealthyExit, text } as const;
   return { kind: "wait", cause, text: `waiting because ${problem}`, stop };
 }

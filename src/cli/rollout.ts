@@ -85,7 +85,9 @@ function execute(words: readonly string[], signal: AbortSignal): Promise<string 
       if (code === 0) resolve(undefined);
       else
         resolve(
-          code === null ? `was ended by ${String(name)}` : `exited with status ${String(code)}`,
+          code === null
+            ? `was terminated by ${String(name)}`
+            : `exited with status ${String(code)}`,
         );
     });
   });
@@ -481,7 +483,7 @@ class Rollout {
     const hung = open.filter((job) => job.end === undefined);
     for (const job of hung) job.aborter.abort();
     if (hung.length > 0) {
-      const text = `the command for ${names(hung)} did not end ${limit}, and got SIGTERM`;
+      const text = `the command for ${names(hung)} did not finish ${limit}, and was sent SIGTERM`;
       return new FatalError(refusedExit, `${text}. To continue, run this command again`);
     }
     const down = open.filter((job) => this.#snapshot.nodes.get(job.nodeId)?.isUp !== true);
@@ -498,10 +500,11 @@ class Rollout {
   async #wait(cause: string, text: string): Promise<void> {
     const { context, options } = this.#run;
     const { checkIntervalMs } = rolloutLimits;
-    if (options.isDryRun) throw new FatalError(exitCode.temporary, `no set is ready: ${text}`);
+    if (options.isDryRun)
+      throw new FatalError(exitCode.temporary, `no set of nodes can be restarted yet: ${text}`);
     if (this.#nowMs() + 2 * checkIntervalMs > (context.endMs ?? Infinity)) {
       const advice = "To continue, run this command again";
-      throw new FatalError(exitCode.temporary, `the time is up while ${text}. ${advice}`);
+      throw new FatalError(exitCode.temporary, `timed out while ${text}. ${advice}`);
     }
     this.#lines.report(cause, text);
     await pause(context.clock, checkIntervalMs);
@@ -536,5 +539,5 @@ class Rollout {
 const conflictStep: WaitStep = {
   kind: "wait",
   cause: "conflict",
-  text: "choosing another set, because the cluster has changed",
+  text: "choosing another set of nodes, because the cluster has changed",
 };

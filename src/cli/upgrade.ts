@@ -66,7 +66,7 @@ function finishedText(
   previousVersion: number | undefined,
 ): string {
   return previousVersion === currentVersion
-    ? `nothing to finish: feature version ${String(currentVersion)} is the newest that the masters know`
+    ? `nothing to finish: feature version ${String(currentVersion)} is the newest that the masters support`
     : `finished the upgrade: feature version ${String(currentVersion)}. Older releases can no longer join`;
 }
 

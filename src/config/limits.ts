@@ -47,9 +47,9 @@ export const healthTimeoutMsMax = 60_000;
 
 assert(
   walSegmentSizeBytesMin * diskLowSegmentsCountMin <= diskLowBytesMin,
-  "disk_low_bytes has space for the smallest segments",
+  "the minimum disk_low_bytes covers the required number of log segments of the minimum size",
 );
 assert(
   heartbeatIntervalMsMin * electionHeartbeatsCountMin <= electionTimeoutMsMin,
-  "the shortest election timeout allows the shortest heartbeat",
+  "the minimum election timeout covers the required number of minimum heartbeat intervals",
 );

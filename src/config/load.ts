@@ -156,7 +156,7 @@ function checkPorts(config: MasterConfig, picker: Picker): void {
   for (const [position, { label, port, setting }] of ports.entries()) {
     const same = ports.slice(0, position).find((earlier) => earlier.port === port);
     if (same === undefined || picker.isWrong(setting) || picker.isWrong(same.setting)) continue;
-    const text = `${label}: ${port} is also ${same.label} (${picker.originOf(same.setting)}). Each needs a different port`;
+    const text = `${label}: ${port} is already used for ${same.label} (${picker.originOf(same.setting)}). Each needs a different port`;
     picker.problems.push({ origin: picker.originOf(setting), text, key: label });
   }
 }

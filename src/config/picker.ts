@@ -64,7 +64,7 @@ export class Picker {
     const overriddenValue = overridden && this.#parse(setting, overridden);
     const value = this.#parse(setting, raw);
     if (overridden && raw === variable && !isDeepStrictEqual(overriddenValue, value)) {
-      const text = `${labelOf(setting)} has no effect: ${raw.origin} wins`;
+      const text = `${labelOf(setting)} has no effect: ${raw.origin} overrides it`;
       const { origin } = overridden;
       this.warnings.push({ event: "config-key-without-effect", origin, text });
     }
@@ -144,7 +144,8 @@ export function pickTls(picker: Picker): MasterConfig["tls"] {
   };
   const isTlsOff = Object.values(picked).every((listener) => listener.mode === "off");
   if (isTlsOff && all.certFile !== undefined) {
-    const text = "the certificate is not used, because tls.mode is off. Use optional or required";
+    const text =
+      "the certificate is not used, because tls.mode is off. Set it to optional or required";
     const origin = picker.originOf(common.certFile);
     picker.warnings.push({ event: "config-key-without-effect", origin, text });
   }
@@ -176,7 +177,7 @@ function pickListener(
     const [key = ""] = common[file].keys;
     const from = picker.originOf(settings.mode);
     const origin = from === "default" ? picker.originOf(common.mode) : from;
-    const text = `${key} is missing, which the mode ${picked.mode} of tls.${name} needs`;
+    const text = `${key} is missing, but is needed because tls.${name}.mode is "${picked.mode}"`;
     if (!picker.problems.some((problem) => problem.key === key)) {
       picker.problems.push({ origin, text, key });
     }
@@ -227,8 +228,8 @@ export function pickPlainTextRoles(
   if (grpc.mode !== "off" || picker.isWrong(setting)) return roles;
   const [key = ""] = setting.keys;
   const text =
-    `${key}: masters prove to each other with TLS who they are, and tls.grpc.mode is off: ` +
-    "set tls.mode to optional or required, or remove this";
+    `${key}: this setting needs TLS, which masters use to authenticate each other, but ` +
+    'tls.grpc.mode is "off". Set tls.mode to "optional" or "required", or remove this setting';
   picker.problems.push({ origin, text, key });
   return rolesDefault.off;
 }
@@ -247,7 +248,7 @@ export function unsecuredBindText({
   if (!bindAddrExplicit || tls.grpc.mode !== "off") return undefined;
   if (isLoopback(hostPortText({ host: bindAddr, port: 0 }))) return undefined;
   return (
-    "bind_addr: without TLS, every caller on the network can do everything. To enable TLS, see " +
+    "bind_addr: without TLS, every caller on the network has admin rights. To enable TLS, see " +
     "docs/security.md"
   );
 }

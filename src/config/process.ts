@@ -46,7 +46,7 @@ function readFileIfPresent(path: string): string | undefined {
   if (stats === undefined) return undefined;
   if (!stats.isFile()) throw new Error("it is not a file");
   if (stats.size > fileSizeBytesMax) {
-    throw new Error(`it is ${stats.size} bytes long; ${fileSizeBytesMax} are allowed`);
+    throw new Error(`it is ${stats.size} bytes long; the maximum is ${fileSizeBytesMax}`);
   }
   return decodeText(readFileSync(path));
 }

@@ -41,7 +41,7 @@ export class RunningConfig {
   /** @throws FatalError if the new configuration is wrong. Nothing changes then. */
   reload(): Reloaded {
     const next = this.#load();
-    assert(next.kind === "serve", "the command line is that of the start");
+    assert(next.kind === "serve", "a reload parses the same command line as the start");
     const differing = next.settings.filter(({ key, value }) => this.#values.get(key) !== value);
     const present = new Set(next.settings.map(({ key }) => key));
     const gone = [...this.#values.keys()].filter((key) => !present.has(key));

@@ -221,7 +221,7 @@ export const settings: SettingsTable = {
     flagValue: "LIST",
     parse: plainTextRoleList,
     show: (roles) => `[${roles.join(", ")}]`,
-    without: "`[coordination, node]`; `[reader]` if `tls.grpc.mode` is `required`",
+    without: "`coordination` and `node`; `reader` when the gRPC port requires TLS",
     example: "[coordination, node]",
     help: "with TLS: roles of callers without a certificate or token",
   },

@@ -233,12 +233,21 @@ function readPath(raw: RawValue, env: Environment = {}): Parsed<string> {
   if (home !== undefined) {
     const folder = env["HOME"];
     if (folder) return { ok: true, value: `${folder.replace(/\/$/, "")}${rest}` };
-    return invalid(raw, quoted(parsed.value), "a path here: HOME is not set; write it out");
+    return invalid(
+      raw,
+      quoted(parsed.value),
+      "a usable path, because HOME is not set; use an absolute path",
+    );
   }
   const start = /^(~|\$[A-Za-z_]\w*(?=\/|$))/.exec(parsed.value)?.[0];
   if (start === undefined) return parsed;
-  const remedy = start === "~" ? "write the folder out" : `write \${${start.slice(1)}} in the file`;
-  return invalid(raw, quoted(parsed.value), `a full path: ${remedy}, or ./${start} for that name`);
+  const remedy =
+    start === "~" ? "replace ~ with the directory" : `write \${${start.slice(1)}} in the file`;
+  return invalid(
+    raw,
+    quoted(parsed.value),
+    `a full path: ${remedy}, or write ./${start} if that is the literal name`,
+  );
 }
 
 /** Accepts IPv6 addresses with brackets, and removes them. */
@@ -331,7 +340,7 @@ export function hostPortList(portDefault: number): Parser<readonly HostPort[]> {
       seen.add(comparableAddress(address));
     }
     if (items.length > limits.peersCountMax) {
-      const text = `${items.length} peers are more than the ${limits.peersCountMax} allowed`;
+      const text = `${items.length} peers are listed, but the maximum is ${limits.peersCountMax}`;
       problems.push({ origin: raw.origin, text });
     }
     return problems.length > 0 ? { ok: false, problems } : { ok: true, value: values };

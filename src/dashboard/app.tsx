@@ -147,7 +147,7 @@ function SignIn(props: { readonly refusal: Refusal; readonly onToken: () => void
         </button>
       </div>
       <p class="quiet">
-        It stays in this tab and is forgotten with it. Role reader is enough:
+        The token is kept only until you close this tab. To create a read-only token:
         <br />
         <Command line="token create NAME --role reader" />
       </p>

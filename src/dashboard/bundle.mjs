@@ -52,7 +52,7 @@ for (const { path, contents } of [...outputFiles, ...iconFiles]) {
   put(name, contents);
   page = page.replaceAll(`@${basename(path)}@`, name);
 }
-if (page.includes("@")) throw new Error("the page names a file that was not made");
+if (page.includes("@")) throw new Error("index.html refers to a file that was not built");
 put("index.html", Buffer.from(page));
 
 function put(name, contents) {

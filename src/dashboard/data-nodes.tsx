@@ -32,7 +32,7 @@ import {
 import { durationText } from "../base/text.js";
 
 const orders: Readonly<Record<NodeOrder, string>> = {
-  trouble: "trouble first",
+  trouble: "problems first",
   disk: "fullest disk first",
   shards: "most copies first",
   name: "by name",
@@ -57,7 +57,7 @@ const diskWords: Readonly<Record<DiskStage, string>> = {
   unknown: "",
   ok: "",
   low: "receives no more copies",
-  high: "copies are moved away",
+  high: "copies are moving away",
   flood: "full, writes stopped",
 };
 

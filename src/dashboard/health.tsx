@@ -30,7 +30,8 @@ export function HealthSection({ overview }: { readonly overview: Overview }): JS
       </p>
       {figuresAtMs !== null && (
         <p class="quiet">
-          Disks, load and copies of data nodes are from <When atMs={figuresAtMs} nowMs={nowMs} />.
+          Last update of disk usage, load and copy counts: <When atMs={figuresAtMs} nowMs={nowMs} />
+          .
         </p>
       )}
       <p class="quiet">

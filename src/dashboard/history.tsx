@@ -17,8 +17,8 @@ const events: Readonly<Record<string, string>> = {
   lost: "lost",
   failed: "failed",
   removed: "removed",
-  stale_primary: "forced from old files",
-  empty_primary: "forced empty",
+  stale_primary: "stale primary forced",
+  empty_primary: "empty primary forced",
 };
 
 export function HistorySection(): JSX.Element {
@@ -43,7 +43,7 @@ export function HistorySection(): JSX.Element {
       {value !== undefined && value.count > 0 && (
         <>
           <Table
-            caption="Changes of copies, newest first"
+            caption="Allocation events, newest first"
             heads={["Time", "Shard", "Event", "Node", "Reason", "Origin"]}
           >
             {value.rows.map((row) => (

@@ -139,7 +139,7 @@ function SelectedIndex({ indexName }: { readonly indexName: string }): JSX.Eleme
   );
 }
 
-const unassignedRow = "on no node";
+const unassignedRow = "not assigned";
 
 /** Symbol for each state of a copy, and its text for screen readers and tooltips. */
 const signs: Readonly<Record<CopyCell["state"], { sign: string; words: string }>> = {
@@ -172,7 +172,7 @@ function Grid({ grid }: { readonly grid: ShardGrid }): JSX.Element {
         ))}
       </Table>
       <p class="quiet">
-        P primary, R replica; ↓ recovering, → moving away, ✕ unassigned. Why a copy is where it is:
+        P primary, R replica; ↓ recovering, → moving away, ✕ unassigned. To explain an allocation:
         <br />
         <Command line={`shard explain ${grid.indexName} ${String(exampleShard?.number ?? 0)}`} />
       </p>

@@ -49,7 +49,7 @@ export function LatencySection({ totals }: { readonly totals: NodeTotals }): JSX
           title="Calls and changes"
           timesMs={timesMs}
           first={["calls", values((one) => one.callsPerSec)]}
-          second={["changes of the state", values((one) => one.changesPerSec)]}
+          second={["cluster state changes", values((one) => one.changesPerSec)]}
         />
         <RateChart
           title="Load of the data nodes"

@@ -12,13 +12,14 @@ export function MastersSection({ overview }: { readonly overview: Overview }): J
       <p class="quiet">
         {leader.nodeId === "" ? (
           <>
-            There has been no leader for {durationText(nowMs - leader.sinceMs)}. This page continues
-            when there is one.
+            There has been no leader for {durationText(nowMs - leader.sinceMs)}. This page updates
+            again after a leader is elected.
           </>
         ) : (
           <>
-            <b>{leader.nodeId}</b> leads since <When atMs={leader.sinceMs} nowMs={nowMs} />
-            {earlierLeaders.length > 0 && <>; before: {earlierText(earlierLeaders, leader)}</>}
+            <b>{leader.nodeId}</b> has been the leader since{" "}
+            <When atMs={leader.sinceMs} nowMs={nowMs} />
+            {earlierLeaders.length > 0 && <>; previously: {earlierText(earlierLeaders, leader)}</>}
           </>
         )}
       </p>
@@ -48,9 +49,9 @@ export function MastersSection({ overview }: { readonly overview: Overview }): J
 function MasterState(props: { readonly master: Master; readonly isLed: boolean }): JSX.Element {
   const { silentSeconds } = props.master;
   if (!props.isLed) return <Status health="unknown" text="not known without a leader" />;
-  if (silentSeconds === 0) return <Status health="green" text="answers" />;
+  if (silentSeconds === 0) return <Status health="green" text="responding" />;
   const since = silentSeconds === null ? "" : ` for ${durationText(silentSeconds * 1_000)}`;
-  return <Status health="red" text={`silent${since}`} />;
+  return <Status health="red" text={`no response${since}`} />;
 }
 
 /** Lists the earlier leaders, and the duration of each period without a leader (empty `nodeId`). */

@@ -60,7 +60,7 @@ export function Section(props: {
       </header>
       {live?.failure !== undefined && (
         <p class="stale">
-          {live.value === undefined ? "Nothing could be loaded" : "This may be old"}:{" "}
+          {live.value === undefined ? "Cannot load the data" : "Data may be outdated"}:{" "}
           {live.failure.message}
         </p>
       )}
@@ -140,7 +140,7 @@ export function Pager(props: {
       <button
         type="button"
         disabled={from === 0}
-        aria-label={`Earlier ${of}`}
+        aria-label={`Previous page of ${of}`}
         onClick={() => {
           onTurn(Math.max(0, from - size));
         }}
@@ -153,7 +153,7 @@ export function Pager(props: {
       <button
         type="button"
         disabled={from + size >= count}
-        aria-label={`Further ${of}`}
+        aria-label={`Next page of ${of}`}
         onClick={() => {
           onTurn(from + size);
         }}

@@ -104,7 +104,7 @@ export function explainFailure(thrown: unknown, target: Target): unknown {
   const cause = code === status.UNAVAILABLE ? connectionErrorText(details) : undefined;
   if (cause === undefined) return thrown;
   if (/Protocol error|no application protocol/.test(cause)) {
-    return wrongServer(target, "does not speak gRPC, like an HTTP port");
+    return wrongServer(target, "does not speak gRPC and may be an HTTP port");
   }
   const known = explanations.find(({ pattern }) => pattern.test(cause));
   return new ConnectionError(
@@ -116,7 +116,7 @@ export function explainFailure(thrown: unknown, target: Target): unknown {
 function noResponse({ address, callerId }: Target, what: string): Explanation {
   return {
     reason: `${address} ${what}`,
-    remedy: `check that it runs, and that no firewall or wrong address separates it from ${callerId}`,
+    remedy: `check that it is running, that the address is correct, and that no firewall blocks ${callerId}`,
   };
 }
 
@@ -213,12 +213,12 @@ const explanations: readonly KnownExplanation[] = [
 function explainImmediateClose({ address, role, callerId, isSecured }: Target): Explanation {
   if (isSecured) {
     return {
-      reason: `${address} closes connections at once, as if it rejected the certificate of ${callerId}`,
+      reason: `${address} closes connections at once, so it probably rejects the certificate of ${callerId}`,
       remedy: `read the reason in the log of the ${role} there (event tls-refused)`,
     };
   }
   return {
-    reason: `${address} closes connections in plain text at once, as a port does that requires TLS`,
+    reason: `${address} closes plain-text connections at once, so it probably requires TLS`,
     remedy: `start ${callerId} with ${flags}`,
   };
 }

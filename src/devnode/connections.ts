@@ -45,7 +45,10 @@ function recordFailure(thrown: unknown, target: Target, problems: ConnectionProb
   if (explained instanceof ConnectionError) problems.add(target, explained.explanation);
   else if (code === status.PERMISSION_DENIED || code === status.UNAUTHENTICATED) {
     const reason = `${target.address} denies the calls of ${target.callerId}: ${textOf(thrown)}`;
-    problems.add(target, { reason, remedy: "correct its certificate or the roles of plain text" });
+    problems.add(target, {
+      reason,
+      remedy: "correct its certificate or security.plain_text_roles",
+    });
   } else if (code !== status.CANCELLED) problems.resolve(target.address);
   return explained;
 }
@@ -227,7 +230,7 @@ export function createLinks(
       if (security?.own?.plainText.set(isAllowed) !== true) return;
       const text = isAllowed
         ? "The masters accept plain text, so data nodes without TLS can connect to this node"
-        : "The masters require TLS, so this node accepts nothing else from now on";
+        : "The masters require TLS, so this node accepts only TLS connections from now on";
       logger.info({ event: "plain-text-rule", isAllowed }, text);
       // Existing plain text connections must end, too.
       if (!isAllowed) peers.close();

@@ -72,7 +72,7 @@ export class Fleet {
 
   #takeNodes(nodeIds: readonly string[]): DevNodeHandle[] {
     return nodeIds.map((nodeId) => {
-      const node = assertDefined(this.#nodes.get(nodeId), `node ${nodeId} of the fleet runs`);
+      const node = assertDefined(this.#nodes.get(nodeId), `node ${nodeId} of the fleet is running`);
       this.#nodes.delete(nodeId);
       return node;
     });

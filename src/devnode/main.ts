@@ -24,7 +24,7 @@ async function main(args: readonly string[]): Promise<void> {
     process.stdout.write(`${node.nodeId} listens on ${node.address}\n`);
   }
   const stop = (signal: NodeJS.Signals): void => {
-    logger.info({ event: "stopping", signal }, "The process stops");
+    logger.info({ event: "stopping", signal }, "The process is stopping");
     running.stop().then(
       () => process.exit(exitCode.clean),
       (error: unknown) => {

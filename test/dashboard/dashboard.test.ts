@@ -155,7 +155,7 @@ it("goes on through a drain, a lost node and other leaders without being loaded 
   cluster.master(leader).start();
   for (const { page } of pages) {
     await page.getByText("Act now: No leader").waitFor({ state: "detached" });
-    await shows(page, "masters", /leads since/);
+    await shows(page, "masters", /has been the leader since/);
     await page.getByText(/Live from/).waitFor();
   }
   // A browser itself complains where nobody listens; nothing of ours may.

@@ -214,7 +214,7 @@ describe("a cluster grows and shrinks", () => {
     expect(voters(await listed(made.place(leader)))).toHaveLength(3);
     const unknown = await runAdmin("member", "remove", "m9", ...endpoint(made.place(leader)));
     expect(unknown).toMatchObject({ code: 1, stdout: "" });
-    expect(unknown.stderr).toContain("there is no member m9; there are: m");
+    expect(unknown.stderr).toContain("there is no member m9; the members are m");
   }, 60_000);
 });
 

@@ -192,7 +192,7 @@ it(
       "exec sleep 900 # {node}",
     );
     expect(hung.code).toBe(1);
-    expect(hung.stderr).toContain("the command for n1 did not end within 3 s");
+    expect(hung.stderr).toContain("the command for n1 did not finish within 3 s");
     expect((await admin("node", "rollout", "--cancel")).stdout).toBe("cancelled the rollout\n");
     await admin("node", "include", "n1");
   },

@@ -84,5 +84,5 @@ it("names the services to Docker in the same way, and finishes", async () => {
   const { stdout } = await runBlock("docs/upgrade.md", "docker compose", { before, timeoutMs });
   expect(stdout.match(/^docker compose up --detach --no-deps m[123]$/gm)).toHaveLength(3);
   const end = await runBlock("docs/upgrade.md", "upgrade finish", { before });
-  expect(end.stdout).toContain("the newest that the masters know");
+  expect(end.stdout).toContain("the newest that the masters support");
 }, 180_000);

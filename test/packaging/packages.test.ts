@@ -212,7 +212,7 @@ describe("on a machine", () => {
         dpkg -P quidditch-master
         test ! -e /etc/quidditch
         ls /var/lib/quidditch/master/identity`);
-      expect(said).toContain("1. name the masters of the cluster in /etc/quidditch/master.yml");
+      expect(said).toContain("1. list the masters of the cluster in /etc/quidditch/master.yml");
       expect(said).toContain("\npeers: []\n");
       expect(said).toContain("data is kept; to delete it: rm -r /var/lib/quidditch");
     },

@@ -199,7 +199,7 @@ export class ApiServer {
     if (code === 0) return;
     const text =
       `there is no Kubernetes API server for this demo:\n${Buffer.concat(stderrChunks).toString().trim()}\n` +
-      "without --mode kubernetes the demo needs none";
+      "to run the demo without an API server, omit --mode kubernetes";
     throw new FatalError(exitCode.config, text, { directory: this.#directory });
   }
 }

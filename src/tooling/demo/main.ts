@@ -53,7 +53,7 @@ async function main(): Promise<number> {
   }
   const placement = await placeDemo(options, createLoopbackPorts(), contentOf);
   if (placement === undefined) {
-    const text = `cannot use ${options.directory}, or this name with -2 to -100: choose another directory with --dir`;
+    const text = `cannot use ${options.directory}, or the same path with a suffix from -2 to -100: choose another directory with --dir`;
     throw new FatalError(exitCode.config, text);
   }
   await savePlan(placement);
@@ -208,10 +208,10 @@ class Demo {
    */
   #childEnded(id: string, how: string): void {
     if (!this.#wasGreen) {
-      this.#failure ??= `${id} ended with ${how}`;
+      this.#failure ??= `${id} exited with ${how}`;
       return;
     }
-    this.#terminal.say(`${id} ended with ${how}; it starts again in ${childRestartMs / 1000} s`);
+    this.#terminal.say(`${id} exited with ${how}; it restarts in ${childRestartMs / 1000} s`);
     const plan = this.#plans().find((child) => child.id === id);
     setTimeout(() => {
       if (plan !== undefined) this.#children.start(plan);

@@ -112,7 +112,7 @@ function changelog({ version, author }: Manifest, seconds: number): string {
   return [
     `quidditch-master (${debianVersion(version)}) unstable; urgency=medium`,
     "",
-    "  * What is new is in CHANGELOG.md beside this file.",
+    "  * See CHANGELOG.md in this directory for the changes.",
     "",
     ` -- ${author}  ${date}`,
     "",

@@ -21,6 +21,6 @@ if [ -d /run/systemd/system ]; then
 fi
 systemctl --quiet is-active $unit 2> /dev/null || {
   echo "quidditch-master is installed, but not started. Next:"
-  echo "  1. name the masters of the cluster in /etc/quidditch/master.yml"
+  echo "  1. list the masters of the cluster in /etc/quidditch/master.yml"
   echo "  2. systemctl start quidditch-master"
 }

@@ -219,7 +219,7 @@ export function pinnedNode(root: string, arch: string, work: string): LicensedPa
   const found = createHash(algorithm)
     .update(readFileSync(join(work, packed)))
     .digest("base64");
-  if (found !== sum) throw new Error(`${packed} is not what package-lock.json names`);
+  if (found !== sum) throw new Error(`${packed} does not match the checksum in package-lock.json`);
   run("tar", ["-xzf", packed, "package/bin/node", "package/LICENSE"], work);
   return { part, folder: join(work, "package") };
 }

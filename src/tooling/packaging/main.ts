@@ -12,7 +12,7 @@ import { installedFiles, pinnedNode } from "./installed-files.js";
 import { makeTarball, readManifest, setTimes, stage } from "./stage.js";
 
 const usage = `usage: npm run package -- [--arch x64|arm64]... [--out DIR] [--uncompressed]
-  --uncompressed  makes large files in less time, for tests`;
+  --uncompressed  skip compression: faster, but larger files; for tests`;
 const root = fileURLToPath(new URL("../../../", import.meta.url));
 
 /**
@@ -79,7 +79,7 @@ async function main(): Promise<void> {
         say(`${path} (${Math.round(statSync(path).size / 1e6)} MB)`);
       }
     } catch (error) {
-      say(`nothing for ${arch}: ${error instanceof Error ? error.message : String(error)}`);
+      say(`cannot package ${arch}: ${error instanceof Error ? error.message : String(error)}`);
       process.exitCode = 1;
     }
   }

@@ -77,5 +77,5 @@ export async function makeTarball(
   // Uses zlib of Node.js, so that the result does not depend on the gzip program of the machine.
   await pipeline(tar.stdout, createGzip({ level: isCompressed ? 6 : 0 }), createWriteStream(path));
   const [code] = await ended;
-  if (code !== 0) throw new Error(`tar ended with ${code ?? "a signal"}`);
+  if (code !== 0) throw new Error(`tar exited with ${code ?? "a signal"}`);
 }

@@ -150,7 +150,7 @@ describe("node", () => {
     expect(await run("node drain n1")).toBe("draining n1: all copies move to other nodes");
     expect(await run("node exclude n1 --owner bob")).toContain("receives no new copies");
     expect(await run("node restart n2")).toBe(
-      "announced a restart of n2; its copies wait for 15 min",
+      "announced a restart of n2; its copies are not rebuilt elsewhere for 15 min",
     );
     expect(await run("node replace n9 n2 --future")).toContain("it is not registered now");
     expect(intents().sort()).toEqual([
@@ -325,7 +325,7 @@ describe("shard", () => {
     expect(one).not.toContain("slot 0:");
     expect(one).toContain("and 1 more node");
     expect((await failure("shard explain nope")).message).toBe(
-      "refused: index not found: nope; 'quidditch-admin index list' shows the existing ones",
+      "refused: index not found: nope; 'quidditch-admin index list' shows the existing indices",
     );
   });
 

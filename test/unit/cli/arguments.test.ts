@@ -82,7 +82,7 @@ describe("TLS", () => {
     expect(tls("status --ca x")).toEqual({ ...variables, ca: "x" });
     expect(parse("status --ca x")).toMatchObject({ connection: { tls: { ca: "x" } } });
     expect(parse("status")).toMatchObject({ connection: { tls: undefined } });
-    expect(refusal("status --ca x --cert y").message).toContain("--cert and --key belong together");
+    expect(refusal("status --ca x --cert y").message).toContain("--cert and --key must be used together");
     expect(refusal("status --cert y --key z").message).toContain("--cert needs --ca");
   });
 
@@ -96,7 +96,7 @@ describe("TLS", () => {
         request: { role: "master", name: "m1", hosts: ["a", "::1"], days: 9 },
       },
     });
-    expect(refusal("tls issue admin m1").message).toContain("KIND is one of master, node, client");
+    expect(refusal("tls issue admin m1").message).toContain("KIND must be one of master, node, client");
     expect(refusal("tls issue client a/b").message).toContain("NAME: ");
     expect(refusal("tls issue client a --days 0").message).toContain("--days: ");
   });
@@ -142,10 +142,10 @@ describe("a wrong command line", () => {
     ["member list --learner", "'member list' has no flag --learner"],
     ["member remove m1 --wait", "'member remove' has no flag --wait"],
     ["wal verify /data --endpoint m1", "'wal verify' has no flag --endpoint"],
-    ["member add m4 --wait --no-wait", "exclude each other"],
+    ["member add m4 --wait --no-wait", "cannot be used together"],
     ["member add m4 --wait --learner", "a learner has no vote"],
     ["member add m4 --wait --spare", "a spare has no vote"],
-    ["member add m4 --learner --spare", "--spare and --learner exclude each other"],
+    ["member add m4 --learner --spare", "--spare and --learner cannot be used together"],
     ["member list --timeout", "--timeout needs a value"],
     ["member list --timeout --json", "--timeout needs a value"],
     ["member list --timeout 5", "--timeout: "],

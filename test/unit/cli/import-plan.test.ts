@@ -76,7 +76,7 @@ describe("an index", () => {
     ],
     ["its name is refused here", indexOf("Logs", ["a"]), { a }, /rename the directory Logs/],
     ["it has no shards", indexOf("logs", []), { a }, /has no shards/],
-    ["a shard never had a node", indexOf("logs", [""]), { a }, /never had a node/],
+    ["a shard never had a node", indexOf("logs", [""]), { a }, /was never assigned to a node/],
     ["a node left the Go master", indexOf("logs", ["b"]), { a }, /--node b=HOST:PORT/],
     [
       "a node lacks the shard",

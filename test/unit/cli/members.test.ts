@@ -139,7 +139,7 @@ describe("member list", () => {
     controlPlane.leaderView = { ...controlPlane.leaderView, movedTo: "kubernetes" };
     await run("member list", [endpointOf(harness)]);
     expect(terminal.stderr).toEqual([
-      "warning: the cluster has moved to masters in Kubernetes mode: ask one of those",
+      "warning: the cluster has moved to masters in Kubernetes mode: connect to one of them",
     ]);
   });
 
@@ -225,7 +225,7 @@ describe("which member answers", () => {
     expect(exit).toBe(exitCode.temporary);
     expect(message.split("\n").slice(1)).toEqual([
       expect.stringMatching(
-        `^  ${others[0] ?? ""}: this port does not know the call: .* Raft port`,
+        `^  ${others[0] ?? ""}: this port does not implement the gRPC method: .* Raft port`,
       ),
       `  ${others[1] ?? ""}: this port does not speak gRPC: use the gRPC port of the master (9301 by default)`,
     ]);
@@ -441,7 +441,7 @@ describe("the name of a member", () => {
   it("that nobody has is refused before anything is asked", async () => {
     const { exit, message } = await failure("member remove m9");
     expect(exit).toBe(1);
-    expect(message).toBe("there is no member m9; there are: m1 (id 101), m2 (id 102), m3 (id 103)");
+    expect(message).toBe("there is no member m9; the members are m1 (id 101), m2 (id 102), m3 (id 103)");
     expect(admin.operations).toEqual([]);
   });
 

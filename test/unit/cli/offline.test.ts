@@ -91,7 +91,7 @@ describe("wal inspect", () => {
     expect(await run("wal", "inspect", "/data")).toBe(exitCode.clean);
     const text = terminal.stdout.join("\n");
     expect(text).toContain("log /data/wal");
-    expect(text).toMatch(/verdict +sound$/m);
+    expect(text).toMatch(/verdict +intact$/m);
     expect(text).toMatch(new RegExp(`segments +${String(count)}, `));
     expect(text).toMatch(/log indexes +1 to 60$/m);
     expect(text).toMatch(/last term +2$/m);
@@ -138,7 +138,7 @@ describe("wal verify", () => {
   it("finds a good log good", async () => {
     writeLog();
     expect(await run("wal", "verify", "/data")).toBe(exitCode.clean);
-    expect(terminal.stdout.join("\n")).toMatch(/verdict +sound$/m);
+    expect(terminal.stdout.join("\n")).toMatch(/verdict +intact$/m);
   });
 
   it("names file, offset, what was expected and found, and which entries are lost", async () => {
@@ -228,7 +228,7 @@ describe("a log in a data directory", () => {
   const { memberId, clusterUuid } = identity;
 
   it.each([
-    ["its own", { memberId, clusterUuid }, /verdict +sound$/m],
+    ["its own", { memberId, clusterUuid }, /verdict +intact$/m],
     ["another member's", { memberId: 5, clusterUuid }, /expected a log of member 5/],
     ["another cluster's", { memberId, clusterUuid: "c" }, /expected a log of cluster c/],
   ])("is judged as its daemon does when it is %s", async (whose, owner, text) => {

@@ -199,7 +199,7 @@ describe("the rollout stops", () => {
       return new Promise(() => undefined);
     });
     expect(rollout.exit).toBe(1);
-    expect(rollout.error).toContain("the command for n1 did not end within 15 s");
+    expect(rollout.error).toContain("the command for n1 did not finish within 15 s");
     expect(signals.map(({ aborted }) => aborted)).toEqual([true]);
   });
 
@@ -223,7 +223,7 @@ describe("the rollout stops", () => {
     expect(first.error).toContain("n2 did not return within 15 s");
     const second = await scene.run(command, restart);
     expect(second).toMatchObject({ exit: 10, commands: [] });
-    expect(second.error).toContain("worse than before the rollout: n2 is down");
+    expect(second.error).toContain("less healthy than before the rollout: n2 is down");
     const third = await scene.run(`--accept-health ${command}`, restart);
     expect(third).toMatchObject({ exit: 0, commands: ["n3"] });
     expect(scene.redShardsCountMax).toBe(0);

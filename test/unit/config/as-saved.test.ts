@@ -152,7 +152,7 @@ describe("paths", () => {
   });
 
   it.each([
-    ["~anna/data", env, /"~anna\/data" is not a full path: write the folder out/],
+    ["~anna/data", env, /"~anna\/data" is not a full path: replace ~ with the directory/],
     ["$DATA/q", env, /"\$DATA\/q" is not a full path: write \$\{DATA\} in the file/],
     ["~/data", {}, /HOME is not set/],
   ])("%s is refused", (written, variables, message) => {

@@ -129,7 +129,7 @@ describe("TLS", () => {
 
   it("needs its files, and says when they are not used", () => {
     expect(check("tls:\n  mode: optional\n  ca_file: a\n  cert_file: b").mistakes).toEqual([
-      "m.yml:2: tls.key_file is missing, which the mode optional of tls.raft needs",
+      'm.yml:2: tls.key_file is missing, but is needed because tls.raft.mode is "optional"',
     ]);
     expect(check("tls: {grpc: {mode: on}}").mistakes).toEqual([
       expect.stringContaining("is not one of off, optional, required"),

@@ -183,7 +183,7 @@ describe("keys", () => {
     const text = "data_dir: /srv/q\nbind_addr: 127.0.0.1\npeers: [a:1, b:2, c:3]";
     const env = { QUIDDITCH_DATA_DIR: "/data", QUIDDITCH_PEERS: "a:1,b:2,c:3" };
     expect(yaml(text, env).config.dataDir).toBe("/data");
-    const silenced = "data_dir has no effect: QUIDDITCH_DATA_DIR wins";
+    const silenced = "data_dir has no effect: QUIDDITCH_DATA_DIR overrides it";
     expect(yaml(text, env).warnings).toEqual([
       { event: "config-key-without-effect", origin: "m.yml:1", text: silenced },
     ]);

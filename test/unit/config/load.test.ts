@@ -416,7 +416,7 @@ describe("addresses", () => {
 
   it("refuses more peers than allowed and doubts an even number", () => {
     const many = Array.from({ length: 10 }, (_, i) => `m${i}:1`).join(",");
-    expect(refusal({ argv: ["--peers", many] })[0]).toContain("10 peers are more than the 9");
+    expect(refusal({ argv: ["--peers", many] })[0]).toContain("10 peers are listed, but the maximum is 9");
     expect(warnings({ argv: ["--peers", "127.0.0.1:1,127.0.0.1:2"] })).toMatchObject([
       { event: "config-doubtful", origin: "--peers" },
     ]);
@@ -437,7 +437,7 @@ describe("addresses", () => {
       const told = warnings({ argv: ["--bind-addr", address] });
       expect(told, address).toMatchObject([{ event: "config-doubtful", origin: "--bind-addr" }]);
       expect(told[0]?.text).toMatch(
-        /^bind_addr: without TLS, every caller on the network can do everything/,
+        /^bind_addr: without TLS, every caller on the network has admin rights/,
       );
     }
     const loopback = ["127.0.0.1", "::1", "localhost"].map((address) =>
@@ -476,7 +476,7 @@ describe("roles in plain text", () => {
   it("are refused without TLS, and never have an administrator", () => {
     const text = "security: {plain_text_roles: [reader]}";
     expect(refusal({ yaml: text })).toEqual([
-      expect.stringContaining("masters prove to each other with TLS who they are"),
+      expect.stringContaining("needs TLS, which masters use to authenticate each other"),
     ]);
     const admin = "security: {plain_text_roles: [admin]}";
     expect(refusal({ yaml: `${secured("optional")}${admin}` })).toEqual([
@@ -489,7 +489,7 @@ describe("settings that must fit together", () => {
   it("refuses equal ports, also against a default", () => {
     const lines = refusal({ argv: ["--raft-port", "9301"] });
     expect(lines).toEqual([
-      "default: grpc_port: 9301 is also raft_port (--raft-port). Each needs a different port",
+      "default: grpc_port: 9301 is already used for raft_port (--raft-port). Each needs a different port",
     ]);
     expect(serve({ argv: ["--raft-port", "9301", "--grpc-port", "9302"] }).grpcPort).toBe(9302);
   });

@@ -99,7 +99,7 @@ it("names a data node that sends nothing during a recovery, as behind a firewall
   setTimeout(() => {
     silence.abort(new CallError(status.DEADLINE_EXCEEDED, "silent"));
   }, 100);
-  await expect(recovery).rejects.toThrow(`${address} does not answer: check that it runs`);
+  await expect(recovery).rejects.toThrow(`${address} does not answer: check that it is running`);
   expect(problems.all).toMatchObject([{ address, role: "data node" }]);
 });
 

@@ -43,7 +43,7 @@ describe("index.adopt", () => {
       cluster.decide("logs", { ...empty, source: "empty" }),
       "wrong_state",
     );
-    expect(message).toContain("held documents, so it is only resumed");
+    expect(message).toContain("held documents, so it can only be resumed");
     cluster.ok(cluster.decide("logs", { action: "resume", slot: 0 }));
     expect(cluster.copies("logs")).toEqual(["0 primary STARTED n1"]);
     expect(cluster.shard("logs").primaryTerm).toBe(8);
@@ -72,7 +72,7 @@ describe("index.adopt", () => {
     const [place] = indexAdopt("logs", ["g1"]).shards;
     const shards = place === undefined ? [] : [place, place];
     const { message } = cluster.rejects(indexAdopt("logs", ["g1"], { shards }), "invalid_argument");
-    expect(message).toContain("2 places for 1 shard");
+    expect(message).toContain("2 locations for 1 shard");
   });
 
   it("does not bring back what was deleted here", () => {

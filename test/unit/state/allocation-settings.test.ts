@@ -46,7 +46,7 @@ const count = (
     ["17", 17],
   ],
   bad: [String(min - 1), "", "x", "1.5", "1e3", " 1", "99999999999"],
-  allowed: `an integer from ${String(min)}`,
+  allowed: `an integer of at least ${String(min)}`,
 });
 const mark = (name: string, field: ClusterField, byDefault: object): Row<ClusterField> => ({
   key: `${a}.disk.watermark.${name}`,
@@ -158,7 +158,7 @@ const indexRows: readonly Row<IndexField>[] = [
       ["3", 3],
     ],
     bad: ["-2", "few"],
-    allowed: "an integer from -1, which means no limit",
+    allowed: "an integer of at least -1 (-1 means no limit)",
   },
   {
     key: "index.allocation.max_retries",
@@ -169,7 +169,7 @@ const indexRows: readonly Row<IndexField>[] = [
       ["9", 9],
     ],
     bad: ["-1", "x"],
-    allowed: "an integer from 0",
+    allowed: "an integer of at least 0",
   },
   flag("index.blocks.read_only_allow_delete", "readOnlyAllowDelete", false),
   {
@@ -275,7 +275,7 @@ describe("watermarks", () => {
   it("are all of used or all of free space, which falls", () => {
     const cluster = TestCluster.withNodes(1);
     const { message } = cluster.rejects(set({ low: "10gb" }), "invalid_argument");
-    expect(message).toContain("mix used and free space; set all three in one kind");
+    expect(message).toContain("mix used and free space; use the same kind for all three");
     cluster.ok(set({ low: "30gb", high: "20gb", flood_stage: "10gb" }));
     cluster.rejects(set({ low: "15gb" }), "invalid_argument");
     cluster.ok(set({ low: "20gb", flood_stage: "20gb" }));
@@ -323,7 +323,7 @@ describe("filters", () => {
 
   it("refuse an attribute that no node has", () => {
     const text =
-      "names no attribute of nodes; use one of [_name, _id, _ip, _host, _tier, _host_ip, _publish_ip]";
+      "names an unknown node attribute; use one of [_name, _id, _ip, _host, _tier, _host_ip, _publish_ip]";
     expect(clusterSettingProblem(`${a}.include._zone`, "x")).toContain(text);
     expect(clusterSettingProblem(`${a}.include.`, "x")).toContain(text);
     expect(clusterSettingProblem(`${a}.include._tier_preference`, "x")).toContain(text);

@@ -53,7 +53,7 @@ describe("a reported backup", () => {
 
   it("is rejected if the cluster never had its version", () => {
     const cluster = upgraded();
-    expect(cluster.rejects(backedUp(2), "invalid_argument").message).toContain("has version 1");
+    expect(cluster.rejects(backedUp(2), "invalid_argument").message).toContain("only at version 1");
     cluster.rejects(backedUp(0), "invalid_argument");
     expect(decodeCommand('{"kind":"cluster.backedUp","version":-1}')).toBeUndefined();
     expect(decodeCommand('{"kind":"cluster.backedUp","version":1,"by":"x"}')).toBeUndefined();

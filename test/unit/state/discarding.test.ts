@@ -52,7 +52,7 @@ describe("index.discard", () => {
     for (const { nodeId, allocationId } of cluster.shard("logs").copies) {
       const own = discard("logs", uuid, stray(nodeId, 0, allocationId));
       expect(cluster.rejects(own, "wrong_state").message).toContain(
-        "belongs to it, and is not dangling",
+        "belongs to this shard and is not dangling",
       );
     }
     cluster.rejects(discard("logs", uuid, stray("n1", 1)), "shard_not_found");
@@ -60,7 +60,7 @@ describe("index.discard", () => {
     cluster.rejects(discard("old", "u", stray("n9")), "node_not_found");
     cluster.rejects(discard("old", "u"), "invalid_argument");
     const kept = cluster.rejects(discard("old", "u", stray("n1"), stray("g1")), "wrong_state");
-    expect(kept.message).toContain("shard [old][0]: node [g1] keeps the files");
+    expect(kept.message).toContain("shard [old][0]: node [g1] cannot delete the files");
     expect(cluster.state.tombstones.size).toBe(0);
   });
 });

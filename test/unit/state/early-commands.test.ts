@@ -36,7 +36,7 @@ const early: readonly (readonly [number, string, Command])[] = [
       shards: [{ nodeId: "n1", shard: 0, allocationId: "a" }],
     },
   ],
-  [6, "a primary in the place of active copies", replacing()],
+  [6, "forcing a primary that replaces active copies", replacing()],
   [7, "recording a backup", { kind: "cluster.backedUp", version: 1 }],
   ...[
     indexCreate("b", {}, { mappings: '{"_meta":{"n":1.0}}' }),

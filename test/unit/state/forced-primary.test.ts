@@ -98,7 +98,7 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("%s", (action) => {
     const cluster = lost();
     const command = cluster.decide("logs", force(action, { acceptDataLoss: false }));
     const { message } = cluster.rejects(command, "invalid_argument");
-    expect(message).toContain("shard [logs][0]: every document that only its lost copies have");
+    expect(message).toContain("shard [logs][0]: documents that exist only on its lost copies");
     expect(message).toContain("acceptDataLoss");
   });
 
@@ -124,7 +124,7 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("%s", (action) => {
     cluster.ok(nodeRegister("n2"));
     expect(refusal(cluster, force(action))).toContain(
       `node [n2] is healthy and may have its complete copy ${allocationId}; ` +
-        "it will be resumed, or reported missing, which allows this",
+        "wait for it to resume, or retry if it is reported missing",
     );
     cluster.ok(failure(cluster, allocationId, { reason: "copy_missing" }));
     cluster.ok(cluster.decide("logs", force(action)));

@@ -63,7 +63,7 @@ const cases: Readonly<Record<string, Case>> = {
       [`${awareness}.force.zone.values`]: "a,b",
     },
     index: { numberOfReplicas: 1 },
-    warns: /^1 of 1 replica .*each value of \[zone\] can have 1/,
+    warns: /^1 of 1 replica .*each value of \[zone\] can hold 1 copy/,
   },
   "nodes on one host": {
     nodes: [{ host: "10.0.0.1" }, { host: "10.0.0.1" }],
