@@ -128,7 +128,7 @@ export function createCore(config: RaftConfig, restored: RestoredState): Core {
 function randomElectionTimeout(config: RaftConfig): number {
   const { electionTimeoutTicks } = config;
   const timeoutTicks = electionTimeoutTicks + config.random.below(electionTimeoutTicks);
-  assert(timeoutTicks >= electionTimeoutTicks, "a campaign starts after the lease of the leader");
+  assert(timeoutTicks >= electionTimeoutTicks, "a campaign starts after the leader's lease ends");
   return timeoutTicks;
 }
 
@@ -165,7 +165,7 @@ export function sendAfterPersist(core: Core, message: Message): void {
 }
 
 export function emit(core: Core, event: string, fields: RaftEvent["fields"]): void {
-  assert(core.outbox.events.length <= eventCountMax, "events are bounded");
+  assert(core.outbox.events.length <= eventCountMax, "event count is limited");
   if (core.outbox.events.length < eventCountMax) core.outbox.events.push({ event, fields });
 }
 

@@ -96,7 +96,7 @@ export function learnCommit(core: Core, message: VoteResponseMessage): void {
 
 /** Counts a vote or pre-vote, unless it responds to an earlier campaign. */
 export function onVoteResponse(core: Core, message: VoteResponseMessage): void {
-  assert(core.role !== "leader", "a leader has finished counting");
+  assert(core.role !== "leader", "a leader does not count votes");
   const expected = core.role === "candidate" ? "voteResponse" : "preVoteResponse";
   if (core.role === "follower" || message.kind !== expected) return;
   const grantedTerm = core.role === "candidate" ? core.term : core.term + 1;
@@ -126,7 +126,7 @@ export function isInLease(core: Core): boolean {
  * because the candidate may know of their promotion before they do.
  */
 export function onVoteRequest(core: Core, message: VoteMessage): void {
-  assert(message.term >= core.term, "an old request was refused before");
+  assert(message.term >= core.term, "a vote request of an old term is rejected earlier");
   assert(message.kind === "preVote" || message.term === core.term, "a vote is for this term");
   const undecided = core.vote === noMember && core.leader === noMember;
   const future = message.kind === "preVote" && message.term > core.term;
@@ -146,8 +146,8 @@ export function onVoteRequest(core: Core, message: VoteMessage): void {
  */
 export function answerVote(core: Core, message: VoteMessage, answer: "grant" | "reject"): void {
   const reject = answer === "reject";
-  assert(message.from !== core.memberId, "a member does not ask itself");
-  assert(reject || message.term >= core.term, "an old request is not granted");
+  assert(message.from !== core.memberId, "a member sends no vote request to itself");
+  assert(reject || message.term >= core.term, "no vote is granted for an old term");
   const { log } = core;
   const known = { commit: log.commit, commitTerm: log.termAt(log.commit) ?? 0 };
   sendAfterPersist(core, {

@@ -16,7 +16,7 @@ import type {
 type LeaderMessage = AppendMessage | HeartbeatMessage | SnapshotMessage;
 
 export function stepFollower(core: Core, message: Message): void {
-  assert(core.role !== "leader", "the message is for another role");
+  assert(core.role !== "leader", "a leader does not handle messages as a follower");
   assert(message.to === core.memberId, "the message is for this member");
   if (isFromLeader(message)) {
     followLeader(core, message);
@@ -70,7 +70,7 @@ function followLeader(core: Core, message: LeaderMessage): void {
       onSnapshot(core, message);
       return;
     default:
-      assertNever(message, "unknown message of a leader");
+      assertNever(message, "unknown kind of leader message");
   }
 }
 

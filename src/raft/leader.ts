@@ -126,7 +126,7 @@ export function onMembershipSwitched(core: Core): void {
   }
   for (const member of members) followMember(core, leadership, member);
   leadership.peers = peersOf(leadership.progress, core.memberId);
-  assert(leadership.progress.size === members.size, "progress is kept of exactly the members");
+  assert(leadership.progress.size === members.size, "the leader tracks exactly the members");
   leadership.appendsWanted = true;
   maybeCommit(core);
   flushAppends(core);
@@ -157,7 +157,7 @@ export function tickLeader(core: Core): void {
   leadership.ageTicks += 1;
   assert(
     core.electionElapsedTicks <= config.electionTimeoutTicks,
-    "the timeout is checked in time",
+    "the elapsed ticks never exceed the election timeout",
   );
   if (core.electionElapsedTicks >= config.electionTimeoutTicks) {
     core.electionElapsedTicks = 0;
@@ -222,7 +222,7 @@ function onAnswer(
   const progress = leadershipOf(core).progress.get(message.from);
   if (progress === undefined) return;
   assert(message.from !== core.memberId, "a leader does not answer itself");
-  assert(progress.member === message.from, "the progress is the sender's");
+  assert(progress.member === message.from, "the progress record belongs to the sender");
   if (message.kind === "appendResponse") onAppendResponse(core, progress, message);
   else onHeartbeatResponse(core, progress, message);
 }
@@ -240,7 +240,7 @@ export function onLeaderLocal(core: Core, input: LocalInput): void {
   if (input.failed) progress.snapshotFailed();
   else progress.becomeProbe();
   progress.pauseAppends();
-  assert(progress.paused, "the next append waits for a sign of life");
+  assert(progress.paused, "appends are paused until the member responds");
 }
 
 export function proposeNormal(core: Core, payloads: readonly Uint8Array[]): ProposeResult {
@@ -256,7 +256,7 @@ export function proposeChange(core: Core, change: MembershipChange): ProposeResu
   if (reason !== undefined) return { ok: false, reason };
   const data = encodeMembershipChange(change);
   const result = proposePayloads(core, [{ kind: "membership", data }]);
-  assert(!result.ok || result.firstLogIndex === core.log.lastLogIndex, "it is the last entry");
+  assert(!result.ok || result.firstLogIndex === core.log.lastLogIndex, "the change comes last");
   return result;
 }
 
@@ -275,7 +275,7 @@ export function maybeLeaveJoint(core: Core): void {
   const firstLogIndex = appendAsLeader(core, [{ kind: "membership", data }]);
   leadership.pendingMembershipLogIndex = firstLogIndex;
   emit(core, "joint-leaving", { logIndex: firstLogIndex });
-  assert(firstLogIndex > core.log.applied, "a second leave waits for the first");
+  assert(firstLogIndex > core.log.applied, "the entry that ends joint consensus is unapplied");
 }
 
 function proposePayloads(core: Core, payloads: readonly Payload[]): ProposeResult {
@@ -298,7 +298,7 @@ function proposePayloads(core: Core, payloads: readonly Payload[]): ProposeResul
 
 function refuseProposal(core: Core): Refusal | undefined {
   const { transferTarget } = leadershipOf(core);
-  assert(transferTarget !== core.memberId, "leadership is handed to another member");
+  assert(transferTarget !== core.memberId, "the transfer target is another member");
   if (transferTarget !== noMember) return "transferring";
   return undefined;
 }
@@ -333,7 +333,7 @@ function onForwardedRead(core: Core, request: ReadRequest): void {
 export function addRead(core: Core, request: ReadRequest): void {
   const { reads } = leadershipOf(core);
   const { commit } = core.log;
-  assert(!reads.full, "a full queue refuses before");
+  assert(!reads.full, "no read is added to a full queue");
   if (!hasCommittedInTerm(core)) reads.hold(request);
   else if (isConfirmedByAsking(core, request.from))
     answerRead(core, { ...request, logIndex: commit });

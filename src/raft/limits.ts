@@ -78,7 +78,7 @@ export function assertConfig(config: RaftConfig): void {
     "the uncommitted limit is a whole number of bytes",
   );
   assert(config.uncommittedBytesMax >= 0, "the uncommitted limit is not negative");
-  assertCount(config.committedBytesMax, "a Ready hands out at least one byte");
+  assertCount(config.committedBytesMax, "a Ready may contain at least one byte");
 }
 
 function assertCount(value: number, message: string): void {

@@ -140,7 +140,7 @@ export class RaftLog {
       else high = middle - 1;
     }
     if (low > this.#baseLogIndex || this.#baseTerm <= term) {
-      return { logIndex: low, term: assertDefined(this.termAt(low), "the search stays inside") };
+      return { logIndex: low, term: assertDefined(this.termAt(low), "the result is in the log") };
     }
     return { logIndex: Math.max(low - 1, 0), term: 0 };
   }
@@ -211,7 +211,7 @@ export class RaftLog {
   /** Replaces the whole log. The snapshot must be ahead of the commit position. */
   install(snapshot: SnapshotMeta): void {
     assert(snapshot.logIndex > this.#commit, "a snapshot never lowers the commit position");
-    assert(snapshot.term >= this.#snapshot.term, "terms grow along the history");
+    assert(snapshot.term >= this.#snapshot.term, "snapshot terms never decrease");
     this.#durability.replacedBySnapshot(snapshot.logIndex, this.#commit);
     this.#entries = [];
     this.#bytes = 0;
@@ -228,7 +228,7 @@ export class RaftLog {
     assert(compactTo <= snapshot.logIndex, "compacted entries are in the snapshot");
     if (snapshot.logIndex > this.#snapshot.logIndex) {
       assert(snapshot.logIndex <= this.#applied, "a snapshot contains only applied entries");
-      assert(this.termAt(snapshot.logIndex) === snapshot.term, "a snapshot is of this history");
+      assert(this.termAt(snapshot.logIndex) === snapshot.term, "the snapshot matches the log");
       this.#snapshot = snapshot;
     }
     const base = Math.max(compactTo, this.#baseWithin(compactedLogBytesMax, snapshot.logIndex));
@@ -265,7 +265,7 @@ export class RaftLog {
       this.#durability.next <= this.lastLogIndex + 1,
       "only entries in the log are handed out",
     );
-    assert(!snapshotWaits || this.#durability.next > this.#baseLogIndex, "the snapshot is first");
+    assert(!snapshotWaits || this.#durability.next > this.#baseLogIndex, "snapshots persist first");
     return snapshotWaits || this.#durability.next <= this.lastLogIndex;
   }
 
@@ -336,7 +336,7 @@ function assertContiguous(entries: readonly Entry[], baseLogIndex: number, baseT
   let term = baseTerm;
   for (const entry of entries) {
     assert(entry.logIndex === logIndex + 1, "entries follow each other without a gap");
-    assert(entry.term >= term, "terms grow along a log");
+    assert(entry.term >= term, "entry terms never decrease");
     logIndex = entry.logIndex;
     term = entry.term;
   }
@@ -387,7 +387,7 @@ class Durability {
   }
 
   rewrittenFrom(logIndex: number): void {
-    assert(logIndex > 0, "the position before the log is never rewritten");
+    assert(logIndex > 0, "position 0 is never rewritten");
     this.#next = Math.min(this.#next, logIndex);
     this.#stable = Math.min(this.#stable, logIndex - 1);
     for (let at = this.#head; at < this.#batches.length; at += 1) {

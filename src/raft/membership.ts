@@ -53,7 +53,7 @@ export const changer = {
     if (differenceCount(from.voters, draft.voters) > 1) {
       return { ok: false, problem: "severalVotersChanged" };
     }
-    assert(draft.votersOutgoing.size === 0, "a simple change does not enter a joint one");
+    assert(draft.votersOutgoing.size === 0, "a simple change has no outgoing voters");
     return finish(draft, "stay");
   },
 
@@ -68,7 +68,7 @@ export const changer = {
     const draft = draftOf(from);
     for (const member of from.voters) draft.votersOutgoing.add(member);
     if (!applySteps(draft, steps)) return { ok: false, problem: "allVotersRemoved" };
-    assert(draft.votersOutgoing.size === from.voters.length, "the outgoing half is the old one");
+    assert(draft.votersOutgoing.size === from.voters.length, "all old voters are outgoing voters");
     return finish(draft, leave === "auto" ? "autoLeave" : "stay");
   },
 
@@ -79,7 +79,7 @@ export const changer = {
     for (const member of draft.learnersNext) draft.learners.add(member);
     draft.learnersNext.clear();
     draft.votersOutgoing.clear();
-    assert(draft.voters.size > 0, "the incoming half has voters");
+    assert(draft.voters.size > 0, "there is at least one incoming voter");
     return finish(draft, "stay");
   },
 } as const;
@@ -140,10 +140,10 @@ export function assertMembership(membership: Membership): void {
     assert(!outgoing.has(member), "a learner is not an outgoing voter");
     assert(!voters.has(member), "a learner is not a voter");
   }
-  assert(outgoing.size > 0 || !membership.autoLeave, "only a joint configuration is left");
+  assert(outgoing.size > 0 || !membership.autoLeave, "autoLeave needs a joint configuration");
   assert(
     outgoing.size > 0 || membership.learnersNext.length === 0,
-    "only joint has future learners",
+    "only a joint configuration has future learners",
   );
   assert(outgoing.size === 0 || voters.size > 0, "a joint configuration has incoming voters");
 }
@@ -151,7 +151,7 @@ export function assertMembership(membership: Membership): void {
 function assertAscending(members: readonly MemberId[]): void {
   let previous: MemberId = noMember;
   for (const member of members) {
-    assert(member > previous, "member lists ascend without repetition");
+    assert(member > previous, "member lists are sorted and have no duplicates");
     previous = member;
   }
 }

@@ -156,8 +156,8 @@ export class RaftNode implements RaftNodeApi {
   inspect(): RaftView {
     const core = this.#core;
     const { log, leadership } = core;
-    assert((leadership !== undefined) === (core.role === "leader"), "leading has its state");
-    assert(log.firstLogIndex <= log.lastLogIndex + 1, "a log may be empty, never negative");
+    assert((leadership !== undefined) === (core.role === "leader"), "only leaders have leadership");
+    assert(log.firstLogIndex <= log.lastLogIndex + 1, "the log length is not negative");
     return {
       memberId: core.memberId,
       role: core.role,
@@ -246,7 +246,7 @@ function takeReady(core: Core): Ready {
   if (hardState !== undefined) reported.hardState = hardState;
   if (softState !== undefined) reported.softState = softState;
   clearOutbox(core);
-  assert(!log.hasToPersist(), "everything is on its way to the disk");
+  assert(!log.hasToPersist(), "a Ready includes all data that must be persisted");
   assert(ready.committed.length === 0 || !log.installing, "a snapshot is applied before entries");
   return ready;
 }
@@ -350,14 +350,14 @@ function onSnapshotInstalled(core: Core, snapshot: SnapshotMeta): void {
   core.handedOutChanges = core.handedOutChanges.filter(
     ({ logIndex }) => logIndex > snapshot.logIndex,
   );
-  assert(core.handedOutChanges.length === 0, "entries behind a snapshot are handed out after it");
+  assert(core.handedOutChanges.length === 0, "no membership change is pending after a snapshot");
 }
 
 function switchMembership(core: Core, entry: Entry): void {
   assert(entry.logIndex > core.log.applied, "a change takes effect once");
   const change = committedMembershipChange(entry.data);
   const outcome = changeMembership(core.membership, change);
-  assert(outcome.ok, "a committed change fits the configuration before it");
+  assert(outcome.ok, "a committed change is valid for the previous configuration");
   core.membership = outcome.membership;
   emit(core, "membership-changed", {
     logIndex: entry.logIndex,

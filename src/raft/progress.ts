@@ -37,7 +37,7 @@ export class Inflights {
   }
 
   add(lastLogIndex: number, bytes: number): void {
-    assert(!this.full, "an append is only sent into a window with room");
+    assert(!this.full, "no append is sent while the in-flight window is full");
     const at = (this.#head + this.#count) % this.#countMax;
     this.#lastLogIndexes[at] = lastLogIndex;
     this.#sizes[at] = bytes;
@@ -142,11 +142,11 @@ export class Progress {
   becomeReplicate(): void {
     this.#reset("replicate");
     this.#next = this.#match + 1;
-    assert(this.inflights.count === 0, "a pipeline starts empty");
+    assert(this.inflights.count === 0, "no append is in flight");
   }
 
   becomeSnapshot(logIndex: number, atTicks: number): void {
-    assert(atTicks >= this.snapshotOfferedAtTicks, "ticks do not go back");
+    assert(atTicks >= this.snapshotOfferedAtTicks, "ticks never decrease");
     this.#reset("snapshot");
     this.#pendingSnapshotLogIndex = logIndex;
     this.#next = Math.max(logIndex, this.#match) + 1;
@@ -211,7 +211,7 @@ export class Progress {
    * Returns false if the rejection is outdated.
    */
   maybeDecrementTo(rejected: number, hintLogIndex: number): boolean {
-    assert(this.#state !== "snapshot", "rejections are void while a snapshot is pending");
+    assert(this.#state !== "snapshot", "no rejection is handled while a snapshot is pending");
     if (this.#state === "replicate") {
       if (rejected <= this.#match) return false;
       this.#next = this.#match + 1;
@@ -221,7 +221,7 @@ export class Progress {
       this.#appendsPaused = false;
     }
     this.#sentCommit = Math.min(this.#sentCommit, this.#next - 1);
-    assert(this.#match < this.#next, "probing never goes below what matches");
+    assert(this.#match < this.#next, "probing stays above the match position");
     return true;
   }
 

@@ -32,7 +32,7 @@ export function committedIndex(
   const incoming = majorityAcked(voters, ackedOf);
   if (votersOutgoing.length === 0) return incoming;
   const result = Math.min(incoming, majorityAcked(votersOutgoing, ackedOf));
-  assert(result <= incoming, "a second half never raises the commit position");
+  assert(result <= incoming, "outgoing voters never raise the commit position");
   return result;
 }
 
@@ -66,7 +66,7 @@ function majorityAcked(voters: readonly MemberId[], ackedOf: AckedOf): number {
 }
 
 function ackedAt(voters: readonly MemberId[], at: number, ackedOf: AckedOf): number {
-  const member = assertDefined(voters[at], "the position is inside the voters");
+  const member = assertDefined(voters[at], "the index is in the list of voters");
   const acked = ackedOf(member) ?? 0;
   return acked;
 }
@@ -74,7 +74,7 @@ function ackedAt(voters: readonly MemberId[], at: number, ackedOf: AckedOf): num
 function insertSorted(sorted: number[], length: number, value: number): void {
   let at = length;
   for (; at > 0; at -= 1) {
-    const before = assertDefined(sorted[at - 1], "the prefix is filled");
+    const before = assertDefined(sorted[at - 1], "sorted prefix is contiguous");
     if (before <= value) break;
     sorted[at] = before;
   }
@@ -93,7 +93,7 @@ function majorityVote(voters: readonly MemberId[], voteOf: VoteOf): VoteOutcome 
   }
   assert(granted + missing <= count, "each member is counted once");
   const needed = majorityCount(count);
-  assert(needed <= count, "a majority fits into the set");
+  assert(needed <= count, "a majority is not larger than the set of voters");
   if (granted >= needed) return "won";
   return granted + missing >= needed ? "pending" : "lost";
 }

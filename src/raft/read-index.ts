@@ -36,7 +36,7 @@ export class ReadQueue {
   #round = 0;
 
   constructor(self: MemberId) {
-    assert(self !== noMember, "reads wait at a member");
+    assert(self !== noMember, "the member ID is set");
     this.#self = self;
   }
 
@@ -47,7 +47,7 @@ export class ReadQueue {
   /** True if a read waits for a round that has not started. */
   get roundWanted(): boolean {
     const last = this.#waiting.at(-1);
-    assert(last === undefined || last.round <= this.#round + 1, "reads wait for the next round");
+    assert(last === undefined || last.round <= this.#round + 1, "reads wait at most one round");
     return last !== undefined && last.round > this.#round;
   }
 
@@ -56,13 +56,13 @@ export class ReadQueue {
    * 6.4).
    */
   hold(request: ReadRequest): void {
-    assert(!this.full, "a full queue refuses before");
+    assert(!this.full, "no read is added to a full queue");
     assert(this.#waiting.length === 0, "reads are held only before the first one is served");
     this.#held.push(request);
   }
 
   add(request: ReadRequest, logIndex: number): void {
-    assert(this.#waiting.length < readWaitingCountMax, "a full queue refuses before");
+    assert(this.#waiting.length < readWaitingCountMax, "no read is added to a full queue");
     assert(logIndex > 0, "a leader that serves reads has committed an entry");
     this.#waiting.push({ ...request, logIndex, round: this.#round + 1 });
   }

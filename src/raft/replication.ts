@@ -53,7 +53,7 @@ export function sendAppend(core: Core, progress: Progress, empty: EmptyAppend): 
 function sendAllAppends(core: Core, progress: Progress): boolean {
   let sent = false;
   while (sendAppend(core, progress, "skip")) sent = true;
-  assert(progress.inflights.count <= core.config.inflightCountMax, "the window is bounded");
+  assert(progress.inflights.count <= core.config.inflightCountMax, "in-flight appends are limited");
   return sent;
 }
 
@@ -157,7 +157,7 @@ export function answerConfirmedReads(core: Core): void {
 }
 
 export function answerRead(core: Core, { from, requestId, logIndex }: ReadAnswer): void {
-  assert(logIndex <= core.log.commit, "a read is of committed state");
+  assert(logIndex <= core.log.commit, "a read returns only committed state");
   if (from === core.memberId) {
     core.outbox.readStates.push({ requestId, logIndex });
     return;
@@ -188,18 +188,18 @@ export function maybeCommit(core: Core): boolean {
   log.commitTo(logIndex);
   leadership.appendsWanted = true;
   assert(log.commit > before, "the commit position only grows");
-  assert(logIndex >= leadership.firstLogIndex, "an entry of this leadership is committed");
+  assert(logIndex >= leadership.firstLogIndex, "an entry of the leader's term is committed");
   if (before < leadership.firstLogIndex) leadership.reads.releaseHeld(log.commit);
   return true;
 }
 
 function releaseUncommitted(core: Core, before: number, after: number): void {
   const leadership = leadershipOf(core);
-  assert(after > before, "something is newly committed");
+  assert(after > before, "the commit position advanced");
   for (let at = Math.max(before + 1, leadership.firstLogIndex); at <= after; at += 1) {
     leadership.uncommittedBytes -= core.log.entryAt(at).data.length;
   }
-  assert(leadership.uncommittedBytes >= 0, "no more is released than was counted");
+  assert(leadership.uncommittedBytes >= 0, "the uncommitted size is not negative");
   const all = after === core.log.lastLogIndex;
   assert(
     !all || leadership.uncommittedBytes === 0,
@@ -219,8 +219,8 @@ export function onAppendResponse(
   progress: Progress,
   message: AppendResponseMessage,
 ): void {
-  assert(message.term === core.term, "only answers of this term reach the leader");
-  assert(progress.member === message.from, "the progress is the sender's");
+  assert(message.term === core.term, "the response is from the current term");
+  assert(progress.member === message.from, "the progress record belongs to the sender");
   progress.recentActive = true;
   if (message.reject) {
     onAppendRejected(core, progress, message);
@@ -264,7 +264,7 @@ function resumeAfterAcknowledgement(core: Core, progress: Progress): void {
  * has no configuration, and needs a snapshot.
  */
 function onAppendRejected(core: Core, progress: Progress, message: AppendResponseMessage): void {
-  assert(message.from === progress.member, "the progress is the sender's");
+  assert(message.from === progress.member, "the progress record belongs to the sender");
   if (progress.state === "snapshot") return;
   if (message.logIndex === 0 && progress.next === 1) {
     offerSnapshot(core, progress);
@@ -292,8 +292,8 @@ export function onHeartbeatResponse(
   progress: Progress,
   message: HeartbeatResponseMessage,
 ): void {
-  assert(message.term === core.term, "only answers of this term reach the leader");
-  assert(progress.member === message.from, "the progress is the sender's");
+  assert(message.term === core.term, "the response is from the current term");
+  assert(progress.member === message.from, "the progress record belongs to the sender");
   const { reads, ageTicks } = leadershipOf(core);
   progress.recentActive = true;
   progress.resumeAppends();
@@ -310,8 +310,8 @@ export function onHeartbeatResponse(
 
 export function sendTimeoutNow(core: Core, member: MemberId): void {
   const progress = leadershipOf(core).progress.get(member);
-  const known = assertDefined(progress, "leadership is handed to a known member");
-  assert(known.match === core.log.lastLogIndex, "leadership is handed to a complete log");
+  const known = assertDefined(progress, "the transfer target is a known member");
+  assert(known.match === core.log.lastLogIndex, "the transfer target has the whole log");
   emit(core, "transfer-ordered", { member });
   send(core, { kind: "timeoutNow", from: core.memberId, to: member, term: core.term });
 }

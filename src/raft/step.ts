@@ -57,7 +57,10 @@ function onNewTerm(core: Core, message: Message): boolean {
     default:
       becomeFollower(core, message.term, leaderOf(message));
   }
-  assert(core.role !== "leader" || message.kind.startsWith("preVote"), "a new term has no leader");
+  assert(
+    core.role !== "leader" || message.kind.startsWith("preVote"),
+    "newer terms end leadership",
+  );
   return true;
 }
 

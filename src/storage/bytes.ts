@@ -12,20 +12,20 @@ const highWordMax = 2 ** 21;
 export function viewOf(bytes: Uint8Array): DataView {
   assert(
     bytes.byteOffset + bytes.byteLength <= bytes.buffer.byteLength,
-    "a view is inside its memory",
+    "a view is inside its buffer",
   );
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
 export function putUint64(view: DataView, offset: number, value: number): void {
-  assert(offset + 8 <= view.byteLength, "the field is inside its bytes");
+  assert(offset + 8 <= view.byteLength, "the field is inside the buffer");
   assert(Number.isSafeInteger(value) && value >= 0, "only safe integers are stored");
   view.setUint32(offset, value % wordRange, true);
   view.setUint32(offset + 4, Math.floor(value / wordRange), true);
 }
 
 export function getUint64(view: DataView, offset: number): number {
-  assert(offset + 8 <= view.byteLength, "the field is inside its bytes");
+  assert(offset + 8 <= view.byteLength, "the field is inside the buffer");
   const high = view.getUint32(offset + 4, true);
   if (high >= highWordMax) return Number.NaN;
   return high * wordRange + view.getUint32(offset, true);
@@ -46,7 +46,7 @@ export function hex64(value: number): string {
   assert(Number.isSafeInteger(value) && value >= 0, "a name contains safe integers");
   const text = value.toString(16).padStart(16, "0");
   assert(text.length === 16, "a number in a name has 16 digits");
-  assert(Number.parseInt(text, 16) === value, "a number in a name reads back");
+  assert(Number.parseInt(text, 16) === value, "a number in a name can be parsed");
   return text;
 }
 
@@ -54,12 +54,12 @@ export function parseHex64(text: string): number | undefined {
   if (!/^[0-9a-f]{16}$/.test(text)) return undefined;
   const value = Number.parseInt(text, 16);
   if (!Number.isSafeInteger(value)) return undefined;
-  assert(hex64(value) === text, "a number in a name is written in one way");
+  assert(hex64(value) === text, "a number in a name is in canonical form");
   return value;
 }
 
 export function isZero(bytes: Uint8Array): boolean {
-  assert(zeros[0] === 0, "the zeros never change");
+  assert(zeros[0] === 0, "shared zeros stay unmodified");
   for (let at = 0; at < bytes.byteLength; at += zeros.byteLength) {
     const part = bytes.subarray(at, at + zeros.byteLength);
     if (Buffer.compare(part, zeros.subarray(0, part.byteLength)) !== 0) return false;

@@ -127,7 +127,7 @@ export function dataPaths(directory: string): DataPaths {
  */
 export function prepareDataDirectory(disk: Disk, directory: string): void {
   if (resolve(directory) === "/") {
-    const text = "the root of the file system is no data directory: name one below it";
+    const text = "the data directory cannot be the file system root: use a subdirectory";
     throw new FatalError(exitCode.config, text, { directory });
   }
   try {
@@ -143,12 +143,12 @@ export function prepareDataDirectory(disk: Disk, directory: string): void {
     }
     const isFile = code === "EEXIST" || code === "ENOTDIR";
     const remedy = isFile
-      ? "a file is in its place or above it, name another one"
-      : "give this process's user a directory it can write";
+      ? "this path or one of its parents is a file; choose another path"
+      : "use a directory that is writable by the user of this process";
     const text = `data directory ${directory} cannot be used (${code}): ${remedy}`;
     throw new FatalError(exitCode.config, text, { directory }, error);
   }
-  assert(disk.stat(directory)?.isDirectory === true, "a prepared directory is one");
+  assert(disk.stat(directory)?.isDirectory === true, "the data directory is a directory");
 }
 
 /**
@@ -175,8 +175,8 @@ export function writeIdentity(disk: Disk, directory: string, identity: Identity)
   const paths = dataPaths(directory);
   assert(disk.stat(paths.identity) === undefined, "a data directory is formatted once");
   writeSmallFile(disk, paths.identity, identityKind, identity);
-  const written = assertDefined(readIdentity(disk, directory), "an identity reads back");
-  assert(written.memberId === identity.memberId, "an identity reads back as it was written");
+  const written = assertDefined(readIdentity(disk, directory), "the identity is readable");
+  assert(written.memberId === identity.memberId, "the stored identity equals the written one");
 }
 
 /**
@@ -184,30 +184,30 @@ export function writeIdentity(disk: Disk, directory: string, identity: Identity)
  * From now on, the directory belongs to `nodeId`.
  */
 export function forgetRevival(disk: Disk, directory: string, nodeId: string): void {
-  const { revives, ...identity } = assertDefined(readIdentity(disk, directory), "it is formatted");
-  assert(revives !== undefined, "a revival ends once");
+  const { revives, ...identity } = assertDefined(readIdentity(disk, directory), "identity exists");
+  assert(revives !== undefined, "a revival is in progress");
   writeSmallFile(disk, dataPaths(directory).identity, identityKind, { ...identity, nodeId });
-  assert(readIdentity(disk, directory)?.revives === undefined, "an ended revival reads back");
+  assert(readIdentity(disk, directory)?.revives === undefined, "the revival marker was cleared");
 }
 
 /** Sets `arrives`: data written from now on is a copy of a cluster on the Kubernetes API. */
 export function markTakeoverStarted(disk: Disk, directory: string): void {
   assert(!isFormed(disk, directory), "a member of a cluster does not take over another one");
-  const identity = assertDefined(readIdentity(disk, directory), "it is formatted");
+  const identity = assertDefined(readIdentity(disk, directory), "identity exists");
   if (identity.arrives === true) return;
   writeSmallFile(disk, dataPaths(directory).identity, identityKind, { ...identity, arrives: true });
-  assert(readIdentity(disk, directory)?.arrives === true, "the mark was written");
+  assert(readIdentity(disk, directory)?.arrives === true, "the marker was written");
 }
 
 export function isFormed(disk: Disk, directory: string): boolean {
   const { formation } = dataPaths(directory);
-  assert(formation !== directory, "the record is a file in the directory");
+  assert(formation !== directory, "the formation file is inside the data directory");
   return disk.stat(formation) !== undefined;
 }
 
 export async function removeUnfinishedCopy(disk: Disk, directory: string): Promise<void> {
   const paths = dataPaths(directory);
-  assert(disk.stat(paths.formation) === undefined, "the copy is no member's data");
+  assert(disk.stat(paths.formation) === undefined, "an unfinished copy has no formation file");
   assert(
     readIdentity(disk, directory)?.arrives === true,
     "only data that is marked as a copy is removed",
@@ -241,8 +241,8 @@ export function writeFormation(disk: Disk, directory: string, formation: Formati
   const paths = dataPaths(directory);
   assert(disk.stat(paths.formation) === undefined, "a formation is recorded once");
   writeSmallFile(disk, paths.formation, formationKind, formation);
-  const written = assertDefined(readFormation(disk, directory), "a formation reads back");
-  assert(written.clusterUuid === formation.clusterUuid, "a formation reads back as it was written");
+  const written = assertDefined(readFormation(disk, directory), "the formation is readable");
+  assert(written.clusterUuid === formation.clusterUuid, "the stored formation is the written one");
 }
 
 /**
@@ -274,8 +274,8 @@ export function refuseLostLog(disk: Disk, directory: string): void {
   const { wal, formation } = paths;
   if (readFormation(disk, directory)?.logCreated !== true || holdsLog(disk, paths)) return;
   const text =
-    `the log in ${wal} is gone or has no segment, although ${formation} says that there was ` +
-    "one; nothing was changed: put it back from a copy, or replace this member with an empty one";
+    `the log in ${wal} is missing or has no segment, although ${formation} records that it ` +
+    "existed; nothing was changed: restore a copy, or replace this member with an empty one";
   throw new FatalError(exitCode.dataRefused, text, { file: wal });
 }
 
@@ -285,11 +285,11 @@ export function refuseLostLog(disk: Disk, directory: string): void {
  */
 export function markLogCreated(disk: Disk, directory: string): void {
   const paths = dataPaths(directory);
-  const formation = assertDefined(readFormation(disk, directory), "a log is that of a cluster");
+  const formation = assertDefined(readFormation(disk, directory), "a formation file exists");
   assert(disk.stat(paths.wal) !== undefined, "the directory of the log exists");
   if (formation.logCreated === true) return;
   writeSmallFile(disk, paths.formation, formationKind, { ...formation, logCreated: true });
-  assert(readFormation(disk, directory)?.logCreated === true, "the mark was written");
+  assert(readFormation(disk, directory)?.logCreated === true, "the marker was written");
 }
 
 /**
@@ -345,7 +345,7 @@ function refuseGoMaster(disk: Disk, { directory, identity }: DataPaths): void {
     if (disk.stat(file) === undefined) continue;
     const text =
       `${file} is the log of a Go quidditch-master, whose cluster state is not imported: a new ` +
-      "cluster here would know none of its indices. Nothing of it was changed: give this member " +
+      "cluster here would know none of its indices. Nothing was changed: give this member " +
       `another data_dir, or move ${join(directory, "raft")} out of this one. The data nodes' shards ` +
       'are then listed as dangling; see "Replace a Go master" in README.md';
     throw new FatalError(exitCode.dataRefused, text, { file });

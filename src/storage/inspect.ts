@@ -88,7 +88,7 @@ export function inspectWal(
   const segments = names.map((name) => inspectSegment(disk, join(directory, name)));
   const verdict = verdictOf(disk, { directory, claims, segments });
   const tornCopies = disk.list(directory).filter((name) => name.endsWith(".torn"));
-  assert(segments.length === verdict.segmentCount, "each segment is shown");
+  assert(segments.length === verdict.segmentCount, "each segment is listed");
   return { ...verdict, directory, segments, tornCopies };
 }
 
@@ -100,7 +100,7 @@ export function verifyWal(
   const names = segmentNames(disk, directory);
   assert(
     claims.witnesses.every(({ logIndex }) => logIndex >= 0),
-    "witnesses name positions",
+    "recorded positions are non-negative",
   );
   if (names.length === 0) return undefined;
   const segments = names.map((name) => inspectSegment(disk, join(directory, name)));
@@ -138,7 +138,7 @@ function summaryOf(
   segments: readonly InspectedSegment[],
 ): Omit<WalVerdict, "decision" | "row" | "findings"> {
   const { hardState, marker, floorLogIndex, lastLogIndex } = scan.state;
-  assert(floorLogIndex <= lastLogIndex, "the floor is not after the last entry");
+  assert(floorLogIndex <= lastLogIndex, "truncation stays within the log");
   return {
     segmentCount: segments.length,
     readBytes: segments.reduce((sum, { bytes }) => sum + bytes, 0),
@@ -159,7 +159,7 @@ function segmentNames(disk: Disk, directory: string): string[] {
 function withLostRange(problem: LogProblem, segments: readonly InspectedSegment[]): Finding {
   const order = segments.findIndex(({ file }) => file === problem.file);
   if (order === -1) return problem;
-  const segment = assertDefined(segments[order], "the damaged segment is shown");
+  const segment = assertDefined(segments[order], "the damaged segment is listed");
   const before = segment.batches.filter(({ offset }) => offset < problem.offset).at(-1);
   const base = before?.lastLogIndex ?? segment.startLogIndex;
   const later = segments.slice(order + 1).flatMap(({ batches }) => batches);
@@ -286,7 +286,7 @@ class SegmentInspector {
 
   /** After a problem, continues with the next valid batch. */
   #walk(header: SegmentHeader | undefined): void {
-    assert(this.#batches.length === 0, "a segment is walked once");
+    assert(this.#batches.length === 0, "segments are scanned once");
     let next: BatchExpectation | undefined = header;
     let nextBatchNo = header?.batchNo ?? 0;
     for (let offset = sectorBytes; offset + sectorBytes <= this.#reader.sectorsEnd;) {
@@ -476,7 +476,7 @@ export async function inspectSnapshot(
 
 export async function verifySnapshot(disk: Disk, file: string): Promise<readonly Finding[]> {
   const { findings, isWhole } = await inspectSnapshot(disk, file);
-  assert(isWhole === (findings.length === 0), "a whole file has no findings");
+  assert(isWhole === (findings.length === 0), "only an intact file has no findings");
   return findings;
 }
 
@@ -492,7 +492,7 @@ function findingOf(file: string, error: unknown): Finding {
 
 function clusterFindings(file: string, header: SnapshotHeader, uuid?: string): Finding[] {
   if (uuid === undefined || header.clusterUuid === uuid) return [];
-  const [expected, actual] = [`one of cluster ${uuid}`, `one of cluster ${header.clusterUuid}`];
+  const [expected, actual] = [`cluster ${uuid}`, `cluster ${header.clusterUuid}`];
   return [{ fact: "snapshotForeign", file, offset: 0, expected, actual }];
 }
 

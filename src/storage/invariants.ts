@@ -12,18 +12,18 @@ export function assertAligned(offset: number): void {
 }
 
 export function assertSize(bytes: Uint8Array, bytesMax: number): void {
-  assert(bytes.byteLength <= bytesMax, "bytes stay within their bound");
+  assert(bytes.byteLength <= bytesMax, "the buffer is within its size limit");
 }
 
 export function assertWalState({ marker, floorLogIndex, lastLogIndex }: WalState): void {
   assert(marker.logIndex <= floorLogIndex, "entries up to an installed snapshot are not needed");
-  assert(floorLogIndex <= lastLogIndex, "the floor is in the log");
+  assert(floorLogIndex <= lastLogIndex, "truncation stays within the log");
 }
 
 export function assertSegmentHeader(header: SegmentHeader): void {
   assert(header.sequence > 0, "segments are numbered from 1");
   assert(header.batchNo > 0, "batches are numbered from 1");
-  assert(header.byteLength > sectorBytes, "a segment has room behind its header");
+  assert(header.byteLength > sectorBytes, "a segment is larger than its header");
   assert(header.byteLength % sectorBytes === 0, "segments are whole sectors");
   assertWalState(header.state);
 }

@@ -36,7 +36,7 @@ export async function openLevel(path: string, mode: KeyValueMode): Promise<KeyVa
     if (!isHeldElsewhere(error)) throw error;
     throw new KeyValueLocked(`${path} is in use`, { cause: error });
   }
-  assert(level.status === "open", "a store that was opened is open");
+  assert(level.status === "open", "the store is open after open() returns");
   return {
     hasMany: (keys) => level.hasMany([...keys]),
     pages: (pairsCountMax) => pages(level, pairsCountMax),

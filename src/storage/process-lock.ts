@@ -18,25 +18,25 @@ const diskProblems = [
   {
     words: /no space left|quota exceeded|ENOSPC/i,
     exit: exitCode.temporary,
-    remedy: "make room on this disk, then start again",
+    remedy: "free up space on this disk, then restart",
   },
   {
     words: /input\/output error|EIO/i,
     exit: exitCode.temporary,
-    remedy: "check this disk, then start again",
+    remedy: "check this disk, then restart",
   },
   {
     words: /read-only file system|permission denied/i,
     exit: exitCode.config,
-    remedy: "give this process's user a data directory it can write",
+    remedy: "use a data directory that is writable by the user of this process",
   },
   {
     words: /: lock .*(no locks available|not supported|not implemented)/i,
     exit: exitCode.config,
     remedy:
-      "the file system has no working file locks, which keep a second process out of the data; " +
-      "put the data directory on a local disk, or have the locks of this mount work " +
-      "(NFS: the lock service on both hosts)",
+      "the file system has no working file locks, which keep other processes out of the data; " +
+      "put the data directory on a local disk, or enable file locking on this mount " +
+      "(for NFS, run the lock service on both hosts)",
   },
 ] as const;
 
@@ -51,7 +51,7 @@ export async function acquireProcessLock(
   lockDirectory: string,
   openKeyValue: OpenKeyValue,
 ): Promise<ProcessLock> {
-  assert(!lockDirectory.endsWith("/"), "a directory is named without its slash");
+  assert(!lockDirectory.endsWith("/"), "the lock path has no trailing slash");
   let store: KeyValueStore;
   try {
     store = await openKeyValue(lockDirectory, "either");
@@ -74,6 +74,6 @@ function lockError(lockDirectory: string, error: unknown): FatalError {
     const text = `the process lock ${lockDirectory} cannot be opened (${why}): ${remedy}`;
     return new FatalError(exit, text, details, error);
   }
-  const text = `the process lock ${lockDirectory} cannot be opened (${why}): make sure that no daemon runs on it and that it is writable, then remove this directory, which holds no data`;
+  const text = `the process lock ${lockDirectory} cannot be opened (${why}): make sure that the data directory is writable and that no daemon uses it, then remove the lock directory, which holds no data`;
   return new FatalError(exitCode.dataRefused, text, details, error);
 }

@@ -67,12 +67,12 @@ export class ItemReading implements ItemPass {
 
   get record(): AppliedRecord {
     assert(this.#isComplete, "all items were read");
-    return assertDefined(this.#record, "a complete reading has seen the record");
+    return assertDefined(this.#record, "a complete scan has found the applied position");
   }
 
   async *pages(): AsyncGenerator<readonly KeyValuePair[], undefined> {
-    assert(!this.#isComplete, "a reading is one pass");
-    assert(this.#count === 0, "a reading begins with the first item");
+    assert(!this.#isComplete, "an item scan runs once");
+    assert(this.#count === 0, "a scan begins with the first item");
     try {
       for await (const page of this.#store.pages(stateLoadPageCount)) yield this.#decodePage(page);
       this.#end();
@@ -94,18 +94,18 @@ export class ItemReading implements ItemPass {
         items.push([name, this.#isHashed ? stored.slice(crcDigits) : unsealed(name, stored)]);
       }
     }
-    assert(items.length <= page.length, "a page holds its items");
+    assert(items.length <= page.length, "items never outnumber keys");
     this.#count += items.length;
     return items;
   }
 
   #end(): void {
-    assert(!this.#isComplete, "a reading ends once");
+    assert(!this.#isComplete, "an item scan ends once");
     if (this.#record === undefined)
       throw new UntrustedStoreError("the applied position is missing");
     const { count } = this.#record;
     if (count !== this.#count) {
-      throw new UntrustedStoreError(`${count} items were recorded, ${this.#count} are there`);
+      throw new UntrustedStoreError(`${count} items were recorded, but ${this.#count} were found`);
     }
     this.#isComplete = true;
   }

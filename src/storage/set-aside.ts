@@ -73,15 +73,15 @@ export function replaceIdentity(
   plan: IdentityReplacementPlan,
 ): string {
   const paths = dataPaths(directory);
-  assert(disk.stat(paths.rebirth) === undefined, "an earlier plan was carried out");
-  const old = assertDefined(readIdentity(disk, directory), "only a formatted directory is reborn");
+  assert(disk.stat(paths.rebirth) === undefined, "no identity replacement is pending");
+  const old = assertDefined(readIdentity(disk, directory), "an old identity exists");
   assert(old.memberId !== plan.identity.memberId, "a new identity has another ID");
   const replacedId = plan.identity.replaces?.memberId;
   const replacesOld = replacedId === old.memberId || replacedId === old.replaces?.memberId;
   const wasAlone = plan.reason === foundedAloneReason;
   assert(
     replacesOld || wasAlone,
-    "the new identity replaces the old one, unless that was alone in its cluster",
+    "the new identity replaces the old one, unless the old one was the only member",
   );
   const name = chooseName(disk, paths, plan);
   const identity = { ...plan.identity, ...(plan.reason === revivalReason && { revives: name }) };
@@ -135,7 +135,7 @@ function moveInto(disk: Disk, path: string, target: string): void {
   } catch (error) {
     const code = systemCode(error);
     if (code === "") throw error;
-    const text = `${path} cannot be set aside as ${to} (${code}): if it is a mount point of its own, move its content there by hand and start again`;
+    const text = `${path} cannot be set aside as ${to} (${code}): if it is a mount point, move its content there manually, then restart`;
     throw new FatalError(exitCode.temporary, text, { file: path }, error);
   }
 }
@@ -143,7 +143,7 @@ function moveInto(disk: Disk, path: string, target: string): void {
 function chooseName(disk: Disk, paths: DataPaths, plan: IdentityReplacementPlan): string {
   const taken = disk.stat(paths.setAside) === undefined ? [] : disk.list(paths.setAside);
   if (taken.length >= setAsideCountMax) {
-    const text = `this member's data was set aside ${counted(taken.length, "time")} already, now again for ${plan.reason}: check disk and memory of this machine, then remove what you do not need below ${paths.setAside} and start again`;
+    const text = `this member's data was set aside ${counted(taken.length, "time")} already, and must be set aside again (${plan.reason}): check the disk and memory of this machine, remove old data that you do not need from ${paths.setAside}, then restart`;
     throw new FatalError(exitCode.dataRefused, text, { directory: paths.setAside });
   }
   const time = new Date(plan.nowMs).toISOString().replace(/\..*$/, "Z").replaceAll(":", "-");
@@ -162,7 +162,7 @@ function readPlan(disk: Disk, paths: DataPaths): StoredPlan | undefined {
   }
   const { name, identity } = value;
   if (typeof name !== "string" || !isSetAsideName(name)) {
-    throw damaged(paths.rebirth, rebirthKind, 24, "it names no place");
+    throw damaged(paths.rebirth, rebirthKind, 24, "its target directory name is invalid");
   }
   assert(identity.memberId > 0, "a member id is positive");
   return { name, identity };
@@ -198,7 +198,7 @@ export interface Suspicion {
 const suspectKind: SmallFileKind = {
   name: "suspicion",
   version: 1,
-  remedy: "its being there says enough: this member's data is not trusted",
+  remedy: "this member's data is not trusted as long as the file exists",
 };
 
 /** Does not overwrite an existing file, so that the first reason is preserved. */
@@ -206,7 +206,7 @@ export function writeSuspicion(disk: Disk, directory: string, suspicion: Suspici
   const path = dataPaths(directory).suspect;
   if (disk.stat(path) !== undefined) return;
   writeSmallFile(disk, path, suspectKind, suspicion);
-  assert(readSuspicion(disk, directory)?.reason === suspicion.reason, "the mark was written");
+  assert(readSuspicion(disk, directory)?.reason === suspicion.reason, "the marker was written");
 }
 
 /** Returns undefined if there is no file `suspect`, and `mark-damaged` if it is unreadable. */
@@ -216,10 +216,10 @@ export function readSuspicion(disk: Disk, directory: string): Suspicion | undefi
     const value = readSmallFile(disk, path, suspectKind);
     if (value === undefined) return undefined;
     if (isSuspicion(value)) return value;
-    return { reason: "mark-damaged", detail: `${path} holds something else than a mark` };
+    return { reason: "mark-damaged", detail: `${path} has invalid content` };
   } catch (thrown) {
     if (!(thrown instanceof FatalError)) throw thrown;
-    assert(thrown.message.includes(path), "a damaged file is named");
+    assert(thrown.message.includes(path), "the error names the file");
     return { reason: "mark-damaged", detail: thrown.message };
   }
 }
@@ -243,7 +243,7 @@ export function readOfflineMemberData(disk: Disk, directory: string): OfflineMem
   const identity = readIdentity(disk, directory);
   const formation = identity === undefined ? undefined : readFormation(disk, directory);
   if (identity === undefined || formation === undefined || identity.revives !== undefined) {
-    const text = `${directory} holds no data of a cluster to begin again from`;
+    const text = `${directory} contains no data from which a cluster can be revived`;
     throw new FatalError(exitCode.dataRefused, text, { directory });
   }
   return { identity, formation };

@@ -138,7 +138,7 @@ function openTemporary(disk: Disk, path: string): { readonly file: FileId; reado
 function encode(kind: SmallFileKind, value: unknown): Uint8Array {
   const payload = Buffer.from(JSON.stringify(value), "utf8");
   const bytes = new Uint8Array(headerBytes + payload.byteLength);
-  assert(bytes.byteLength <= smallFileBytesMax, "a small file stays small");
+  assert(bytes.byteLength <= smallFileBytesMax, "file size is limited");
   bytes.set(Buffer.from(magic, "latin1"), 0);
   bytes.set(payload, headerBytes);
   const view = viewOf(bytes);
@@ -155,12 +155,12 @@ function decode(path: string, kind: SmallFileKind, bytes: Uint8Array): unknown {
     throw damaged(path, kind, bytes.byteLength, "it ends inside its header");
   }
   const found = Buffer.from(bytes.subarray(0, magic.length)).toString("latin1");
-  if (found !== magic) throw damaged(path, kind, 0, "it does not start as one of our files");
+  if (found !== magic) throw damaged(path, kind, 0, "it has an unknown file signature");
   const view = viewOf(bytes);
   const stored = view.getUint32(fields.crc, true);
   const actual = fileChecksum(bytes);
   if (stored !== actual) {
-    const problem = `the checksum is ${hex32(stored)} but the content gives ${hex32(actual)}`;
+    const problem = `the checksum is ${hex32(stored)} but the computed one is ${hex32(actual)}`;
     throw damaged(path, kind, fields.crc, problem);
   }
   if (view.getUint32(fields.seed, true) !== checksum(kind.name, 0)) {

@@ -123,7 +123,7 @@ function readSession({ disk, directory, bootId }: StatePlace): {
 export async function openStateStore(options: StateStoreOptions): Promise<StateStore> {
   const store = new StateStore(options);
   await store.open();
-  assert(options.disk.stat(options.directory)?.isDirectory === true, "an open store has a place");
+  assert(options.disk.stat(options.directory)?.isDirectory === true, "the store directory exists");
   return store;
 }
 
@@ -193,7 +193,7 @@ export class StateStore {
       this.#applied = applied;
       const { hash, logIndex } = applied;
       if (logIndex < this.#knownLogIndex) {
-        return this.#rebuild(`position ${this.#knownLogIndex} was applied, ${logIndex} is there`);
+        return this.#rebuild(`applied position is ${logIndex}, expected ${this.#knownLogIndex}`);
       }
       if (logIndex > 0 && itemsHash !== hash) {
         return this.#rebuild("the state hash does not match the items");
@@ -213,7 +213,7 @@ export class StateStore {
     assert(this.#distrustReason === undefined, "only a loaded or replaced state is written to");
     assert(
       change.applied.logIndex >= this.#applied.logIndex,
-      "the applied position never goes back",
+      "the applied position never decreases",
     );
     await this.#exclusively(async () => {
       const content = assertDefined(this.#store, "a trusted store is open");
@@ -274,7 +274,7 @@ export class StateStore {
 
   async #replaceBy(items: ItemSource, applied: AppliedState): Promise<void> {
     const { disk, directory, openKeyValue } = this.#options;
-    assert(this.#isBusy, "replacing excludes everything else");
+    assert(this.#isBusy, "replacing requires exclusive access");
     const generation = this.#nextGeneration();
     const path = generationPath(directory, generation);
     let count: number;
@@ -349,7 +349,7 @@ export class StateStore {
 
   #checkSession(): string | undefined {
     assert(this.#generation > 0, "the current generation is known");
-    assert(this.#store === undefined, "the markers are judged before the store is opened");
+    assert(this.#store === undefined, "the session file is checked before the store is opened");
     const { logIndex, doubt } = readSession(this.#options);
     this.#knownLogIndex = logIndex;
     return doubt;
@@ -359,7 +359,7 @@ export class StateStore {
    * Records in `session` that the contents are valid for as long as the machine does not reboot.
    */
   async #trust(): Promise<void> {
-    assert(this.#store !== undefined, "an open store is trusted");
+    assert(this.#store !== undefined, "a trusted store is open");
     await this.#writeSession({ clean: false });
     this.#distrustReason = undefined;
   }
@@ -368,7 +368,7 @@ export class StateStore {
     const { disk, directory, bootId } = this.#options;
     assert(
       this.#applied.logIndex >= this.#knownLogIndex,
-      "what is known to be applied never goes back",
+      "the recorded applied position never decreases",
     );
     const session = { bootId, clean, logIndex: this.#applied.logIndex };
     await replaceSmallFile(disk, join(directory, "session"), sessionKind, session);
@@ -381,7 +381,7 @@ export class StateStore {
 
   #beginReading(content: KeyValueStore): ItemPass {
     const { disk, directory, readLarge } = this.#options;
-    assert(this.#isBusy, "reading excludes everything else");
+    assert(this.#isBusy, "reading requires exclusive access");
     if (readLarge === undefined) return new ItemReading(content, { isHashed: false });
     const path = generationPath(directory, this.#generation);
     const sizes = disk.list(path).map((name) => disk.stat(join(path, name))?.bytes ?? 0);
@@ -394,7 +394,7 @@ export class StateStore {
    */
   #nextGeneration(): number {
     const { disk, directory } = this.#options;
-    assert(this.#isBusy, "replacing excludes everything else");
+    assert(this.#isBusy, "replacing requires exclusive access");
     const next = Math.max(this.#generation, ...disk.list(directory).map(generationOf)) + 1;
     assert(next > this.#generation, "generations only grow");
     assert(disk.stat(generationPath(directory, next)) === undefined, "a generation begins empty");
@@ -411,7 +411,7 @@ export class StateStore {
     const left = disk.list(directory).map(generationOf);
     assert(
       left.every((one) => one === 0 || one === this.#generation),
-      "one generation stays",
+      "only one generation remains",
     );
   }
 
@@ -468,7 +468,7 @@ async function countPresent(content: KeyValueStore, keys: Iterable<string>): Pro
   let portion: string[] = [];
   const countPortion = async (): Promise<void> => {
     const present = await content.hasMany(portion);
-    assert(present.length === portion.length, "each question has its answer");
+    assert(present.length === portion.length, "the store returns one result per key");
     count += present.filter((isPresent) => isPresent).length;
     portion = [];
   };
@@ -477,7 +477,7 @@ async function countPresent(content: KeyValueStore, keys: Iterable<string>): Pro
     if (portion.length === stateOperationsPerTurnCount) await countPortion();
   }
   if (portion.length > 0) await countPortion();
-  assert(portion.length === 0, "every key was asked for");
+  assert(portion.length === 0, "every key was looked up");
   return count;
 }
 
@@ -497,7 +497,7 @@ function generationOf(name: string): number {
 }
 
 function storeFailure(directory: string, error: unknown): FatalError {
-  assert(!(error instanceof UntrustedStoreError), "a doubt is no failure of the disk");
+  assert(!(error instanceof UntrustedStoreError), "an untrusted store is not a disk failure");
   if (error instanceof FatalError) return error;
   const { exit, remedy } = systemFailure(systemCode(error)) ?? diskFailure;
   const text = `the state store ${directory} cannot be written (${reasonOf(error)}): ${remedy}`;

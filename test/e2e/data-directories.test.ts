@@ -63,7 +63,7 @@ describe("a data directory", () => {
       () => {
         rmSync(paths.wal, { recursive: true });
       },
-      /wal is gone.*put it back/,
+      /wal is missing.*restore a copy/,
     ],
     [
       "whose log is a file",

@@ -300,7 +300,7 @@ describe("the admin program", () => {
     rmSync(segment);
     const deleted = await runAdmin("wal", "verify", dataDir);
     expect(deleted.code).toBe(exitCode.dataRefused);
-    expect(deleted.stderr).toContain("is gone or has no segment");
+    expect(deleted.stderr).toContain("is missing or has no segment");
   }, 60_000);
 });
 

@@ -55,7 +55,7 @@ function encodeSnapshotHeader(header: SnapshotHeader): Uint8Array {
     cluster.byteLength > 0 && cluster.byteLength <= clusterUuidBytesMax,
     "a cluster has an id",
   );
-  assert(header.meta.byteLength <= snapshotMetaBytesMax, "a membership is bounded");
+  assert(header.meta.byteLength <= snapshotMetaBytesMax, "membership size is limited");
   const end = fixedHeaderBytes + cluster.byteLength + header.meta.byteLength;
   const bytes = new Uint8Array(end + crcBytes);
   const view = viewOf(bytes);
@@ -79,7 +79,7 @@ export function snapshotHeaderBytes(prefix: Uint8Array): number | FormatProblem 
     return { problem: "the file ends inside its header", offset: prefix.byteLength };
   }
   const found = Buffer.from(prefix.subarray(0, magic.length)).toString("latin1");
-  if (found !== magic) return { problem: "this is no snapshot", offset: 0 };
+  if (found !== magic) return { problem: "the file is not a snapshot", offset: 0 };
   const view = viewOf(prefix);
   const version = view.getUint32(at.version, true);
   if (version > snapshotFormatVersion) {
@@ -118,8 +118,8 @@ export function decodeSnapshotHeader(bytes: Uint8Array): SnapshotHeader | Format
 }
 
 function encodeChunk(data: Uint8Array, ordinal: number): Uint8Array {
-  assert(data.byteLength > 0, "an empty chunk would announce the footer");
-  assert(data.byteLength <= snapshotChunkBytesMax, "chunks are bounded");
+  assert(data.byteLength > 0, "a data chunk is not empty, because length 0 marks the footer");
+  assert(data.byteLength <= snapshotChunkBytesMax, "chunk size is limited");
   const bytes = new Uint8Array(chunkHeaderBytes + data.byteLength);
   const view = viewOf(bytes);
   view.setUint32(0, data.byteLength, true);
@@ -142,7 +142,7 @@ export function decodeChunkHeader(
   const view = viewOf(bytes);
   const byteLength = view.getUint32(0, true);
   if (byteLength > snapshotChunkBytesMax) {
-    return { problem: `a chunk of ${byteLength} bytes is impossible`, offset: 0 };
+    return { problem: `invalid chunk length of ${byteLength} bytes`, offset: 0 };
   }
   return { byteLength, crc: view.getUint32(4, true) };
 }
@@ -193,7 +193,7 @@ function mismatch(
 ): FormatProblem {
   const { stored, actual, offset } = sums;
   assert(sums.stored !== sums.actual, "the checksums differ");
-  const problem = `${owner} checksum is ${hex32(stored)} but the content gives ${hex32(actual)}`;
+  const problem = `${owner} checksum is ${hex32(stored)} but the computed one is ${hex32(actual)}`;
   return { problem, offset };
 }
 
@@ -204,7 +204,7 @@ export class SnapshotEncoder {
   #isBegun = false;
 
   begin(header: SnapshotHeader): Uint8Array {
-    assert(!this.#isBegun, "a snapshot begins once");
+    assert(!this.#isBegun, "the header is written once");
     this.#isBegun = true;
     return this.#addToHash(encodeSnapshotHeader(header));
   }

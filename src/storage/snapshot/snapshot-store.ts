@@ -85,7 +85,7 @@ export class SnapshotStore {
       }
       disk.syncDirectory(directory);
     } catch (error) {
-      throw writeFailure("the directory of snapshots", directory, error);
+      throw writeFailure("the snapshot directory", directory, error);
     }
   }
 
@@ -203,8 +203,8 @@ export class SnapshotStore {
     const file = disk.open(path, "read");
     try {
       const got = await disk.background.pread(file, bytes, offset);
-      assert(got <= snapshotChunkBytesMax, "a piece is bounded");
-      assert(offset + got <= totalBytes || got === 0, "a piece is inside its file");
+      assert(got <= snapshotChunkBytesMax, "read size is limited");
+      assert(offset + got <= totalBytes || got === 0, "a read stays inside the file");
       return { bytes: bytes.subarray(0, got), totalBytes };
     } catch (error) {
       if (systemCode(error) !== "EIO") throw error;
@@ -233,7 +233,7 @@ export class SnapshotStore {
     assert(file.path.endsWith(temporarySuffix), "an unfinished snapshot has a temporary name");
     assert(
       header.clusterUuid === this.#options.clusterUuid,
-      "a snapshot is of the cluster of this member",
+      "the snapshot belongs to this member's cluster",
     );
     assert(file.bytes > 0, "a snapshot is not empty");
     const id = snapshotId(header);
@@ -275,11 +275,11 @@ export class SnapshotStore {
 
   #checkIdentity(header: SnapshotHeader, id: string, path: string): void {
     if (header.clusterUuid !== this.#options.clusterUuid) {
-      const text = `snapshot ${path} is of cluster ${header.clusterUuid}, not of ${this.#options.clusterUuid}`;
+      const text = `snapshot ${path} belongs to cluster ${header.clusterUuid}, not to ${this.#options.clusterUuid}`;
       throw new MasterError("corrupt", text, { file: path, offset: 0 });
     }
     if (snapshotId(header) !== id) {
-      const text = `snapshot ${path} holds position ${snapshotId(header)}, not what its name says`;
+      const text = `snapshot ${path} holds position ${snapshotId(header)}, but its name differs`;
       throw new MasterError("corrupt", text, { file: path, offset: 0 });
     }
   }
@@ -292,13 +292,13 @@ class BodyWriter implements SnapshotWriter {
   #header: SnapshotHeader | undefined;
 
   constructor(file: TemporaryFile, publish: (header: SnapshotHeader) => Promise<SnapshotFile>) {
-    assert(file.bytes === 0, "a writer begins an empty file");
+    assert(file.bytes === 0, "a writer starts with an empty file");
     this.#file = file;
     this.#publish = publish;
   }
 
   async begin(header: SnapshotHeader): Promise<void> {
-    assert(this.#header === undefined, "a snapshot begins once");
+    assert(this.#header === undefined, "the header is written once");
     assert(this.#file.bytes === 0, "the header comes first");
     this.#header = header;
     await this.#append(this.#encoder.begin(header));
@@ -324,7 +324,7 @@ class BodyWriter implements SnapshotWriter {
 
   async #append(bytes: Uint8Array): Promise<void> {
     assert(bytes.byteLength > 0, "an append is not empty");
-    assert(bytes.byteLength <= appendBytesMax, "appended bytes are bounded");
+    assert(bytes.byteLength <= appendBytesMax, "append size is limited");
     await this.#file.append(bytes);
   }
 }
@@ -354,7 +354,7 @@ class TemporaryFile {
 
   async append(bytes: Uint8Array): Promise<void> {
     assert(this.#unsynced < snapshotSyncEveryBytes, "unsynced bytes are bounded");
-    assert(this.#isOpen, "nothing is written to an ended snapshot");
+    assert(this.#isOpen, "nothing is written to a closed snapshot");
     const position = this.#bytes;
     this.#bytes += bytes.byteLength;
     try {
@@ -379,7 +379,7 @@ class TemporaryFile {
     this.#isOpen = false;
     this.#disk.close(this.#file);
     const length = this.#disk.stat(this.path)?.bytes;
-    assert(length === this.#bytes, "a complete snapshot is as long as what was written");
+    assert(length === this.#bytes, "the snapshot file has the length that was written");
   }
 
   discard(): void {

@@ -24,7 +24,7 @@ export async function openWal(options: WalOptions): Promise<OpenedWal> {
   if (reply.kind === "failed") throw failureFrom(reply.failure);
   const { recovered, position } = reply;
   const entryCount = recovered.lastLogIndex - recovered.floorLogIndex;
-  assert(recovered.entries.length === entryCount, "entries reach from floor to last");
+  assert(recovered.entries.length === entryCount, "all retained entries are present");
   const writer = new WalWriter(options, position);
   const disk = createDisk().background;
   return { wal: backgroundWal(writer, { disk, monotonicMs: () => performance.now() }), recovered };
@@ -57,7 +57,7 @@ function openInThread(options: WalOptions): Promise<OpeningReply> {
       onEnd(String(error));
     });
     worker.once("exit", () => {
-      onEnd("without a word");
+      onEnd("no result was sent");
     });
   });
 }
@@ -97,7 +97,7 @@ class BackgroundTransport implements WalTransport {
     this.#mustChoresEnd = true;
     await this.#chores;
     assert(!this.#isCommitting, "the last batch is written before the log is closed");
-    assert(!this.#isDoingChores, "no chore touches the files of a closed log");
+    assert(!this.#isDoingChores, "file maintenance ends before the log is closed");
     if (!this.#wal.hasFailed) await workInBackground(this.#disk, this.#engine.close());
   }
 
@@ -117,22 +117,22 @@ class BackgroundTransport implements WalTransport {
   }
 
   #startChores(): void {
-    assert(!this.#mustChoresEnd, "chores begin when the new segment has its name");
+    assert(!this.#mustChoresEnd, "file maintenance starts after the new segment is renamed");
     if (this.#isDoingChores) return;
     this.#isDoingChores = true;
     this.#chores = this.#doChores();
   }
 
   async #endChores(): Promise<void> {
-    assert(this.#isCommitting, "only a batch that needs a new segment waits for chores");
+    assert(this.#isCommitting, "only a batch that needs a new segment waits for file maintenance");
     this.#mustChoresEnd = true;
     await this.#chores;
-    assert(!this.#isDoingChores, "a new segment takes over what chores prepared");
+    assert(!this.#isDoingChores, "file maintenance ends before a new segment is started");
     this.#mustChoresEnd = false;
   }
 
   async #doChores(): Promise<void> {
-    assert(this.#isDoingChores, "one loop does the chores");
+    assert(this.#isDoingChores, "one maintenance loop runs");
     try {
       while (!this.#mustChoresEnd && !this.#wal.hasFailed) {
         if (!(await workInBackground(this.#disk, this.#engine.choreStep()))) break;

@@ -82,7 +82,7 @@ function decodeBatch(
   expectation: BatchExpectation,
 ): DecodedBatch | BatchProblem {
   assert(expectation.batchNo > 0, "batches are numbered from 1");
-  assert(content.byteLength >= batchOverheadBytes, "a sector has room for a batch's frame");
+  assert(content.byteLength >= batchOverheadBytes, "a batch has a header and a checksum");
   const view = viewOf(content);
   const kind = view.getUint16(at.kind, true);
   if (kind !== batchKind) return { kind: "unknownKind", found: kind };
@@ -111,13 +111,13 @@ function decodeBatch(
 }
 
 function storedChain(content: Uint8Array): number {
-  assert(content.byteLength >= batchHeaderBytes, "a sector has room for a batch's header");
+  assert(content.byteLength >= batchHeaderBytes, "a batch has a complete header");
   const chain = viewOf(content).getUint32(at.prevChain, true);
   return chain;
 }
 
 function broken(expected: string, actual: string): BatchProblem {
-  assert(expected !== actual, "they differ");
+  assert(expected !== actual, "expected differs from actual");
   return { kind: "broken", expected, actual };
 }
 

@@ -114,7 +114,7 @@ export class WalEngine {
     if (floorLogIndex === this.#deletedUpTo) return false;
     yield* this.#writer.deleteUnneededSegments();
     this.#deletedUpTo = floorLogIndex;
-    assert(this.#writer.segmentCount > 0, "the segment in use stays");
+    assert(this.#writer.segmentCount > 0, "the active segment remains");
     return true;
   }
 
@@ -162,12 +162,12 @@ export function failureReport(thrown: unknown): FailureReport {
   if (thrown instanceof FatalError) {
     return { exit: thrown.exit, message: thrown.message, details: thrown.details };
   }
-  assert(!(thrown instanceof MasterError), "an expected failure ends no log");
+  assert(!(thrown instanceof MasterError), "a request error never stops the log");
   const message = thrown instanceof Error ? (thrown.stack ?? thrown.message) : String(thrown);
   return { exit: exitCode.bug, message, details: {} };
 }
 
 export function failureFrom(report: FailureReport): FatalError {
-  assert(report.exit !== exitCode.clean, "a failure is not clean");
+  assert(report.exit !== exitCode.clean, "a failure exits non-zero");
   return new FatalError(report.exit, report.message, report.details);
 }

@@ -150,7 +150,7 @@ function encodeRecord(parts: RecordParts): Uint8Array {
     bytes.set(entry.data, offset + entryHeaderBytes);
     offset += entryHeaderBytes + entry.data.byteLength;
   }
-  assert(offset === bytes.byteLength, "a record is as long as computed");
+  assert(offset === bytes.byteLength, "a record has the computed length");
   view.setUint32(at.crc, recordChecksum(bytes), true);
   return bytes;
 }
@@ -160,7 +160,7 @@ function encodeFields(view: DataView, parts: RecordParts): number {
   assert(view.byteLength >= recordHeaderBytes, "a record has a header");
   assert(
     floorLogIndex === undefined || snapshot === undefined,
-    "a record has a floor or a snapshot, not both",
+    "a record has a truncation position or a snapshot, not both",
   );
   assert(
     snapshot === undefined || snapshot.logIndex > 0,
@@ -285,7 +285,7 @@ function advancedPositions(
   state: WalState,
   record: WalRecord,
 ): { floorLogIndex: number; lastLogIndex: number } | string {
-  assert(state.floorLogIndex <= state.lastLogIndex, "the floor is not after the last entry");
+  assert(state.floorLogIndex <= state.lastLogIndex, "truncation stays within the log");
   let floorLogIndex = record.snapshot?.logIndex ?? state.floorLogIndex;
   let lastLogIndex = record.snapshot?.logIndex ?? state.lastLogIndex;
   if (record.entryCount > 0) {
@@ -367,7 +367,7 @@ export function writeSectors(
   assert(place.offset > 0, "the header has its own sector");
   const count = sectorsFor(content.byteLength);
   assert(count > 0 && count <= batchSectorsMax, "a batch has a bounded number of sectors");
-  assert(target.byteLength === count * sectorBytes, "the target fits the sectors");
+  assert(target.byteLength === count * sectorBytes, "the buffer has the size of the sectors");
   const view = viewOf(target);
   for (let ordinal = 0; ordinal < count; ordinal += 1) {
     const at = ordinal * sectorBytes;

@@ -100,7 +100,7 @@ export const recoveryTable: readonly RecoveryRow[] = [
 ];
 
 export function rowMatches(row: RecoveryRow, facts: RecoveryFacts): boolean {
-  assert(Object.keys(facts).length === recoveryFacts.length, "all facts are established");
+  assert(Object.keys(facts).length === recoveryFacts.length, "recovery facts are complete");
   return recoveryFacts.every((fact) => {
     const required = row.when[fact];
     return required === undefined || required === facts[fact];
@@ -110,5 +110,5 @@ export function rowMatches(row: RecoveryRow, facts: RecoveryFacts): boolean {
 export function decideRecovery(facts: RecoveryFacts): RecoveryRow {
   const rows = recoveryTable.filter((row) => rowMatches(row, facts));
   assert(rows.length === 1, "exactly one row of the recovery table applies");
-  return assertDefined(rows[0], "a row applies");
+  return assertDefined(rows[0], "a recovery rule applies");
 }

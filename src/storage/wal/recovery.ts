@@ -90,7 +90,7 @@ function refuseMissingLog(options: OpenLogOptions): void {
   const claims = snapshot === undefined ? [] : [{ ...snapshot, source: "a snapshot" }];
   const witness = [...options.witnesses, ...claims].find(({ logIndex }) => logIndex > 0);
   if (witness === undefined) return;
-  const text = `write-ahead log ${options.directory} is gone: ${witness.source} has seen ${witness.logIndex}, but it has no segments; nothing was changed: put the directory back, or replace this member with an empty one`;
+  const text = `write-ahead log ${options.directory} is missing: ${witness.source} records position ${witness.logIndex}, but the log has no segments; nothing was changed: restore the directory, or replace this member with an empty one`;
   throw new FatalError(exitCode.dataRefused, text, {
     file: options.directory,
     offset: 0,
@@ -134,7 +134,7 @@ function createLog(options: OpenLogOptions): OpenedLog {
 
 function resumeLog(options: OpenLogOptions, scan: LogScan, row: RecoveryRow): OpenedLog {
   const { disk, directory } = options;
-  assert(row.decision === "open" || row.decision === "torn", "a refused log is not touched");
+  assert(row.decision === "open" || row.decision === "torn", "a rejected log is not changed");
   assertWalState(scan.state);
   const last = assertDefined(scan.segments.at(-1), "a usable log has segments");
   let finding: WalFinding = { kind: "clean" };
@@ -218,7 +218,7 @@ function removeOldCopies(disk: Disk, directory: string, newest: string): void {
     if (name !== basename(newest)) disk.unlink(join(directory, name));
   }
   if (excess > 0) disk.syncDirectory(directory);
-  assert(disk.stat(newest) !== undefined, "the newest copy stays");
+  assert(disk.stat(newest) !== undefined, "the newest copy remains");
 }
 
 function tornOrder(name: string): readonly number[] | undefined {
@@ -229,7 +229,7 @@ function tornOrder(name: string): readonly number[] | undefined {
 }
 
 function compareOrders(a: readonly number[] = [], b: readonly number[] = []): number {
-  assert(a.length === b.length, "copies are ordered by the same things");
+  assert(a.length === b.length, "the sort keys of copies have the same length");
   const at = a.findIndex((number, n) => number !== b[n]);
   return at === -1 ? 0 : (a[at] ?? 0) - (b[at] ?? 0);
 }
@@ -297,13 +297,13 @@ function refusal(options: OpenLogOptions, scan: LogScan, row: RecoveryRow): Fata
   );
   const problem = assertDefined(
     scan.problems.find(({ fact }) => fact === row.name),
-    "a refusing row names a fact that was reported",
+    "the scan reported the problem for which the log is rejected",
   );
   const last = scan.state.lastLogIndex;
   const text = [
     `write-ahead log ${problem.file} refused at byte ${problem.offset} (${reasons[problem.fact]}):`,
     `expected ${problem.expected}, found ${problem.actual};`,
-    `log positions up to ${last} (term ${scan.lastTerm}) read well, later ones cannot be trusted;`,
+    `log positions up to ${last} (term ${scan.lastTerm}) are intact, later ones cannot be trusted;`,
     "nothing was changed:",
     remedyOf(options.directory, problem),
   ].join(" ");
@@ -321,10 +321,10 @@ const reasons: Readonly<Record<LogProblem["fact"], string>> = {
   headerDamaged: "damaged segment header",
   sequenceBroken: "missing or repeated segment",
   sealedDamaged: "damage in a completed segment",
-  chainBroken: "bytes that cannot follow what comes before",
+  chainBroken: "data that does not continue the preceding log",
   claimBeyondLast: "acknowledged positions are missing",
-  tailWritten: "unexpected bytes behind the last batch",
-  laterWritten: "damage in front of later batches",
+  tailWritten: "unexpected bytes after the last batch",
+  laterWritten: "damage followed by later batches",
   foreignTail: "damage where the last batch may have been",
 };
 
@@ -334,5 +334,5 @@ function remedyOf(directory: string, problem: LogProblem): string {
   if (problem.fact === "otherOwner")
     return `${inspect}, or give this member its own data directory`;
   const revive = `"quidditch-admin cluster revive ${dirname(directory)}"`;
-  return `${inspect}; replace this member with an empty one, or see ${revive} when most members are lost`;
+  return `${inspect}; replace this member with an empty one, or see ${revive} if a majority of the members is lost`;
 }

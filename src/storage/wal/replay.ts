@@ -57,13 +57,13 @@ export class Replay {
     const { floorLogIndex, lastLogIndex } = this.#state;
     assert(
       this.#firstLogIndex + this.#entries.length === this.#state.lastLogIndex + 1,
-      "entries reach to the last position",
+      "entries end at the last position",
     );
     if (this.#firstLogIndex > floorLogIndex + 1) return undefined;
     const entriesAbove = this.#entries.slice(floorLogIndex + 1 - this.#firstLogIndex);
     assert(
       entriesAbove.length === lastLogIndex - floorLogIndex,
-      "entries reach from floor to last",
+      "all retained entries are present",
     );
     return entriesAbove;
   }
@@ -101,12 +101,12 @@ export class Replay {
     this.#state = next;
     assertWalState(next);
     const nextLogIndex = this.#firstLogIndex + this.#entries.length;
-    assert(nextLogIndex === next.lastLogIndex + 1, "entries reach to the last position");
+    assert(nextLogIndex === next.lastLogIndex + 1, "entries end at the last position");
     return undefined;
   }
 
   #replaceFrom(firstLogIndex: number, entries: readonly Entry[]): void {
-    assert(firstLogIndex <= this.#firstLogIndex + this.#entries.length, "entries leave no gap");
+    assert(firstLogIndex <= this.#firstLogIndex + this.#entries.length, "the log has no gaps");
     if (entries.length === 0) return;
     if (firstLogIndex < this.#firstLogIndex) {
       this.#entries = [];

@@ -82,8 +82,8 @@ class History {
 
   get last(): LogMarker {
     const { logIndex, term } = this.#entries.at(-1) ?? this.#base;
-    assert(logIndex === this.#base.logIndex + this.#entries.length, "entries leave no gap");
-    assert(term >= this.#base.term, "terms only grow");
+    assert(logIndex === this.#base.logIndex + this.#entries.length, "the log has no gaps");
+    assert(term >= this.#base.term, "terms never decrease");
     return { logIndex, term };
   }
 
@@ -103,7 +103,7 @@ class History {
     this.#entries.length = Math.max(0, first.logIndex - logIndex - 1);
     for (const entry of held) if (entry.logIndex > logIndex) this.#entries.push(entry);
     this.#committed = Math.max(this.#committed, committed);
-    assert(this.last.logIndex === last.logIndex, "a stretch is taken over to its end");
+    assert(this.last.logIndex === last.logIndex, "a salvaged range is added completely");
   }
 
   /**
@@ -122,13 +122,13 @@ class History {
   }
 
   #dropReplaced(held: readonly Entry[], first: Entry): void {
-    assert(held[0] === first, "a stretch begins with its first entry");
+    assert(held[0] === first, "a salvaged range begins with its first entry");
     const at = this.#entries.findIndex(({ logIndex, term }) => {
       const later = held[logIndex - first.logIndex];
       return later !== undefined && later.term !== term;
     });
     if (at !== -1) this.#entries.length = at;
-    assert(this.last.logIndex >= this.#base.logIndex, "the state itself stays");
+    assert(this.last.logIndex >= this.#base.logIndex, "salvage keeps applied entries");
   }
 
   #termAt(position: number): number | undefined {

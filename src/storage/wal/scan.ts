@@ -93,7 +93,7 @@ class LogScanner {
     assert(identity?.clusterUuid !== "", "a log belongs to a cluster");
     assert(
       options.witnesses.every(({ logIndex }) => logIndex >= 0),
-      "witnesses name positions",
+      "recorded positions are non-negative",
     );
     this.#options = options;
   }
@@ -115,7 +115,7 @@ class LogScanner {
 
   /** Segments before a missing one are read. If two have the same number, neither is read. */
   #checkSequence(sequences: readonly number[], order: number): void {
-    const sequence = assertDefined(sequences[order], "each segment has its sequence");
+    const sequence = assertDefined(sequences[order], "each segment has a number");
     const before = sequences[order - 1];
     const next = before === undefined ? sequence : before + 1;
     assert(sequence >= next - 1, "segments are listed in order");
@@ -168,8 +168,8 @@ class LogScanner {
     const end = this.#segments.at(-1)?.end ?? 0;
     for (const claim of claims) {
       if (claim.logIndex <= state.lastLogIndex) continue;
-      const expected = `position ${claim.logIndex}, which ${claim.source} has seen`;
-      this.#report("claimBeyondLast", end, expected, `position ${state.lastLogIndex} as last`);
+      const expected = `position ${claim.logIndex} (according to ${claim.source})`;
+      this.#report("claimBeyondLast", end, expected, `last position ${state.lastLogIndex}`);
     }
   }
 
@@ -233,11 +233,11 @@ class LogScanner {
     assert(memberId > 0, "a log belongs to a member");
     if (header.memberId !== memberId) {
       const expected = `a log of member ${memberId}`;
-      this.#report("otherOwner", 40, expected, `one of member ${header.memberId}`);
+      this.#report("otherOwner", 40, expected, `a log of member ${header.memberId}`);
     }
     if (header.clusterHash !== cluster) {
       const expected = `a log of cluster ${identity?.clusterUuid ?? cluster}`;
-      this.#report("otherOwner", 24, expected, "one of another cluster");
+      this.#report("otherOwner", 24, expected, "a log of another cluster");
     }
   }
 
@@ -246,7 +246,7 @@ class LogScanner {
       const expected = `a segment that continues with batch ${this.#batchNo}`;
       this.#report("chainBroken", 64, expected, `one that continues with batch ${header.batchNo}`);
     } else if (!isDeepStrictEqual(header.state, state)) {
-      this.#report("chainBroken", 80, "the state that the log was left in", "another state");
+      this.#report("chainBroken", 80, "the previous segment's final state", "another state");
     }
   }
 
@@ -386,7 +386,7 @@ function belongsToNextBatch(
   at: { readonly place: TailStart; readonly offset: number; readonly count: number },
 ): boolean {
   assertAligned(at.offset);
-  assert(at.offset >= at.place.offset, "the tail begins at its place");
+  assert(at.offset >= at.place.offset, "the sector is not before the start of the tail");
   const ordinal = (at.offset - at.place.offset) / sectorBytes;
   if (tag.batchNo !== at.place.batchNo || tag.ordinal !== ordinal) return false;
   return tag.count === at.count && ordinal < tag.count;

@@ -67,7 +67,7 @@ export function clusterHash(identity: WalIdentity): string {
 function segmentName(header: SegmentHeader): string {
   assertSegmentHeader(header);
   const name = `${hex64(header.sequence)}-${hex64(header.state.lastLogIndex + 1)}.wal`;
-  assert(parseSegmentName(name)?.sequence === header.sequence, "a segment's name reads back");
+  assert(parseSegmentName(name)?.sequence === header.sequence, "a segment name can be parsed");
   return name;
 }
 
@@ -139,7 +139,7 @@ export function decodeHeader(bytes: Uint8Array, sequence: number): SegmentHeader
     },
   };
   if (header.sequence === sequence && isPossible(header)) return header;
-  return damagedHeader(at.byteLength, "the numbers of a segment", "invalid numbers");
+  return damagedHeader(at.byteLength, "valid segment header fields", "invalid values");
 }
 
 /** True if a writer can have produced the header. A valid checksum does not prove that. */
@@ -159,7 +159,7 @@ function headerChecksum(bytes: Uint8Array, sequence: number): number {
 
 function damagedHeader(offset: number, expected: string, actual: string): HeaderProblem {
   assert(offset < sectorBytes, "a header is one sector");
-  assert(expected !== actual, "they differ");
+  assert(expected !== actual, "expected differs from actual");
   return { kind: "damaged", offset, expected, actual };
 }
 

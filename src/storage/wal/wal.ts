@@ -140,7 +140,7 @@ export class TrackedWal implements Wal {
   append(batch: WalBatch): void {
     assert(this.#closing === undefined, "nothing is appended to a closed log");
     if (this.hasFailed) return;
-    assert(batch.seq > this.#lastSeq, "appends are numbered upwards");
+    assert(batch.seq > this.#lastSeq, "append sequence numbers increase");
     assert(
       this.#queued.length < walQueuedAppendsCountMax,
       "the driver limits the number of queued appends",
@@ -197,7 +197,7 @@ export class TrackedWal implements Wal {
   }
 
   stats(): WalStats {
-    assert(this.#maxSyncMs >= this.#lastSyncMs, "the longest sync is the longest");
+    assert(this.#maxSyncMs >= this.#lastSyncMs, "the maximum sync time includes the last sync");
     const oldest = this.#queued[0];
     return {
       batchesCount: this.#batchesCount,
@@ -263,8 +263,8 @@ class InlineTransport implements WalTransport {
   }
 
   #work(): void {
-    assert(!this.#isClosed, "a closed log does not work");
-    assert(!this.#wal.hasFailed, "a failed log does not work");
+    assert(!this.#isClosed, "a closed log processes no writes");
+    assert(!this.#wal.hasFailed, "a failed log processes no writes");
     let report: BatchReport;
     try {
       report = workNow(this.#disk, this.#engine.commitOnce());

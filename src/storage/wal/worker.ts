@@ -19,7 +19,7 @@ function run(options: WalOptions): void {
 
 function open(options: WalOptions): OpeningReply {
   assert(options.identity.memberId > 0, "a log belongs to a member");
-  assert(options.segmentBytes > 0, "a segment has room");
+  assert(options.segmentBytes > 0, "segment size is positive");
   try {
     const disk = createDisk();
     return { kind: "opened", ...openLog({ ...options, snapshot: options.snapshot, disk }) };
@@ -31,7 +31,7 @@ function open(options: WalOptions): OpeningReply {
 /** The memory of the entries is moved, not copied. Many entries share one buffer. */
 function transferListOf({ recovered }: OpeningReply & { readonly kind: "opened" }): ArrayBuffer[] {
   const { entries, lastLogIndex, floorLogIndex } = recovered;
-  assert(entries.length === lastLogIndex - floorLogIndex, "entries reach from floor to last");
+  assert(entries.length === lastLogIndex - floorLogIndex, "all retained entries are present");
   const buffers = new Set<ArrayBuffer>();
   for (const { data } of entries) {
     if (data.buffer instanceof ArrayBuffer) buffers.add(data.buffer);

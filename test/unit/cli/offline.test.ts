@@ -285,7 +285,7 @@ describe("where there is no log", () => {
     markLogCreated(disk, "/data");
     const deleted = await failure(run("wal", "inspect", "/data"));
     expect(deleted.exit).toBe(exitCode.dataRefused);
-    expect(deleted.message).toContain("says that there was one");
+    expect(deleted.message).toContain("records that it existed");
     expect((await failure(run("wal", "verify", "/data/wal"))).exit).toBe(exitCode.dataRefused);
   });
 
@@ -359,7 +359,7 @@ describe("snapshots", () => {
     belongTo(1, "c");
     expect(await run("snapshot", "verify", path)).toBe(exitCode.dataRefused);
     const text = terminal.stdout.join("\n");
-    expect(text).toMatch(/expected one of cluster c, found one of cluster 0b0e7b54/);
+    expect(text).toMatch(/expected cluster c, found cluster 0b0e7b54/);
     expect(text).toMatch(/checksums +intact$/m);
     disk.rename(path, "/data/copy");
     expect(await run("snapshot", "verify", "/data/copy")).toBe(exitCode.clean);

@@ -47,16 +47,16 @@ describe("one look", () => {
     [{ commit: 6 }, "only entries in the log are committed"],
     [{ stableLogIndex: 6 }, "only entries in the log are durable"],
     [{ snapshotLogIndex: 0 }, "in the snapshot"],
-    [{ leader: 2 }, "follows itself"],
-    [{ role: "follower" }, "follows itself"],
+    [{ leader: 2 }, "records itself as the leader"],
+    [{ role: "follower" }, "records itself as the leader"],
     [{ vote: 2 }, "voted for itself"],
     [{ progress: [] }, "exactly the members"],
-    [{ progress: [{ ...progress, match: 6, next: 7 }] }, "only entries in the log match"],
-    [{ progress: [{ ...progress, next: 4 }] }, "sent before"],
+    [{ progress: [{ ...progress, match: 6, next: 7 }] }, "the match position is in the log"],
+    [{ progress: [{ ...progress, next: 4 }] }, "below the next position"],
     [{ progress: [{ ...progress, match: 5 }] }, "only its durable entries"],
     [{ progress: [{ ...progress, state: "probe", inflightCount: 1 }] }, "in flight"],
-    [{ progress: [{ ...progress, inflightBytes: 3 }] }, "window is empty"],
-    [{ progress: [{ ...progress, isLearner: true }] }, "known as one"],
+    [{ progress: [{ ...progress, inflightBytes: 3 }] }, "window has 0 bytes"],
+    [{ progress: [{ ...progress, isLearner: true }] }, "agrees with the membership"],
   ];
   it.each(rows)("with %j fails", (change, message) => {
     expect(() => {
@@ -74,13 +74,13 @@ describe("two looks", () => {
   });
 
   const rows: readonly (readonly [Partial<RaftView>, string])[] = [
-    [{ term: 2 }, "term never goes back"],
-    [{ commit: 3 }, "commit position never goes back"],
-    [{ applied: 2 }, "applied position never goes back"],
+    [{ term: 2 }, "term never decreases"],
+    [{ commit: 3 }, "commit position never decreases"],
+    [{ applied: 2 }, "applied position never decreases"],
     [{ vote: 2 }, "one vote"],
     [{ role: "candidate" }, "does not campaign"],
     [{ lastLogIndex: 4 }, "only appends"],
-    [{ progress: [{ ...progress, match: 3 }] }, "match never goes back"],
+    [{ progress: [{ ...progress, match: 3 }] }, "match position never decreases"],
     [{ memberId: 2 }, "the same member"],
   ];
   it.each(rows)("with %j afterwards fail", (change, message) => {

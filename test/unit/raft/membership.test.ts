@@ -139,10 +139,10 @@ describe("changeMembership", () => {
 
 describe("assertMembership", () => {
   it.each([
-    [{ ...three, voters: [2, 1] }, "ascend"],
+    [{ ...three, voters: [2, 1] }, "are sorted"],
     [{ ...three, learners: [3] }, "a learner is not a voter"],
     [{ ...three, learnersNext: [3] }, "outgoing voter"],
-    [{ ...three, autoLeave: true }, "only a joint configuration is left"],
+    [{ ...three, autoLeave: true }, "autoLeave needs a joint configuration"],
   ])("refuses %j", (membership, message) => {
     expect(() => {
       assertMembership(membership);

@@ -41,7 +41,7 @@ describe("the window of appends", () => {
     expect(window.full).toBe(true);
     expect(() => {
       window.add(2, 1);
-    }).toThrow("window with room");
+    }).toThrow("window is full");
     window.freeUpTo(1);
     expect([window.full, window.bytes]).toEqual([false, 0]);
   });

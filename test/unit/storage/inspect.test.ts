@@ -118,7 +118,7 @@ describe("inspecting a log", () => {
       return bytes;
     });
     expect(inspected(disk)).toMatchObject({ decision: "refuse", row: "headerDamaged" });
-    expect(() => openSmall(disk)).toThrow(/damaged segment header.*invalid numbers/);
+    expect(() => openSmall(disk)).toThrow(/damaged segment header.*invalid values/);
   });
 
   it("shows what is intact behind damage, and which positions are between", () => {

@@ -224,7 +224,7 @@ describe("a member that becomes another one", () => {
   it("goes on when the content of a mount point was moved by hand", () => {
     const disk = grown();
     mountLog(disk);
-    expect(() => replaceIdentity(disk, directory, plan)).toThrow(/move its content there by hand/);
+    expect(() => replaceIdentity(disk, directory, plan)).toThrow(/move its content there manually/);
     for (const name of disk.list(paths.wal)) {
       disk.plant(`${place}/wal/${name}`, disk.bytesOf(`${paths.wal}/${name}`));
       disk.vanish(`${paths.wal}/${name}`);

@@ -262,7 +262,7 @@ describe("the state store", () => {
     flipByte(generationDirectory(directory), ".log", 20_000);
     const damaged = await open(directory);
     const loaded = await loadItems(damaged, hashItems);
-    expect(reasonOf(loaded)).toMatch(/400 items were recorded, \d+ are there/);
+    expect(reasonOf(loaded)).toMatch(/400 items were recorded, but \d+ were found/);
     await damaged.replaceAll([], nothing);
     expect((await loadItems(damaged, hashItems)).kind).toBe("loaded");
     await damaged.close();

@@ -284,8 +284,8 @@ describe("a snapshot that was complete before the log knew of it", () => {
   it("does not excuse what the state store has seen", () => {
     const disk = diskUpTo(6);
     const witness = { source: "the state store", logIndex: 50 };
-    expect(() => openSmall(disk, [witness], { logIndex: 50, term: 2 })).toThrow(/has seen/);
-    expect(() => openSmall(new MemoryDisk(), [], { logIndex: 50, term: 2 })).toThrow(/is gone/);
+    expect(() => openSmall(disk, [witness], { logIndex: 50, term: 2 })).toThrow(/according to/);
+    expect(() => openSmall(new MemoryDisk(), [], { logIndex: 50, term: 2 })).toThrow(/is missing/);
   });
 });
 
@@ -406,7 +406,7 @@ describe("a log that must be refused", () => {
     const witness = { source: "the state store", logIndex: 46 };
     const { message, details } = refusalOf(writtenDisk(), [witness]);
     expect(details["row"]).toBe("claimBeyondLast");
-    expect(message).toContain("position 46, which the state store has seen");
+    expect(message).toContain("position 46 (according to the state store)");
 
     const disk = new MemoryDisk();
     const { writer } = openSmall(disk);
@@ -419,7 +419,7 @@ describe("a log that must be refused", () => {
     const disk = writtenDisk();
     for (const path of segmentPaths(disk)) disk.vanish(path);
     const witness = { source: "the state store", logIndex: 3 };
-    expect(refusalOf(disk, [witness]).message).toContain("is gone: the state store has seen 3");
+    expect(refusalOf(disk, [witness]).message).toContain("is missing: the state store records position 3");
   });
 
   it("refuses a newer segment format and names it", () => {
@@ -518,7 +518,7 @@ describe("a torn tail", () => {
     const error = refusalOf(disk);
     expect(error.details).toMatchObject({ row: "foreignTail", decision: "suspect" });
     expect(error.details).toMatchObject({ file: lastSegment(disk), offset: start + sector });
-    expect(error.message).toContain("log positions up to 2 (term 1) read well");
+    expect(error.message).toContain("log positions up to 2 (term 1) are intact");
   });
 
   it("is suspect, damaged or not, when a witness or the commit position is beyond", () => {
@@ -653,7 +653,7 @@ describe("power cuts", () => {
     const append = (): unknown => writer.append(encodeAppend({ seq: 2, entries: entriesOf(2, 1) }));
     expect(append).toThrow(FatalError);
     const syncs = disk.mutations;
-    expect(append).toThrow(/nothing more is acknowledged/);
+    expect(append).toThrow(/no further writes are acknowledged/);
     expect(disk.mutations).toBe(syncs);
     const restarted = disk.restart();
     const { recovered } = openSmall(restarted);
