@@ -73,7 +73,7 @@ function filterOf(name: string, { filter }: { readonly filter?: unknown }): stri
   if (typeof filter === "string") return filter;
   if (!isJsonObject(filter)) throw aliasError(name, "has a [filter] that is not a query");
   if (canonicalJson(filter, limits.jsonDepthMax) === undefined) {
-    throw aliasError(name, "has a [filter] that nests too deep");
+    throw aliasError(name, "has a [filter] that is nested too deeply");
   }
   // The filter is not stored as canonical JSON, so that clients get its keys back in the order in
   // which they sent them.

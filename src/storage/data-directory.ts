@@ -165,7 +165,8 @@ export function readIdentity(disk: Disk, directory: string): Identity | undefine
     refuseGoMaster(disk, paths);
     return undefined;
   }
-  if (!isIdentity(value)) throw damaged(paths.identity, identityKind, 24, "a field is wrong");
+  if (!isIdentity(value))
+    throw damaged(paths.identity, identityKind, 24, "a field has an invalid value");
   assert(value.memberId > 0, "a member id is positive");
   return value;
 }
@@ -231,7 +232,8 @@ export function readFormation(disk: Disk, directory: string): Formation | undefi
     const text = `formation file ${paths.formation} is missing although ${found} exists; ${remedy}`;
     throw new FatalError(exitCode.dataRefused, text, { file: paths.formation });
   }
-  if (!isFormation(value)) throw damaged(paths.formation, formationKind, 24, "a field is wrong");
+  if (!isFormation(value))
+    throw damaged(paths.formation, formationKind, 24, "a field has an invalid value");
   return value;
 }
 

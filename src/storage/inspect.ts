@@ -502,6 +502,5 @@ function nameFindings(file: string, header: SnapshotHeader): Finding[] {
   const name = basename(file);
   const isOwnName = !/^[0-9a-f]{16}-[0-9a-f]{16}\.snap$/.test(name) || name === `${id}.snap`;
   if (isOwnName) return [];
-  const expected = `position ${name}`;
-  return [{ fact: "snapshotMisnamed", file, offset: 0, expected, actual: `${id}.snap` }];
+  return [{ fact: "snapshotMisnamed", file, offset: 0, expected: name, actual: `${id}.snap` }];
 }

@@ -158,7 +158,7 @@ function readPlan(disk: Disk, paths: DataPaths): StoredPlan | undefined {
   const value = readSmallFile(disk, paths.rebirth, rebirthKind);
   if (value === undefined) return undefined;
   if (!isRecord(value) || !isIdentity(value["identity"])) {
-    throw damaged(paths.rebirth, rebirthKind, 24, "a field is wrong");
+    throw damaged(paths.rebirth, rebirthKind, 24, "a field has an invalid value");
   }
   const { name, identity } = value;
   if (typeof name !== "string" || !isSetAsideName(name)) {

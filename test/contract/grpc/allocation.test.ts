@@ -297,7 +297,9 @@ describe("a node that is gone", () => {
       return `${String(code)} ${text}`;
     };
     expect(await refused("n9")).toContain(`${String(status.NOT_FOUND)} node not found: n9`);
-    expect(await refused("n1")).toContain("node [n1] may still be running: it is healthy, not offline");
+    expect(await refused("n1")).toContain(
+      "node [n1] may still be running: it is healthy, not offline",
+    );
     scene.lose("n1");
     scene.lose("n2");
     // The primary of logs went to n2, so that n1 has the only copy of books alone.

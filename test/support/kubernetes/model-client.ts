@@ -139,7 +139,7 @@ export class ModelClient implements KubeApi {
   watch(path: string, resourceVersion: string, sink: KubeWatchSink): () => void {
     let stopFollowing = (): void => undefined;
     let idle = this.#clock.after(watchIdleMs, () => {
-      end("silent for too long");
+      end("no data received in time");
     });
     const end = (why: number | string, retryAfterMs = 0): void => {
       if (!this.#watches.delete(watch)) return;
@@ -166,7 +166,7 @@ export class ModelClient implements KubeApi {
       tell(() => {
         idle.cancel();
         idle = this.#clock.after(watchIdleMs, () => {
-          end("silent for too long");
+          end("no data received in time");
         });
         sink.onObject(object, type === "DELETED");
       });

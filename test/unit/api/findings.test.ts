@@ -265,7 +265,10 @@ const rows: readonly Row[] = [
     name: "a lost master whose vote moves to a spare, without a command that replaces it",
     facts: () => ({ masters: lostWithSpare }),
     finds: ["warning master_lost"],
-    says: ["If it does not return, a spare master replaces it as a voter", '"commands":["member list"]'],
+    says: [
+      "If it does not return, a spare master replaces it as a voter",
+      '"commands":["member list"]',
+    ],
   },
   {
     name: "a lost master that no spare replaces, because this is disabled",

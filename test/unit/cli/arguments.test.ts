@@ -82,7 +82,9 @@ describe("TLS", () => {
     expect(tls("status --ca x")).toEqual({ ...variables, ca: "x" });
     expect(parse("status --ca x")).toMatchObject({ connection: { tls: { ca: "x" } } });
     expect(parse("status")).toMatchObject({ connection: { tls: undefined } });
-    expect(refusal("status --ca x --cert y").message).toContain("--cert and --key must be used together");
+    expect(refusal("status --ca x --cert y").message).toContain(
+      "--cert and --key must be used together",
+    );
     expect(refusal("status --cert y --key z").message).toContain("--cert needs --ca");
   });
 
@@ -96,7 +98,9 @@ describe("TLS", () => {
         request: { role: "master", name: "m1", hosts: ["a", "::1"], days: 9 },
       },
     });
-    expect(refusal("tls issue admin m1").message).toContain("KIND must be one of master, node, client");
+    expect(refusal("tls issue admin m1").message).toContain(
+      "KIND must be one of master, node, client",
+    );
     expect(refusal("tls issue client a/b").message).toContain("NAME: ");
     expect(refusal("tls issue client a --days 0").message).toContain("--days: ");
   });

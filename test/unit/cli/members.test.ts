@@ -441,7 +441,9 @@ describe("the name of a member", () => {
   it("that nobody has is refused before anything is asked", async () => {
     const { exit, message } = await failure("member remove m9");
     expect(exit).toBe(1);
-    expect(message).toBe("there is no member m9; the members are m1 (id 101), m2 (id 102), m3 (id 103)");
+    expect(message).toBe(
+      "there is no member m9; the members are m1 (id 101), m2 (id 102), m3 (id 103)",
+    );
     expect(admin.operations).toEqual([]);
   });
 

@@ -416,7 +416,9 @@ describe("addresses", () => {
 
   it("refuses more peers than allowed and doubts an even number", () => {
     const many = Array.from({ length: 10 }, (_, i) => `m${i}:1`).join(",");
-    expect(refusal({ argv: ["--peers", many] })[0]).toContain("10 peers are listed, but the maximum is 9");
+    expect(refusal({ argv: ["--peers", many] })[0]).toContain(
+      "10 peers are listed, but the maximum is 9",
+    );
     expect(warnings({ argv: ["--peers", "127.0.0.1:1,127.0.0.1:2"] })).toMatchObject([
       { event: "config-doubtful", origin: "--peers" },
     ]);

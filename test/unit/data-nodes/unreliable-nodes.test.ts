@@ -63,7 +63,9 @@ describe("a node that obeyed a later leader than there is", () => {
     await harness.clock.advance(3_000);
     const { nodes } = harness.plane.cluster.state;
     expect(nodes.get("n1")).toMatchObject({ status: "degraded" });
-    expect(nodes.get("n1")?.statusReason).toContain("rejects all orders: it has accepted leader epoch 900");
+    expect(nodes.get("n1")?.statusReason).toContain(
+      "rejects all orders: it has accepted leader epoch 900",
+    );
     await harness.createIndex("logs", { numberOfShards: 4 });
     await harness.clock.advance(3_000);
     expect(harness.perNode("logs")).toEqual([0, 4]);

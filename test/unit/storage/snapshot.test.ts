@@ -142,7 +142,9 @@ describe("snapshots", () => {
       const { newest, damaged } = await newestOf(storeOn(disk));
       expect(newest?.logIndex).toBe(10);
       expect(damaged.map(({ id: found }) => found)).toEqual([id]);
-      expect(damaged[0]?.error.message).toMatch(/\.snap (is damaged at byte \d+|belongs to cluster)/);
+      expect(damaged[0]?.error.message).toMatch(
+        /\.snap (is damaged at byte \d+|belongs to cluster)/,
+      );
       expect(disk.openCount).toBe(0);
     }
   });

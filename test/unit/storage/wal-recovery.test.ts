@@ -419,7 +419,9 @@ describe("a log that must be refused", () => {
     const disk = writtenDisk();
     for (const path of segmentPaths(disk)) disk.vanish(path);
     const witness = { source: "the state store", logIndex: 3 };
-    expect(refusalOf(disk, [witness]).message).toContain("is missing: the state store records position 3");
+    expect(refusalOf(disk, [witness]).message).toContain(
+      "is missing: the state store records position 3",
+    );
   });
 
   it("refuses a newer segment format and names it", () => {

@@ -81,7 +81,7 @@ export class BootLedger {
     const path = dataPaths(directory).boots;
     const value = readSmallFile(deps.disk, path, bootsKind) ?? { count: 0, nonces: [], peers: [] };
     const known = readBoots(value);
-    if (known === undefined) throw damaged(path, bootsKind, 24, "a field is wrong");
+    if (known === undefined) throw damaged(path, bootsKind, 24, "a field has an invalid value");
     const { count, nonces, peers } = known;
     const own = { count: count + 1, nonces: [nonce, ...nonces].slice(0, bootNoncesMax) };
     writeSmallFile(deps.disk, path, bootsKind, { ...own, peers });
