@@ -99,8 +99,8 @@
 # Serial numbers of revoked certificates.
 #tls.revoked_file: /etc/quidditch/tls/revoked.txt
 
-# With TLS: roles of callers without a certificate or token. Default: coordination and node; reader
-# when the gRPC port requires TLS.
+# Roles of clients that do not log in, on a master that has TLS enabled. Default: coordination and
+# node, or only reader once gRPC requires TLS.
 #security.plain_text_roles: [coordination, node]
 
 # == Audit log ==

@@ -56,9 +56,9 @@ function linesOf(document: unknown, form: "wide" | "yaml" | "name"): string[] {
 }
 
 /**
- * Returns the rows for a table: the least nested list of objects in the document. If there is no
- * list, the document itself is the only row. If that list is empty, there are no rows, unless the
- * document has a name field. Lists of messages, whose first field is `text`, are ignored.
+ * Returns the rows for a table: the least nested list of objects in the document. An empty list
+ * gives no rows, but is skipped if the document has one of `nameFields`. If no list is found, the
+ * document itself is the only row. Lists of messages, whose first field is `text`, are ignored.
  */
 function rowsOf(document: unknown): readonly JsonObject[] {
   const isRow = (value: unknown): value is JsonObject =>

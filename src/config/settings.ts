@@ -221,9 +221,9 @@ export const settings: SettingsTable = {
     flagValue: "LIST",
     parse: plainTextRoleList,
     show: (roles) => `[${roles.join(", ")}]`,
-    without: "`coordination` and `node`; `reader` when the gRPC port requires TLS",
+    without: "`coordination` and `node`, or only `reader` once gRPC requires TLS",
     example: "[coordination, node]",
-    help: "with TLS: roles of callers without a certificate or token",
+    help: "roles of clients that do not log in, on a master that has TLS enabled",
   },
 };
 

@@ -224,7 +224,7 @@ function settledShard(
   };
 }
 
-/** Returns the copies that may be deleted: those that the state lists, and surplus ones. */
+/** Returns the copies that may be deleted: superseded copies not in `used`, and `surplus`. */
 function supersededBy(
   shard: ShardRecord,
   used: ReadonlySet<string>,
