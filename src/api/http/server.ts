@@ -79,6 +79,10 @@ export function createHttpServer(options: HttpServerOptions, deps: Deps): HttpSe
     genReqId: ({ headers }) =>
       givenRequestId((name) => headers[name]?.toString()) ?? deps.newRequestId?.() ?? "",
     rewriteUrl: requestedPath,
+    // Routes check their own input. Loading fastify's schema compilers would delay each start.
+    schemaController: {
+      compilersFactory: { buildValidator: rejectSchemas, buildSerializer: rejectSchemas },
+    },
     routerOptions: {
       ignoreTrailingSlash: true,
       maxParamLength: httpPathPartLengthMax,
@@ -318,4 +322,8 @@ function connectionsCountOf(server: Server): Promise<number> {
       resolve(count);
     });
   });
+}
+
+function rejectSchemas(): never {
+  throw new Error("routes must not have fastify schemas");
 }

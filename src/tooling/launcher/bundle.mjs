@@ -66,8 +66,8 @@ const { outputFiles, metafile } = await build({
   target: "node24",
   sourcemap: "external",
   sourcesContent: false,
-  // This package contains native code, which cannot be bundled.
-  external: ["classic-level"],
+  // classic-level contains native code, which cannot be bundled. The others are never loaded.
+  external: ["classic-level", "@fastify/ajv-compiler", "@fastify/fast-json-stringify-compiler"],
   // ES modules always run in strict mode, so the CommonJS bundle must enable it.
   banner: { js: `(function (${names}) { "use strict";` },
   footer: { js: "})" },
