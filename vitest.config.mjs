@@ -1,18 +1,17 @@
 /**
  * Which tests run, and which of them run at the same time.
  *
- * `npm test` runs the fast part: TEST_PART is `fast`. It leaves out the files in `slow` and most
- * files that start whole clusters. `npm test -- --all` and `npm test -- FILE` leave out nothing.
+ * `npm test` omits the files in `slow` and most files that start whole clusters. `npm test --
+ * --all` omits only the files in `long`. `--long` and `npm test -- FILE` omit nothing.
  *
- * One file runs for each core. Files that start whole clusters are spread evenly among the others,
- * so that two clusters seldom run at the same time. The files in `alone` run one by one at the end:
- * one counts work, which depends on the load of the machine, and the other starts the demo, which
- * needs the default ports.
+ * One file runs for each core: first the files that start clusters, then the others. The files in
+ * `alone` run one by one at the end: one counts work, which depends on the load of the machine, and
+ * the other starts the demo, which needs the default ports.
  *
- * Files in the project `shared` run one after the other in the same process, so that the product's
- * code is loaded and compiled only once. This saves more than half of the processor time. Each file
- * must therefore close its servers, end its timers and restore what it replaced. Files that start
- * clusters have a separate process each, because their time is spent in other processes anyway.
+ * The files of a project run one after the other in the same process, so that the product's code is
+ * loaded and compiled only once. This saves more than half of the processor time. Each file must
+ * therefore close its servers, end its timers and restore what it replaced. The projects must not
+ * alternate, because vitest starts a new process at each change.
  */
 import { availableParallelism } from "node:os";
 import { relative } from "node:path";
@@ -20,7 +19,8 @@ import { relative } from "node:path";
 import { defineConfig } from "vitest/config";
 import { BaseSequencer } from "vitest/node";
 
-const isFastPart = process.env.TEST_PART === "fast";
+const part = process.env.TEST_PART;
+const isFastPart = part === "fast";
 
 const alone = ["test/work-budgets.test.ts", "test/e2e/kubernetes.test.ts"];
 const clusterFolders = ["e2e", "dashboard", "kubernetes", "packaging"];
@@ -42,7 +42,6 @@ const slow = [
   "test/security/decoders-of-texts.test.ts",
   "test/unit/api/old-garbage.test.ts",
   "test/unit/bootstrap.test.ts",
-  "test/unit/cli/rollout-100-nodes.test.ts",
   "test/unit/cluster/backup/stale-backups.test.ts",
   "test/unit/cluster/membership/lost-masters.test.ts",
   "test/unit/cluster/persistence/member-snapshots.test.ts",
@@ -77,6 +76,18 @@ const slow = [
   "test/unit/state/random-commands.test.ts",
   "test/unit/storage/recovery-rows.test.ts",
 ];
+/** Tests of behaviour that faster tests in CI check, too. The comments name those tests. */
+const long = [
+  // unit/cluster/membership/moves, unit/cluster/recovery/giving-way
+  "test/e2e/moves.test.ts",
+  // packaging/machines.sh, unit/cluster/membership/lost-masters, the simulator
+  "test/e2e/spares.test.ts",
+  // e2e/tls, e2e/tls-data-nodes, security/permission-table
+  "test/e2e/tls-go-nodes.test.ts",
+  // unit/cli/rollout, e2e/rollout
+  "test/unit/cli/rollout-100-nodes.test.ts",
+];
+const omitted = isFastPart || part === "all" ? long : [];
 /** Small files that take long. Before its first run, vitest starts the largest files first. */
 const longest = [
   "test/unit/cli/rollout-100-nodes.test.ts",
@@ -86,19 +97,14 @@ const longest = [
   "test/unit/sim/seeds.test.ts",
 ];
 
-/** Spreads the files of `clusters` among the others, and starts the `longest` files first. */
-class SpreadClusters extends BaseSequencer {
+/** Keeps the files of each project together, and starts the `longest` of them first. */
+class LongestFirst extends BaseSequencer {
   async sort(files) {
-    const sorted = (await super.sort(files)).map((spec) => {
-      const path = relative(this.ctx.config.root, spec.moduleId);
-      return { spec, path, isLongest: longest.includes(path) };
-    });
-    sorted.sort((one, other) => Number(other.isLongest) - Number(one.isLongest));
-    const isCluster = ({ spec }) => spec.project.name === "clusters";
-    const placed = [sorted.filter(isCluster), sorted.filter((file) => !isCluster(file))].flatMap(
-      (group) => group.map(({ spec }, at) => ({ spec, place: at / group.length })),
-    );
-    return placed.sort((one, other) => one.place - other.place).map(({ spec }) => spec);
+    const rank = ({ project, moduleId }) => {
+      const isLongest = longest.includes(relative(this.ctx.config.root, moduleId));
+      return (project.name === "clusters" ? 0 : 2) + (isLongest ? 0 : 1);
+    };
+    return (await super.sort(files)).sort((one, other) => rank(one) - rank(other));
   }
 }
 
@@ -114,14 +120,14 @@ const native = {
 
 export default defineConfig({
   test: {
-    sequence: { sequencer: SpreadClusters },
+    sequence: { sequencer: LongestFirst },
     projects: [
       {
         test: {
           ...native,
           name: "shared",
           include: ["test/**/*.test.ts"],
-          exclude: [...alone, ...clusters, ...(isFastPart ? slow : [])],
+          exclude: [...alone, ...clusters, ...omitted, ...(isFastPart ? slow : [])],
           isolate: false,
           maxWorkers: availableParallelism(),
           sequence: { groupOrder: 0 },
@@ -134,7 +140,8 @@ export default defineConfig({
           // Hooks start and stop whole clusters.
           hookTimeout: 60_000,
           include: isFastPart ? fastClusters : clusters,
-          exclude: alone,
+          exclude: [...alone, ...omitted],
+          isolate: false,
           maxWorkers: availableParallelism(),
           sequence: { groupOrder: 0 },
         },

@@ -39,8 +39,9 @@ const verbs = {
     build: true,
     command: (args) => {
       // vitest.config.mjs reads this. Named files run, whichever part they belong to.
-      const isEverything = args.some((arg) => arg === "--all" || !arg.startsWith("-"));
-      process.env.TEST_PART = args.includes("--long") ? "long" : isEverything ? "all" : "fast";
+      const part = args.some((arg) => !arg.startsWith("-")) ? "named" : undefined;
+      const flag = args.includes("--all") ? "all" : "fast";
+      process.env.TEST_PART = args.includes("--long") ? "long" : (part ?? flag);
       const others = args.filter((arg) => arg !== "--all" && arg !== "--long");
       // The time limit only ends tests that hang. Benchmarks measure speed.
       const options = ["run", "--testTimeout=30000", ...others];

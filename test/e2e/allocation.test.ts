@@ -1,5 +1,5 @@
 /**
- * Where copies are and when they move, on real masters and real reference data nodes: nodes that
+ * Where copies are and when they move, on a real master and real reference data nodes: nodes that
  * restart, a node that is emptied, a zone that is lost and comes back.
  */
 import { join } from "node:path";
@@ -37,9 +37,9 @@ interface Started {
   readonly ports: ReadonlyMap<string, number>;
 }
 
-/** Three masters and a data node n1, n2, ... for each list of arguments, all registered. */
+/** One master and a data node n1, n2, ... for each list of arguments, all registered. */
 async function start(argsOfNodes: readonly (readonly string[])[]): Promise<Started> {
-  const cluster = await TestCluster.create();
+  const cluster = await TestCluster.create(1);
   cluster.startAll();
   const asked = new MasterClient(cluster.grpcAddress(0));
   const admin = new AllocationClient(cluster.grpcAddress(0));

@@ -36,9 +36,9 @@ interface Nodes {
   readonly ports: readonly number[];
 }
 
-/** Three masters and `count` data nodes, all registered. */
+/** Starts `count` data nodes. Nodes in Go mode know only one master, the others get three. */
 async function start(count: number, extraArgs: readonly string[] = []): Promise<Nodes> {
-  const made = await TestCluster.create();
+  const made = await TestCluster.create(extraArgs.includes("go") ? 1 : 3);
   cluster = made;
   made.startAll();
   const asked = new MasterClient(made.grpcAddress(0));

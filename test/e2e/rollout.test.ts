@@ -10,6 +10,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
 
 import { type AdminRun, runAdmin, startAdmin } from "../support/admin-program.js";
+import { askAdmin } from "../support/cli/ask-admin.js";
 import { runBlock } from "../support/page-commands.js";
 import {
   adminProgram,
@@ -36,6 +37,11 @@ function admin(...args: readonly string[]): Promise<AdminRun> {
   return runAdmin(...endpoints, ...args);
 }
 
+/** Runs a command that is not under test in this process, which is much faster. */
+function read(...args: readonly string[]): Promise<AdminRun> {
+  return askAdmin(...endpoints, ...args);
+}
+
 function argsOf(nodeId: string): string[] {
   return ["--disk-bytes", "100gb", "--zone", zones[nodeId as keyof typeof zones]];
 }
@@ -55,7 +61,7 @@ interface Move {
 
 async function movesOf(): Promise<Move[]> {
   const shards = await Promise.all(
-    ["0", "1", "2", "3", "4"].map((shard) => admin("shard", "moves", "logs", shard, "--json")),
+    ["0", "1", "2", "3", "4"].map((shard) => read("shard", "moves", "logs", shard, "--json")),
   );
   return shards.flatMap(({ stdout }) => (JSON.parse(stdout) as { moves: Move[] }).moves);
 }
@@ -80,11 +86,7 @@ beforeAll(async () => {
   const script = `#!/bin/sh\nfor n; do echo "output of $n"; curl -fsS --noproxy '*' "${url}/$n" || exit; done\n`;
   writeFileSync(restart, script, { mode: 0o755 });
   const says = (text: string): Promise<true> =>
-    eventually(
-      text,
-      async () => (await admin("status")).stdout.includes(text) || undefined,
-      90_000,
-    );
+    eventually(text, async () => (await read("status")).stdout.includes(text) || undefined, 90_000);
   await says("5 of 5 healthy");
   await admin("settings", "set", "cluster.routing.allocation.awareness.attributes=zone");
   await admin("index", "create", "logs", "--shards", "5", "--replicas", "1");
@@ -115,7 +117,7 @@ it(
     };
     const stopOf = (nodeId: string): Promise<true> =>
       eventually(`${nodeId} stops`, () => restarted.includes(nodeId) || undefined, 60_000);
-    const leader = Number(/leader: m(\d)/.exec((await admin("member", "list")).stdout)?.[1]) - 1;
+    const leader = Number(/leader: m(\d)/.exec((await read("member", "list")).stdout)?.[1]) - 1;
 
     // The command knows only the leader, which is killed while zone a is down.
     const first = startAdmin(["--endpoint", cluster.grpcAddress(leader), ...line]);
@@ -140,7 +142,7 @@ it(
     await eventually(
       "n3 is back",
       async () => {
-        const { stdout } = await admin("status");
+        const { stdout } = await read("status");
         return (nodes.get("n3")?.isRunning && stdout.includes("5 of 5 healthy")) || undefined;
       },
       60_000,
@@ -166,7 +168,7 @@ it(
     expect(after.filter(isReturn).length).toBeGreaterThan(0);
     expect(after.filter((reason) => !isReturn(reason))).toEqual(assigned(before));
     expect((await admin("node", "intents")).stdout).toBe("no intents\n");
-    expect((await admin("status")).stdout).toContain("green");
+    expect((await read("status")).stdout).toContain("green");
   },
   patienceMs,
 );

@@ -290,7 +290,9 @@ export async function eventually<T>(
       last = thrown;
     }
     await new Promise((resolve) => {
-      setTimeout(resolve, 25);
+      // Polls less often in a long wait, because each poll takes processor time from the cluster.
+      const waitedMs = performance.now() - (until - timeoutMs);
+      setTimeout(resolve, Math.min(100, 25 + waitedMs / 20));
     });
   }
   throw new Error(`not within ${String(timeoutMs)} ms: ${what}; last error: ${String(last)}`);

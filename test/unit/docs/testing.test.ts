@@ -68,7 +68,8 @@ it("names tests for each claim, and says which are in the fast part", () => {
     return [...list.matchAll(/"([^"]+)"/g)].map(([, file = ""]) => file);
   };
   const fastClusters = listed("fastClusters");
-  const left = [...listed("slow"), ...listed("alone")];
+  const long = listed("long");
+  const left = [...listed("slow"), ...listed("alone"), ...long];
   const isFast = (file: string): boolean =>
     /^test\/(e2e|dashboard|kubernetes|packaging)\//.test(file)
       ? fastClusters.includes(file)
@@ -88,7 +89,7 @@ it("names tests for each claim, and says which are in the fast part", () => {
     for (const files of fast) expect(files.some(isFast), claim).toBe(true);
     for (const files of further)
       expect(
-        files.some((file) => !isFast(file)),
+        files.some((file) => !isFast(file) && !long.includes(file)),
         claim,
       ).toBe(true);
   }

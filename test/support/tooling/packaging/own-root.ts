@@ -18,6 +18,8 @@ mount -t proc proc "$work/root/proc"
 mount --bind /dev "$work/root/dev"
 mkdir -p "$work/root$shared"
 mount --bind "$shared" "$work/root$shared"
+# Otherwise, each call of dpkg indexes all manual pages of the machine, which takes seconds.
+rm -f "$work/root/var/lib/man-db/auto-update"
 exec chroot "$work/root" "$@"`;
 
 /** Words before a command that has to run in such a copy. `work` is an empty folder. */
