@@ -101,7 +101,7 @@ function exposeFindings({ metrics, findings }: Deps): void {
 }
 
 /**
- * Only the leader has values, once it has simulated the loss of each data node and zone
+ * Only the leader exposes these gauges, after it has simulated the loss of each data node and zone
  * (findings/loss-risks.ts). The loss of a zone counts as harmless if the affected shards keep a
  * copy in each remaining zone.
  */
@@ -237,7 +237,7 @@ function exposeShards({ controlPlane, nodeReports, metrics, clock }: Deps): void
     registers,
     async collect() {
       const all = await read();
-      // No value is better than a zero, which would look like lost documents.
+      // Omits the value, because a zero would look like lost documents.
       if (all.length === 0 && controlPlane.local().state.indices.size > 0) this.remove();
       else this.set(all.reduce((sum, { docsCount }) => sum + docsCount, 0));
     },
@@ -322,10 +322,6 @@ function exposeRaft({ controlPlane, raftStatus, metrics }: RaftDeps): void {
   );
 }
 
-/**
- * Exposes the health checks of a Raft member: its disk, its state and, on the leader, the lag of
- * followers.
- */
 function exposeMemberChecks({ raftStatus, metrics }: RaftDeps): void {
   const registers = [metrics.registry];
   const of = (name: string, help: string, value: (care: SelfCheckFigures) => number): void => {
@@ -334,7 +330,7 @@ function exposeMemberChecks({ raftStatus, metrics }: RaftDeps): void {
       return care === undefined ? 0 : value(care);
     });
   };
-  // No value is better than a zero, which would look like a full disk.
+  // Omits an unknown value, because a zero would look like a full disk.
   new Gauge({
     name: "quidditch_data_disk_free_bytes",
     help: "Free space on the disk of the data directory",

@@ -11,7 +11,6 @@ import type { SettingChange } from "./setting-arguments.js";
 import { toWireSetting } from "./settings.js";
 import { renderTable, sizeText, type Column } from "./table.js";
 
-/** The hypothetical change that `plan` previews. */
 export interface HypotheticalChange {
   readonly drain: readonly string[];
   readonly addNodes: readonly {

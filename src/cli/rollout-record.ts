@@ -51,11 +51,7 @@ export function recordChanges(
   return [...changes.values()];
 }
 
-/**
- * Returns the stored record, or undefined if there is none.
- *
- * @throws FatalError if the settings do not contain a valid record.
- */
+/** @throws FatalError if the settings do not contain a valid record. */
 export function recordOf(stored: ReadonlyMap<string, string>): RolloutRecord | undefined {
   if (stored.size === 0) return undefined;
   const parts = [...stored.keys()].map((_, part) => stored.get(`${recordPrefix}${String(part)}`));

@@ -123,7 +123,7 @@ export async function checkUpgrade(
     const attempt = attemptMs === undefined ? context : { ...context, endMs: nowMs + attemptMs };
     const result = await check(member, attempt).catch(temporaryOnly);
     if (result instanceof FatalError) {
-      // During an upgrade, there are elections, and masters that have not started yet.
+      // Retries temporary errors, because elections and starting masters are normal in an upgrade.
       if (isLast) throw result;
     } else if (isLast || result.may_stop || result.obstacles.some(({ passes }) => !passes)) {
       report(result, context);

@@ -29,8 +29,8 @@ export const limits = {
   refusalsCountMax: 2,
   suspectAfterMs: 5_000,
   /**
-   * Silence after which a node counts as lost. The second value is for nodes without
-   * `peer_recovery`, whose copies cannot be rebuilt elsewhere.
+   * Silence after which a node counts as lost. `lostWithoutRecoveryAfterMs` applies instead to
+   * nodes without the capability `peer_recovery`, whose copies cannot be rebuilt elsewhere.
    */
   lostAfterMs: 10_000,
   lostWithoutRecoveryAfterMs: 30_000,
@@ -173,7 +173,7 @@ export const limits = {
   confirmRetryMs: 200,
   /** Time without state changes before the leader records that new shards have no data node. */
   missingNodesPauseMs: 200,
-  /** Maximum wait for such a pause if the cluster state keeps changing. */
+  /** Maximum wait for a pause of `missingNodesPauseMs` if the cluster state keeps changing. */
   missingNodesWaitMsMax: 2_000,
   planGapMs: 250,
   /** Minimum time before a new plan request replaces a running one. */
@@ -207,8 +207,8 @@ export const limits = {
   /** Minimum time between groups of probes. With 1,000 nodes, each group has about 10. */
   probeGapMs: 20,
   /**
-   * An iteration sends probes for the longer of `probesPerIterationMs` and the time since the last
-   * group divided by `probesTimeShare`.
+   * Time that an iteration may spend on sending probes. The limit rises to the time since the last
+   * group of probes divided by `probesTimeShare`, if that is longer.
    */
   probesPerIterationMs: 1,
   probesTimeShare: 8,

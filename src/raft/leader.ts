@@ -183,7 +183,7 @@ function confirmQuorumActive(core: Core): boolean {
   return true;
 }
 
-/** Handles a message on the leader. Messages for followers or candidates are ignored. */
+/** Ignores messages that are meant for followers or candidates. */
 export function stepLeader(core: Core, message: Message): void {
   assert(core.role === "leader", "the message is for a leader");
   assert(message.to === core.memberId, "the message is for this member");

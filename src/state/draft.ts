@@ -145,7 +145,7 @@ export class Draft {
     this.#changes.set("backups", { kind: "backups" });
   }
 
-  /** Like the other setters with `after`, removes the record if `after` is undefined. */
+  /** Removes the record if `after` is undefined, as do all setters with that parameter. */
   setNode(nodeId: string, after: NodeRecord | undefined): void {
     const before = this.before.nodes.get(nodeId);
     this.#nodes = withValue(this.#nodes, nodeId, after);
@@ -345,8 +345,8 @@ function isOlder(a: Tombstone, b: Tombstone): boolean {
 }
 
 /**
- * Sets the strings of `changes` and removes the keys with null. Returns undefined if nothing
- * changes. The keys of the result are sorted.
+ * Returns a copy of `record` with `changes` applied, where the value null removes a key. Returns
+ * undefined if nothing changes. The keys of the result are sorted.
  */
 export function patchRecord(
   record: Readonly<Record<string, string>>,
@@ -432,7 +432,6 @@ export function noShard(index: IndexRecord, shard: number): Rejection {
   return shardNotFound(index, shard, `the index has ${count}, counted from 0`);
 }
 
-/** Returns the shard without the changes of this draft. */
 export function shardBefore(draft: Draft, ref: ShardRef): ShardRecord | undefined {
   const index = draft.before.indices.get(ref.indexName);
   return index?.uuid === ref.indexUuid ? index.shards[ref.shard] : undefined;

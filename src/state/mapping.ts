@@ -10,7 +10,7 @@ import type { FieldMapping, Mappings } from "./model.js";
 
 export type MappingTree = JsonObject;
 
-/** Returns the fields for gRPC clients. Other parameters are omitted. */
+/** Returns the fields for gRPC clients, without parameters that {@link FieldMapping} lacks. */
 export function toFieldMappings(mappings: Mappings): Readonly<Record<string, FieldMapping>> {
   return typeof mappings === "string" ? toFields(toMappingTree(mappings)) : mappings;
 }

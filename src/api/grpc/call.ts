@@ -111,7 +111,7 @@ interface MetadataCall {
   readonly metadataBytes?: number;
 }
 
-/** `NativeServer` combines `callsCount` concurrent identical calls into one such call. */
+/** One call that `NativeServer` has combined from `callsCount` concurrent identical calls. */
 interface SharedCall<Response> extends CancellableCall {
   readonly callsCount?: number;
   /** Returns a separate call for each client that still waits. */

@@ -213,7 +213,6 @@ class ShardFigures {
     return Number.isNaN(bytes) ? 0 : bytes;
   }
 
-  /** Cached until the index record changes. */
   totalsOf(index: IndexRecord): IndexTotals {
     if (this.#totals?.index !== index) this.#totals = { index, totals: this.#sum(index) };
     return this.#totals.totals;

@@ -22,8 +22,8 @@ function* readableSteps({ brackets, members }: LazyJson): Generator<Step, undefi
 }
 
 /**
- * Returns the readable form of a member, if it has one, and then the member. OpenSearch adds no
- * readable forms below `cluster_state_stats`.
+ * Returns a JSON property, preceded by its readable form if it has one. OpenSearch adds no readable
+ * forms below `cluster_state_stats`.
  */
 function readableMembers([name, value]: Member): readonly Member[] {
   if (name === "cluster_state_stats") return [[name, value]];
@@ -32,7 +32,7 @@ function readableMembers([name, value]: Member): readonly Member[] {
   return readable === undefined ? [member] : [readable, member];
 }
 
-/** Irregular names of readable forms. Undefined means that the member has none. */
+/** Irregular names of readable forms. Undefined means that the property has no such form. */
 const exceptions: ReadonlyMap<string, string | undefined> = new Map([
   ["fixed_bit_set_memory_in_bytes", "fixed_bit_set"],
   ["io_time_in_millis", undefined],

@@ -479,7 +479,7 @@ export class RaftMember implements ClusterMember {
         ...{ ...this.#deps, takeOver, onWait: this.#onWait, signal: this.#stopped.signal },
         open: async (formation) => {
           const running = await this.#open(formation, true);
-          // Watchers receive the entries that the copy applies from now on.
+          // From now on, watchers follow this member's local copy of the Kubernetes-mode cluster.
           this.#hub.replace(running.machine.state.cluster);
           return running;
         },

@@ -158,7 +158,9 @@ export class Snapshots {
     return { position: newest.position, bytes };
   }
 
-  /** Without retries of rejected chunks, a large snapshot would never be completed. */
+  /**
+   * Retries a chunk after HTTP 429, because a large snapshot would otherwise never be completed.
+   */
   async #sendChunk(name: string, spec: Partial<Named>): Promise<KubeResponse> {
     for (let triesCount = 1; ; triesCount += 1) {
       const answer = await this.#send("POST", { name }, spec);
@@ -428,7 +430,7 @@ export class SnapshotKeeper {
       this.#onFailure(thrown);
       delayMs = this.#urgentBackoff.nextMs();
     }
-    // The snapshot may have started before this position, or may have failed.
+    // The ring can still be full, because the snapshot may have failed or may cover too little.
     if (!this.#hasRoom(position)) {
       await pause(this.#deps.clock, delayMs);
     }

@@ -122,8 +122,8 @@ interface Claiming {
 }
 
 /**
- * Writes the first entry of this leader after all applied entries. Returns false if this failed or
- * the result is unknown. Then the log must be read again.
+ * Appends the entry that makes this member the leader, directly after all applied entries. Returns
+ * false if the write failed or its result is unknown. The log must then be read again.
  */
 async function claim(
   self: TakeoverMember,

@@ -95,7 +95,10 @@ export class IndexReconciler {
     this.#orphans.add(indexName);
   }
 
-  /** Deleting a second object for an index must not delete the index. */
+  /**
+   * Marks an object as refused, because the object `owner` already controls the same index.
+   * Deleting the refused object must not delete the index.
+   */
   async #rejectSecondObject(pair: IndexWithObject, owner: IndexObject): Promise<void> {
     const { object, indexName } = pair;
     if (object.metadata.deletionTimestamp !== undefined) {

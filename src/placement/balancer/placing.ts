@@ -137,11 +137,14 @@ function canReturnNow(draft: PlacementDraft, index: IndexColumns, at: number): b
   return draft.mayReturn(at, formerNode);
 }
 
-/** Among the planned nodes of a new shard, gives the primary the one with the fewest primaries. */
+/**
+ * Puts the primary of a new shard on the node with the fewest primaries, among the nodes that are
+ * planned for the copies of this shard.
+ */
 function choosePrimaryNode(draft: PlacementDraft, index: IndexColumns, primary: number): void {
   const { cells, stride } = index;
   const { primaries, primariesHere } = draft;
-  // The disk may have space for a new primary, but not for a replica.
+  // A swap puts a replica on the primary's node, whose disk may be too full for replicas.
   if (!draft.isBelowLow(int(cells, primary + plannedNodeAt))) return;
   const begin = index.begin(index.shardOf(primary));
   let best = primary;

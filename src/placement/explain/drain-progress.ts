@@ -208,7 +208,10 @@ function noReplacement({ replacementId }: NodeIntent): Decision {
   return { verdict: "no", code: "node_replace", text };
 }
 
-/** Returns true if the reason will soon end, because copies are leaving or a report is missing. */
+/**
+ * Returns true if the reason for a `no` will soon end, because copies are leaving the target node
+ * or that node has not reported its shards yet.
+ */
 function isTemporary(question: NodeQuestion, decision: Decision): boolean {
   const { view, node, key, index } = question;
   const { leaving } = view.load(node.nodeId);
@@ -246,8 +249,8 @@ function leavingOf({ index, shard, copy, key, leaderStats }: CopyQuestion): Leav
 }
 
 /**
- * Sorts the copies whose shards have the fewest other copies first, then the largest, because they
- * take longest.
+ * Sorts copies by the number of other copies of their shard, fewest first. Among equals, larger
+ * copies come first, because they take longest to move.
  */
 function compareRisk(a: LeavingCopy, b: LeavingCopy): number {
   return (

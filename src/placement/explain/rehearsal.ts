@@ -49,7 +49,7 @@ export class Rehearsal {
     const { view } = this.simulation;
     for (const index of view.state.indices.values()) {
       for (const shard of index.shards) {
-        // Running recoveries would occupy their nodes for the whole simulation.
+        // Completes running recoveries, which would otherwise occupy their nodes in every round.
         this.simulation.startAll(index, shard);
         this.#noteRisk(shardKey(index.name, shard.number));
       }
@@ -120,7 +120,7 @@ export class Rehearsal {
     return items;
   }
 
-  /** Returns the number of steps. */
+  /** Simulates the planned moves round by round, and returns the number of steps. */
   #carryOut(result: PlanResult): number {
     const { view, leaderStats } = this.simulation;
     const moves = new DesiredMoves();

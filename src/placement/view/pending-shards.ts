@@ -140,7 +140,7 @@ export class PendingShards {
   }
 
   /**
-   * Marks some of the shards that wait for an event as ready, where `nodeId` is an entry of
+   * Marks as ready some of the shards that wait for the event `nodeId`, which can be any entry of
    * {@link Parking.waitsFor}.
    */
   release(nodeId: string): void {
@@ -247,7 +247,6 @@ class KeyQueue {
     return few;
   }
 
-  /** Appends a key, unless the queue already contains it. */
   add(key: string): void {
     this.#keys.add(key);
   }

@@ -15,7 +15,6 @@ export const localAdministrator: Caller = {
   roles: ["admin"],
 };
 
-/** A caller without TLS, which has the configured `roles`. */
 export function plainCaller(roles: readonly AccessRole[]): Caller {
   return { name: "anonymous", via: "plain", roles };
 }
@@ -63,8 +62,8 @@ export type Permission =
 export interface Caller {
   readonly name: string;
   /**
-   * Method of authentication. Anonymous callers have `plain` if they connect without TLS, and the
-   * last value in this list if they connect over TLS.
+   * Method of authentication. A caller without a certificate or token has `plain` if it connects
+   * without TLS, and the last value of this union type if it connects over TLS.
    */
   readonly via: "certificate" | "token" | "socket" | "plain" | "nobody";
   readonly roles: readonly AccessRole[];

@@ -129,7 +129,7 @@ export function unsupported(path: string, thrown: unknown): RejectedFile {
   return new RejectedFile(path, { reason, advice: strongKeys });
 }
 
-/** @throws RejectedFile if the file cannot be read or has other content. */
+/** @throws RejectedFile if the revocation file is unreadable or not a list of serial numbers. */
 export async function withNewRevocations(paths: TlsPaths, material: Material): Promise<Material> {
   const revoked = await readFile(paths, "revoked");
   if (revoked === material.revoked) return material;

@@ -59,7 +59,7 @@ export interface SegmentHeader {
 
 /** A position that was durable in the log, according to another file. */
 export interface LogWitness {
-  /** Name of this file for operators, such as "the state store". */
+  /** Name of that other file in messages for operators, such as "the state store". */
   readonly source: string;
   readonly logIndex: number;
 }

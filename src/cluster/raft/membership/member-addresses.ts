@@ -97,7 +97,7 @@ export class MemberFinder {
       ({ answer }) => answer.formation?.clusterUuid === clusterUuid,
     );
     for (const one of ofThisCluster) this.#onMember(one);
-    // A name can also resolve to a host that has no cluster.
+    // The address must be probed again if its name also resolves to a host outside this cluster.
     if (ofThisCluster.length === 0 || ofThisCluster.length < found.length) return;
     this.#memberIdsAt.set(
       searched,

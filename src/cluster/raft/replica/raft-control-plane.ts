@@ -31,7 +31,6 @@ import type { Replica } from "./replica.js";
 
 export const stoppingText = "this member is stopping; use another one";
 
-/** Parts that exist once the member has joined its cluster. */
 interface Joined {
   readonly replica: Replica;
   readonly disk: Pick<DiskWatch, "refusal" | "fallsBehind">;
