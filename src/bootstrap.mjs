@@ -38,7 +38,8 @@ const verbs = {
   test: {
     build: true,
     command: (args) => {
-      // vitest.config.mjs reads this. Named files run, whichever part they belong to.
+      // vitest.config.mjs reads TEST_PART. Test files that the command line names always run,
+      // whether they are fast or long tests.
       const part = args.some((arg) => !arg.startsWith("-")) ? "named" : undefined;
       const flag = args.includes("--all") ? "all" : "fast";
       process.env.TEST_PART = args.includes("--long") ? "long" : (part ?? flag);
@@ -76,7 +77,7 @@ const launchers = [
   { program: "quidditch-devnode", main: "devnode/main.js" },
 ];
 
-/** Interval of the checks for the end of npm. */
+/** Interval at which this script checks if npm is still running. */
 const npmCheckMs = 300;
 
 await main(process.argv.slice(2));
@@ -103,7 +104,8 @@ function mayPrepare() {
   const { npm_command: command, npm_config_global: isGlobal } = process.env;
   if (command === "ci" || existsSync(bundler)) return command !== "ci";
   if (isGlobal !== "true") return false;
-  // In this case, npm installs no build tools, and would leave a link to a folder that it deletes.
+  // For a global installation from a git address, npm installs no build tools, and would leave a
+  // link to a folder that it deletes.
   const remedy = 'npm install -g "$(npm pack --silent git+URL)"';
   return fail(1, `npm cannot build what -g installs from a git address: ${remedy}`);
 }

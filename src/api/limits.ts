@@ -7,7 +7,7 @@ import type { BucketSize } from "../base/token-buckets.js";
 export const requestBytesMax: number = 1.25 * 1024 * 1024;
 /** Existing clients reject larger messages. */
 export const answerBytesMax: number = 4 * 1024 * 1024;
-/** Share of `answerBytesMax` from which a metric counts a cluster state as near the limit. */
+/** A metric counts the GetClusterState responses that reach this share of `answerBytesMax`. */
 export const answerNearLimitPercent = 80;
 /** A page of GetClusterState ends once it has reached this size. */
 export const pageBytesTarget: number = 1024 * 1024;
@@ -29,11 +29,9 @@ export const sliceBesideWritesMs: number = 0.4;
 export const sliceBetweenWritesMs = 1;
 /** Pause between two slices of long tasks during writes and for a while after them. */
 export const restMs = 1;
-/**
- * Pause of long tasks during a major garbage collection, which takes some tenths of a second, and
- * the maximum number of consecutive pauses.
- */
+/** Pause of long tasks during a major garbage collection, which takes some tenths of a second. */
 export const restBesideCollectionMs = 20;
+/** Maximum number of consecutive pauses of `restBesideCollectionMs`. */
 export const restsBesideCollectionCountMax = 25;
 /** Number of slices after a write during which long tasks still pause: about half a second. */
 export const slicesWithRestCount = 200;
@@ -156,7 +154,6 @@ export const unsentBytesMax: number = 256 * 1024 * 1024;
 export const answerUnreadMaxMs: number = 60_000;
 /** Maximum size of the metadata of a call, names and values together. */
 export const metadataBytesMax: number = 16 * 1024;
-/** Interval between two pings on an idle connection. */
 export const keepaliveIntervalMs = 10_000;
 export const keepaliveTimeoutMs = 5_000;
 /** Time after which a connection without calls is closed. */

@@ -14,7 +14,6 @@ export const waitingReadsMax = 50_000;
  * proposals.ts.
  */
 export const rememberedTagsMax: number = 100_000;
-/** Maximum size of an encoded command. */
 export const commandBytesMax: number = 1024 * 1024;
 export const forwardTimeoutMs = 2000;
 export const proposalRetryMs = 20;

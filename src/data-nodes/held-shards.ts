@@ -153,8 +153,8 @@ export class HeldShards implements HeldView {
   }
 
   /**
-   * Resets the known shard version, so that a primary gets a new update order, because the address
-   * of a peer has changed.
+   * Resets the known shard version, so that the leader sends the primary a new update order. Call
+   * it when the address of a node with another copy of the shard has changed.
    */
   forgetVersion(key: string): void {
     this.#set(
@@ -186,7 +186,7 @@ export class HeldShards implements HeldView {
   #replace(held: ShardEntries, at: number, shard: ReportedShard): void {
     const [first] = held.entries;
     const entry = withKnownIds(shard, first);
-    // `push` would reserve memory for 16 more copies in each list.
+    // Creates a new array, because `push` would reserve memory for 16 more copies in each list.
     if (at < held.entries.length) {
       held.entries = held.entries.with(at, entry);
     } else {

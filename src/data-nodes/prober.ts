@@ -101,7 +101,7 @@ export class Prober {
     this.#timer?.cancel();
     this.#timerAtMs = atMs;
     if (atMs === Infinity) return;
-    // Collects probes that are due at about the same time.
+    // Waits at least `probeGapMs`, so that one run sends all probes due at about the same time.
     this.#timer = this.#session.clock.after(Math.max(limits.probeGapMs, atMs - nowMs), () => {
       this.#timerAtMs = Infinity;
       if (!this.#session.signal.aborted) this.run(this.#session.clock.monotonicMs());
@@ -123,8 +123,9 @@ export class Prober {
   }
 
   /**
-   * Returns the minimum time between two reports that follow the recoveries on a node. It can be
-   * long if there are thousands of recoveries, because nodes report the end of a recovery anyway.
+   * Returns the minimum time between two reports that the leader requests from a node to track the
+   * progress of its recoveries. This time can be long if there are thousands of recoveries, because
+   * nodes report the end of a recovery anyway.
    */
   #pollGapMs(): number {
     let shards = 0;
@@ -249,7 +250,10 @@ export class Prober {
     if (sign.kind === "answered") tracker.lastSeenWallMs = this.#session.clock.wallMs();
   }
 
-  /** Schedules an early probe after the first reset connection, which can be a brief problem. */
+  /**
+   * Schedules an early probe after the first refused or reset connection, because the failure may
+   * be temporary.
+   */
   #probeAgainSoon(tracker: NodeTracker, nowMs: number): void {
     if (tracker.liveness.refusals !== 1) return;
     tracker.nextProbeAtMs = Math.min(tracker.nextProbeAtMs, nowMs + limits.refusedRetryMs);

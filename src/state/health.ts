@@ -46,7 +46,7 @@ export interface ShardTotals {
 export interface ClusterHealth extends ShardTotals {
   /** Registered nodes that are not offline. */
   readonly numberOfNodes: number;
-  /** Data nodes among them. */
+  /** Registered data nodes that are not offline. */
   readonly numberOfDataNodes: number;
 }
 

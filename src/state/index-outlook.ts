@@ -84,8 +84,8 @@ interface TierNodes {
 const tiersOf = new WeakMap<ClusterState["nodes"], ReadonlyMap<string, TierNodes>>();
 
 /**
- * Prefers the first tier with a healthy node, as placement does. An index without a tier can be on
- * all data nodes.
+ * Returns the nodes of the first tier of the index that has a healthy node, as placement does, or
+ * else of its first tier that has any node. An index without a tier can be on all data nodes.
  */
 function nodesOfIndexTier(
   { nodes }: ReplicasBasis,

@@ -10,7 +10,6 @@ import { rejection, type Rejection } from "./outcome.js";
 
 const forbiddenInIndexNames = ["\\", "/", "*", "?", '"', "<", ">", "|", " ", ",", "#", ":"];
 
-/** Returns a rejection whose message is `where` (the name of the value) followed by `problem`. */
 export function invalid(where: string, problem: string): Rejection {
   return rejection("invalid_argument", `${where} ${problem}`, { argument: where });
 }
@@ -98,7 +97,10 @@ export function nodeIdProblem(nodeId: string): Rejection | undefined {
   return nodeId === "__proto__" ? invalid(where, "is reserved; choose another") : undefined;
 }
 
-/** Checks a text without control characters. It can be empty. */
+/**
+ * Rejects a text that is too long, or contains control characters or half a surrogate pair. The
+ * text can be empty.
+ */
 export function textProblem(where: string, text: string, lengthMax: number): Rejection | undefined {
   if (text.length > lengthMax) {
     const length = String(text.length);

@@ -267,8 +267,9 @@ function requireHoldersRespond(
 const allShardNumbers = Array.from({ length: limits.shardsPerIndexCountMax }, (_, shard) => shard);
 
 /**
- * Returns further shard numbers to search on a node. The state lists a limited number of dangling
- * shards per node, so a full list may be incomplete.
+ * Returns all possible shard numbers if the state may omit dangling shards of the node, and
+ * otherwise none. The state lists a limited number of them per node, so a list that has reached
+ * this limit may be incomplete.
  */
 function unlistedShardNumbers({ dangling }: NodeRecord): readonly number[] {
   return dangling.length < limits.danglingShardsPerNodeMax ? [] : allShardNumbers;

@@ -21,7 +21,6 @@ import { addressOf } from "../../state/node-attributes.js";
 import type { ShardFiguresByIndex } from "./figures.js";
 import { recoverySources } from "./shard-routing.js";
 
-/** The source node or the target node of a recovery. */
 export interface RecoveryNode {
   readonly id: string;
   readonly host: string;

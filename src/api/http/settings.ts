@@ -52,7 +52,6 @@ export function openSearchSettingsOf(index: IndexRecord): Texts {
   };
 }
 
-/** Nests the settings, unless the query has `flat_settings`. */
 export function shownSettings(flat: Texts, query: Query): object {
   if (!flagOf(query, "flat_settings")) return nestedSettings(flat);
   const entries = Object.entries(flat).sort(([a], [b]) => (a < b ? -1 : 1));
@@ -61,7 +60,6 @@ export function shownSettings(flat: Texts, query: Query): object {
 
 const defaultsOfScope = new Map<SettingScope, Texts>();
 
-/** Returns the defaults of all settings that `set` does not contain. */
 export function unsetDefaults(set: Texts, scope: SettingScope): Texts {
   const defaults = defaultsOfScope.get(scope) ?? allDefaults(scope);
   defaultsOfScope.set(scope, defaults);
@@ -69,7 +67,6 @@ export function unsetDefaults(set: Texts, scope: SettingScope): Texts {
   return Object.fromEntries(Object.entries(all).filter(([key]) => !Object.hasOwn(set, key)));
 }
 
-/** Returns the defaults that depend on other settings of the index. */
 function dependentDefaults({
   [indexFields.numberOfShards.key]: shards = "1",
   "index.merge.scheduler.max_thread_count": mergeThreads = "1",

@@ -70,7 +70,7 @@ export class Call implements StreamListener, ServedCall {
   cancelled = false;
   /** The stream that the handler of a streaming call uses. */
   surface: CallListener | undefined;
-  /** The encoded request, if equal calls may join. */
+  /** The encoded request, kept only if identical calls may share one run of the handler. */
   #body: Buffer | undefined;
   #equalCalls: EqualCalls | undefined;
   #reader: MessageReader | undefined;
@@ -162,7 +162,6 @@ export class Call implements StreamListener, ServedCall {
     this.#stream.sendData(bytes, false, onSent);
   }
 
-  /** Does nothing if the call already has a status. */
   sendStatus(status: CallStatus): void {
     if (this.#hasStatus) return;
     this.#hasStatus = true;
@@ -191,7 +190,6 @@ export class Call implements StreamListener, ServedCall {
     return { head: answerHead, body: [prefixOf(bytes), bytes], tail };
   }
 
-  /** Does nothing if the call already has a status. */
   end(outcome: Outcome): void {
     if (this.#hasStatus) return;
     if ("code" in outcome) {

@@ -38,7 +38,7 @@ export interface SendingStream {
   sendWindow: number;
   /** Frames and data that could not be sent yet, in order. Undefined if there are none. */
   waiting: PendingWrite[] | undefined;
-  /** Time for which the other side has accepted nothing of a complete response. */
+  /** Time for which the other side has accepted no data although the whole response is queued. */
   unreadMs: number;
   /** Called after the last frame of the message. */
   onSent(): void;

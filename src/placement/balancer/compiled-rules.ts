@@ -228,7 +228,10 @@ function numberIn(numbers: Map<string, number>, key: string): number {
 /** Disk space before the plan, per node number. */
 export interface DiskBounds {
   readonly areChecked: boolean;
-  /** Bytes that may arrive; see {@link diskRoom}. Infinite for a node that is not checked. */
+  /**
+   * Free bytes below the low watermark (see {@link diskRoom}). Infinite for a node whose disk is
+   * not checked.
+   */
   readonly belowLowBytes: Float64Array;
   readonly belowHighBytes: Float64Array;
   /** Bytes that must leave, in addition to those that are already leaving. */

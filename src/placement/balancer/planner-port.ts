@@ -72,7 +72,7 @@ export type FeedItem =
       MoveRecord,
       "indexName" | "indexUuid" | "shard" | "toNode" | "atMs"
     >)
-  /** The node has rejected the shard, or may receive it again. */
+  /** `isRefused` is true if the node has rejected the shard, and false once it may get it again. */
   | {
       readonly kind: "refusal";
       readonly nodeId: string;

@@ -31,7 +31,8 @@ export function* planSwapping(draft: PlacementDraft): Generator<undefined, undef
     draft.spent += 1;
     if (draft.swaps.length >= limits.swapsPerPlanCountMax) return undefined;
     if (totals.givers.length > 0 && draft.swaps.length > swapsCount) {
-      // Recounts after role changes, because even totals let the loop skip most indices.
+      // Recounts after role changes: once all nodes have similar numbers of primaries, the loop can
+      // skip most indices.
       totals = totalsOf(draft);
       swapsCount = draft.swaps.length;
     }

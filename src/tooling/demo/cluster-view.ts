@@ -154,11 +154,7 @@ function copyText(copy: CopyView): string {
   return `${copy.role} is UNASSIGNED${copy.reason === "" ? "" : ` (${copy.reason})`}`;
 }
 
-/**
- * Returns example commands that the user can try in another terminal.
- *
- * @param files Certificates, if TLS is used.
- */
+/** @param files Certificates, if TLS is used. */
 export function exampleCommands(
   plan: DemoPlan,
   host: string,

@@ -281,7 +281,7 @@ function actionsFor(request: RequestedAction, index: IndexRecord): AliasAction[]
   }
 }
 
-/** @throws RestError with `must_exist`, if the index does not have one of the aliases. */
+/** @throws RestError if the action sets `must_exist` and the index lacks any of the aliases. */
 function aliasesToRemove(
   { aliases, mustExist }: Extract<RequestedAction, { readonly kind: "remove" }>,
   index: Pick<IndexRecord, "aliases">,

@@ -53,7 +53,6 @@ export function lostSpareToReplace(
   return longest;
 }
 
-/** Suspends the votes of lost members until they return. */
 export function planDemotion(view: PlanView, lost: readonly MemberRecord[]): ChangePlan {
   const what = `suspending the votes of ${namesOf(view, lost)}`;
   const steps = lost.map(({ memberId }) => ({ kind: "addLearner", member: memberId }) as const);

@@ -58,7 +58,7 @@ export class PlainLink {
   readonly #log: Logger;
   readonly #security: OutgoingSecurity | undefined;
   #state: LinkState = { kind: "down" };
-  /** Ends an attempt or a silent connection, or starts the next attempt. */
+  /** Timeout of a connection attempt or of a silent connection, or delay until the next attempt. */
   #timer: TimerHandle | undefined;
   #failuresCount = 0;
   #forwardId = 0;

@@ -57,7 +57,6 @@ const entryHeadBytes = 8 + 1 + 4;
 const wordRange = 2 ** 32;
 const highWordMax = 2 ** 21;
 
-/** True if `message` can use a plain connection of the member `self`. */
 export function isPlain(message: Message, self: MemberId): message is PlainMessage {
   if (message.kind === "snapshot") return false;
   if (message.from !== self) return false;
