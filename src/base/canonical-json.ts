@@ -42,7 +42,7 @@ function isDeeper(value: unknown, depthMax: number): boolean {
   return Object.values(value).some((each) => isDeeper(each, depthMax - 1));
 }
 
-/** `Object.fromEntries` also handles a key named `__proto__` correctly. */
+/** Sorts keys at every level, with `Object.fromEntries` so that a key `__proto__` is kept. */
 function sorted(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(sorted);
   if (!isJsonObject(value)) return value;

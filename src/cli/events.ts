@@ -83,7 +83,7 @@ async function firstAvailable(
       types.push(type);
       return false;
     });
-    // The caller then starts its own watch, and handles the error if it occurs again.
+    // After an error, the caller starts its watch at this version, and handles a repeated error.
     if (problem !== undefined) return wanted;
     if (types[0] === "EVENT_TYPE_SNAPSHOT") missing = tried;
     else available = tried;

@@ -310,7 +310,6 @@ export interface WriteFigures {
   readonly writtenCount: number;
   /** Writes to a log position that another master had already written. */
   readonly takenCount: number;
-  /** Writes that the API server rejected. */
   readonly refusedCount: number;
   /** Writes without a response. */
   readonly unknownCount: number;

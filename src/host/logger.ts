@@ -17,7 +17,6 @@ export interface ProcessLogger extends Logger {
 
 export type LineSink = Pick<LogThread, "write" | "flush" | "droppedCount">;
 
-/** Each line contains the node ID. */
 export function createLogger(level: LogLevel, nodeId: string, prefix: LinePrefix): ProcessLogger {
   const log: ProcessLogger = createLineLogger(
     { level, nodeId, prefix },
@@ -138,7 +137,7 @@ interface LogLevelsDeps {
 
 /**
  * Changes the log level for a limited time. A reload of the configuration restores the configured
- * level earlier.
+ * level before that time has passed.
  */
 export class LogLevels {
   readonly #configured: () => LogLevel;

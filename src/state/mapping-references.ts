@@ -66,8 +66,8 @@ export function requireDefined(mapping: MappingTree, settings: Settings): void {
 }
 
 /**
- * Checks the `index.mapping.*.limit` settings of the index. If they are not set, only limits.ts
- * applies.
+ * Checks the mapping against the `index.mapping.*.limit` settings of the index. If they are not
+ * set, only the fixed limits in limits.ts apply.
  *
  * @throws MasterError `invalid_argument`
  */

@@ -282,7 +282,7 @@ export function refuseLostLog(disk: Disk, directory: string): void {
 }
 
 /**
- * Records that the log was created. A crash before that is harmless, because the member has not
+ * A crash between the creation of the log and this call is harmless, because the member has not
  * acknowledged anything.
  */
 export function markLogCreated(disk: Disk, directory: string): void {

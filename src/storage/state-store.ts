@@ -134,7 +134,6 @@ export class StateStore {
   #generation = 0;
   #itemCount = 0;
   #applied: AppliedState = nothingApplied;
-  /** The reason not to use the contents, if any. */
   #distrustReason: string | undefined = "the store was not loaded yet";
   /** Applied position according to `session`. A store with a lower position has lost batches. */
   #knownLogIndex = 0;

@@ -30,7 +30,6 @@ export interface MasterFacts {
   readonly hasSilentApi: boolean;
   /** True for a placeholder that a restored backup reserves for a former member. */
   readonly isPlaceholder: boolean;
-  /** Number of log entries by which this master is behind the leader. */
   readonly lagEntriesCount: number;
   readonly disk: "unknown" | "ok" | "low" | "full";
   /** Findings that the master reports about itself. Undefined if it does not respond. */

@@ -61,7 +61,6 @@ export async function selectedOpenIndices(
   throw new RestError(400, "index_closed_exception", "closed", details);
 }
 
-/** Returns the request with `kinds` as the default of the parameter `expand_wildcards`. */
 export function withDefaultWildcards<R extends Pick<ReadRequest, "query">>(
   request: R,
   kinds: string,
@@ -310,7 +309,7 @@ function missingIndexError(
   return new MasterError("invalid_argument", text, { alias: name });
 }
 
-/** Reads `expand_wildcards`. @throws MasterError `invalid_argument` */
+/** @throws MasterError `invalid_argument` if `expand_wildcards` is invalid. */
 export function expandWildcardsOf(query: Query, fallback: Kinds = notHidden): Kinds {
   const given = query["expand_wildcards"];
   if (given === undefined) return fallback.has("all") ? everyKind : fallback;

@@ -71,7 +71,7 @@ function causeOf(thrown: unknown): ErrorCause {
   throw thrown;
 }
 
-/** Returns the reason of the root cause. Rethrows errors that the client did not cause. */
+/** Rethrows errors that the client did not cause. */
 export function rootReasonOf(thrown: unknown): string {
   return rootReason(causeOf(thrown));
 }

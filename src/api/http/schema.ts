@@ -9,7 +9,6 @@ export const text: Schema = { type: "string" };
 export const count: Schema = { type: "integer" };
 export const figure: Schema = { type: "number" };
 export const flag: Schema = { type: "boolean" };
-/** An object with any members. */
 export const open: Schema = { type: "object" };
 
 /** An object with these members. Names that end with `?` are optional. Other members are allowed. */

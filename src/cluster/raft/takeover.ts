@@ -226,7 +226,8 @@ class FollowingCopy implements FollowedCluster {
     const stop = running.replica.onEntry(({ logIndex }) => {
       if (logIndex !== commit) return;
       stop();
-      // The driver reports an entry before it has finished the batch.
+      // The next append is deferred, because the Raft driver reports an applied entry while it is
+      // still processing the batch that contains the entry.
       this.#deps.soon(() => {
         this.#isAppending = false;
         this.#appendWaiting();

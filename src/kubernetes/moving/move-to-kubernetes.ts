@@ -132,8 +132,8 @@ export class MoveToKubernetes implements MoveAdmin {
       const logStatus = logStatusOf(this.#deps.side.state(), epoch, found);
       if (logStatus === "ahead") throw new MasterError("wrong_state", alreadyMovedText);
       if (logStatus === "outranked") throw new MasterError("no_leader", outrankedText);
-      // This write takes the next log position, which a master in Kubernetes mode would need for
-      // its first entry as leader.
+      // This write takes the next log position, so that no master in Kubernetes mode can write its
+      // first entry as leader there.
       await log.begin(found, withHome(this.#deps.side.state(), "raft"));
       await this.#propose("raft", epoch, origin);
       this.#deps.logger.warn({ event: "move-taken-back", origin }, "cancelled the move");
@@ -268,7 +268,8 @@ export class MoveToKubernetes implements MoveAdmin {
       const entries = recording.take();
       if (entries === undefined || !(await copy.write(entries, goesOn))) return false;
       if (isReady && entries.length <= tailEntriesMax) return goesOn();
-      // Stop before the copy wraps around the ring. The next attempt starts a new copy after it.
+      // Stop before the copy wraps around the ring of log objects (see api-log.ts). The next
+      // attempt starts a new copy at a higher position.
       if (copy.length > log.ring.size / 2) return false;
       isReady ||= (await log.followersOf(copy.first)).length > 0;
       if (isReady) continue;

@@ -143,7 +143,7 @@ export class ObjectMirror {
         if (this.#deps.signal.aborted) return;
         const lastedMs = this.#deps.clock.monotonicMs() - sinceMs;
         if (lastedMs > retryDelayMs(this.#failures)) this.#failures = 0;
-        // Other errors can mean that the server no longer has this version.
+        // Any HTTP error except 429 can mean that the server no longer has this version.
         const hasVersion = typeof why === "string" || why === 429;
         this.#retryLater(() => {
           if (!hasVersion) return this.#list();

@@ -387,11 +387,11 @@ export class Connection implements EndpointOwner<Http2Stream> {
   }
 
   onGoAway(): void {
-    // The client may complete its requests.
+    // A GOAWAY frame from the client needs no action, because its open requests may finish.
   }
 
   onSettings(): void {
-    // None of these settings concerns requests.
+    // The settings of the client do not affect how requests are received.
   }
 
   isIdle(streamId: number): boolean {

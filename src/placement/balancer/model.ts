@@ -340,7 +340,10 @@ interface NodeEntry {
 class NodeColumns {
   readonly entries: NodeEntry[] = [];
   readonly #numbers = new Map<string, number>();
-  /** By node number, like all arrays here: the copies that stay, are arriving or will return. */
+  /**
+   * Number of copies that stay on each node, are arriving there or will return to it. All arrays of
+   * this class are indexed by node number.
+   */
   copies: Int32Array<ArrayBuffer> = new Int32Array(firstCapacity);
   /** Like `copies`, but without the unassigned ones that will return. */
   staying: Int32Array<ArrayBuffer> = new Int32Array(firstCapacity);
@@ -359,7 +362,6 @@ class NodeColumns {
     return this.entries.length;
   }
 
-  /** Returns the number of a node ID, or -1. */
   numberOf(nodeId: string): number {
     return this.#numbers.get(nodeId) ?? -1;
   }

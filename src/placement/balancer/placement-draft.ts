@@ -267,7 +267,8 @@ export class PlacementDraft {
     let best = Infinity;
     let found = -1;
     let lowestNodeCost = Infinity;
-    // Each shard starts at another node, so that the same nodes do not share many shards.
+    // The search for each copy starts at a different node, so that ties do not put the copies of
+    // many shards on the same set of nodes.
     let position = hashOfInteger(index.nameHash + at) % Math.max(1, targets.length);
     for (let i = 0; i < targets.length; i += 1) {
       position = position + 1 < targets.length ? position + 1 : 0;
@@ -401,7 +402,8 @@ export class PlacementDraft {
     const copiesCount = index.cells.length / cellWidth;
     let spread = index.spread;
     if (spread?.nodesCount !== nodesCount) {
-      // Only large indices cache their counts, so that memory grows with the number of copies.
+      // Only large indices cache their counts per node, so that memory use is proportional to the
+      // number of copies, not to the number of indices times the number of nodes.
       const isCached = copiesCount * limits.nodesPerCopyCountMax >= nodesCount;
       spread = isCached ? new Spread(nodesCount) : this.#sharedSpread;
       spread.count(index.cells);

@@ -91,7 +91,10 @@ export class Planner {
     return "more";
   }
 
-  /** Returns the plan so far. Moves beyond a limit are left to the next plan. */
+  /**
+   * Returns the plan so far. It lists at most `relocationsListedCountMax` moves of copies that must
+   * leave, and as many moves for balance, and leaves the rest to the next plan.
+   */
   result(): PlanResult {
     const draft = this.#draft;
     assert(draft !== undefined, "a search was started, and nothing has changed since");
@@ -282,7 +285,7 @@ export class PlanRunner {
   readonly #planner = new Planner();
   #delayedItems: PackedItem[] = [];
   #request: { readonly requestNo: number; readonly request: PlanRequest } | undefined;
-  /** True as soon as a request arrives, so that its plan contains no later changes. */
+  /** True from the arrival of a request until its search ends, so that changes are delayed. */
   #isSearching = false;
   #hasBegun = false;
 

@@ -25,9 +25,9 @@ export function* planRelieving(draft: PlacementDraft): Generator<undefined, unde
   const cells = yield* busiestCells(draft, (index, at, node) => {
     const workload = workloads.ofBusyCopy(index, at, node);
     if (workload === 0 || node < 0) return 0;
-    // Two nodes can have the same busy shards, so that two copies of a shard must move. So a copy
-    // may leave a node far above the mean even if its shard moved recently, unless that move was to
-    // this node.
+    // If two busy nodes have copies of the same shard, both copies may need to move. So a copy may
+    // leave a node whose workload is far above the mean even if its shard moved recently, unless
+    // that move was to this node.
     const toNode = workloads.surplus(node) > 0 ? draft.model.nodes.entry(node).nodeId : undefined;
     return workloads.rests(index, index.shardOf(at), toNode) ? 0 : workload;
   });

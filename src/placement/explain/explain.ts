@@ -253,7 +253,7 @@ function explainNodes(question: CopyQuestion, next: NextStep): (() => NodeExplan
   const target = "nodeId" in next ? next.nodeId : "";
   const costs = view.dataNodes
     .map((node) => {
-      // The copy already counts on its own node.
+      // On the node that already has the copy, its cost is the gain from removing it.
       const costOf = isOn(question, node.nodeId) ? copyGain : copyCost;
       return { node, cost: costOf(loads, node.nodeId, index.name) };
     })

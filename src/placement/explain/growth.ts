@@ -68,7 +68,8 @@ export function trendOf(days: readonly (readonly number[])[], currentBytes: numb
   // The mean step also caps the growth: it is zero if a weekly deletion removes the added data.
   const meanStep = sum(steps, (step) => step) / steps.length;
   const perDayBytes = Math.min(lowerMedian(steps), third, meanStep);
-  // The usual daily range caps the rise, because an old peak does not return after a deletion.
+  // The rise to the daily peak is capped at the usual range within a day, because usage does not
+  // return to the last peak after data was deleted.
   const swingBytes = lowerMedian(
     days.map((samples) => Math.max(...samples) - Math.min(...samples)),
   );
@@ -158,8 +159,8 @@ interface NodeDisk extends DiskFigures {
 }
 
 /**
- * Returns the disks after their growth, where growth above the low watermark goes to the other
- * disks, as new and moved copies do.
+ * Returns the disks with their predicted growth added. Growth that would bring a disk above the low
+ * watermark is spread over the other disks, because new and moved copies would go there.
  */
 function distributeGrowth(
   view: ClusterView,

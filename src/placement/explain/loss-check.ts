@@ -27,7 +27,10 @@ import {
   type UsageSample,
 } from "./growth.js";
 
-/** Maximum number of pairs of copy and node in a search. This takes a few minutes. */
+/**
+ * Maximum number of times that one search checks whether a node can take a copy. That many checks
+ * take a few minutes.
+ */
 const searchChecksCountMax = 20_000_000;
 /** A prime. Steps of this size visit all nodes, and mix zones whose nodes have similar IDs. */
 const nodeStride = 2_654_435_761;
@@ -52,11 +55,11 @@ export interface Loss {
 export interface Harm {
   /** Shards with a copy for which no node has capacity. */
   readonly unplacedCount: number;
-  /** Shards with replicas that lose all their copies. */
+  /** Number of shards that have several active copies, and would lose all of them. */
   readonly destroyedCount: number;
   /** Reason why a node rejects the first copy that `unplacedCount` counts, or empty. */
   readonly reason: string;
-  /** True if the search ended early, so that there may be more such shards. */
+  /** True if the search ended early, so that `unplacedCount` may be too low. */
   readonly isCut: boolean;
 }
 
@@ -79,7 +82,6 @@ export interface LossReport {
   readonly usage: Usage;
   /** Undefined if the history was too short, so that only the current sizes were checked. */
   readonly forecastDays: number | undefined;
-  /** False if some losses were not checked. */
   readonly isComplete: boolean;
 }
 
@@ -141,7 +143,7 @@ const currentDay = -1;
 
 class RiskSearch {
   isComplete = true;
-  /** True if a harm was ignored because it is expected. */
+  /** True if an unplaced copy was found whose shard keeps a copy in each remaining zone. */
   sawExpected = false;
   readonly #view: ClusterView;
   readonly #inputs: SearchInputs;

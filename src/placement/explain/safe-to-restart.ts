@@ -180,8 +180,8 @@ class RestartCheck {
   }
 
   /**
-   * By position of a candidate outside `together`: a text that names a shard that would be down if
-   * the candidate also restarted.
+   * Returns a message for each candidate that cannot restart with the set `together`, keyed by the
+   * candidate's position. The message names a shard that would be down.
    */
   #conflictsWith(together: ReadonlySet<number>): Map<number, string> {
     const conflicts = new Map<number, string>();

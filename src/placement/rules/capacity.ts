@@ -18,7 +18,6 @@ const highSetting = "cluster.routing.allocation.disk.watermark.high";
 const clusterTotalSetting = "cluster.routing.allocation.total_shards_per_node";
 const indexTotalSetting = "index.routing.allocation.total_shards_per_node";
 
-/** True if `count` has reached `limit`, where 0 means no limit. */
 export function isFull(count: number, limit: number): boolean {
   return limit > 0 && count >= limit;
 }
@@ -152,7 +151,6 @@ export function decideDisk(question: NodeQuestion): Decision {
   });
 }
 
-/** Copies must leave a disk above the high watermark; see {@link excessBytes}. */
 export function decideDiskRemain(question: NodeQuestion): Decision {
   const { view, node, loads, leaderStats } = question;
   const disk = checkedDisk(view, leaderStats.disk(node.nodeId));
@@ -229,7 +227,6 @@ export function areCalm(meanPercent: number): boolean {
   return meanPercent < limits.calmCpuPercentMax;
 }
 
-/** Mean CPU usage of the nodes that report it. */
 export function meanCpuPercent(heats: Iterable<NodeHeat | undefined>): number {
   let sum = 0;
   let count = 0;

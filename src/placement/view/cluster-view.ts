@@ -260,8 +260,8 @@ export class ClusterView {
   }
 
   /**
-   * Returns these nodes sorted by their number of copies, including reserved ones. Callers must
-   * clone the result before they change it.
+   * Returns these nodes sorted by their number of copies, including the unassigned copies for which
+   * the allocator has reserved the node. Callers must clone the result before they change it.
    */
   orderOf(nodes: readonly NodeRecord[]): LoadOrder {
     const copiesOn = (nodeId: string): number =>
@@ -299,7 +299,6 @@ export class ClusterView {
     return this.#origin.#observationsOf(key);
   }
 
-  /** Returns the `NodeLoad` for the caller to change, and clones it first if a fork shares it. */
   #mutableLoad(nodeId: string): NodeLoad {
     const known = this.#loads.get(nodeId);
     if (known !== undefined && !this.#shared.delete(nodeId)) return known;
@@ -388,7 +387,8 @@ export class ClusterView {
     if (before !== undefined) this.#countTombstone(before, -1);
     if (after !== undefined) this.#countTombstone(after, 1);
     if (before === undefined) return;
-    // The node with the deleted files may now be used for an index of this name.
+    // A node that had files of the deleted index may now be able to take copies of a new index with
+    // the same name.
     this.#topologyAtMs = nowMs;
     for (const shard of this.#state.indices.get(before.indexName)?.shards ?? []) {
       const key = shardKey(before.indexName, shard.number);

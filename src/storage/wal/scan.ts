@@ -113,7 +113,10 @@ class LogScanner {
     return this.#result();
   }
 
-  /** Segments before a missing one are read. If two have the same number, neither is read. */
+  /**
+   * Reports a gap or a duplicate in the segment numbers. The scan still reads the segments before a
+   * gap, but neither of two segments with the same number.
+   */
   #checkSequence(sequences: readonly number[], order: number): void {
     const sequence = assertDefined(sequences[order], "each segment has a number");
     const before = sequences[order - 1];
