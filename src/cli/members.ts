@@ -135,8 +135,8 @@ function learnMembers(
 }
 
 /**
- * Sends the change. If its outcome is unknown, for example because the called member was removed,
- * checks the list of members to see whether it took effect.
+ * If the outcome of the call is unknown, for example because the called member was removed, checks
+ * the list of members to see whether the change took effect.
  */
 async function sendChange(
   request: Request,

@@ -27,7 +27,7 @@ export interface MasterFacts {
 export interface ClusterFacts {
   readonly masters: readonly MasterFacts[];
   readonly upgrade: Upgrade__Output | null;
-  /** Number of voters that must run. In Kubernetes mode: 1. */
+  /** Always 1 in Kubernetes mode. */
   readonly quorum: number;
   /** Descriptions of membership changes and cluster moves in progress. */
   readonly changes: readonly string[];

@@ -389,7 +389,7 @@ export function decodeText(bytes: Uint8Array): string {
 
 const oddSpaces = "\\u00a0\\u1680\\u2000-\\u200a\\u202f\\u205f\\u3000";
 const invisibleCharacters = /[\u200b\u200e\u200f\u2060\ufeff]/g;
-/** Matches only next to YAML syntax, so that spaces inside a value stay unchanged. */
+/** Matches special spaces only next to YAML syntax, so that those inside a value stay unchanged. */
 const structuralSpaces = new RegExp(
   `(?<=^|[\\s:,[{-])[${oddSpaces}]+|[${oddSpaces}]+(?=[\\s#:,\\]}]|$)`,
   "gm",

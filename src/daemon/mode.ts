@@ -230,7 +230,7 @@ function factsOf(config: MasterConfig, settings: readonly EffectiveSetting[], po
   };
 }
 
-/** Checks the file permissions, which matter only outside a pod. */
+/** Returns a warning if other users can access the token file, which matters only outside a pod. */
 function tokenExposure(path: string): string | undefined {
   const facts = path === "" ? undefined : statSync(path, { throwIfNoEntry: false });
   return facts && exposureOf(path, { mode: facts.mode, secret: "token" });

@@ -39,7 +39,7 @@ export type Sign =
   /** A probe is being sent. Silence only counts after a probe. */
   | { readonly kind: "asked" }
   | { readonly kind: "heartbeat" }
-  /** The node answered. `disobeys` is the reason why it rejects orders, if it does. */
+  /** `disobeys` is the reason why the node rejects orders, if it does. */
   | { readonly kind: "answered"; readonly disobeys?: string }
   /** Another node answered, or a node of another cluster. */
   | { readonly kind: "stranger"; readonly reason: string }
@@ -211,7 +211,8 @@ export function newGapHistory(nowMs: number): GapHistory {
 }
 
 export function noteGap(history: GapHistory, gapMs: number, nowMs: number): GapHistory {
-  // A gap in which the node was lost counts as a shorter one that yields the default limits.
+  // A gap so long that the node counted as lost was an outage, so it is recorded as the gap for
+  // which `usualLimits` returns the default limits.
   const isAbsence = gapMs >= usualLimits(history, nowMs).lostAfterMs;
   const pauseMs = isAbsence ? limits.lostAfterMs / limits.silencePerGapFactor : gapMs;
   const rotated = rotateSpans(history, nowMs);

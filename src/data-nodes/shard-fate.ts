@@ -47,7 +47,7 @@ export interface NodeContext {
 export type ShardDisposition =
   /** The shard is an assigned copy, or one that was last on this node. */
   | { readonly kind: "copy"; readonly copy: ShardCopy }
-  /** The shard can be deleted. The IDs are those in the state. */
+  /** The IDs come from the cluster state, not from the node's report. */
   | { readonly kind: "delete"; readonly indexUuid: string; readonly allocationId: string }
   /**
    * The shard stays for now, because the copy that replaces it is not complete or uses its files.
@@ -156,8 +156,8 @@ function isFull(dangling: readonly DanglingShard[]): boolean {
 }
 
 /**
- * Returns true for a lost primary that an operator is replacing. It can return until its
- * replacement has started.
+ * Returns true if the reported shard is a lost primary that an operator is replacing. That copy can
+ * become the primary again until its replacement has started.
  */
 function isFormerPrimary({ node }: NodeContext, entry: ReportedShard, shard: ShardRecord): boolean {
   return formerPrimaries(shard).some(

@@ -54,12 +54,12 @@ export const copyEvents = [
   /** The copy is created as the target of a move. */
   "aim",
   "start",
-  /** The target of its move has started. */
+  /** The copy is the source of a move whose target has started. */
   "replaced",
-  /** The target of its move is lost. */
+  /** The copy is the source of a move whose target is lost. */
   "target_lost",
   "cancel",
-  /** The copy that it should replace is lost. */
+  /** The copy is the target of a move whose source is lost. */
   "source_lost",
   "allocation_failed",
   "copy_missing",
@@ -377,7 +377,10 @@ export function startCopy(shard: ShardRecord, copy: InitializingCopy): ShardReco
   return { ...withoutCopy(after, source), primaryTerm };
 }
 
-/** The new primary is the only in-sync copy. The one that it replaced is superseded. */
+/**
+ * Makes the new primary the only in-sync copy. Marks the former primary as superseded, unless the
+ * new primary uses its files.
+ */
 function startPrimary(started: ShardRecord, copy: InitializingCopy): ShardRecord {
   const { former, source, nodeId, allocationId } = copy;
   const shard = { ...started, inSync: [allocationId] };
@@ -401,7 +404,7 @@ export function swapPrimary(shard: ShardRecord, replica: ShardCopy): ShardRecord
   return { ...promoted, primaryTerm: shard.primaryTerm + 1 };
 }
 
-/** Returns the same record if there were no failed attempts. */
+/** Resets `failedAttempts` of all unassigned copies. Returns the same record if all are 0. */
 export function withoutFailedAttempts(shard: ShardRecord): ShardRecord {
   const hasFailed = (copy: ShardCopy): boolean =>
     copy.state === "UNASSIGNED" && copy.failedAttempts > 0;

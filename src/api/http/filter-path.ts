@@ -121,7 +121,7 @@ function* selectedLazyJson(
   if (scope === "all") return value;
   if (scope === "none") return undefined;
   const members = selectedMembers(value, scope);
-  // A loop with "for of" would end the generator at the first member.
+  // Returning from a `for...of` loop would close `members`, which the result still reads.
   for (let next = members.next(); next.done !== true; next = members.next()) {
     if (next.value !== undefined) {
       return new LazyJson(value.brackets, prepended(next.value, members));

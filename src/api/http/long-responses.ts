@@ -63,7 +63,7 @@ export class LongResponses {
       next?.();
     });
     if (coding === undefined) return reply.send(stream);
-    // An error of one stream also ends the other one, so nothing else has to handle it.
+    // On an error, `pipeline` destroys both the body and the compressor, so its callback is empty.
     return reply.send(pipeline(stream, compressor(coding), () => undefined));
   }
 

@@ -30,7 +30,7 @@ export interface MemberRecord extends PeerAddress {
    * is also true, the spare is a former voter, and gets its vote back after it has caught up.
    */
   readonly spare?: boolean;
-  /** Configured zone. Absent if there is none. */
+  /** Absent if no zone is configured. */
   readonly zone?: string;
 }
 

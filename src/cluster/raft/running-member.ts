@@ -55,7 +55,7 @@ export interface RunningMember {
   readonly upgrades: Upgrades;
   readonly memberFinder: MemberFinder;
   readonly addressUpdater: AddressUpdater;
-  /** True for a cluster of one that has never stored anything, not even in unapplied entries. */
+  /** True for a cluster of one whose state is still empty after all log entries are applied. */
   readonly holdsNothing: boolean;
   readonly diskWatch: DiskWatch;
   readonly selfCheck: SelfCheck;

@@ -21,7 +21,7 @@ export function leasePath(namespace: string): string {
   return `/apis/${leaseGroup}/namespaces/${namespace}/leases`;
 }
 
-/** Default of `cluster_name`. The objects of such a cluster are named `quidditch`. */
+/** The objects of a cluster with this name are named `quidditch`. */
 const defaultClusterName = "quidditch-cluster";
 /** Maximum length of the prefix, to leave space for the rest of the name. */
 const clusterNameMax = 40;

@@ -49,7 +49,8 @@ async function beginLog(
   if (answer.kind !== "written") {
     throw new MasterError("no_leader", `the log cannot be written: ${answer.why}`);
   }
-  // This must come last, because a member that finds the snapshot continues after it.
+  // The snapshot must be saved last, because a member that finds it immediately continues with the
+  // log at position `first`.
   const restored = { position: first - 1, base: first - 1, state };
   await snapshots.save(restored);
   return restored;

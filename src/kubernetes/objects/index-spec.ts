@@ -151,8 +151,8 @@ function requireSameMappings(index: IndexRecord, given: unknown): void {
     const both = mergeMappings(known, toMappingTree(mappings));
     return "merged" in both && mappingText(both.merged) === mappingText(known);
   };
-  // Both forms are compared, because older releases stored field names with dots and unknown field
-  // types without normalizing them.
+  // The spec may match as written or in normalized form, because older releases stored field names
+  // with dots and unknown field types without normalizing them.
   if (isSubset(toMappings(given)) || isSubset(newMappingsOf(given))) return;
   const text =
     `spec.mappings cannot be changed after creation, and those of [${index.name}] differ; ` +

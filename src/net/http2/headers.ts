@@ -116,7 +116,7 @@ function contentLengthOf(fields: readonly HeaderField[]): number | undefined {
 const pseudoFields: ReadonlySet<string> = new Set([":method", ":scheme", ":path", ":authority"]);
 
 export interface AnswerBlock {
-  /** HTTP status. Undefined for trailers. */
+  /** Undefined for trailers. */
   readonly status: number | undefined;
   readonly fields: readonly HeaderField[];
   readonly isLegal: boolean;
@@ -191,8 +191,8 @@ class BlockCache<T> {
   }
 }
 /**
- * Copies data that is kept for long. Node allocates small buffers from a shared one, which would
- * stay in memory as a whole.
+ * Copies long-lived data into a separate allocation. Node.js cuts small buffers from a shared pool,
+ * so keeping one of them would keep the whole pool in memory.
  */
 export function ownBytes(bytes: Uint8Array): Buffer {
   const own = Buffer.allocUnsafeSlow(bytes.length);

@@ -44,7 +44,10 @@ export class IndexColumns {
   readonly #hasUnassigned: Uint8Array;
   /** Copies per node in the current plan, or undefined until they are counted. */
   spread: Spread | undefined;
-  /** True if a plan may have steps for the index, because it or a rule has changed. */
+  /**
+   * True if the next plan must check this index, for example because the index or a placement rule
+   * has changed.
+   */
   needsCheck = true;
   /** Highest number of copies, and of primaries, of this index on any node. Infinite if unknown. */
   mostHere: number = Infinity;
@@ -378,7 +381,10 @@ export function sourceOf(index: IndexColumns, shard: number): number {
   return -1;
 }
 
-/** True for any unassigned primary, because the planner places only new primaries. */
+/**
+ * True for any unassigned primary, which can be treated as new because the planner never places the
+ * lost primary of a shard that has started.
+ */
 export function isNewPrimary(flags: number): boolean {
   return stateOf(flags) === cellStates.unassigned && (flags & cellBits.primary) !== 0;
 }

@@ -221,7 +221,8 @@ export class DesiredMoves {
   }
 
   /**
-   * Returns the result for a step that must not move its copy for balance now, or else undefined.
+   * Returns undefined if the copy may move for balance now, or else the result that drops, refuses
+   * or delays the step.
    */
   #objectionToBalance(question: CopyQuestion, move: DesiredMove): StepResult | undefined {
     if (move.cause === "must_leave" || this.#wasMovedHereRecently(question)) return "dropped";

@@ -23,11 +23,11 @@ export interface PlannedBatch {
 
 export interface Plan {
   readonly batches: readonly PlannedBatch[];
-  /** Changes of the flag `noPlace`, which marks new primaries that no node may have. */
+  /** Changes of the flag `noPlace`, which marks new primaries for which no node is allowed. */
   readonly noPlace: readonly NoPlaceItem[];
   /**
-   * Time at which the next wait of a shard ends, on the leader's monotonic clock. Undefined if no
-   * shard waits for a time.
+   * Earliest time at which a postponed shard is due again, on the leader's monotonic clock.
+   * Undefined if no shard is postponed until a fixed time.
    */
   readonly nextWakeMs: number | undefined;
   /** True if the run reached its limit, so that another one should follow. */
@@ -49,7 +49,6 @@ export function nextDecisions(view: ClusterView, inputs: PlanInputs): Plan {
   const noPlace: NoPlaceItem[] = [];
   const loads = new Loads(view, leaderStats);
   const scope = { view, loads, leaderStats, newId, effort, noPlace };
-  // First reserves the nodes that the planner has already chosen for unassigned copies.
   moves?.reservePlaces(scope);
   const decided = placeUnassigned(scope);
   // Unassigned copies come before moves, unless no node can take them.

@@ -157,8 +157,7 @@ export class DistrustedPeers {
   }
 
   /**
-   * If there are no more attempts to connect to an address, the master there has moved or was
-   * removed.
+   * Forgets addresses without a recent failed attempt: their masters have moved or were removed.
    */
   #forgetOld(): void {
     const oldestMs = this.#deps.clock.monotonicMs() - distrustKeptMs;

@@ -63,7 +63,10 @@ export class WalEngine {
     for (const record of records) this.#queue.push(record);
   }
 
-  /** True if the next batch starts a new segment. This must not happen during a chore. */
+  /**
+   * True if the next batch starts a new segment. The caller must then wait for the running chore
+   * before it writes the batch.
+   */
   get needsNewSegment(): boolean {
     assert(!this.#isWriting, "one batch is written at a time");
     return this.hasWork && !this.#writer.hasRoomFor(this.#nextBatch().bytes);

@@ -25,7 +25,6 @@ const documents = "usr/share/doc/quidditch-master";
 
 export const configurationPath = "etc/quidditch/master.yml";
 
-/** @param node The Node.js package for the architecture. */
 export function installedFiles(
   root: string,
   manifest: Manifest,

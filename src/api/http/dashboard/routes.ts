@@ -242,7 +242,7 @@ const protectiveHeaders: Readonly<Record<string, string>> = {
   "cross-origin-resource-policy": "same-origin",
 };
 
-/** The files of the page. The build adds a hash to their names and compresses them. */
+/** The build adds a hash to the names of these files, and compresses them. */
 class PageFiles {
   #files: Promise<ReadonlyMap<string, Buffer>> | undefined;
 

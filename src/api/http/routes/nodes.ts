@@ -93,8 +93,8 @@ export const nodeRoutes: readonly ApiRoute[] = [
 ];
 
 /**
- * In `/_nodes/{names}`, the names select nodes unless all of them are metrics. OpenSearch ignores
- * unknown metrics here.
+ * In `/_nodes/{names}`, the names select response sections (metrics) if all are known metrics, and
+ * otherwise nodes. As in OpenSearch, an unknown metric is not an error.
  */
 function selectionOf({ part }: ReadRequest): {
   readonly nodes: string;
@@ -112,7 +112,7 @@ function selectionOf({ part }: ReadRequest): {
   };
 }
 
-/** Responds with the selected nodes. @throws MasterError `invalid_argument` */
+/** @throws MasterError `invalid_argument` */
 export function nodesResponse(
   { view, query }: Pick<ReadRequest, "view" | "query">,
   deps: HttpDeps,

@@ -182,8 +182,8 @@ function othersOf(options: MemberOptions, identity: Identity, disk: Disk): reado
   const own = formation?.members.find(({ memberId }) => memberId === identity.memberId);
   const { peers, peerAddress } = options;
   all.delete(peerAddress);
-  // If `peers` lists this member's recorded and current address, another member uses the recorded
-  // one now.
+  // If `peers` lists both the recorded and the current address of this member, the recorded address
+  // now belongs to another member.
   const isExchanged = peers.includes(own?.address ?? "") && peers.includes(peerAddress);
   if (own !== undefined && !isExchanged) all.delete(own.address);
   return sortedStrings(all);
