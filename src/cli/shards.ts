@@ -31,7 +31,6 @@ export interface NamedShards {
   readonly shard: number | undefined;
 }
 
-/** A manual allocation command, such as `shard move`. */
 export interface RerouteOptions extends NamedShard {
   readonly verb:
     | "move"
@@ -40,7 +39,10 @@ export interface RerouteOptions extends NamedShard {
     | "allocate-replica"
     | "allocate-stale-primary"
     | "allocate-empty-primary";
-  /** For a move, the node that the copy leaves. Empty for `swap-primary` with any replica. */
+  /**
+   * Node that has or receives the copy or, for a move, the node that the copy leaves. If it is
+   * empty, `swap-primary` chooses a replica.
+   */
   readonly nodeId: string;
   readonly toNode: string;
   readonly acceptDataLoss: boolean;

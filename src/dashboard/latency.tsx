@@ -122,7 +122,6 @@ interface Line {
 
 const heightPx = 150;
 
-/** A line chart over time, whose caption `summary` describes the values in words. */
 function Chart(props: {
   readonly title: string;
   readonly unit: string;

@@ -59,8 +59,8 @@ export interface Outbox {
 }
 
 /**
- * Sequence number (`mark`) and states of the last Ready, so that the next one contains only
- * changes.
+ * Sequence number (`mark`), hard state and soft state of the last Ready, so that the next Ready
+ * contains these states only if they have changed.
  */
 export interface Reported {
   mark: number;

@@ -90,7 +90,7 @@ export class ReadQueue {
     return this.#round > 0 && this.#acknowledged.get(member) === this.#round;
   }
 
-  /** Returns false if the response confirms nothing new. */
+  /** Records the response of `member` to `round`. Returns true if it may confirm a waiting read. */
   acknowledge(member: MemberId, round: number): boolean {
     assert(member !== this.#self, "the leader's own confirmation is part of the round");
     assert(round > 0, "round 0 confirms nothing");

@@ -45,7 +45,6 @@ export const integer: Codec<number> = {
   decode: (json) => (Number.isSafeInteger(json) ? (json as number) : undefined),
 };
 
-/** A safe integer from 0. */
 export const natural: Codec<number> = {
   encode: (value) => value + 0,
   decode: (json) =>
@@ -150,7 +149,6 @@ export function object<T extends object>(fields: Fields<T>): Codec<T> {
   };
 }
 
-/** A tagged union: the field that `tag` names selects the codec. */
 export function union<T extends object, K extends keyof T & string>(
   tag: K,
   codecs: { readonly [V in T[K] & string]: Codec<Extract<T, Readonly<Record<K, V>>>> },

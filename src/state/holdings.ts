@@ -73,7 +73,6 @@ export class Holdings {
       .sort((a, b) => compareStrings(a.indexName, b.indexName) || a.shard - b.shard);
   }
 
-  /** Packs the number of the index and the shard number into one integer. */
   #refOf(indexName: string, shard: number): number {
     const number = assertDefined(this.#indexNumbers.get(indexName), "the index was added");
     return number * limits.shardsPerIndexCountMax + shard;

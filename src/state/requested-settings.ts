@@ -45,7 +45,6 @@ interface CheckedSetting {
   readonly hasEffect: boolean;
 }
 
-/** Maximum number of different letters for which a name counts as a misspelling. */
 const typoLettersMax = 2;
 
 const rows: Readonly<Record<SettingScope, ReadonlyMap<string, OwnedSetting>>> = {
@@ -53,7 +52,7 @@ const rows: Readonly<Record<SettingScope, ReadonlyMap<string, OwnedSetting>>> = 
   index: byKey([...Object.values(indexFields), ...Object.values(indexSettings)]),
 };
 
-/** These settings would have no effect before their feature is enabled. */
+/** The feature that must be enabled before a setting has an effect, by name of the setting. */
 const featuresOfSettings: ReadonlyMap<string, Feature> = new Map([
   [indexSettings.deleteBlock.key, "undelete"],
 ]);
@@ -306,7 +305,7 @@ export function newIndexSettings(
   state: ClusterState,
 ): { readonly settings: IndexSettings; readonly warnings: readonly string[] } {
   const { fields } = requested;
-  // An empty text means the default.
+  // If the request has no number of replicas, an empty value selects the default number.
   const replicas = hasReplicas(requested) ? {} : { [indexFields.numberOfReplicas.key]: "" };
   const named = { ...requested.named, ...replicas };
   const settings = { ...defaultSettings, ...fields };

@@ -123,8 +123,8 @@ function partsOf(paths: DataPaths): readonly string[] {
 }
 
 /**
- * Skips a path that was already moved before a crash. If that path exists again, it belongs to the
- * new identity.
+ * Moves `path` into the directory `target`, unless it was already moved before a crash. If a moved
+ * path exists again, it belongs to the new identity.
  */
 function moveInto(disk: Disk, path: string, target: string): void {
   const name = path.slice(path.lastIndexOf("/") + 1);

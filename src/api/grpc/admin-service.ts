@@ -459,8 +459,8 @@ async function moveOrCancel(
 }
 
 /**
- * Returns the gRPC address of the Raft leader, or "" if it is unknown, even if the cluster has
- * moved to Kubernetes.
+ * Returns the gRPC address of the Raft leader, even after the cluster has moved to Kubernetes, or
+ * "" if that leader is unknown.
  */
 function raftLeaderAddress({ memberAdmin }: ServerDeps): string {
   const leader = memberAdmin?.known()?.members.find((one) => one.isLeader);

@@ -33,7 +33,7 @@ const waitingTasks: WaitingTask[] = [];
 let isOldestNext = true;
 let pendingWritesCount = 0;
 let slicesSinceWriteCount = Infinity;
-/** Consecutive rests during a garbage collection. */
+/** Number of consecutive times that the next slice was postponed for a garbage collection. */
 let restsCount = 0;
 
 /**

@@ -108,7 +108,6 @@ export class Watches {
     watcher.run(this.#isOtherCluster(uuid) ? 0 : fromVersion);
   }
 
-  /** True if the client has named a cluster UUID, and this member has a state with another one. */
   #isOtherCluster(uuid: string | undefined): boolean {
     const { clusterUuid } = this.#deps.controlPlane.local().state;
     return uuid !== undefined && clusterUuid !== "" && uuid !== clusterUuid;

@@ -287,7 +287,6 @@ export const nodeMetrics: readonly string[] = [
   ...["indices", ...Object.keys(measuredSections), ...Object.keys(idleSections), "file_cache"],
 ];
 
-/** Metrics that data nodes report. */
 const reportedMetrics: readonly string[] = ["os", "process", "fs"];
 
 export class NodeStatistics {

@@ -56,7 +56,10 @@ export const steps: Readonly<Record<Home, Readonly<Record<LogStatus, Step>>>> = 
 };
 
 export interface ApiLogSummary extends Pick<MachineState, "cluster" | "leader"> {
-  /** Epoch (term) of a Raft leader that has started a new copy after the end of this log, or 0. */
+  /**
+   * Epoch (term) of a Raft leader that has claimed a position beyond the end of this log, to copy
+   * the cluster state there, or 0 if there is no such claim.
+   */
   readonly claimedEpoch: number;
 }
 

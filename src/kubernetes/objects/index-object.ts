@@ -99,7 +99,7 @@ export class IndexClaims {
     return this.#claims.keys();
   }
 
-  /** Returns the names of the affected indices. */
+  /** Records a change of an object, and returns the names of the affected indices. */
   note(before: KubeObject | undefined, after: KubeObject | undefined): readonly string[] {
     const names = new Set<string>();
     if (before !== undefined) {

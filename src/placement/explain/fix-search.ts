@@ -35,7 +35,8 @@ export function* findFix(
       return { changes: first, nodeId: outcome.nodeId };
     }
   }
-  // Prefers changes that help even if other copies are placed first, then ignores these copies.
+  // Prefers changes that help even if other unassigned copies are placed first. If there are no
+  // such changes, searches again without those copies.
   const alone: Trial = { ...trial, rivals: "none" };
   return (
     (yield* new FixSearch(trial, first).run()) ??
@@ -71,8 +72,8 @@ function costOf(changes: readonly Change[]): number {
 }
 
 /**
- * Extra cost of a setting: a new limit takes less effort than giving up a rule or moving a whole
- * index.
+ * Returns the extra cost of changing a setting: 0 for a limit, but more for zone awareness, which
+ * gives up a rule, and for the tier preference, which moves a whole index.
  */
 function settingCost(change: Change): number {
   if (change.kind !== "setting") return 0;

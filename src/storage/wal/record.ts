@@ -79,9 +79,10 @@ export function encodeAppend(
 }
 
 /**
- * Commit position for a record, limited to its last entry. So a record that holds a membership
- * change also shows that the previous change is committed. Otherwise, a member could restart with
- * an outdated set of voters, and elect a leader that lacks committed entries.
+ * Returns the commit position of the append, but at most the position of the record's last entry.
+ * Each record stores this position, so that a record with a membership change also shows that the
+ * previous change is committed. Otherwise, a member could restart with an outdated set of voters,
+ * and elect a leader that lacks committed entries.
  */
 function commitWith(entries: readonly Entry[], hardState?: HardState): number | undefined {
   if (hardState === undefined) return undefined;

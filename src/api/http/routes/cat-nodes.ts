@@ -50,7 +50,7 @@ interface Disk {
   readonly usedBytes: number;
 }
 
-/** Returns a cell that is empty if the disk is unknown: 0 free bytes would look like a full disk. */
+/** Leaves the cell empty if the disk usage is unknown: 0 free bytes would look like a full disk. */
 function ofDisk(cellOf: (disk: Disk) => Cell): (row: NodeRow) => Cell {
   return (row) => {
     const disk = diskOf(row);

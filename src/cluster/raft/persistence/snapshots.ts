@@ -36,8 +36,8 @@ export interface RestoredSnapshot extends SavedSnapshot {
 }
 
 /**
- * Snapshots of release 0.1.0 lack the names and addresses of members, so those of `founders` (the
- * initial members) are used.
+ * Options for reading a snapshot. Snapshots of release 0.1.0 lack the names and addresses of
+ * members, so these are taken from `founders` (the initial members).
  */
 export interface SnapshotReader {
   readonly founders: readonly PeerAddress[];

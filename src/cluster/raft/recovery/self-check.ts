@@ -216,8 +216,8 @@ export class SelfCheck {
   }
 
   /**
-   * Logs states that differ without a majority, but only after several checks: the next report
-   * often completes a majority.
+   * Logs an error if the state hashes of members differ and no hash has a majority. Waits for
+   * several checks first, because the next report of a peer often completes a majority.
    */
   #logUndecided(): void {
     const unexplained = [...this.#differing].filter((member) => !this.#outvoted.has(member));
@@ -281,7 +281,10 @@ interface PositionHash {
 /** State hash of this member at a log position. It is computed on demand, which is rare. */
 class OwnHash implements PositionHash {
   readonly logIndex: number;
-  /** Number of records that its entry changed. They stay in memory until the hash is computed. */
+  /**
+   * Number of records that the entry at `logIndex` changed. They stay in memory until the hash is
+   * computed.
+   */
   readonly changesCount: number;
   #read: (() => string) | undefined;
   #hash = "";

@@ -38,8 +38,8 @@ export interface DiskWatchDeps {
 type DiskReport = Pick<StateReport, "diskLow" | "diskCritical">;
 
 /**
- * The error may reach a client of another member, so naming the data directory does not show which
- * machine has the full disk.
+ * Advice in errors about full disks. The path of the data directory is not enough to identify the
+ * machine, because the error may reach a client of another member.
  */
 const advice = "'quidditch-admin status' shows where to free disk space";
 

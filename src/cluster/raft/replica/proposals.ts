@@ -89,7 +89,6 @@ interface WaitingCall {
 
 const transientCodes: ReadonlySet<string> = new Set<ErrorCode>(["not_leader", "no_leader"]);
 
-/** The proposals of this member that wait for their result. */
 export class Proposals {
   readonly #clock: Clock;
   /** Waiting calls, keyed by the sequence number in their tag. */
@@ -113,7 +112,6 @@ export class Proposals {
     return this.#calls.size;
   }
 
-  /** Implements `ControlPlane.propose` for an encoded command. */
   async propose(command: Uint8Array, options: ProposeOptions): Promise<Proposed> {
     if (this.#calls.size >= waitingProposalsMax) {
       throw new MasterError("overloaded", "too many proposals are waiting; try again later");
@@ -425,7 +423,10 @@ export class LeaderRoute {
     return early === undefined ? undefined : { accepted: false, ...early };
   }
 
-  /** Members with a waiting caller. Clients of any member may wait for a shard to start. */
+  /**
+   * Returns the members on which a client may wait for this command: the member that proposed it
+   * or, for the start of a shard, all members.
+   */
   #waitingMembers(command: Command, { member }: ProposalTag): readonly MemberId[] {
     if (command.kind !== "shard.started") return [member];
     return this.#deps.machine.state.directory.members.map(({ memberId }) => memberId);
@@ -484,7 +485,6 @@ export class AppendedTags {
   readonly #countMax: number;
   /** Oldest first. */
   readonly #known = new Map<string, ProposalTag>();
-  /** Highest forgotten sequence number of each process. */
   readonly #forgotten = new Map<string, number>();
 
   constructor(countMax: number) {
