@@ -220,7 +220,6 @@ function recordText([key, value]: Item): string {
   return `${JSON.stringify(key)}:${key.startsWith("token/") ? withoutHashes(value) : value}`;
 }
 
-/** Removes the hashes of the current and the previous secret from a token record. */
 function withoutHashes(value: string): string {
   return JSON.stringify(
     JSON.parse(value, (name, one: unknown) => (name === "hash" ? undefined : one)),

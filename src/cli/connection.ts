@@ -8,8 +8,9 @@ export interface Connection {
   /** At least one address of a master: `HOST:PORT` or `unix:PATH`. */
   readonly endpoints: readonly string[];
   /**
-   * For `api get` without `--endpoint`: gRPC addresses at which the masters report their HTTP
-   * ports. `endpoints` is then only a guess.
+   * gRPC addresses of masters that can report their HTTP ports, set if `api get` takes its
+   * endpoints from the environment instead of `--endpoint`. `endpoints` then only has guessed HTTP
+   * ports.
    */
   readonly apis?: readonly string[];
   /**

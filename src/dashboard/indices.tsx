@@ -205,7 +205,6 @@ function rowNameOf({ state, nodeId }: CopyCell): string {
   return state === "unassigned" ? unassignedRow : nodeId;
 }
 
-/** Lists copies without a node last. */
 function rankOf(place: string): number {
   return place === unassignedRow ? 1 : 0;
 }

@@ -194,7 +194,6 @@ function isRateChanged(before: number, now: number): boolean {
   return most >= limits.rateChangePerSecMin && Math.abs(now - before) * 2 > most;
 }
 
-/** Returns the size on a logarithmic scale with eight steps per doubling, or -1 for size 0. */
 function sizeClass(bytes: number): number {
   return bytes <= 0 ? -1 : Math.floor(Math.log2(bytes) * 8);
 }

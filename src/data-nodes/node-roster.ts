@@ -77,9 +77,10 @@ export class NodeRoster {
   }
 
   /**
-   * Marks the shards of a deleted index on each node that its `tombstone` lists. `other` is the
-   * same tombstone on the other side of the change. Skips a node if both list the same shards for
-   * it, and agree on whether the index can be restored.
+   * Marks the shards of a deleted index on each node that `tombstone` lists. `tombstone` and
+   * `other` are the versions of one tombstone before and after a change, in either order. Skips a
+   * node if both versions list the same shards for it, and agree on whether the index can be
+   * restored.
    */
   #markHolders(tombstone: Tombstone | undefined, other: Tombstone | undefined): void {
     if (tombstone === undefined) return;

@@ -80,8 +80,8 @@ export function reconcileShard(context: NodeContext, key: string): Reconciled {
 }
 
 /**
- * Returns true if another check can have another result without a change of the state or of the
- * node's copies; see shard-marks.ts.
+ * Returns true if the shard must be checked again on this node, because the result can change even
+ * if the state and the node's copies stay the same; see shard-marks.ts.
  */
 export function isOpen(
   { node }: NodeContext,

@@ -271,7 +271,9 @@ export class WorkloadTracker {
     if (node !== undefined) this.#set(node, key, entry);
   }
 
-  /** Sets or removes an entry and updates the sums, so no other method may change entries. */
+  /**
+   * Sets or removes an entry. Entries must change only here, because this also updates the sums.
+   */
   #set(node: NodeEntries, key: string, entry: Entry | undefined): void {
     const { entries } = node;
     const [before, after] = [totalOf(entries.get(key)), totalOf(entry)];

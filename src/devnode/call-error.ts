@@ -18,7 +18,6 @@ function isStatus(value: unknown): value is status {
   return typeof value === "number" && statuses.has(value);
 }
 
-/** Returns the gRPC status of an error, or INTERNAL if it has none. */
 export function statusOf(thrown: unknown): status {
   if (thrown instanceof Error && "code" in thrown && isStatus(thrown.code)) return thrown.code;
   return status.INTERNAL;

@@ -32,7 +32,7 @@ export interface DevNodeOptions {
 export interface FleetPlan {
   /** The nodes have the IDs ID-1, ID-2 and so on, and separate folders in the data directory. */
   readonly count: number;
-  /** Values of the label `zone`, assigned in rotation. If empty, all nodes keep their label. */
+  /** Values of the label `zone`, assigned in rotation. If empty, `labels` is used unchanged. */
   readonly zones: readonly string[];
 }
 

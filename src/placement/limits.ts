@@ -33,7 +33,10 @@ export const limits = {
   fairWorkloadRatio: 1.1,
   /** Above this multiple of the mean, a node also gives up copies that are not busy. */
   trimmedWorkloadRatio: 1.25,
-  /** Such a copy moves only if it causes at least this fraction of the node's excess workload. */
+  /**
+   * A copy that is not busy moves only if it causes at least this fraction of its node's excess
+   * workload.
+   */
   trimmedCopyRatioMin: 0.05,
   /**
    * Above this multiple of the mean, a node may exchange copies even if that overloads the other
@@ -46,8 +49,8 @@ export const limits = {
    */
   workloadGainRatioMin: 0.1,
   /**
-   * A copy is busy if its workload reaches the first fraction of the mean workload of a node, or
-   * the second fraction of the workload of a typical copy.
+   * A copy is busy if its workload reaches `busyCopyOfNodeRatio` of the mean workload of a node, or
+   * `busyCopyOfTypicalRatio` of the workload of a typical copy.
    */
   busyCopyOfNodeRatio: 0.02,
   busyCopyOfTypicalRatio: 0.1,
@@ -59,7 +62,7 @@ export const limits = {
   expectedMsPerSecMin: 1,
   /**
    * For a node with a high workload, operators see the busiest shards that together cause this
-   * fraction of it, up to this count.
+   * fraction of the workload, but at most `listedBusyShardsCountMax` shards.
    */
   listedWorkloadRatio: 0.7,
   listedBusyShardsCountMax: 5,
@@ -101,8 +104,8 @@ export const limits = {
   /** Maximum number of steps that one allocator run scans, for example to reserve their nodes. */
   placesPerPlanCountMax: 2_000,
   /**
-   * Maximum number of steps of one kind that wait for a recovery slot. At this limit, later steps
-   * are not checked.
+   * Maximum number of steps of one kind (forced moves, role swaps or other moves) that wait for a
+   * recovery slot. At this limit, later steps are not checked.
    */
   waitingMovesCountMax: 250,
   /** Number of nodes with the fewest copies that are checked before all others. */
@@ -116,7 +119,7 @@ export const limits = {
   exchangesCountMax: 16,
   /** Maximum number of waiting shards that are checked when one recovery slot becomes free. */
   releasedPerRoomCountMax: 8,
-  /** Minimum size at which invalid entries are removed from a queue of times. */
+  /** Minimum number of entries at which a `TimeQueue` removes those that are no longer valid. */
   timeQueueSweepCountMin: 64,
   /** Maximum time for which a node that left delays rebalancing. */
   awaitedNodeMsMax: 3_600_000,

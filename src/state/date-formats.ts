@@ -14,7 +14,6 @@ const names: ReadonlySet<string> = new Set(
   year_month year_month_day`.split(/\s+/),
 );
 
-/** Returns the first letter that is invalid in a Java date pattern, if there is one. */
 export function unknownDateLetter(format: string): string | undefined {
   const patterns = format.split("||").filter((one) => !names.has(one.replace(/^strict_/, "")));
   const letters = patterns.map((one) => one.replace(/'[^']*'/g, "")).join("");

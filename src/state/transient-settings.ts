@@ -44,7 +44,6 @@ function isMark(key: string): boolean {
   return key.startsWith(markPrefix);
 }
 
-/** Returns the settings in effect, without the marks. */
 export function settingsInEffect(settings: Settings): Settings {
   const { persistent, transient } = settingLayers(settings);
   return Object.keys(transient).length === 0 ? persistent : { ...persistent, ...transient };
@@ -83,8 +82,8 @@ function valueAfter(changes: Changes, settings: Settings, name: string): string 
 }
 
 /**
- * Makes the changed settings persistent by removing their marks, unless `changes` contains the
- * mark.
+ * Extends `changes` so that each changed setting loses its mark and becomes persistent. A mark that
+ * `changes` already sets or removes is not touched.
  */
 export function overridingTransient(settings: Settings, changes: Changes): Changes {
   const marks = Object.keys(changes)

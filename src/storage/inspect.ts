@@ -192,7 +192,6 @@ interface InspectedBatch {
   readonly recordCount: number;
   /** Last position of the log after this batch. */
   readonly lastLogIndex: number;
-  /** Undefined if there are no entries. */
   readonly entries: EntryRange | undefined;
   readonly vote: { readonly term: number; readonly vote: number } | undefined;
   readonly commit: number | undefined;

@@ -50,7 +50,6 @@ export interface ForwardedCall<Request, Response> {
   readonly method: LeaderMethod;
   readonly request: Request;
   readonly context: CallContext;
-  /** Replaces the default decoder of the response. */
   readonly decode?: (bytes: Buffer) => Response;
 }
 

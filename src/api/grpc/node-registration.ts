@@ -174,9 +174,9 @@ async function register(
 
 /**
  * Removes from a registration the capabilities that masters of an older release cannot decode.
- * After the upgrade, the node registers again: see {@link LateCapabilities}. The newest state is
- * read, because a new member does not know the feature version yet, which shows whether the upgrade
- * is finished.
+ * After the upgrade, the node registers again: see {@link LateCapabilities}. The feature version
+ * shows whether the upgrade is finished. The read of that version is linearizable, because the
+ * local state of a new member does not have it yet.
  */
 async function withDecodableCapabilities(
   command: NodeRegister,

@@ -84,7 +84,6 @@ function indexSettingProblem(name: string, value: string | null): ValueProblem |
   return { reason: `unknown setting [${name}] ${adviceFor(name)}` };
 }
 
-/** Maximum edit distance at which a known name is suggested. */
 const suggestionDistanceMax = 3;
 
 function adviceFor(name: string): string {
@@ -108,7 +107,10 @@ interface SettingsTarget {
   readonly scope: Scope;
   /** `persistent`, `transient` or the name of the index, for error messages. */
   readonly kind: string;
-  /** Names of settings that are set or can be reset. */
+  /**
+   * Names that a reset can match: the stored settings and, for an index, the settings that masters
+   * use and that can change.
+   */
   readonly stored: readonly string[];
   /** True if static settings may change, which is the case while an index is closed. */
   readonly acceptsStatic?: boolean;

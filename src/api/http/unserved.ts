@@ -11,7 +11,7 @@ import { openSearchPaths, pathPattern } from "./opensearch-paths.js";
 
 interface KnownPath {
   readonly parts: readonly string[];
-  /** Methods that OpenSearch or a master accepts, of which `served` has those of a master. */
+  /** Methods that OpenSearch or a master accepts. `served` is the subset that a master accepts. */
   readonly methods: Set<string>;
   readonly served: Set<string>;
 }
@@ -82,7 +82,8 @@ interface TextResponse {
 }
 
 /**
- * Returns undefined if the route that fastify has matched can serve the request.
+ * Returns the error response for an unserved request, or undefined if the route that fastify has
+ * matched can serve the request.
  *
  * @throws MasterError or RestError
  */
@@ -143,7 +144,7 @@ function send(reply: FastifyReply, { status, error, allowed = [] }: TextResponse
   reply.code(status);
   if (allowed.length > 0) reply.header("allow", allowed.join(", "));
   if (error === undefined) reply.type("text/plain; charset=utf-8").send("");
-  // OpenSearch adds the status only if the path exists.
+  // OpenSearch's body has the field `status` only if the path exists.
   else reply.send(status === 400 ? { error } : { error, status });
 }
 

@@ -46,7 +46,6 @@ export function metaOf(state: MachineState, clusterUuid: string): MachineMeta {
   return { clusterUuid, directory, leader, timeMs, hash, version: cluster.version };
 }
 
-/** Hashes one item of the state to the first 128 bits of its SHA-256. */
 export function hashText(text: string): bigint {
   return BigInt(`0x${digest("sha256", text, "hex").slice(0, 32)}`);
 }

@@ -252,7 +252,7 @@ export class RingCleaner {
       // Undefined if the object was reused or its version is unknown.
       const version = versionOf(position);
       const answer = version === undefined ? undefined : await ring.put(position, "", version);
-      // An object whose update was rejected is emptied after the next snapshot.
+      // If the update was rejected, keeps the object listed, to retry after the next snapshot.
       const isRejected = answer?.kind === "refused";
       if (!isRejected && this.#large.get(place)?.position === position) this.#forget(place);
       await pause(clock, emptyingPauseMs);

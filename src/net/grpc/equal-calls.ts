@@ -154,7 +154,8 @@ export class EqualCalls implements ServedCall {
 }
 
 /**
- * The test for equality covers two calls without a deadline, because Infinity - Infinity is NaN.
+ * True if two deadlines are close enough for their calls to be joined. `===` is needed for two
+ * calls without a deadline, because Infinity - Infinity is NaN.
  */
 function isNear(aMs: number, bMs: number): boolean {
   return aMs === bMs || Math.abs(aMs - bMs) <= sharedDeadlineMs;

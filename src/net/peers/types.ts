@@ -137,7 +137,6 @@ export interface StateReport {
    * announced, if this member has applied it.
    */
   readonly hashLogIndex: number;
-  /** True if the disk of the data directory is nearly full. */
   readonly diskLow: boolean;
   /** True if the disk is so full that the member accepts no entries. */
   readonly diskCritical: boolean;

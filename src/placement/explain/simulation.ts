@@ -58,7 +58,7 @@ export class Simulation {
     return registered;
   }
 
-  /** Returns true if the command and all its items are accepted. */
+  /** Applies a command, and returns true if the command and all its items are accepted. */
   apply(command: Command): boolean {
     return this.refusalOf(command) === undefined;
   }

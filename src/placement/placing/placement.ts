@@ -21,7 +21,8 @@ export type PlaceFound =
       readonly kind: "none";
       readonly decision: Decision;
       /**
-       * Node that may have the copy later, for example when it has a free recovery slot, if any.
+       * Node that may have the copy later, for example once it has a free recovery slot, or
+       * undefined if there is no such node.
        */
       readonly node: NodeRecord | undefined;
     };

@@ -115,7 +115,8 @@ interface ShardTask {
 }
 
 /**
- * Waits for no time or node: the shard is checked again after its decision was applied or rejected.
+ * Parks a shard without a timer or a node to wait for: the shard is checked again after the
+ * allocator's decision about it was applied or rejected.
  */
 const untilChanged: Parking = { waitsFor: [], atMs: undefined };
 

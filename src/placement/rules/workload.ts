@@ -27,7 +27,6 @@ export function fairWorkload(mean: number): number {
   return (highWorkload(mean) * limits.fairWorkloadRatio) / limits.highWorkloadRatio;
 }
 
-/** If a node has a high workload, returns the busiest copies that cause most of it. */
 export function causesOfHighWorkload(node: NodeWorkload, mean: number): CopyWorkload[] {
   if (node.msPerSec <= highWorkload(mean)) return [];
   const causes: CopyWorkload[] = [];

@@ -33,7 +33,7 @@ export interface CertificateMisuse {
   readonly listener: string;
   readonly from: string;
   readonly subject: string;
-  /** One of a fixed set of texts. */
+  /** Reason for which the listener refused the certificate, from a fixed set of texts. */
   readonly reason: string;
 }
 
@@ -103,7 +103,6 @@ export class CertificateFiles {
     return validityProblems(this.paths, this.#material, this.#deps.clock.wallMs());
   }
 
-  /** Negative if the certificate has expired. */
   get leftMs(): number {
     return this.endMs - this.#deps.clock.wallMs();
   }

@@ -496,7 +496,10 @@ export class LeaderAdmin {
     return { isReachable: this.#isReachable(memberId), lagEntriesCount: this.#lagOf(progress) };
   }
 
-  /** Uses the position that the member last reported until this leader knows its match index. */
+  /**
+   * Returns the number of entries that a member lacks, based on its last report until this leader
+   * knows its match index.
+   */
   #lagOf(progress: ProgressView | undefined, reported = { lastLogIndex: 0 }): number {
     const { lastLogIndex } = this.#deps.replica.view();
     if (progress === undefined) return 0;

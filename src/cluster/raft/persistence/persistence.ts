@@ -58,7 +58,6 @@ export class Persistence {
   #taking: Promise<void> | undefined;
   #installed: { readonly state: MachineState; readonly mark: AppliedMark } | undefined;
 
-  /** The entries in `applied` that follow `lastSnapshot` count towards the next snapshot. */
   constructor(deps: PersistenceDeps, lastSnapshot: SnapshotSize, applied: readonly Entry[]) {
     this.#deps = deps;
     this.#lastSnapshot = lastSnapshot;

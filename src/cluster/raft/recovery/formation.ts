@@ -177,8 +177,9 @@ function severalClusters(verdicts: readonly PeerVerdict[]): FormationStep {
 }
 
 /**
- * If the cluster lists this member as a voter but not as a founder, this member has lost its
- * cluster record, and with it votes and acknowledged entries.
+ * Decides on the response of a peer that belongs to a cluster. If that cluster lists this member as
+ * a voter but not as a founder, the member is refused: it has lost its cluster record, and with it
+ * votes and acknowledged entries.
  */
 function decideForCluster(
   address: string,

@@ -139,8 +139,8 @@ export async function requestRejoin(self: RejoiningMember, deps: HealingDeps): P
 }
 
 /**
- * Keeps the recorded address unless another member responds there: the others may know this member
- * by a name, while it knows only its IP address.
+ * Returns the recorded address of the previous identity, unless another member responds there: the
+ * others may know this member by a host name, while it knows only its IP address.
  */
 function ownAddress(
   self: RejoiningMember,
