@@ -10,7 +10,6 @@ import type { Terminal } from "./terminal.js";
 /** Fields with the name of an object, in order of preference. */
 const nameFields = ["index_name", "node_id", "name", "id", "member_id", "file"];
 
-/** Returns a terminal that converts each JSON document before it prints it. */
 export function withOutputFormat(terminal: Terminal, form: OutputForm): Terminal {
   if (form === "table" || form === "json") return terminal;
   const out = (text: string): void => {

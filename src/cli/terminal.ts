@@ -16,7 +16,7 @@ export interface Terminal {
   readonly paint?: (colour: Colour, text: string) => string;
   /** Replaces the last progress text ("" clears it), if stderr is a terminal. */
   readonly showProgress?: (text: string) => void;
-  /** Asks a yes/no question. Omitted if stdin is not a terminal, as in scripts. */
+  /** Omitted if stdin is not a terminal, as in scripts. */
   readonly ask?: (question: string) => Promise<boolean>;
 }
 

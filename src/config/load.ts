@@ -312,7 +312,8 @@ function findFile(sources: ConfigSources, explicit: string | undefined): FoundFi
       "access, or use --config";
     throw badFile(machineFolder, text);
   }
-  // Skips these directories if they are inaccessible, because they can belong to another user.
+  // Skips `~/.quidditch` and the working directory if they are inaccessible, because they can
+  // belong to another user.
   const userFolders = [...(home ? [`${home}/.quidditch`] : []), "."].filter(sources.mayEnter);
   for (const folder of [machineFolder, ...userFolders]) {
     for (const extension of ["yaml", "yml", "json"]) {

@@ -191,19 +191,16 @@ export function When(props: { readonly atMs: number; readonly nowMs: number }): 
   );
 }
 
-/** Formats a number such as `12,345`. */
 export function number(value: number): string {
   return value.toLocaleString("en-US", { maximumFractionDigits: value < 10 ? 1 : 0 });
 }
 
-/** `1 shard`, `2 shards`. */
 export function counted(count: number, one: string, many: string = `${one}s`): string {
   return `${count.toLocaleString("en-US")} ${count === 1 ? one : many}`;
 }
 
 const byteUnits = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
 
-/** Formats a size such as `1.5 GiB`, or a dash if it is unknown. */
 export function bytes(value: number | null): string {
   if (value === null) return "–";
   const step = Math.min(byteUnits.length - 1, Math.floor(Math.log2(Math.max(1, value)) / 10));

@@ -95,8 +95,8 @@ export class NodeTracker {
    */
   orderEndedAtMs: number = -Infinity;
   /**
-   * True if the state lists exactly the dangling shards of the last report: those that no index in
-   * the state explains (see shard-fate.ts).
+   * True if the state lists exactly the dangling shards of the last report: shards that the state
+   * neither lists as copies nor marks for deletion (see shard-fate.ts).
    */
   danglingSettled = false;
   danglingProposed = false;

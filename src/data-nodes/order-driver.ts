@@ -195,7 +195,10 @@ export class OrderDriver {
     if (reconciled.recovering !== true) tracker.begun.delete(key);
   }
 
-  /** Returns the number of unmarked shards that it has checked. */
+  /**
+   * Checks up to `countMax` unmarked shards, marks those that the normal checks have overlooked,
+   * and returns the number of checked shards.
+   */
   #review(tracker: NodeTracker, context: NodeContext, countMax: number): number {
     const { marks, nodeId } = tracker;
     if (!marks.hasUnreviewed) return 0;
@@ -221,8 +224,8 @@ export class OrderDriver {
     const finished: string[] = [];
     const { view } = this.#session;
     const { deleted, deleting } = view.load(tracker.nodeId);
-    // On a node without `peer_recovery`, an operator may have removed the files of a restorable
-    // index.
+    // On a node without `peer_recovery`, this also checks deleted indices that can still be
+    // restored, because an operator may have removed their files.
     const uuids = hasCapability(tracker.record, "peer_recovery")
       ? deleting
       : [...deleted.values()].flatMap((some) => [...some]);
@@ -245,7 +248,10 @@ export class OrderDriver {
     return finished;
   }
 
-  /** Updates the state's list of the node's dangling shards: those that no index explains. */
+  /**
+   * Updates the state's list of the node's dangling shards: shards on the node that the state
+   * neither lists as copies nor marks for deletion.
+   */
   #syncDangling(tracker: NodeTracker, context: NodeContext): void {
     if (tracker.danglingSettled || tracker.danglingProposed) return;
     const dangling = normalized(tracker.marks.dangling);
@@ -271,7 +277,7 @@ function processOf({ record }: NodeTracker): { readonly process?: ReportingProce
   return processUuid === "" ? {} : { process: { nodeId, processUuid } };
 }
 
-/** Sorts and limits the list like the state does. */
+/** Sorts and truncates the list in the same way as the state machine. */
 function normalized(list: readonly DanglingShard[]): DanglingShard[] {
   const sorted = [...list].sort(compareDangling);
   return sorted

@@ -81,13 +81,16 @@ export const limits = {
    * `nodesCountMax` because a node with an intent need not be registered.
    */
   intentsCountMax: 10_000,
-  /** At this limit, a new token replaces the one that expired first, or is rejected if none has. */
+  /**
+   * At this limit, a new token replaces the token that expired first. If no token has expired, the
+   * new one is rejected.
+   */
   tokensCountMax: 1_000,
   tokenNameLengthMax: 255,
   templatesCountMax: 2_000,
   templateNameLengthMax: 255,
   /** All templates together. */
   templatesLengthMax: 33_554_432,
-  /** Each master can record its own backups, so this is enough for several backups of each. */
+  /** Records of backups, enough for several per master if each master makes its own backups. */
   backupsCountMax: 32,
 } as const;

@@ -153,8 +153,8 @@ function lostMasterFindings(facts: ClusterFacts): Finding[] {
 }
 
 /**
- * Reports the automatic replacement of lost masters, but only while a master does not answer,
- * whereas `member list` always shows it.
+ * Returns findings about the automatic replacement of lost masters, but only while a master does
+ * not answer. `member list` shows the status of the replacement at all times.
  */
 function replacementFindings({
   leaderId,

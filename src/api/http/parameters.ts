@@ -149,7 +149,10 @@ const selectionFlags: readonly string[] = [
   ...["ignore_unavailable", "allow_no_indices", "ignore_throttled"],
 ];
 
-/** Runs before the handler, so an invalid flag changes nothing. A flag without a value is true. */
+/**
+ * Validates a flag before the handler runs, so that a request with an invalid flag changes nothing.
+ * A flag without a value is true.
+ */
 function requireFlag(name: string, value: string): void {
   if (["", "true", "false"].includes(value)) return;
   const type = "illegal_argument_exception";

@@ -101,7 +101,6 @@ export async function measureProcess({
   };
 }
 
-/** Sum of all series of a metric. 0 if there are none. */
 async function sumOf(registry: Registry, name: string): Promise<number> {
   const metric = await registry.getSingleMetric(name)?.get();
   return (metric?.values ?? []).reduce((sum, { value }) => sum + value, 0);

@@ -56,7 +56,10 @@ const metadataFields: readonly string[] = [
   ...["_nested_path", "_routing", "_seq_no", "_source", "_version"],
 ];
 
-/** Returns the fields whose full names match. Objects are not fields. */
+/**
+ * Returns the fields whose full names pass `isSelected`. For a field of type `object`, only the
+ * fields inside it can be returned.
+ */
 export function selectedFields(
   mappings: Mappings,
   isSelected: (name: string) => boolean,

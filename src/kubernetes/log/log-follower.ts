@@ -193,7 +193,8 @@ export class LogFollower {
     { kind, why }: Extract<WriteResult, { readonly why: string }>,
   ): void {
     this.#note(`the Kubernetes API rejected a write to the log: ${why}`);
-    // Before the first position, there is no log that could have been deleted.
+    // A missing object counts as damage, except in the write of the log's first position: until
+    // then, there is no log that could have been deleted.
     const before = Math.max(position - this.#deps.ring.size, 1);
     if (kind === "gone" && position > this.#base + 1) this.#fail(damage.deleted(before));
   }
@@ -409,7 +410,7 @@ export class LogFollower {
     const [first] = decodeBatch(data) ?? [];
     const copier = first && takeoverLeader(first);
     if (copier !== undefined) {
-      // The snapshot may never follow, because the move was cancelled.
+      // A move to this log has begun, but its snapshot never follows if the move was cancelled.
       this.#fail(damage.takenOver(copier));
       return;
     }

@@ -58,7 +58,6 @@ class ResourceController {
   readonly #cluster: ViewReconciler;
   readonly #timers = new Map<Subject, TimerHandle>();
   readonly #failures = new Map<Subject, number>();
-  /** Subject that is being reconciled. */
   #subject: Subject = "cluster";
   /**
    * After a status update, a subject waits until this monotonic time, so that it does not delay
@@ -375,8 +374,8 @@ interface Entry<Key> {
 }
 
 /**
- * An entry is outdated if its key was queued again or taken. Outdated entries are removed when they
- * outnumber the valid ones by more than this.
+ * An entry of {@link WorkQueue} is outdated if its key was queued again or taken from the queue.
+ * Outdated entries are removed when they outnumber the valid ones by more than this.
  */
 const outdatedCountMax = 1_000;
 

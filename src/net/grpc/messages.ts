@@ -26,7 +26,7 @@ export interface MessageRules {
 
 export class MessageReader {
   readonly #rules: MessageRules;
-  /** An incomplete message. The buffer may be larger. */
+  /** An incomplete message, in the first `#partBytes` bytes of this buffer. */
   #part: Buffer = emptyBuffer;
   #partBytes = 0;
 

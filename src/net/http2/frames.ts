@@ -309,7 +309,7 @@ export class OpenHeaderBlock {
   }
 }
 
-/** Settings of the other side. Undefined if it has not sent them. */
+/** Settings of the other side. A field is undefined if the SETTINGS frame omits that setting. */
 export interface PeerSettings {
   readonly windowBytes: number | undefined;
   readonly frameBytesMax: number | undefined;

@@ -359,8 +359,8 @@ export class PeerLink {
     const fields = { event: "peer-refused-hello", reason: error.details, ...this.#logFields() };
     // Members that start at the same time can meet before they have formed their cluster.
     if (code === "noCluster") this.#log.debug(fields, "a peer is still starting");
-    // If a member is silent, its previous addresses are tried repeatedly. Other members may be
-    // there now.
+    // While a peer does not respond, the link keeps trying its previous addresses. Other members
+    // may use these addresses now, so this refusal is expected.
     else if (code === "wrongReceiver") {
       this.#log.debug(
         { ...fields, event: "peer-not-there" },

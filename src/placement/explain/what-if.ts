@@ -46,9 +46,7 @@ export type PlanApplication =
       readonly stale: readonly { readonly indexName: string; readonly shard: number }[];
     };
 
-/**
- * Plans the steps after hypothetical changes, using a planner without data from `createPlanner`.
- */
+/** Plans the steps after hypothetical changes. `createPlanner` must return a new, empty planner. */
 export function planWhatIf(
   view: ClusterView,
   leaderStats: LeaderStats,
@@ -97,7 +95,10 @@ export function applyPlan(
   return { ok: true, commands: commandsOf(hypothetical), batches };
 }
 
-/** Returns the commands for the changes that do not need new or lost nodes. */
+/**
+ * Returns the commands for the hypothetical settings and drains. Adding or losing a node has no
+ * command.
+ */
 function commandsOf(hypothetical: Hypothetical): Command[] {
   const { drain, settings, indexSettings } = hypothetical;
   const commands: Command[] = [];

@@ -136,7 +136,7 @@ export class WorkerPlanner implements PlannerPort {
         items.push(packed);
         copies += 1;
         if (packed.kind !== "packedIndex") continue;
-        // The cells of an index are transferred, not copied.
+        // The array with the packed copies of an index is transferred to the thread, not copied.
         buffers.push(packed.cells.buffer);
         copies += packed.shardsCount * packed.width;
       }

@@ -19,7 +19,6 @@ import { once } from "node:events";
 import { pipeline } from "node:stream/promises";
 import { createGzip } from "node:zlib";
 
-/** The content is a file to copy, a text, or the target of a link. */
 export type StagedFile = { readonly path: string; readonly executable?: boolean } & (
   { readonly from: string } | { readonly text: string | Uint8Array } | { readonly link: string }
 );

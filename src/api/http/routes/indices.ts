@@ -134,7 +134,7 @@ async function createIndex(change: ChangeRequest, deps: HttpDeps): Promise<unkno
 }
 
 /**
- * Creates an index. Returns true if its copies became active in time.
+ * Returns true if the copies of the new index became active in time.
  *
  * @throws MasterError or RestError
  */

@@ -40,7 +40,6 @@ import { threadProgram } from "../../../host/thread-program.js";
 import type { AppliedRecord, ItemPass } from "../../../storage/sealed-items.js";
 import { readingYoungMegabytesMax } from "../../limits.js";
 
-/** The states that were found in the state store and in the snapshot files. */
 export interface SavedStates {
   /** State of the state store, if it is intact. */
   readonly stored: MachineState | undefined;
@@ -58,7 +57,6 @@ export interface SavedStates {
   readonly witnesses: readonly LogWitness[];
 }
 
-/** The state store and the snapshot files of a member. */
 export class Stores {
   readonly store: StateStore;
   readonly snapshots: SnapshotStore;

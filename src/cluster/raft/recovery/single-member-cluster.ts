@@ -53,7 +53,8 @@ export function isEmptyAfterReplay(
 /** Adds the founders that have invited this member to its options, unless peers are configured. */
 export function withFounders(options: MemberOptions, { founders }: Identity): MemberOptions {
   if (founders === undefined || options.peers.length > 0) return options;
-  // Some options are getters, because they may change.
+  // Copies property descriptors instead of values, because some options are getters whose values
+  // may change.
   const own = Object.getOwnPropertyDescriptors(options);
   return Object.defineProperties({ ...options }, { ...own, peers: { value: founders } });
 }

@@ -65,7 +65,6 @@ export interface DriverEvents {
   onSnapshotOffered(message: SnapshotMessage): void;
   /** This member is about to send a vote or pre-vote for another member. */
   onVoteGranted(): void;
-  /** The driver has stopped because of an error. */
   onFatal(error: unknown): void;
 }
 
@@ -336,7 +335,8 @@ export class Driver {
   #onMessage(message: Message): void {
     const isNewSnapshot =
       message.kind === "snapshot" && message.snapshot.logIndex > this.appliedLogIndex;
-    // The response of the core to an old snapshot stops the leader from offering it again.
+    // An offer of an old snapshot goes to the core, whose response stops the leader from repeating
+    // the offer.
     if (isNewSnapshot) this.#deps.events.onSnapshotOffered(message);
     else this.#step(message);
   }
@@ -347,7 +347,8 @@ export class Driver {
       message.kind === "append" &&
       message.entries.length === 0 &&
       message.commit > node.standing().commit;
-    // Any other message may be a retry because a response was lost, so it always gets a response.
+    // The response may be skipped only for a message that just raises the commit position. Any
+    // other message may be a retry after a lost response.
     if (!isCommitUpdate) this.#lastAppendResponse = undefined;
     node.step(message);
   }
