@@ -23,7 +23,7 @@ const crcDigits = 8;
 
 /** The contents cannot be trusted. The message is the reason to rebuild the store. */
 export class UntrustedStoreError extends Error {
-  override readonly name = "Doubt";
+  override readonly name = "UntrustedStoreError";
 }
 
 export function reasonOf(error: unknown): string {

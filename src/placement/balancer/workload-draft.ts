@@ -92,6 +92,7 @@ export class WorkloadDraft {
     const surplus = this.surplus(node);
     if (surplus <= 0 || this.rests(index, index.shardOf(at))) return 0;
     const workload = copyWorkload(index, at);
+    // A very small surplus is rounded up, so that nearly idle copies never move.
     const least = Math.max(surplus, this.meanAt(node) * limits.trimmedCopyRatioMin);
     return workload >= least * limits.trimmedCopyRatioMin ? workload : 0;
   }

@@ -63,7 +63,7 @@ export interface Caller {
   readonly name: string;
   /**
    * Method of authentication. A caller without a certificate or token has `plain` if it connects
-   * without TLS, and the last value of this union type if it connects over TLS.
+   * without TLS, and `nobody` if it connects over TLS.
    */
   readonly via: "certificate" | "token" | "socket" | "plain" | "nobody";
   readonly roles: readonly AccessRole[];

@@ -39,7 +39,7 @@ export interface GateOptions {
   readonly isRequired: boolean;
   /**
    * Treatment of TLS clients without a certificate, which are refused if this is undefined. With
-   * `plain`, they have the same permissions as in plain text. With the other value, they have no
+   * `plain`, they have the same permissions as in plain text. With `nobody`, they have no
    * role unless they send a token.
    */
   readonly uncertified: "nobody" | "plain" | undefined;
