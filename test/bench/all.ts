@@ -23,6 +23,8 @@ interface Chapter {
   readonly run: (run: Run) => Promise<Part>;
   /** For each round of the whole. */
   readonly roundsFactor: number;
+  /** Rounds in each turn of a comparison with another build. Default: `roundsFactor`. */
+  readonly turnRounds?: number;
 }
 
 /** The planner's own run measures `scale` too; a quick one leaves the planner out. */
@@ -30,9 +32,9 @@ const planner: Chapter = { title: "planner, large states", run: benchPlan, round
 const scale: Chapter = { title: "large states", run: benchScale, roundsFactor: 1 };
 
 const clusters: readonly Chapter[] = [
-  { title: "reads of a search", run: benchSearchReads, roundsFactor: 1 },
-  { title: "writes", run: benchWrite, roundsFactor: 1 },
-  { title: "linearizable reads", run: benchRead, roundsFactor: 1 },
+  { title: "reads of a search", run: benchSearchReads, roundsFactor: 1, turnRounds: 5 },
+  { title: "writes", run: benchWrite, roundsFactor: 1, turnRounds: 5 },
+  { title: "linearizable reads", run: benchRead, roundsFactor: 1, turnRounds: 5 },
   { title: "new indices", run: benchReady, roundsFactor: 1 },
   { title: "orders", run: benchOrders, roundsFactor: 1 },
   { title: "failover", run: benchFailover, roundsFactor: 4 },
@@ -48,11 +50,13 @@ function chaptersOf(run: Run, folder: string | undefined): readonly Chapter[] {
     ];
   }
   const memory: Chapter = { title: "memory", run: benchMemory, roundsFactor: 1 };
-  return [...clusters, scale, memory].map(({ title, run: benchmark, roundsFactor }) => ({
-    title,
-    run: (part) => compareWithBaseline(benchmark, part, { folder, turnRounds: roundsFactor }),
-    roundsFactor: 1,
-  }));
+  return [...clusters, scale, memory].map(
+    ({ title, run: benchmark, roundsFactor, turnRounds = roundsFactor }) => ({
+      title,
+      run: (part) => compareWithBaseline(benchmark, part, { folder, turnRounds }),
+      roundsFactor: 1,
+    }),
+  );
 }
 
 export async function benchAll(run: Run): Promise<Part> {

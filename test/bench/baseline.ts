@@ -1,12 +1,15 @@
 /**
  * Compares this build with another one, the baseline: both run the same benchmark by turns, each
  * time with new processes. The ratio of each figure is taken in each turn, and the median counts.
+ * Benchmarks that call `giveTurn` keep both clusters running and alternate after each load, because
+ * the speed of a shared machine changes within seconds.
  */
 import { assertDefined } from "../../src/base/assert.js";
 import type { Run } from "./compare.js";
 import { Lifetime } from "./lifetime.js";
 import { formatTable, type Figure, type Part } from "./report.js";
 import { median } from "./statistics.js";
+import { Turns } from "./turns.js";
 
 type Benchmark = (run: Run) => Promise<Part>;
 
@@ -24,21 +27,22 @@ export async function compareWithBaseline(
 ): Promise<Part> {
   const turns: Turn[] = [];
   for (let turn = 1; turn <= run.rounds; turn += 1) {
+    const order = new Turns();
     const measure = (build: string | undefined): Promise<readonly Figure[]> => {
       const who = build === undefined ? "this build" : "baseline";
       const say = (text: string): void => {
         run.say(`turn ${String(turn)} of ${String(run.rounds)}, ${who}: ${text}`);
       };
-      return figuresOf(benchmark, { ...run, rounds: baseline.turnRounds, build, say });
+      const rounds = baseline.turnRounds;
+      return order.run((giveTurn) =>
+        figuresOf(benchmark, { ...run, rounds, build, say, giveTurn }),
+      );
     };
     // The build that runs second may find a warmer machine.
-    if (turn % 2 === 1) {
-      const own = await measure(undefined);
-      turns.push({ own, baseline: await measure(baseline.folder) });
-    } else {
-      const other = await measure(baseline.folder);
-      turns.push({ own: await measure(undefined), baseline: other });
-    }
+    const early = turn % 2 === 1 ? measure(undefined) : undefined;
+    const other = measure(baseline.folder);
+    const [own, figures] = await Promise.all([early ?? measure(undefined), other]);
+    turns.push({ own, baseline: figures });
   }
   return {
     lines: [

@@ -26,6 +26,8 @@ export interface Run {
   readonly lifetime: Lifetime;
   /** Folder of another build that is measured instead of this one. */
   readonly build?: string | undefined;
+  /** Lets the other build run its next load. Only set while two builds are compared. */
+  readonly giveTurn?: () => Promise<void>;
   /** Progress, for whoever waits; not part of the report. */
   readonly say: (text: string) => void;
 }
@@ -56,7 +58,7 @@ export async function benchWrite(run: Run): Promise<Part> {
     );
     return [ours, peer];
   });
-  const outcomes = await contest(contenders, { ...plan, rounds: run.rounds }, run.say);
+  const outcomes = await contest(contenders, { ...plan, ...run }, run.say);
   return {
     lines: [
       "CreateIndex (1 shard, 0 replicas, wait_for_active_shards 0) beside an etcd put of the " +
@@ -116,7 +118,7 @@ export async function benchRead(run: Run): Promise<Part> {
       contenderOf(etcd, what, (client) => client.get(key)),
     );
   }
-  const outcomes = await contest(contenders, { ...plan, rounds: run.rounds }, run.say);
+  const outcomes = await contest(contenders, { ...plan, ...run }, run.say);
   return {
     lines: [
       "linearizable reads on a follower: GetIndexMetadata, and GetClusterState with the routing of " +
@@ -139,7 +141,9 @@ async function startBoth(run: Run): Promise<{ masters: Masters; etcd: EtcdCluste
   run.say("starting the clusters");
   const [masters, etcd] = await Promise.all([
     Masters.start(run),
-    etcdVersion() === undefined ? undefined : EtcdCluster.start(run.lifetime),
+    etcdVersion() === undefined || run.giveTurn !== undefined
+      ? undefined
+      : EtcdCluster.start(run.lifetime),
   ]);
   return { masters, etcd };
 }

@@ -36,6 +36,8 @@ export interface Plan {
   readonly rounds: number;
   readonly oneClientMs: number;
   readonly manyClientsMs: number;
+  /** Called before each load. */
+  readonly giveTurn?: () => Promise<void>;
   /** Calls of the unmeasured load, one client's apart; absent = as many as it takes to compile. */
   readonly warmUpCounts?: { readonly one: number; readonly many: number };
 }
@@ -101,6 +103,7 @@ export async function contest(
   say("warm-up");
   const warmUpCounts = plan.warmUpCounts ?? warmUpDefaults;
   for (const { calls } of contenders) {
+    await plan.giveTurn?.();
     const all = await calls();
     await warmUp(all, warmUpCounts.many);
     await warmUp(all.slice(0, 1), warmUpCounts.one);
@@ -108,10 +111,12 @@ export async function contest(
   for (let round = 1; round <= plan.rounds; round += 1) {
     say(`round ${String(round)} of ${String(plan.rounds)}`);
     for (const tally of tallies) {
+      await plan.giveTurn?.();
       const first = assertDefined((await tally.contender.calls())[0], "a contender has clients");
       tally.one.push(await runLoad(tally, [first], plan.oneClientMs));
     }
     for (const tally of tallies) {
+      await plan.giveTurn?.();
       const calls = await tally.contender.calls();
       tally.many.push(await runLoad(tally, calls, plan.manyClientsMs));
     }

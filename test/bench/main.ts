@@ -39,9 +39,9 @@ interface Benchmark {
 
 const benchmarks: ReadonlyMap<string, Benchmark> = new Map([
   ["all", { run: benchAll, defaultRounds: 5 }],
-  ["write", { run: benchWrite, defaultRounds: 4 }],
-  ["read", { run: benchRead, defaultRounds: 5 }],
-  ["search", { run: benchSearchReads, defaultRounds: 5 }],
+  ["write", { run: benchWrite, defaultRounds: 4, turnRounds: 5 }],
+  ["read", { run: benchRead, defaultRounds: 5, turnRounds: 5 }],
+  ["search", { run: benchSearchReads, defaultRounds: 5, turnRounds: 5 }],
   ["ready", { run: benchReady, defaultRounds: 3 }],
   ["orders", { run: benchOrders, defaultRounds: 1 }],
   ["node-calls", { run: benchNodeCalls, defaultRounds: 5 }],

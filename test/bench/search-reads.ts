@@ -108,6 +108,7 @@ async function contest(run: Run, contenders: readonly Contender[]): Promise<read
   });
   for (let round = 0; round <= run.rounds; round += 1) {
     for (const { target, results } of contenders) {
+      await run.giveTurn?.();
       const { address, pids } = await target();
       const calls = { address, method, request, callersCount, connectionsCount };
       const result = await runRawLoad(run, { ...calls, seconds: loadSeconds }, pids);
