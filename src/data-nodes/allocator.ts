@@ -142,9 +142,9 @@ export class Allocator {
     this.#missingSinceMs = undefined;
     this.#isDue = false;
     const { view } = this.#session;
-    // Proposes nothing if a node is healthy, because it can take the shards once it is ready. The
-    // command also needs the feature `noPlace`, which a new cluster enables shortly after its first
-    // election. That state change runs this method again.
+    // Proposes nothing if a node is healthy, because it can take the shards once it is ready.
+    // Shards can only be marked as unassignable once the feature `noPlace` is enabled. A new
+    // cluster enables it shortly after its first election, which runs this method again.
     const hasNode = view.dataNodes.some(({ status }) => status === "healthy");
     if (hasNode || !isEnabled(view.state, "noPlace")) return;
     view.pending.releaseDue(nowMs);

@@ -44,7 +44,7 @@ export interface LeaderQueries {
   moves(): UpcomingMoves | undefined;
   /** Figures of a node, or undefined if it is not a registered data node. */
   nodeFigures(nodeId: string): NodeFigures | undefined;
-  /** Bytes of a copy that a recovering node has reported, or undefined if it has reported none. */
+  /** Bytes that a recovery has copied so far, or undefined if the node has not reported any. */
   recoveredBytes(nodeId: string, copy: RecoveringCopy): number | undefined;
   /**
    * Copies that the node reports of the shard with this `shardKey`, or undefined while the node

@@ -2,7 +2,7 @@
  * Persistent and transient settings of the cluster. The state has one record of settings, which
  * contains the values in effect. For a transient setting, the record has a second entry
  * `transient.NAME`, called its mark. The mark contains the persistent value that the transient
- * value overrides. Members of all releases store such entries without using them.
+ * value overrides. Older releases treat a mark as an unknown setting: they store and ignore it.
  */
 type Settings = Readonly<Record<string, string>>;
 type Changes = Readonly<Record<string, string | null>>;

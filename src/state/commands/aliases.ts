@@ -80,7 +80,7 @@ export const aliasCommands: CommandTable<IndexAliases> = {
       if (actions.length > max) {
         return invalid(
           "actions",
-          `have ${String(actions.length)} items; use at most ${String(max)}`,
+          `have ${counted(actions.length, "item")}; use at most ${String(max)}`,
         );
       }
       return firstOf(...actions.map((action) => () => actionProblem(action, featureVersion)));
