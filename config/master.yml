@@ -99,8 +99,8 @@
 # Serial numbers of revoked certificates.
 #tls.revoked_file: /etc/quidditch/tls/revoked.txt
 
-# Roles of clients that do not log in, on a master that has TLS enabled. Default: coordination and
-# node, or only reader once gRPC requires TLS.
+# Roles of clients without a certificate or token; only used with TLS. Default: coordination and
+# node in TLS mode "optional", reader in mode "required".
 #security.plain_text_roles: [coordination, node]
 
 # == Audit log ==

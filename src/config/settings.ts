@@ -221,9 +221,9 @@ export const settings: SettingsTable = {
     flagValue: "LIST",
     parse: plainTextRoleList,
     show: (roles) => `[${roles.join(", ")}]`,
-    without: "`coordination` and `node`, or only `reader` once gRPC requires TLS",
+    without: '`coordination` and `node` in TLS mode "optional", `reader` in mode "required"',
     example: "[coordination, node]",
-    help: "roles of clients that do not log in, on a master that has TLS enabled",
+    help: "roles of clients without a certificate or token; only used with TLS",
   },
 };
 

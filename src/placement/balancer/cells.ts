@@ -39,7 +39,7 @@ export const cellBits = {
   primary: 4,
   /** The copy has all acknowledged documents. */
   inSync: 8,
-  /** The copy is unassigned because its node left. It may return to this node. */
+  /** The copy is unassigned because its node left, and can resume if that node returns. */
   returning: 16,
   /** The shard was started before, so its primary is never created empty. */
   everStarted: 32,

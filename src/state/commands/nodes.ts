@@ -92,7 +92,7 @@ export interface NodeDangling {
   readonly dangling: readonly DanglingShard[];
 }
 
-/** Addresses that mean "any". The master replaces them with the address of the caller. */
+/** Addresses that mean "any". The API replaces them before it proposes a registration. */
 const wildcards: readonly string[] = ["0.0.0.0", "::", "[::]", "*", "::0", "0:0:0:0:0:0:0:0"];
 
 export const nodeCommands: CommandTable<
