@@ -74,7 +74,7 @@ const flags = {
     text: "continue even if more nodes or copies are down than when the rollout began",
   },
   "take-over": {
-    text: "confirm that an interrupted run or script has ended; saves waiting for it",
+    text: "resume without that wait; required to resume the set of an interrupted script",
   },
   future: { text: "accept a node that has not joined yet" },
   follow: { text: "wait for new changes until Ctrl-C" },

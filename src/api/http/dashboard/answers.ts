@@ -204,8 +204,8 @@ export interface HistoryRow {
 }
 
 /**
- * Rates and latencies of this master since the previous sample, with null for a duration of which
- * nothing was measured.
+ * Rates and latencies of this master since the previous sample. A latency is null if there was no
+ * request to measure.
  */
 export interface LatencySample {
   readonly atMs: number;
