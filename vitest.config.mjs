@@ -23,6 +23,11 @@ const part = process.env.TEST_PART;
 const isFastPart = part === "fast";
 
 const alone = ["test/work-budgets.test.ts", "test/e2e/kubernetes.test.ts"];
+/** Each needs a new process: a write that an earlier test left pending slows down long responses. */
+const sliced = [
+  "test/security/classes-of-selection.test.ts",
+  "test/unit/api/{cat-sort,explain-shard,http,slicer,slices}.test.ts",
+];
 const clusterFolders = ["e2e", "dashboard", "kubernetes", "packaging"];
 const clusters = clusterFolders.map((folder) => `test/${folder}/**/*.test.ts`);
 /** Whole clusters that `npm test` also starts: one file for each important claim. */
@@ -102,7 +107,7 @@ class LongestFirst extends BaseSequencer {
   async sort(files) {
     const rank = ({ project, moduleId }) => {
       const isLongest = longest.includes(relative(this.ctx.config.root, moduleId));
-      return (project.name === "clusters" ? 0 : 2) + (isLongest ? 0 : 1);
+      return 2 * ["clusters", "sliced", "shared"].indexOf(project.name) + (isLongest ? 0 : 1);
     };
     return (await super.sort(files)).sort((one, other) => rank(one) - rank(other));
   }
@@ -127,7 +132,7 @@ export default defineConfig({
           ...native,
           name: "shared",
           include: ["test/**/*.test.ts"],
-          exclude: [...alone, ...clusters, ...omitted, ...(isFastPart ? slow : [])],
+          exclude: [...alone, ...clusters, ...sliced, ...omitted, ...(isFastPart ? slow : [])],
           isolate: false,
           maxWorkers: availableParallelism(),
           sequence: { groupOrder: 0 },
@@ -142,6 +147,15 @@ export default defineConfig({
           include: isFastPart ? fastClusters : clusters,
           exclude: [...alone, ...omitted],
           isolate: false,
+          maxWorkers: availableParallelism(),
+          sequence: { groupOrder: 0 },
+        },
+      },
+      {
+        test: {
+          ...native,
+          name: "sliced",
+          include: sliced,
           maxWorkers: availableParallelism(),
           sequence: { groupOrder: 0 },
         },
