@@ -74,7 +74,7 @@ const flags = {
     text: "continue even if more nodes or copies are down than when the rollout began",
   },
   "take-over": {
-    text: "resume without that wait; required to resume the set of an interrupted script",
+    text: "resume without waiting 30 s; required to resume after an interrupted script",
   },
   future: { text: "accept a node that has not joined yet" },
   follow: { text: "wait for new changes until Ctrl-C" },

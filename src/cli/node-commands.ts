@@ -158,8 +158,8 @@ export const nodeCommands: readonly Command[] = [
     summary: "Restart all data nodes, in sets that are safe to stop",
     details: [
       "COMMAND restarts one node: {node} is its ID, {host} its host. It runs without a shell, for",
-      "all nodes of a set at once. Put flags before --. To resume an interrupted rollout, run it",
-      "again: it waits 30 s to be sure that the previous run has ended.",
+      "all nodes of a set at once. To resume an interrupted rollout, run it again; it waits 30 s",
+      "first.",
       "",
       "Without COMMAND, each call announces the next set (see 'node restart') and prints it. Your",
       "script must restart these nodes. Exit status 3 means that the rollout is finished.",
