@@ -68,7 +68,9 @@ describe("over gRPC", () => {
     expect(await ask(`Bearer ${newSecret()}`, "GetClusterState", {})).toMatch(/^UNAUTHENTICATED/);
     expect(await ask("Basic YWRtaW46YWRtaW4=", "GetClusterState", {})).toMatch(/^PERMISSION/);
     expect(await ask(node, "UnregisterNode", { node_id: "node-1" })).toBe("taken");
-    expect(await ask(node, "UnregisterNode", other)).toMatch(/^PERMISSION.*node-1 alone/);
+    expect(await ask(node, "UnregisterNode", other)).toMatch(
+      /^PERMISSION.*only for data node node-1, not/,
+    );
   });
 
   it("a watch ends when its token is revoked", async () => {

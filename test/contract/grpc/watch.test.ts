@@ -245,7 +245,7 @@ describe("the end of a watch", () => {
     const refused = harness.watch({ from_version: 0 });
     await refused.until(({ ended }) => ended !== undefined);
     expect(refused.ended?.code).toBe(status.RESOURCE_EXHAUSTED);
-    expect(refused.ended?.details).toContain("end some of them first");
+    expect(refused.ended?.details).toContain("close some of them first");
   });
 
   it("is RESOURCE_EXHAUSTED for a client that does not keep up, which can resume", async () => {

@@ -129,7 +129,12 @@ describe("compaction", () => {
       message: "only applied entries",
     },
     { name: "beyond its snapshot", snapshot: snapshotAt(2, 1), to: 3, message: "in the snapshot" },
-    { name: "of another history", snapshot: snapshotAt(2, 2), to: 2, message: "this history" },
+    {
+      name: "of another history",
+      snapshot: snapshotAt(2, 2),
+      to: 2,
+      message: "the snapshot matches the log",
+    },
   ])("$name is refused", ({ snapshot, to, message }) => {
     const log = logOf([1, 1, 2, 2], { commit: 4, applied: 3 });
     expect(() => {

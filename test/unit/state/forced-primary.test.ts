@@ -283,7 +283,7 @@ describe("assign", () => {
       const to = { slot, nodeId: "n2", allocationId: "x" };
       return { action: "assign", ...to, source: "stale" };
     };
-    expect(refusal(cluster, stale(0))).toContain("no files");
+    expect(refusal(cluster, stale(0))).toContain("must be created empty");
     cluster.assign("logs", 0, "n1");
     cluster.start("logs", 0);
     expect(refusal(cluster, stale(1))).toContain("never created from stale files");

@@ -105,7 +105,7 @@ describe("assign", () => {
     cluster.ok(nodeOffline("gone"));
     const rejects = (decision: Decision, code: Parameters<typeof cluster.rejects>[1]): string =>
       cluster.rejects(cluster.decide("logs", decision), code).message;
-    expect(rejects(toNode(0, "n1", "peer"), "wrong_state")).toContain("no peer");
+    expect(rejects(toNode(0, "n1", "peer"), "wrong_state")).toContain("must be created empty");
     expect(rejects(toNode(1, "n1", "peer"), "wrong_state")).toContain("no active primary");
     expect(rejects(toNode(0, "n9", "empty"), "node_not_found")).toContain("n9");
     expect(rejects(toNode(0, "gone", "empty"), "wrong_state")).toContain("offline");

@@ -230,7 +230,7 @@ describe("the machine", () => {
     expect(() => machine.applyEntry(entry(2, command(indexCreate("b")), 3))).toThrow("terms");
     expect(() => {
       machine.replace(emptyMachineState(founders));
-    }).toThrow("forward");
+    }).toThrow("a snapshot is newer");
   });
 });
 
