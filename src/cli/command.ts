@@ -22,7 +22,7 @@ interface Flag {
 const flags = {
   endpoint: {
     value: "HOST:PORT",
-    text: "member address; repeatable ($QUIDDITCH_ADMIN_ENDPOINT or this machine)",
+    text: "gRPC address; repeatable ($QUIDDITCH_ADMIN_ENDPOINT or this machine)",
     isRepeatable: true,
   },
   ca: {
@@ -74,7 +74,7 @@ const flags = {
     text: "continue even if more nodes or copies are down than when the rollout began",
   },
   "take-over": {
-    text: "resume without waiting 30 s; required to resume after an interrupted script",
+    text: "skip the wait of 30 s; without COMMAND, print the unfinished set again",
   },
   future: { text: "accept a node that has not joined yet" },
   follow: { text: "wait for new changes until Ctrl-C" },

@@ -184,6 +184,6 @@ function waitText(
 function takenByOther({ nodeId, grpcAddress }: EpochLeader): FatalError {
   const text =
     `master ${nodeId} (${grpcAddress}) has taken over the cluster from the Kubernetes API: start ` +
-    "this one with --join and the other one in peers, and add it (`quidditch-admin member add`)";
+    `this master with --join and with ${nodeId} in peers, then run \`quidditch-admin member add\``;
   return new FatalError(exitCode.dataRefused, text);
 }

@@ -130,7 +130,7 @@ export class IndexColumns {
 
   /**
    * Returns the wall-clock time at which the last move of a copy of the shard ended, or -Infinity
-   * if none is recorded. With `toNode`, only moves to this node count.
+   * if none is recorded. If `toNode` is given, moves to other nodes are ignored.
    */
   movedAtMs(shard: number, toNode?: string): number {
     let lastMs = -Infinity;

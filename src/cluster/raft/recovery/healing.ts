@@ -139,8 +139,8 @@ export async function requestRejoin(self: RejoiningMember, deps: HealingDeps): P
 }
 
 /**
- * Returns the recorded address of the previous identity, unless another member responds there: the
- * others may know this member by a host name, while it knows only its IP address.
+ * Returns the recorded address of the previous identity, unless another member responds there. That
+ * address is preferred because it may be a host name, while this member knows only its IP address.
  */
 function ownAddress(
   self: RejoiningMember,
