@@ -22,9 +22,7 @@ for node in "${QUIDDITCH_NODE:-}" "$here/node" "$below" "$beside"; do
     # most half of it. The other half is enough for everything else, so log writes never wait for a
     # thread.
     : "${UV_THREADPOOL_SIZE:=16}"
-    # glibc keeps freed memory in up to eight arenas for each processor. Two arenas waste less.
-    : "${MALLOC_ARENA_MAX:=2}"
-    export UV_THREADPOOL_SIZE MALLOC_ARENA_MAX
+    export UV_THREADPOOL_SIZE
     # Size of the young generation in MiB. With a larger one, V8 starts a major garbage collection
     # every few seconds, which delays writes.
     young=8
