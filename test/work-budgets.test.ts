@@ -14,7 +14,9 @@ it(
   async () => {
     const verdicts = judgeWork(await countWork(), readBudgets());
     expect(verdicts.length).toBeGreaterThan(0);
-    expect(verdicts.filter(({ met }) => met !== true)).toEqual([]);
+    const missed = verdicts.filter(({ met }) => met !== true);
+    // The message has the counts, because CI's summary does not show the difference.
+    expect(missed, missed.map(({ bar, measured }) => `${bar}: ${measured}`).join("; ")).toEqual([]);
   },
   patienceMs,
 );

@@ -2,7 +2,8 @@
  * What a master does for one call of the API, counted in a real daemon of its own: a cluster of
  * one, one caller, one call after the other. The daemon runs without optimizing compilers, which
  * would leave out some allocations, and others in the next run, and with so much room that nothing
- * is collected meanwhile.
+ * is collected meanwhile. Its timers are held during the calls. Otherwise, a slow machine would
+ * count more periodic work, such as the check for findings, which allocates as much as 50 writes.
  */
 import { fork, type ChildProcess } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -25,12 +26,16 @@ export const countingFlags: readonly string[] = [
 ];
 const indicesCount = 20;
 const callsCount = 300;
-const idleMs = 1500;
-const attemptsCount = 5;
+/** Time for the daemon to finish the work of earlier calls. */
+const settleMs = 500;
+/** The round that allocates least counts, because V8 compiles some functions late. */
+const roundsCount = 2;
+const attemptsCount = 6;
 const startsWithinMs = 60_000;
 
+type Order = "count" | "hold" | "finish" | "release";
+
 interface Probed {
-  readonly atMs: number;
   readonly allocatedBytes: number;
   readonly encodes: number;
   readonly encodedBytes: number;
@@ -83,25 +88,22 @@ async function countCalls(
     for (let i = 0; i < callsCount; i += 1) await call();
   };
   await repeat();
-  for (let attempt = 0; attempt < attemptsCount; attempt += 1) {
-    const idle = await probe(daemon);
-    await wait(idleMs);
-    const before = await probe(daemon);
+  const rounds: WorkCounts[] = [];
+  for (let attempt = 0; attempt < attemptsCount && rounds.length < roundsCount; attempt += 1) {
+    await wait(settleMs);
+    const before = await probe(daemon, "hold");
     await repeat();
-    const after = await probe(daemon);
-    if (after.collections === idle.collections) return countsOf(name, { idle, before, after });
+    const after = await probe(daemon, "finish");
+    await probe(daemon, "release");
+    if (after.collections === before.collections) rounds.push(countsOf(name, before, after));
   }
-  throw new Error(`${name}: something was collected each time while it was counted`);
+  if (rounds.length < roundsCount) throw new Error(`${name}: too many rounds had a collection`);
+  const bytesOf = (counts: WorkCounts): number => counts[`${name}: allocated bytes`] ?? 0;
+  return rounds.reduce((least, one) => (bytesOf(one) < bytesOf(least) ? one : least));
 }
 
-function countsOf(
-  name: string,
-  { idle, before, after }: Readonly<Record<"idle" | "before" | "after", Probed>>,
-): WorkCounts {
-  // What the daemon does by itself grows with the time that the calls took.
-  const idleShare = (after.atMs - before.atMs) / (before.atMs - idle.atMs);
-  const each = (of: keyof Probed): number =>
-    (after[of] - before[of] - (before[of] - idle[of]) * idleShare) / callsCount;
+function countsOf(name: string, before: Probed, after: Probed): WorkCounts {
+  const each = (of: keyof Probed): number => (after[of] - before[of]) / callsCount;
   return {
     [`${name}: allocated bytes`]: each("allocatedBytes"),
     [`${name}: messages encoded`]: each("encodes"),
@@ -110,10 +112,10 @@ function countsOf(
   };
 }
 
-/** What a process with {@link countingFlags} has counted so far. */
-export function probe(daemon: ChildProcess): Promise<Probed> {
+/** Sends an order to probe.mjs, and returns what the process has counted so far. */
+export function probe(daemon: ChildProcess, order: Order = "count"): Promise<Probed> {
   const counted = nextMessage<Probed>(daemon);
-  daemon.send("count");
+  daemon.send(order);
   return counted;
 }
 

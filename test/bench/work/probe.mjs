@@ -1,7 +1,8 @@
 /**
  * Counts allocated bytes, encoded messages and timers on the main thread of a real daemon, which
- * loads this module before its own code. Each message from the parent process returns the totals.
- * This is plain JavaScript, because daemons run without the loader for TypeScript.
+ * loads this module before its own code. Each message from the parent process names one of
+ * the `orders` and returns the totals. This is plain JavaScript, because daemons run without the
+ * loader for TypeScript.
  */
 import { PerformanceObserver } from "node:perf_hooks";
 import process from "node:process";
@@ -25,11 +26,55 @@ Object.defineProperty(Object.prototype, "finish", {
   },
 });
 
-const { setTimeout } = globalThis;
-globalThis.setTimeout = Object.assign((...args) => {
-  counts.timers += 1;
-  return setTimeout(...args);
-}, setTimeout);
+/** A timer with at most this delay finishes the work of a call, such as a write to the store. */
+const deferredMsMax = 250;
+/** The timers that are due but must wait, with their callbacks. Undefined if timers run freely. */
+let held;
+/** The short timers that were set since the timers are held. */
+const deferred = new Set();
+
+const { setTimeout, clearTimeout } = globalThis;
+for (const name of ["setTimeout", "setInterval"]) {
+  const set = globalThis[name];
+  globalThis[name] = Object.assign((callback, delayMs = 0, ...args) => {
+    counts.timers += 1;
+    const run = () => callback(...args);
+    const timer = set(() => (held === undefined ? run() : held.set(timer, run)), delayMs);
+    if (held !== undefined && delayMs <= deferredMsMax) deferred.add(timer);
+    return timer;
+  }, set);
+}
+globalThis.clearTimeout = (timer) => {
+  held?.delete(timer);
+  deferred.delete(timer);
+  clearTimeout(timer);
+};
+globalThis.clearInterval = globalThis.clearTimeout;
+
+const orders = {
+  count() {},
+  /** From now on, no timer runs, so that the counts do not depend on the speed of the machine. */
+  hold() {
+    held = new Map();
+    deferred.clear();
+  },
+  /** Runs each short timer that was set since `hold`, once. */
+  async finish() {
+    await new Promise((resolve) => setTimeout(resolve, deferredMsMax + 1));
+    for (const timer of [...deferred]) {
+      const run = held.get(timer);
+      held.delete(timer);
+      run?.();
+    }
+  },
+  release() {
+    for (const [timer, run] of held) {
+      held.delete(timer);
+      run();
+    }
+    held = undefined;
+  },
+};
 
 // `allocatedBytes` is the used heap. Its growth is the allocated memory only if there was no
 // garbage collection between two messages. So the parent process must compare `collections`.
@@ -37,8 +82,8 @@ new PerformanceObserver((list) => {
   counts.collections += list.getEntries().length;
 }).observe({ entryTypes: ["gc"] });
 
-process.on("message", () => {
+process.on("message", async (order) => {
+  await orders[order]();
   const { used_heap_size: allocatedBytes } = getHeapStatistics();
-  const atMs = performance.now();
-  process.send({ ...counts, atMs, allocatedBytes });
+  process.send({ ...counts, allocatedBytes });
 });
