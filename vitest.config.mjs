@@ -83,12 +83,19 @@ const slow = [
 ];
 /** Tests of behaviour that faster tests in CI check, too. The comments name those tests. */
 const long = [
+  // unit/kubernetes/moving
+  "test/e2e/cluster-move.test.ts",
   // unit/cluster/membership/moves, unit/cluster/recovery/giving-way
   "test/e2e/moves.test.ts",
   // packaging/machines.sh, unit/cluster/membership/lost-masters, the simulator
   "test/e2e/spares.test.ts",
-  // e2e/tls, e2e/tls-data-nodes, security/permission-table
+  // e2e/tls, security/permission-table, unit/devnode/plain-text-rule, contract/certified-callers
+  "test/e2e/tls-data-nodes.test.ts",
   "test/e2e/tls-go-nodes.test.ts",
+  // packaging/machines.sh, npm run upgrade
+  "test/e2e/upgrade.test.ts",
+  // kubernetes/failures, contract/kubernetes-control-plane, e2e/kubernetes
+  "test/kubernetes/real-failures.test.ts",
   // unit/cli/rollout, e2e/rollout
   "test/unit/cli/rollout-100-nodes.test.ts",
 ];

@@ -1,6 +1,10 @@
-# Runs .ci/run for each push and each pull request.
+# Runs .ci/run for each push and each pull request, and its long form every night.
 name: CI
-on: [push, pull_request]
+on:
+  push:
+  pull_request:
+  schedule:
+    - cron: "17 2 * * *"
 permissions:
   contents: read
 jobs:
@@ -23,4 +27,4 @@ jobs:
           cache: false
       # The checkout belongs to another user than root, who runs the container.
       - run: git config --global --add safe.directory '*'
-      - run: .ci/run
+      - run: .ci/run ${{ github.event_name == 'schedule' && '--long' || '' }}

@@ -14,6 +14,7 @@ import type { MoveEntry__Output } from "../../src/net/protocol/gen/quidditch/mas
 import type { ShardRouting__Output } from "../../src/net/protocol/gen/quidditch/master/ShardRouting.js";
 import type { WatchDrainResponse__Output } from "../../src/net/protocol/gen/quidditch/master/WatchDrainResponse.js";
 import { AllocationClient } from "../support/allocation-client.js";
+import { runsSlowScenarios } from "../support/cases.js";
 import { DocumentClient } from "../support/document-client.js";
 import { MasterClient } from "../support/master-client.js";
 import { eventually, freePorts, TestCluster, type ManagedProcess } from "../support/processes.js";
@@ -160,7 +161,8 @@ async function settled(asked: MasterClient): Promise<void> {
   );
 }
 
-describe("data nodes that restart", () => {
+// Faster: unit/data-nodes/allocator, unit/placement/histories, e2e/rollout
+describe.runIf(runsSlowScenarios)("data nodes that restart", () => {
   it("one by one, inside the delay, move no copy and lose no document", async () => {
     const started = await start([[], [], [], []]);
     const { asked, admin } = started;
@@ -233,7 +235,8 @@ async function sampleDrain(
   return samples;
 }
 
-describe("a drain", () => {
+// Faster: unit/placement/explain/drain-progress, dashboard/dashboard, e2e/cli
+describe.runIf(runsSlowScenarios)("a drain", () => {
   it("empties one of six nodes in order of risk, tells how far it is, and outlives its client", async () => {
     const args = ["--recovery-ms", "1200", "--copy-bytes", "1mb"];
     const started = await start(Array.from({ length: 6 }, () => args));

@@ -18,6 +18,7 @@ import { afterEach, describe, expect, it, onTestFinished } from "vitest";
 
 import { dataPaths } from "../../src/storage/data-directory.js";
 import { runAdmin } from "../support/admin-program.js";
+import { runsSlowScenarios } from "../support/cases.js";
 import { askAdmin } from "../support/cli/ask-admin.js";
 import { damageTail, flip, logEnd, tearTail } from "../support/cluster/damage.js";
 import { MasterClient, unary } from "../support/master-client.js";
@@ -220,7 +221,8 @@ describe("a member whose log ends in bytes that no power cut leaves", () => {
   }, 120_000);
 });
 
-describe("a cluster of which most logs end in such bytes", () => {
+// Faster: unit/cluster/recovery/revival, e2e/cli
+describe.runIf(runsSlowScenarios)("a cluster of which most logs end in such bytes", () => {
   it("begins again from the member that an operator names, and all come back", async () => {
     const made = await TestCluster.create(3);
     cluster = made;

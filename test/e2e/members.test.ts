@@ -9,6 +9,7 @@ import { afterEach, describe, expect, it } from "vitest";
 
 import { exitCode } from "../../src/base/errors.js";
 import { runAdmin, startAdmin, type AdminRun } from "../support/admin-program.js";
+import { runsSlowScenarios } from "../support/cases.js";
 import { askAdmin } from "../support/cli/ask-admin.js";
 import { MasterClient } from "../support/master-client.js";
 import { memberStatus } from "../support/member-status.js";
@@ -218,7 +219,8 @@ describe("a cluster grows and shrinks", () => {
   }, 60_000);
 });
 
-describe("a member is replaced", () => {
+// Faster: unit/cluster/replica/members, npm run chaos
+describe.runIf(runsSlowScenarios)("a member is replaced", () => {
   it("under load without a failed write although it leads, and cannot come back", async () => {
     const { made, leader, followers } = await started();
     const stay = followers.map((i) => made.place(i));

@@ -2,6 +2,7 @@
 import { afterEach, describe, expect, it, onTestFinished } from "vitest";
 
 import { runAdmin } from "../support/admin-program.js";
+import { runsSlowScenarios } from "../support/cases.js";
 import { DocumentClient } from "../support/document-client.js";
 import { client, closeMasters, converged, leaderOf, prepare } from "../support/masters.js";
 import { eventually, freePorts, type TestCluster } from "../support/processes.js";
@@ -94,23 +95,29 @@ describe("a deleted index", () => {
     await converged(cluster, all);
   }, 90_000);
 
-  it("frees a nearly full disk", async () => {
-    const disk = ["--disk-bytes", "100gb", "--ballast-bytes", "70gb", "--copy-bytes", "18gb"];
-    const { cluster, nodes } = await start(disk);
-    await admin(cluster, "index create logs --replicas 0");
-    await put(nodes, 0, "a");
-    const uses = (percent: number) => async (): Promise<true | undefined> => {
-      const { body } = await http(cluster, "GET /_cat/allocation?format=json&h=disk.percent");
-      return JSON.stringify(body).includes(`"${String(percent)}"`) || undefined;
-    };
-    await eventually("the disk is nearly full", uses(88));
-    await admin(cluster, "index delete logs");
-    await eventually("the space is free", uses(70), 60_000);
-    expect(await admin(cluster, "index undelete logs")).toMatch(/^status 1: .*it was purged/);
-  }, 90_000);
+  // Faster: unit/data-nodes/deleted-indices
+  it.runIf(runsSlowScenarios)(
+    "frees a nearly full disk",
+    async () => {
+      const disk = ["--disk-bytes", "100gb", "--ballast-bytes", "70gb", "--copy-bytes", "18gb"];
+      const { cluster, nodes } = await start(disk);
+      await admin(cluster, "index create logs --replicas 0");
+      await put(nodes, 0, "a");
+      const uses = (percent: number) => async (): Promise<true | undefined> => {
+        const { body } = await http(cluster, "GET /_cat/allocation?format=json&h=disk.percent");
+        return JSON.stringify(body).includes(`"${String(percent)}"`) || undefined;
+      };
+      await eventually("the disk is nearly full", uses(88));
+      await admin(cluster, "index delete logs");
+      await eventually("the space is free", uses(70), 60_000);
+      expect(await admin(cluster, "index undelete logs")).toMatch(/^status 1: .*it was purged/);
+    },
+    90_000,
+  );
 });
 
-describe("a setting", () => {
+// Faster: unit/data-nodes/expiry
+describe.runIf(runsSlowScenarios)("a setting", () => {
   it("expires although the leader is lost, and a revert gives the same settings", async () => {
     const { cluster } = await start();
     const enable = "cluster.routing.allocation.enable";

@@ -1,7 +1,7 @@
 /** Compares the warning with real losses in random clusters that fill slowly, or do not. */
 import { describe, expect, it } from "vitest";
 import { createRandom, type Random } from "../../../../src/base/random.js";
-import { casesCount } from "../../../support/cases.js";
+import { casesCount, runsSlowScenarios } from "../../../support/cases.js";
 import { FillingCluster, gib } from "../../../support/placement/filling-cluster.js";
 import { hourMs, LossWatch } from "../../../support/placement/loss-watch.js";
 
@@ -154,7 +154,8 @@ async function stay(seed: number): Promise<boolean> {
 }
 
 describe("the warning before a loss does harm", () => {
-  it(
+  // Faster: unit/devnode/simulated-loss-warning
+  it.runIf(runsSlowScenarios)(
     `comes before the day of the harm in ${clustersCount} clusters that fill, and at most once too early`,
     async () => {
       const runs: Filled[] = [];
