@@ -21,14 +21,16 @@ import type { Clock } from "../base/clock.js";
 import { TokenBuckets } from "../base/token-buckets.js";
 import { changesPerCaller } from "./limits.js";
 
-/** The parts of a request that are known before its body is read. */
 export interface AdmissionRequest {
   readonly socket: Duplex;
   /** Returns the value of a request header, or undefined if the request lacks it. */
   readonly field: (name: string) => string | undefined;
   /** Name of the method or route. */
   readonly name: string;
-  /** Undefined if the table of permissions has no entry, in which case the request is rejected. */
+  /**
+   * Permission that the method or route requires, or `open` if it needs no role. Undefined if the
+   * table of permissions has no entry, in which case the request is rejected.
+   */
   readonly permission: Permission | undefined;
   readonly requestId?: () => string;
 }
@@ -38,8 +40,8 @@ export interface AdmissionDeps {
   readonly plainRoles: readonly AccessRole[];
   readonly tokenOf?: (secret: string) => TokenVerdict;
   /**
-   * True if a member without TLS connects from this IP address. Such members exist while TLS is
-   * enabled on one master after the other, and forward calls in plain text.
+   * True if this IP address belongs to a master that does not use TLS yet. During a rolling switch
+   * to TLS, such masters forward the calls of their clients in plain text.
    */
   readonly isUnsecuredMember?: (address: string) => boolean;
   readonly rates?: Pick<ChangeRates, "refusalOf">;
@@ -58,8 +60,7 @@ export interface Denied {
 export class Admission {
   readonly #deps: AdmissionDeps;
   readonly #plainCaller: Caller;
-  /** Bearer token of each caller. */
-  readonly #secrets = new WeakMap<Caller, string>();
+  readonly #bearerTokens = new WeakMap<Caller, string>();
 
   constructor(deps: AdmissionDeps) {
     this.#deps = deps;
@@ -83,9 +84,9 @@ export class Admission {
     throw this.#deny(request, caller, refusal(caller, name, permission));
   }
 
-  /** False if the token of a long call has expired or was revoked. */
+  /** False if the caller's token has expired or was revoked since `admit` accepted it. */
   isValid(caller: Caller): boolean {
-    const secret = this.#secrets.get(caller);
+    const secret = this.#bearerTokens.get(caller);
     return secret === undefined || this.#deps.tokenOf?.(secret).kind === "caller";
   }
 
@@ -100,8 +101,9 @@ export class Admission {
   }
 
   /**
-   * A valid token has priority over the connection's certificate. Other credentials are ignored,
-   * because OpenSearch clients and scrapers send them to every server.
+   * A valid token has priority over the connection's certificate. An `Authorization` header without
+   * a quidditch token (prefix `qm_`) is ignored, because OpenSearch clients and scrapers send their
+   * credentials to every server.
    */
   #tokenCaller(request: AdmissionRequest): Caller | undefined {
     const [, secret] = /^Bearer +(qm_\S*) *$/i.exec(request.field("authorization") ?? "") ?? [];
@@ -109,7 +111,7 @@ export class Admission {
     if (secret === undefined || tokenOf === undefined) return undefined;
     const verdict = tokenOf(secret);
     if (verdict.kind === "caller") {
-      this.#secrets.set(verdict.caller, secret);
+      this.#bearerTokens.set(verdict.caller, secret);
       return verdict.caller;
     }
     const isExpired = verdict.kind === "expired";
@@ -177,7 +179,7 @@ export class ChangeRates {
     permission: Permission,
     connection: object,
   ): MasterError | undefined {
-    // Members are not limited, because they forward the requests of many clients.
+    // Other masters are not limited, because they forward the requests of many clients.
     if (!rateLimitedPermissions.includes(permission) || isMember === true) return undefined;
     const { remoteAddress } = connection as { readonly remoteAddress?: string };
     const isNamed = via === "certificate" || via === "token";

@@ -16,7 +16,11 @@ const permissions = new Map(
   [...grpcPermissions].map(([path, permission]) => [path.split("/").at(-1) ?? "", permission]),
 );
 
-/** Returns the audit rule for a gRPC method, or undefined if its calls are never recorded. */
+/**
+ * Returns the audit rule for a gRPC method, or undefined if its calls are never recorded. If
+ * `lines` is `denied`, only denied calls are recorded. If `isRefusable` is true, the setting
+ * `audit.required` rejects the call while the audit log cannot be written.
+ */
 export function auditRule(
   method: string,
 ): Pick<RequestedChange, "lines" | "isRefusable"> | undefined {
@@ -39,8 +43,9 @@ interface AuditedCall {
 }
 
 /**
- * Clients poll this method while the cluster moves to or from Kubernetes. A call that repeats the
- * previous one within `pollIntervalMsMax` is such a poll, and is not recorded.
+ * Clients poll this method while the cluster state moves between Raft and the Kubernetes API. A
+ * call that repeats the previous one within `pollIntervalMsMax` is such a poll, and is not
+ * recorded.
  */
 const polledMethod = "MoveCluster";
 const pollIntervalMsMax = 10_000;

@@ -81,6 +81,7 @@ export function awaitState<T>(
       },
     });
     evaluate(deps.controlPlane.local().state);
+    // If the wait ended before the subscription or the timer was stored, `settle` has missed it.
     if (!wait.settled) return;
     wait.subscription.close();
     wait.timer.cancel();

@@ -36,7 +36,7 @@ type Deps = Pick<
   Required<Pick<ServerDeps, "findings">>;
 type RaftDeps = Pick<ServerDeps, "controlPlane" | "metrics"> & Required<Pick<Deps, "raftStatus">>;
 
-/** Call it once per process: it registers all gauges and starts to measure elections. */
+/** Registers all gauges and starts to measure elections, so a process must call it only once. */
 export function exposeCluster(deps: Deps): void {
   exposeHealth(deps);
   exposeFindings(deps);
@@ -44,11 +44,12 @@ export function exposeCluster(deps: Deps): void {
   exposeState(deps);
   exposeUpgrade(deps);
   exposeShards(deps);
-  // A cluster has either Raft or Kubernetes metrics, because zeros would look like measurements.
+  // The log is stored either by Raft or in the Kubernetes API. The gauges of the unused backend are
+  // omitted, because zeros would look like measurements.
   const { raftStatus, kubernetesFigures } = deps;
   if (raftStatus !== undefined) {
     exposeRaft({ ...deps, raftStatus });
-    exposeMemberChecks({ ...deps, raftStatus });
+    exposeSelfChecks({ ...deps, raftStatus });
   }
   if (kubernetesFigures !== undefined) exposeKubernetes({ ...deps, kubernetesFigures });
   measureElections(deps);
@@ -102,8 +103,8 @@ function exposeFindings({ metrics, findings }: Deps): void {
 
 /**
  * Only the leader exposes these gauges, after it has simulated the loss of each data node and zone
- * (findings/loss-risks.ts). The loss of a zone counts as harmless if the affected shards keep a
- * copy in each remaining zone.
+ * (findings/loss-risks.ts). The loss of a zone counts as harmless (`isExpected`) if the affected
+ * shards keep a copy in each remaining zone.
  */
 function exposeLossRisks({ metrics, lossReport }: Deps): void {
   const perLoss = (
@@ -160,7 +161,7 @@ function exposeState({ controlPlane, metrics, memberStatus, clock }: Deps): void
     registers,
     async collect() {
       this.reset();
-      for (const [index, totals] of shardSeries(stateOf())) {
+      for (const [index, totals] of shardCountsByIndex(stateOf())) {
         for (const [state, count] of shardStates(totals)) this.set({ index, state }, count);
       }
       await new Slicer(clock).pause();
@@ -219,7 +220,7 @@ function exposeUpgrade({ controlPlane, upgradeAdmin, metrics }: Deps): void {
   });
 }
 
-/** Only the leader has the reports of data nodes. Other members expose no values. */
+/** Only the leader exposes values, because only it has the reports of data nodes. */
 function exposeShards({ controlPlane, nodeReports, metrics, clock }: Deps): void {
   const registers = [metrics.registry];
   let reading: Promise<readonly ShardSeries[]> | undefined;
@@ -322,7 +323,7 @@ function exposeRaft({ controlPlane, raftStatus, metrics }: RaftDeps): void {
   );
 }
 
-function exposeMemberChecks({ raftStatus, metrics }: RaftDeps): void {
+function exposeSelfChecks({ raftStatus, metrics }: RaftDeps): void {
   const registers = [metrics.registry];
   const of = (name: string, help: string, value: (care: SelfCheckFigures) => number): void => {
     gauge({ name: `quidditch_${name}`, help, registers }, () => {
@@ -395,7 +396,7 @@ function measureElections({ controlPlane, metrics, clock }: Deps): void {
   });
 }
 
-function shardSeries(state: ClusterState): readonly (readonly [string, ShardCounts])[] {
+function shardCountsByIndex(state: ClusterState): readonly (readonly [string, ShardCounts])[] {
   const shown = oldestFirst(state, metricIndicesMax).slice(0, metricIndicesMax);
   const series = shown.map((record) => [record.name, indexHealth(record)] as const);
   if (state.indices.size <= metricIndicesMax) return series;
@@ -498,8 +499,9 @@ function exposeKubernetes({ memberStatus, kubernetesFigures, metrics }: Kubernet
 }
 
 /**
- * Returns all indices. The first `countMax` are the oldest, in order of creation: a new index never
- * replaces the series of an existing one, and all members select the same indices.
+ * Returns all indices, with the `countMax` oldest ones first, in order of creation. Because of this
+ * order, a new index never replaces the series of an existing one, and all members select the same
+ * indices.
  */
 function oldestFirst({ indices }: ClusterState, countMax: number): readonly IndexRecord[] {
   const all = [...indices.values()];

@@ -1,4 +1,8 @@
-/** Everything that the gRPC and HTTP servers need from the rest of the process. */
+/**
+ * Everything that the gRPC and HTTP servers need from the rest of the process. In this file, "on
+ * Kubernetes" means that the masters (also called members) store their log in the Kubernetes API
+ * instead of using Raft.
+ */
 import type { CancelSignal } from "../base/cancel-signal.js";
 import type { LeaderStats } from "../placement/view/leader-stats.js";
 import type { PlannedRelocation } from "../placement/explain/what-if.js";
@@ -64,7 +68,6 @@ export interface WhatIfRunner {
   ): Promise<LossReport>;
 }
 
-/** Status of this master, for status pages and metrics. */
 export interface MemberStatus {
   readonly isLeader: boolean;
   readonly appliedIndex: number;
@@ -79,7 +82,10 @@ export interface MemberStatus {
   readonly isSuspect: boolean;
   /** Reason why this member cannot serve a cluster. Undefined if it can, or is starting. */
   readonly waitsBecause: string | undefined;
-  /** Health checks of a Raft member. Undefined on Kubernetes, and before the member has joined. */
+  /**
+   * Results of a Raft member's checks of its disk, its state and the lag of its followers.
+   * Undefined on Kubernetes, and before the member has joined.
+   */
   readonly care: SelfCheckFigures | undefined;
 }
 
@@ -88,7 +94,6 @@ export interface RaftStatus extends MemberStatus {
   readonly commitIndex: number;
   /** Undefined before the member takes part in the cluster. */
   readonly wal: WalFigures | undefined;
-  /** Number of messages to and from other members that were dropped. */
   readonly droppedMessages: number;
 }
 
@@ -118,7 +123,6 @@ export interface SelfView {
   readonly dataDirectory: string | undefined;
 }
 
-/** Levels of log lines, the least important first. */
 export const loggedLevels = ["debug", "info", "warn", "error"] as const;
 
 export interface LogLevels {
@@ -135,7 +139,6 @@ export interface ServerDeps {
   readonly clock: Clock;
   readonly log: Logger;
   readonly metrics: ClusterMetrics;
-  /** Undefined if the audit log is off. */
   readonly audit?: Audit | undefined;
   /** Problems of this member that are detected outside the API, such as expired certificates. */
   readonly ownFindings?: () => readonly Finding[];
@@ -148,15 +151,17 @@ export interface ServerDeps {
   readonly lossReport?: () => LossReport | undefined;
   /** Warnings about this member, in sentences. */
   readonly warnings?: () => readonly string[];
-  /**
-   * The part of `warnings` that is about masters to which this one cannot connect because of their
-   * certificates.
-   */
+  /** The entries of `warnings` about other masters whose certificates prevent a connection. */
   readonly distrustedPeers?: () => readonly string[];
   readonly refusedNodes?: Pick<RefusedNodes, "add" | "resolve">;
-  /** True if the gRPC API accepts plain text. Data nodes with TLS then accept it, too. */
+  /**
+   * True if the gRPC API accepts plain text. Data nodes that use TLS then accept plain text, too.
+   */
   readonly acceptsPlainText?: boolean;
-  /** Time until the earliest expiry among the certificates of this member, negative after it. */
+  /**
+   * Time until the earliest expiry among the certificates of this member, negative once it has
+   * passed.
+   */
   readonly certificateLeftMs?: () => number;
   readonly logLevels?: LogLevels;
   readonly newRequestId?: () => string;

@@ -1,6 +1,6 @@
 /**
- * Turns the facts that monitor.ts collects into findings (problems that `status` shows, with
- * advice), the most severe first.
+ * Turns the facts (the cluster state and the health of masters and data nodes, collected by
+ * monitor.ts) into findings (problems that `status` shows, with advice), the most severe first.
  */
 import type { Finding, Severity } from "../../base/finding.js";
 import { noClusterYetPrefix } from "../../cluster/member.js";
@@ -79,12 +79,12 @@ const dayMs = 24 * hourMs;
 /** A backup is overdue after this multiple of the usual interval between backups. */
 const overdueIntervalsCount = 3;
 /**
- * If fewer intervals between backups are known, the usual interval counts as at least a day. The
- * first backups are often manual, and say little about the schedule.
+ * The usual interval counts as at least a day until this many intervals between backups are known,
+ * and as at least an hour afterwards. The first backups are often manual, and say little about the
+ * schedule.
  */
 const reliableIntervalsCountMin = 10;
 
-/** A cluster that never had a backup has no finding. */
 export function backupFindings({
   state,
   nowMs,

@@ -1,6 +1,8 @@
 /**
- * Findings (problems that `status` shows) about missing shard copies. Copies on lost nodes are
- * reported by node-findings.ts instead, which uses `consequencesOf` from this file.
+ * Findings (problems that `status` shows) about missing shard copies, one for each cause. A
+ * `CauseGroup` holds the copies with the same cause: details for a limited number of indices, and
+ * only totals for the rest (`others`). Copies on lost nodes are reported by node-findings.ts
+ * instead, which uses `consequencesOf` from this file.
  */
 import type { Finding } from "../../base/finding.js";
 import { compareStrings } from "../../base/sorted.js";
@@ -11,7 +13,10 @@ import { counted, listed } from "./words.js";
 
 const enableKey = "cluster.routing.allocation.enable";
 
-/** Effects of missing copies, the worst first. */
+/**
+ * Describes the effects of missing copies, the worst first: unusable indices, partly usable
+ * indices, and all further missing copies.
+ */
 export function consequencesOf(groups: readonly CauseGroup[]): string[] {
   const unusable: string[] = [];
   const partly: string[] = [];
@@ -24,9 +29,9 @@ export function consequencesOf(groups: readonly CauseGroup[]): string[] {
     else if (unusableCount > 0) {
       partly.push(`${name} (${String(unusableCount)} of ${counted(shardsCount, "shard")})`);
     }
-    const otherCount = index.missingCount - unusableCount;
-    if (otherCount > 0) missing.push(`${name} (${String(otherCount)})`);
-    missingCount += otherCount;
+    const furtherCount = index.missingCount - unusableCount;
+    if (furtherCount > 0) missing.push(`${name} (${String(furtherCount)})`);
+    missingCount += furtherCount;
   }
   const consequences: string[] = [];
   if (unusable.length + others.unusableCount > 0) {
@@ -157,7 +162,7 @@ export function copyFindings(facts: ClusterFacts): Finding[] {
       },
     ];
   });
-  return [...findings, ...emptyClusterFindings(facts), ...settingFindings(facts, findings)];
+  return [...findings, ...emptyClusterFindings(facts), ...enableSettingFindings(facts, findings)];
 }
 
 /** Warns that there is no data node even if no copy is missing yet. */
@@ -179,7 +184,7 @@ function emptyClusterFindings({ state, missing }: ClusterFacts): Finding[] {
 }
 
 /** Warns that allocation is disabled even if no copy is missing yet. */
-function settingFindings({ state }: ClusterFacts, findings: readonly Finding[]): Finding[] {
+function enableSettingFindings({ state }: ClusterFacts, findings: readonly Finding[]): Finding[] {
   const { allocationEnable } = allocationSettings(state.settings);
   const isReported = findings.some(({ kind }) => kind === "allocation_disabled");
   if (allocationEnable === "all" || isReported) return [];

@@ -23,12 +23,13 @@ export interface MasterFacts {
    */
   readonly isAnswering: boolean;
   /**
-   * Reason why the API of this master does not answer, as part of a sentence, or empty if unknown.
+   * Reason why the API of this master does not answer, such as "its certificate has expired", or
+   * empty if the API answers or the reason is unknown.
    */
   readonly silence: string;
   /** True if the master is in contact with the other masters, but its gRPC API does not respond. */
   readonly hasSilentApi: boolean;
-  /** True for a placeholder that a restored backup reserves for a former member. */
+  /** True if the member comes from a restored backup, and has not joined since the restore. */
   readonly isPlaceholder: boolean;
   readonly lagEntriesCount: number;
   readonly disk: "unknown" | "ok" | "low" | "full";
@@ -36,7 +37,6 @@ export interface MasterFacts {
   readonly own: readonly Finding[] | undefined;
 }
 
-/** Connections between a data node, the masters and other data nodes. */
 export interface NodeAccess {
   /** True if the data node responds to calls from the leader. */
   readonly isReachable: boolean;
@@ -63,6 +63,7 @@ export interface UnusedCopy {
   readonly nodeId: string;
 }
 
+/** Shards on the disks of data nodes that the cluster neither uses nor deletes. */
 export interface DanglingShards {
   /** Names of indices that the cluster does not know; at most 100. */
   readonly indexNames: readonly string[];
@@ -83,6 +84,7 @@ export interface ClusterFacts {
    * one.
    */
   readonly leaderLostMs: number | undefined;
+  /** Backend that stores the replicated log: Raft or the Kubernetes API. */
   readonly home: Home;
   /**
    * Message that names the new location of the cluster. Undefined unless the cluster has moved
@@ -94,6 +96,7 @@ export interface ClusterFacts {
   readonly masters: readonly MasterFacts[];
   /** Known to the leader only. */
   readonly dataNodes: ReadonlyMap<string, DataNodeFacts>;
+  /** Shard copies that are not active, grouped by cause. */
   readonly missing: readonly CauseGroup[];
   /**
    * For some groups in `missing`, the reason and remedy for the example shard of the group. Known
@@ -105,11 +108,11 @@ export interface ClusterFacts {
    * of each node wait for its return, on the clock of `nowMs`. Known to the leader only.
    */
   readonly massLossEndsMs?: ReadonlyMap<string, number>;
-  /** Result of the leader's last simulated loss of each node and zone (see loss-risks.ts). */
+  /** Result of the leader's last simulation of losing each node and zone (see loss-risks.ts). */
   readonly losses?: LossResult | undefined;
   readonly dangling: DanglingShards;
   readonly canFinishUpgrade: boolean;
-  /** The last and the next automatic change of the masters, as sentences. */
+  /** The last and the next automatic membership change, as sentences. */
   readonly automaticChanges?: readonly string[];
   /** True if a lost master is not replaced because the masters run different releases. */
   readonly waitsForUpgrade?: boolean;

@@ -17,8 +17,8 @@ const dayMs = 24 * hourMs;
 /** Delay of the first check. A new leader has more urgent work, and no shard sizes yet. */
 const firstCheckMs = 5 * minuteMs;
 /**
- * While a risk is reported, checks repeat at this interval if `recheckShare` allows it, so that the
- * finding disappears soon after a repair.
+ * While a risk is reported, checks repeat at this interval, or less often if they would exceed
+ * `recheckShare`, so that the finding disappears soon after a repair.
  */
 const recheckMs = 5 * minuteMs;
 /** Maximum share of one CPU core for these rechecks. */
@@ -53,7 +53,6 @@ export class LossChecks {
     this.#deps = deps;
   }
 
-  /** Undefined unless this member is the leader and has completed a check. */
   get result(): LossResult | undefined {
     const { isSelf, epoch } = this.#deps.controlPlane.leader();
     return isSelf && this.#term?.epoch === epoch ? this.#term.result : undefined;
@@ -95,6 +94,8 @@ export class LossChecks {
       const report = await whatIf.losses({ state, leaderStats, history }, term.ending.signal);
       term.result = { ...report, checkedMs: clock.wallMs() };
       if (!this.#history.has(hour)) this.#history.set(hour, report.usage);
+      // No recheck is needed if no loss does harm, or if the harm of a zone loss is expected: the
+      // shards keep a copy in each remaining zone.
       if (report.node === undefined && report.zone?.isExpected !== false) return nextHourMs;
       const tookMs = clock.monotonicMs() - startMs;
       return Math.min(nextHourMs, startMs + Math.max(recheckMs, tookMs / recheckShare));

@@ -1,6 +1,8 @@
 /**
  * Findings (problems that `status` shows, with advice) about the masters: a missing leader, lost
- * masters, and what each master reports about itself.
+ * masters, and what each master reports about itself (`own`). If `home` is `kubernetes`, the
+ * masters store their log in the Kubernetes API, so they need no majority. A spare is a Raft
+ * learner that is kept to replace a lost voter automatically.
  */
 import type { Finding } from "../../base/finding.js";
 import { compareStrings } from "../../base/sorted.js";
@@ -42,7 +44,6 @@ function votesOf({ masters }: ClusterFacts): Votes {
   };
 }
 
-/** `2 of 3 voting masters answer, and 2 are needed` */
 function votesText({ voters, answeringCount, neededCount }: Votes): string {
   const answer = answeringCount === 1 ? "answers" : "answer";
   const needed = counted(neededCount, "is needed", "are needed");
@@ -81,7 +82,10 @@ function leaderFindings(facts: ClusterFacts): Finding[] {
   ];
 }
 
-/** Masters whose certificate the others reject cannot elect a leader, even if all of them run. */
+/**
+ * Returns advice to renew certificates if any are rejected, because the masters then cannot elect a
+ * leader even if all of them run.
+ */
 function certificateRemedy({
   masters,
 }: ClusterFacts): Pick<Finding, "advice" | "commands"> | undefined {
@@ -190,17 +194,14 @@ function isReplaceable({ home }: ClusterFacts, { silence, isPlaceholder }: Maste
   return home === "raft" && !isPlaceholder && !isCertificateProblem(silence);
 }
 
-/**
- * True if the vote of a lost master moves automatically to a spare, a learner that is kept for this
- * purpose.
- */
+/** True if a spare will automatically take over the vote of this lost master. */
 function isReplacedSoon({ masters, state }: ClusterFacts, { isVoter }: MasterFacts): boolean {
   const hasSpare = masters.some(({ isSpare, isAnswering }) => isSpare && isAnswering);
   return isVoter && hasSpare && replaceLostMastersAfterMs(state.settings) > 0;
 }
 
-function isCertificateProblem(silence: string): boolean {
-  return silence.includes("certificate");
+function isCertificateProblem(silenceReason: string): boolean {
+  return silenceReason.includes("certificate");
 }
 
 function lostMasterAdvice(facts: ClusterFacts, master: MasterFacts): string {

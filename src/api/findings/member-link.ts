@@ -23,7 +23,10 @@ export interface MemberLink {
    * respond.
    */
   report(address: string, budgetMs: number): Promise<MemberReport>;
-  /** Returns undefined if the member does not answer or runs a release without this call. */
+  /**
+   * Returns the findings about the whole cluster, or undefined if the member does not answer or
+   * runs a release without this call.
+   */
   clusterFindings(
     address: string,
     budgetMs: number,

@@ -1,6 +1,7 @@
 /**
- * Groups missing shard copies by their cause, so that `status` reports the loss of one node as one
- * problem. The grouping needs only the cluster state, so every member can run it without a leader.
+ * Groups missing shard copies (unassigned or being built, except the targets of moves) by their
+ * cause, so that `status` reports the loss of one node as one problem. The grouping needs only the
+ * cluster state, so every member can run it without a leader.
  */
 import {
   allocationSettings,
@@ -41,7 +42,7 @@ export interface MissingOfIndex {
   missingCount: number;
 }
 
-/** A copy that a data node could not build or keep, with the reason that was reported. */
+/** A copy that a data node could not build or keep, with the reported reason in `detail`. */
 export interface CopyFailure {
   readonly nodeId: string;
   /** Node of the primary, from which the copy gets its documents. */
@@ -76,8 +77,8 @@ export interface CauseGroup {
   /** Earliest wall clock time at which a copy of the group became unassigned. */
   sinceMs: number;
   /**
-   * Number of copies whose rebuild is delayed if many nodes were lost at once (see
-   * state/mass-loss.ts).
+   * Number of copies that would wait longer for their node, instead of being rebuilt, if many nodes
+   * were lost at once (see state/mass-loss.ts).
    */
   canWaitCount: number;
   /** Last error that a data node reported, or empty. */
@@ -103,6 +104,7 @@ interface Context {
   readonly groups: Map<string, CauseGroup>;
 }
 
+/** Yields before each index, so that the caller can let other tasks run. */
 export function* groupMissingCopies(
   state: ClusterState,
   nowMs: number,
@@ -143,7 +145,7 @@ function addShard(
   shard: ShardRecord,
   changedGroups: Set<CauseGroup>,
 ): void {
-  // A new shard is not red, but without any data node it also counts as unusable.
+  // A shard that has never started is not red, but counts as unusable if there is no data node.
   const isUnusable = shardHealth(shard) === "RED" || context.dataNodesCount === 0;
   for (const copy of shard.copies) {
     if (isActive(copy) || isRelocationTarget(copy)) continue;
@@ -162,7 +164,7 @@ function addShard(
     if (group.example.indexName === "" || (blocksShard && !group.example.isUnusable)) {
       group.example = { indexName: index.name, shard: shard.number, isUnusable: blocksShard };
     }
-    group.canWaitCount += Number(canWait(index, shard, copy));
+    group.canWaitCount += Number(canWaitInMassLoss(index, shard, copy));
     group.sinceMs = Math.min(group.sinceMs, copy.sinceMs);
     if (copy.state === "UNASSIGNED" && copy.detail !== "") group.detail = copy.detail;
     const failure = failureOf(context.state, index, shard, copy);
@@ -172,7 +174,7 @@ function addShard(
   }
 }
 
-function canWait(index: IndexRecord, shard: ShardRecord, copy: ShardCopy): boolean {
+function canWaitInMassLoss(index: IndexRecord, shard: ShardRecord, copy: ShardCopy): boolean {
   return isUnassignedByNodeLoss(copy) && canWaitLonger(index, shard);
 }
 
@@ -195,7 +197,7 @@ function groupOf({ groups }: Context, cause: Cause, nodeId: string): CauseGroup 
   return group;
 }
 
-const historyLengthMax = 10;
+const searchedMovesMax = 10;
 
 /** Returns the last failure of a copy that was recovering from a primary on another node. */
 function failureOf(
@@ -214,9 +216,10 @@ function failureOf(
     return hasFailed ? { ...base, nodeId, detail: copy.detail, sinceMs } : undefined;
   }
   if (copy.failedAttempts === 0) return undefined;
-  // The copy is being built again, so only the history has the reason.
+  // The copy is being built again, so only the shard's history in `state.moves`, a list that is
+  // linked from newest to oldest, has the reason.
   let seq = shard.lastMoveSeq;
-  for (let step = 0; step < historyLengthMax && seq > 0; step += 1) {
+  for (let step = 0; step < searchedMovesMax && seq > 0; step += 1) {
     const move = state.moves.get(moveKey(seq));
     if (move?.seq !== seq) return undefined;
     if (move.event === "failed" && move.slot === copy.slot) {

@@ -1,7 +1,8 @@
 /**
- * Collects the facts about the cluster and computes the findings (problems that `status` shows)
- * from them. The leader does this, and followers fetch its report. Without a leader, each member
- * computes a report from its own state. Periodic checks record when each problem began.
+ * Collects the facts (the cluster state and the health of masters and data nodes) and computes the
+ * findings (problems that `status` shows) from them. The leader does this, and followers fetch its
+ * report. Without a leader, each member computes a report from its own state. Periodic checks
+ * record when each problem began.
  */
 import { Cache } from "../../base/cache.js";
 import type { TimerHandle } from "../../base/clock.js";
@@ -39,7 +40,7 @@ type Deps = Pick<
   | "clock"
   | "log"
 > & {
-  /** Used on the leader only. */
+  /** Explains why copies are unassigned, on the leader only. */
   readonly advisor: Pick<ShardAdvisor, "of" | "isSlow">;
 };
 
@@ -50,7 +51,10 @@ const reportTtlMs = 1_000;
 const memberTimeoutMs = 1_000;
 /** A member counts as not answering if its last message is older than this. */
 const memberSilentMs = 3_000;
-/** On Kubernetes, masters renew their entry in the list of masters every few seconds. */
+/**
+ * Replaces `memberSilentMs` if the log is stored in the Kubernetes API, where masters renew their
+ * entry in the list of masters only every few seconds.
+ */
 const kubernetesMasterSilentMs = 25_000;
 /** Maximum number of groups of missing copies for which one report calls ExplainShard. */
 const explainedMax = 3;
@@ -99,8 +103,9 @@ export class FindingsMonitor {
 
   /** @param isForwarded True if the caller is another member that assumes that this one leads. */
   report(isForwarded: boolean): Promise<FindingsReport> {
-    // Bypasses the cache, because its entry may be a pending request from this member to the
-    // caller. The two members would then wait for each other.
+    // A forwarded call must not wait for a pending entry of the cache (whose only key is ""),
+    // because the entry may be a request from this member to the caller. The two members would then
+    // wait for each other.
     if (isForwarded && !this.#reports.isFresh("")) return this.#compute();
     return this.#reports.get("", () => this.#fetchOrCompute());
   }
@@ -251,6 +256,7 @@ export class FindingsMonitor {
     const { spare = false, promotes } = member;
     const silentMs = home === "kubernetes" ? kubernetesMasterSilentMs : memberSilentMs;
     const isReporting = "findings" in report;
+    // Only the leader's list of members, which has no `seenBy`, has the time of the last contact.
     const hasRecentContact =
       seenBy === undefined ? (lastContactMs ?? Infinity) < silentMs : isReporting;
     const isAnswering = isSelf || hasRecentContact || (isLeader && seenBy === undefined);
@@ -315,13 +321,16 @@ interface FirstSeen {
 
 /** Remembers when each finding was first seen, because most conditions have no recorded start. */
 export class StartTimes {
-  /** By kind and subject. Undefined before the first check. */
+  /** Start times by kind and subject, or undefined before the first check. */
   #seen: Map<string, FirstSeen> | undefined;
 
   reset(): void {
     this.#seen = undefined;
   }
 
+  /**
+   * `isOlder` marks problems that the first check has found, because they may have begun earlier.
+   */
   stamp(findings: readonly Finding[], nowMs: number): TimedFinding[] {
     const before = this.#seen;
     const seen = new Map<string, FirstSeen>();

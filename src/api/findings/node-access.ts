@@ -22,7 +22,7 @@ export interface NodeAccessFacts {
   readonly missing: readonly Pick<CauseGroup, "failures">[];
 }
 
-/** Data nodes send a heartbeat every 2 s. */
+/** A node is reported after this time without a heartbeat, which it should send every 2 s. */
 const heartbeatAgeMaxMs = 15_000;
 /** A running node sends at least one heartbeat in this time. */
 const currentHeartbeatAgeMaxMs = 4_000;
@@ -33,14 +33,14 @@ const currentHeartbeatAgeMaxMs = 4_000;
 const copyProblemAgeMinMs = 10_000;
 /**
  * A connection problem between a data node and a master is reported once it has lasted this long. A
- * data node checks the masters one after the other, so it notices late that one is back.
+ * data node checks the masters one after the other, so it notices late that a master has returned.
  */
 const masterProblemAgeMinMs = 60_000;
 
 export function nodeAccessFindings(facts: NodeAccessFacts): Finding[] {
-  const reports = dataNodesOf(facts).flatMap((node) => heartbeatFindings(facts, node));
-  const reportedNodeIds = new Set(reports.flatMap(({ subjects }) => subjects));
-  return [...reports, ...refusalFindings(facts, reportedNodeIds), ...copyAccessFindings(facts)];
+  const findings = dataNodesOf(facts).flatMap((node) => heartbeatFindings(facts, node));
+  const reportedNodeIds = new Set(findings.flatMap(({ subjects }) => subjects));
+  return [...findings, ...refusalFindings(facts, reportedNodeIds), ...copyAccessFindings(facts)];
 }
 
 /**
@@ -81,7 +81,7 @@ function heartbeatFindings(
   const access = facts.dataNodes.get(nodeId)?.access;
   if (access === undefined) return [];
   const problems = access.connectionProblems.filter(({ isMaster }) => isMaster);
-  // The process at the address is not the one that registered.
+  // The leader has found that the process at the node's address is not the one that registered.
   if (statusReason.startsWith("wrong_process")) {
     const { reason, advice } = causeOf(facts, nodeId, problems);
     return [
@@ -110,8 +110,8 @@ function heartbeatFindings(
 }
 
 /**
- * Returns the cause and remedy that the node or a master reports. `reason` includes the punctuation
- * that joins it to a sentence.
+ * Explains why a node cannot register or send heartbeats, from its own report or a master's.
+ * `reason` includes the punctuation that joins it to a sentence.
  */
 function causeOf(
   { masters }: NodeAccessFacts,
@@ -132,7 +132,9 @@ function causeOf(
   return { reason: "", advice };
 }
 
-/** Reports a node that reaches only some masters, unless a master is down anyway. */
+/**
+ * Reports a node that reaches only some masters, unless a master is down, which would explain it.
+ */
 function partialAccessFindings(
   { masters }: NodeAccessFacts,
   nodeId: string,
@@ -207,7 +209,7 @@ function copyAccessFindings(facts: NodeAccessFacts): Finding[] {
   return [...findings.values()];
 }
 
-/** Texts with which data nodes report a failed connection, in addition to those of grpc-js. */
+/** Matches the messages about failed connections that `connectionErrorText` does not recognize. */
 const failedConnection =
   /the connection was closed at once|takes no new connection|Deadline exceeded|Cancelled on client/;
 
@@ -217,9 +219,9 @@ function failureCause(
   node: NodeRecord,
   primary: NodeRecord,
 ): Pick<Finding, "text" | "advice"> | undefined {
-  const namesAddress = [node, primary].some((one) => detail.includes(`${addressOf(one)} `));
+  const mentionsAddress = [node, primary].some((one) => detail.includes(`${addressOf(one)} `));
   const reason = connectionErrorText(detail) ?? detail;
-  if (reason === detail && !namesAddress && !failedConnection.test(detail)) return undefined;
+  if (reason === detail && !mentionsAddress && !failedConnection.test(detail)) return undefined;
   const text = `shard ${String(shard)} of ${indexName} failed with "${reason}"`;
   const [secured, plain] = hasCapability(node, "tls") ? [node, primary] : [primary, node];
   if (hasCapability(plain, "tls") || !hasCapability(secured, "tls")) return { text, advice: "" };

@@ -1,7 +1,8 @@
 /**
  * Findings (problems that `status` shows) about data nodes: lost nodes and their shards, full
  * disks, dangling shards, and intents. An intent is an operator's order to drain, replace, restart
- * or exclude a node.
+ * or exclude a node. `facts.missing` has the missing copies in groups, one for each lost node or
+ * other cause.
  */
 import { durationText } from "../../base/text.js";
 import type { Finding, Severity } from "../../base/finding.js";
@@ -36,13 +37,16 @@ function dataNodesOf({ state }: ClusterFacts): NodeRecord[] {
   return [...state.nodes.values()].filter((node) => node.nodeType === "data");
 }
 
-/** Merges nodes in the same condition into one finding. */
+/**
+ * Unhealthy nodes with the same status and reason share a finding, unless they have a restart
+ * intent.
+ */
 function lostNodeFindings(facts: ClusterFacts): Finding[] {
   const { state, missing } = facts;
   const conditions = new Map<string, NodeRecord[]>();
   for (const node of dataNodesOf(facts)) {
     if (node.status === "healthy") continue;
-    const isRestarting = restartOf(facts, node.nodeId) !== undefined;
+    const isRestarting = restartIntentOf(facts, node.nodeId) !== undefined;
     const condition = isRestarting ? node.nodeId : `${node.status}/${node.statusReason}`;
     conditions.set(condition, [...(conditions.get(condition) ?? []), node]);
   }
@@ -51,8 +55,8 @@ function lostNodeFindings(facts: ClusterFacts): Finding[] {
     ({ cause, nodeId }) => cause === "node_lost" && !state.nodes.has(nodeId),
   );
   if (removed.length === 0) return findings;
-  // A node that shuts down gracefully unregisters, even for an announced restart.
-  const restarting = removed.filter(({ nodeId }) => restartOf(facts, nodeId) !== undefined);
+  // A node that shuts down gracefully unregisters, even if it has a restart intent.
+  const restarting = removed.filter(({ nodeId }) => restartIntentOf(facts, nodeId) !== undefined);
   const others = removed.filter((group) => !restarting.includes(group));
   const groups = [...restarting.map((group) => [group]), ...(others.length === 0 ? [] : [others])];
   return [...findings, ...groups.map((group) => removedNodesFinding(facts, group))];
@@ -85,6 +89,7 @@ function massLossFindings({ state, missing, massLossEndsMs, nowMs }: ClusterFact
 function adviceToEndDelay(state: ClusterState): Pick<Finding, "advice" | "commands"> {
   const { key } = requestSettings.massLossDelay;
   const advice = "If the nodes will not return, end the delay now";
+  // Settings cannot expire until an upgrade has enabled this feature.
   if (!isEnabled(state, "settingsHistory")) {
     const later = `When the copies are built, restore it with 'quidditch-admin settings unset ${key}'`;
     return { advice: `${advice}. ${later}`, commands: [`settings set ${key}=0`] };
@@ -95,13 +100,13 @@ function adviceToEndDelay(state: ClusterState): Pick<Finding, "advice" | "comman
   return { advice, commands: [`settings set ${key}=0 --expires ${String(minutes)}m`] };
 }
 
-function restartOf({ state }: ClusterFacts, nodeId: string): NodeIntent | undefined {
+function restartIntentOf({ state }: ClusterFacts, nodeId: string): NodeIntent | undefined {
   return state.intents.get(intentKey("restart", nodeId));
 }
 
 function removedNodesFinding(facts: ClusterFacts, groups: readonly CauseGroup[]): Finding {
   const names = groups.map(({ nodeId }) => nodeId).sort();
-  const restart = restartOf(facts, names[0] ?? "");
+  const restart = restartIntentOf(facts, names[0] ?? "");
   const example = groups.find((group) => group.example.isUnusable) ?? groups[0];
   const isUnusable = isAnyUnusable(groups);
   const condition =
@@ -169,7 +174,7 @@ function conditionOf(
   names: readonly string[],
 ): Pick<Finding, "kind" | "text" | "advice"> {
   const [{ status, statusReason } = { status: "offline", statusReason: "" }] = nodes;
-  const restart = restartOf(facts, names[0] ?? "");
+  const restart = restartIntentOf(facts, names[0] ?? "");
   const it = names.length === 1 ? "it" : "them";
   if (restart !== undefined) return restartCondition(restart, facts.nowMs);
   const reason = statusReason === "" ? "" : `: ${statusReason}`;
@@ -264,7 +269,7 @@ export function* findDanglingShards(state: ClusterState): Generator<undefined, D
 }
 
 /**
- * Reports dangling shards: those on data nodes that the cluster neither uses nor deletes, for
+ * Reports dangling shards, which data nodes hold but the cluster neither uses nor deletes, for
  * example after an old backup was restored.
  */
 function danglingFindings(dangling: DanglingShards): Finding[] {
@@ -304,8 +309,8 @@ function danglingFindings(dangling: DanglingShards): Finding[] {
 
 const hourMs = 3_600_000;
 
-/** Age from which an intent was probably forgotten. */
-const oldAfterMs: Readonly<Record<NodeIntentKind, number>> = {
+/** Age from which the operator has probably forgotten an intent. */
+const forgottenAfterMs: Readonly<Record<NodeIntentKind, number>> = {
   drain: 24 * hourMs,
   replace: 24 * hourMs,
   restart: hourMs,
@@ -346,10 +351,10 @@ function intentFinding(facts: ClusterFacts, intent: NodeIntent): Finding {
   const copiesCount = facts.dataNodes.get(nodeId)?.copiesCount;
   // An empty node needs action: the operator must stop it or cancel the intent.
   const isDone = isEmptying && copiesCount === 0;
-  const isOld = ageMs >= oldAfterMs[kind] || isDone;
-  const severity: Severity = isOld ? "warning" : "info";
+  const needsAction = ageMs >= forgottenAfterMs[kind] || isDone;
+  const severity: Severity = needsAction ? "warning" : "info";
   return {
-    kind: kindOf(isDone, isOld),
+    kind: kindOf(isDone, needsAction),
     subjects: [nodeId],
     severity,
     text,
@@ -359,7 +364,7 @@ function intentFinding(facts: ClusterFacts, intent: NodeIntent): Finding {
         ? [`${counted(copiesCount, "copy has", "copies have")} not left yet`]
         : []),
     ],
-    advice: isOld
+    advice: needsAction
       ? `This was requested ${durationText(ageMs)} ago. If the node should stay in the cluster, cancel the request`
       : "",
     commands: [isEmptying ? `node undrain ${nodeId}` : `node include ${nodeId}`],

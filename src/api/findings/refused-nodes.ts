@@ -31,8 +31,8 @@ interface Refusal extends RefusedNode {
 }
 
 /**
- * A refusal is forgotten if it has not recurred for this long, because data nodes retry at least
- * once per second.
+ * A refusal is forgotten if it has not recurred for this long, because a data node that is still
+ * refused retries at least once per second.
  */
 const refusalTtlMs = 30_000;
 /** A refusal is reported only after this many attempts, because fewer could be a port scan. */
@@ -65,8 +65,9 @@ export class RefusedNodes {
   }
 
   /**
-   * Records a connection that the TLS listener has refused. `subject` is the identity URI in the
-   * peer's certificate, or the X.509 subject if the certificate has no such URI or is not trusted.
+   * Records a refused TLS connection, unless its certificate names a role other than data node.
+   * `subject` is the identity URI in the peer's certificate, or the X.509 subject if the
+   * certificate has no such URI or is not trusted.
    */
   addConnection(refused: {
     readonly listener: string;
@@ -179,8 +180,8 @@ interface Sources {
 
 /**
  * Starts to record the connections and calls that this master refuses. The returned `ownFindings`
- * lists them together with the problems of this master's certificates. `recordDenial` is undefined
- * without an audit log.
+ * lists them together with the problems of this master's certificates. `recordDenial` writes a
+ * denied call to the audit log, and is undefined without one.
  */
 export function refusalsOf(
   { clock, controlPlane, tls }: Sources,

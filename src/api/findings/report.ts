@@ -11,7 +11,7 @@ import type {
 export interface TimedFinding extends Omit<Finding, "startedMs"> {
   /** Wall clock time at which the problem began or was first seen. */
   readonly sinceMs: number;
-  /** True if the condition may have begun before `sinceMs`. */
+  /** True if the problem may have begun before `sinceMs`. */
   readonly isOlder: boolean;
 }
 

@@ -25,7 +25,10 @@ export interface ShardAdvice {
 }
 
 const cacheTtlMs = 5_000;
-/** With more data nodes, an explanation blocks the leader for tens of milliseconds. */
+/**
+ * In a cluster with more nodes than this, an explanation blocks the leader for tens of
+ * milliseconds.
+ */
 const fastNodesMax = 200;
 const slowCacheTtlMs = 60_000;
 const cachedShardsMax = 12;
@@ -50,7 +53,7 @@ export class ShardAdvisor {
     this.#answers = new Cache(deps.clock, { ttlMs: cacheTtlMs, countMax: cachedShardsMax });
   }
 
-  /** True if explanations are so slow that few should be requested. */
+  /** True if the cluster is so large that callers should request few explanations. */
   get isSlow(): boolean {
     return this.#deps.controlPlane.local().state.nodes.size > fastNodesMax;
   }

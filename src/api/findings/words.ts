@@ -2,7 +2,6 @@
 
 const namesMax = 5;
 
-/** `1 shard`, `2 shards`, `12,000 shards`. */
 export function counted(count: number, one: string, many: string = `${one}s`): string {
   return `${count.toLocaleString("en-US")} ${count === 1 ? one : many}`;
 }

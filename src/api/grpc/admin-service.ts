@@ -1,6 +1,7 @@
 /**
  * Handlers of the gRPC service AdminService, with which `quidditch-admin` manages the masters:
- * membership, upgrades, backups, tokens and log levels. Every member accepts these calls.
+ * membership, upgrades, backups, tokens, log levels and findings (problems that `status` shows).
+ * Every member accepts these calls.
  */
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 
@@ -52,7 +53,7 @@ import type { MoveClusterResponse } from "../../net/protocol/gen/quidditch/maste
 
 export const adminServiceName = "quidditch.master.AdminService";
 
-function selfReport(
+function reportAboutSelf(
   deps: ServerDeps,
 ): Pick<
   ListMembersResponse,
@@ -120,7 +121,7 @@ export function adminService(deps: WriteDeps, gate: Gate): UntypedServiceImpleme
     ),
     ...upgradeMethods(deps, gate),
     MoveCluster: moveCluster(deps, gate),
-    ...logMethods(deps, gate),
+    ...rewriteLogMethod(deps, gate),
     ...tokenMethods(deps, gate),
     ReadBackup: readBackup(deps, gate),
     ReportBackup: reportBackup(deps, gate),
@@ -143,7 +144,7 @@ function listMembers(
       const { movedTo } = deps.controlPlane.leader();
       const answer = {
         members: toMembers(view),
-        ...selfReport(deps),
+        ...reportAboutSelf(deps),
         ...(movedTo !== undefined && { moved: clusterMovedRejection(movedTo).message }),
       };
       return {
@@ -175,7 +176,7 @@ function listFindings(
   );
 }
 
-function logMethods(
+function rewriteLogMethod(
   deps: ServerDeps,
   gate: Gate,
 ): Pick<UntypedServiceImplementation, "RewriteLog"> {
@@ -233,8 +234,8 @@ function upgradeMethods(
 }
 
 /**
- * Adds the certificate problems between members to the error, because they can be the reason why
- * there is no leader.
+ * Calls `read`, and extends a `no_leader` error with the certificate problems between members,
+ * which can be its cause.
  */
 async function withCertificateProblems(
   { distrustedPeers }: Pick<ServerDeps, "distrustedPeers">,
@@ -415,8 +416,8 @@ function logLevelMethod(
 }
 
 /**
- * Moves the cluster between Raft and Kubernetes. Only the Raft leader can do that, so other members
- * respond with its address in the field `ask`.
+ * Moves the storage of the cluster state between the Raft log and the Kubernetes API. Only the Raft
+ * leader can do that, so other members respond with its address in the field `ask`.
  */
 function moveCluster(
   deps: ServerDeps,

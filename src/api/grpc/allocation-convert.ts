@@ -1,7 +1,7 @@
 /**
- * Converts node intents (such as a drain), placement decisions and advice to the messages of
- * AllocationAdmin. Times of the leader's monotonic clock become durations from now, because clients
- * do not have this clock.
+ * Converts node intents (an operator's orders, such as a drain), placement decisions and advice on
+ * unassigned copies to the messages of the gRPC service AllocationAdmin. Times of the leader's
+ * monotonic clock become durations from now, because clients do not have this clock.
  */
 import { type Change, describeChange } from "../../placement/explain/changes.js";
 import type { Advice } from "../../placement/explain/advice.js";
@@ -38,7 +38,6 @@ const verdictNames = {
   no: "ALLOCATION_VERDICT_NO",
 } as const satisfies Readonly<Record<Decision["verdict"], string>>;
 
-/** Returns undefined if the request names no kind. @throws MasterError if the kind is unknown. */
 export function intentKindOf(name: NodeIntentKind__Output): NodeIntentKind | undefined {
   if (name === "NODE_INTENT_KIND_UNSPECIFIED") return undefined;
   const found = kinds.find((kind) => kindNames[kind] === name);
@@ -149,8 +148,8 @@ function fixText({ text, changes, why }: Extract<Advice, { kind: "fix" }>, ref: 
 }
 
 /**
- * Describes an advised change. A node that has rejected a shard is already running, so the text
- * then advises reading the node's log instead of starting the node.
+ * `return_node` normally advises starting a node. A node that has refused the shard is already
+ * running, so in that case the text advises reading its log.
  */
 function changeText(change: Change, { indexName }: ShardName, why: Decision): string {
   const isRefusal =
@@ -164,7 +163,7 @@ function changeText(change: Change, { indexName }: ShardName, why: Decision): st
   );
 }
 
-/** Arguments for `quidditch-admin`, or empty if it cannot make the change. */
+/** Arguments for `quidditch-admin`, or empty if no command makes the change. */
 function commandLineOf(change: Change, ref: ShardName): string {
   const shard = `${ref.indexName} ${String(ref.shard)}`;
   switch (change.kind) {
@@ -199,7 +198,6 @@ const clearingVerbs: Readonly<Record<NodeIntentKind, string>> = {
   restart: "include",
 };
 
-/** @throws MasterError if the index or the shard does not exist. */
 export function requireShard(
   indices: ClusterState["indices"],
   ref: { readonly indexName: string; readonly shard: number },

@@ -1,4 +1,7 @@
-/** Dependencies of AllocationAdmin and of the HTTP API, and the cache of previewed plans. */
+/**
+ * Dependencies of the gRPC service AllocationAdmin and of the HTTP API, and the cache of previewed
+ * plans.
+ */
 import type { DrainProgress__Output as DrainProgress } from "../../net/protocol/gen/quidditch/master/DrainProgress.js";
 import type { OutgoingSecurity } from "../../net/protocol/security.js";
 import type { ServerDeps } from "../deps.js";

@@ -1,6 +1,7 @@
 /**
- * Maps each method of the gRPC service AllocationAdmin to its handler. Some handlers run only on
- * the leader.
+ * Maps each method of AllocationAdmin, the gRPC service with which operators manage shard
+ * placement, data nodes and settings, to its handler. Every member accepts all calls, and forwards
+ * those in `leaderMethods` to the leader.
  */
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 
@@ -121,7 +122,7 @@ function leaderMethods(deps: AllocationDeps): Methods {
       const call = { method: name, request, context, isRepeatable, serve };
       return { message: await deps.leaderCalls.run(call) };
     };
-  // If the outcome of a call to the leader is unknown, only a repeatable one is sent again.
+  // If the outcome of a forwarded call is unknown, only a `repeatable` call is sent again.
   const repeatable = method(true);
   const once = method(false);
   return {

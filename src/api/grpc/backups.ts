@@ -1,8 +1,8 @@
 /**
  * Handlers of ReadBackup, which streams the cluster state, and ReportBackup, which records that the
- * client has stored it. A backup is sent in parts, as fast as the client reads them. Meanwhile, the
- * member keeps this version of the state in memory, so a client that reads too slowly is
- * disconnected.
+ * client has stored this backup. A backup is sent in parts, as fast as the client reads them.
+ * Meanwhile, the member keeps this version of the state in memory, so a client that reads too
+ * slowly is disconnected.
  */
 import type { ServerWritableStream } from "@grpc/grpc-js";
 
@@ -83,7 +83,7 @@ class BackupSender {
   readonly #context: CallContext;
   readonly #deps: ServerDeps;
   readonly #gate: Gate;
-  readonly #endMs: number;
+  readonly #readDeadlineMs: number;
 
   constructor(
     call: BackupCall,
@@ -94,7 +94,7 @@ class BackupSender {
     this.#context = context;
     this.#deps = deps;
     this.#gate = gate;
-    this.#endMs = deps.clock.monotonicMs() + backupMsMax;
+    this.#readDeadlineMs = deps.clock.monotonicMs() + backupMsMax;
   }
 
   async run(): Promise<void> {
@@ -123,7 +123,7 @@ class BackupSender {
     if (this.#gate.stopping) {
       throw new MasterError("leader_lost", "this member is stopping: use another one");
     }
-    if (this.#deps.clock.monotonicMs() < this.#endMs) return;
+    if (this.#deps.clock.monotonicMs() < this.#readDeadlineMs) return;
     const text = `the backup was not read within ${String(backupMsMax / 60_000)} minutes`;
     throw new MasterError("leader_lost", text);
   }

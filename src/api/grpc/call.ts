@@ -98,11 +98,12 @@ export type Handler<Request, Response> = (
 /** Handlers by method name, whose callers must pass a request of the right type. */
 export type Methods = Readonly<Record<string, Handler<never, unknown>>>;
 
-/** State of the server that all calls share. */
+/** State of the server that all calls share, and that decides if and when they may proceed. */
 export interface Gate {
   stopping: boolean;
   readonly largeAnswers: Pick<LargeAnswers, "turnOf">;
-  readonly watchOver?: WatchOver;
+  /** Ends a streaming call if the client's token becomes invalid: see {@link tokenExpiryGuard}. */
+  readonly watchOver?: TokenGuard;
 }
 
 /** `NativeServer` (net/grpc/server.ts) sets `metadataBytes` without decoding the metadata. */
@@ -123,7 +124,7 @@ interface CancellableCall {
   on(event: "cancelled", listener: () => void): unknown;
 }
 
-type SurfaceCall = Pick<
+type IncomingCall = Pick<
   ServerUnaryCall<unknown, unknown> | ServerWritableStream<unknown, unknown>,
   "getPeer" | "getDeadline" | "metadata" | "on"
 > & { readonly caller?: unknown; field?(name: string): string | undefined };
@@ -149,7 +150,7 @@ export function unary<Request, Response>(
     };
     runHandler(call, context, audited).then(
       (answer) => {
-        // Reading `requestId` creates an ID if the client sent none, so only audited calls do it.
+        // Reading `requestId` creates an ID if the client sent none, so only audited calls read it.
         const requestId = isRecorded ? context.requestId : context.givenRequestId;
         const trailer = withRequestId(answer.trailer, requestId);
         deliver(answer.message, { call, context, gate, respond: callback }, (respond, count) => {
@@ -158,7 +159,7 @@ export function unary<Request, Response>(
         });
       },
       (thrown: unknown) => {
-        const status = fail({ method, thrown, deps, context }, callback);
+        const status = respondWithError({ method, thrown, deps, context }, callback);
         done(status, callsCountOf(call));
       },
     );
@@ -177,7 +178,6 @@ export function unaryMethods(
   return implementation;
 }
 
-/** @throws MasterError if the server is stopping, or if the metadata is too large. */
 export function admitStream(call: MetadataCall, gate: Gate): void {
   if (gate.stopping) {
     throw new MasterError("stopping", "this member is stopping: use another one");
@@ -196,7 +196,7 @@ function checkMetadata(call: MetadataCall): void {
 }
 
 export function contextOf(
-  call: SurfaceCall,
+  call: IncomingCall,
   deps: Pick<ServerDeps, "clock" | "newRequestId">,
 ): ServedContext {
   const signal = signalOf(call);
@@ -225,18 +225,18 @@ export function withLimits(
   return { ...who, signal, deadlineMs, callerDeadlineMs, changeFacts, ...limits };
 }
 
-/** Computes fields only when a handler reads them. Most handlers need few. */
+/** Computes each field only when it is read, because most handlers need few of them. */
 export class ServedContext implements CallContext {
   readonly changeFacts: ChangeFacts = {};
   readonly signal: CancelSignal;
   readonly deadlineMs: number;
   readonly callerDeadlineMs: number | undefined;
-  readonly #call: Pick<SurfaceCall, "getPeer" | "metadata" | "caller" | "field">;
+  readonly #call: Pick<IncomingCall, "getPeer" | "metadata" | "caller" | "field">;
   readonly #newRequestId: (() => string) | undefined;
   #requestId: string | undefined;
 
   constructor(
-    call: Pick<SurfaceCall, "getPeer" | "metadata" | "caller" | "field">,
+    call: Pick<IncomingCall, "getPeer" | "metadata" | "caller" | "field">,
     limits: Pick<CallContext, "signal" | "deadlineMs" | "callerDeadlineMs">,
     newRequestId: ServerDeps["newRequestId"],
   ) {
@@ -290,7 +290,8 @@ export function toMasterError(failure: {
   const { thrown, method } = failure;
   const { origin, requestId } = failure.context;
   if (thrown instanceof AssertionError) {
-    // A bug must end the process. Thrown here, the error reaches the crash handler.
+    // A bug must end the process. The error is thrown outside the call, so that it reaches the
+    // crash handler.
     setImmediate(() => {
       throw thrown;
     });
@@ -313,7 +314,7 @@ function callerOf(call: { readonly caller?: unknown }): Caller {
   return (call.caller as Caller | undefined) ?? nobody;
 }
 
-/** Aborted at the end of the call. */
+/** Returns a signal that is aborted at the end of the call. */
 function signalOf(call: CancellableCall): CancelSignal {
   const signal = new Cancellation();
   call.on("cancelled", () => {
@@ -377,7 +378,7 @@ function requireOwnNode(request: unknown, caller: Caller): void {
   throw new MasterError("permission_denied", text);
 }
 
-function fail<Response>(
+function respondWithError<Response>(
   failure: Parameters<typeof toMasterError>[0] & { readonly deps: ServerDeps },
   callback: sendUnaryData<Response>,
 ): number {
@@ -401,7 +402,7 @@ interface LongCall {
   readonly requestId: string;
 }
 
-type WatchOver = (
+type TokenGuard = (
   call: { emit(event: "error", status: unknown): unknown },
   context: LongCall,
 ) => void;
@@ -413,7 +414,7 @@ type WatchOver = (
 export function tokenExpiryGuard(
   admission: Pick<Admission, "isValid">,
   clock: Pick<Clock, "after">,
-): WatchOver {
+): TokenGuard {
   return (call, context) => {
     const { caller, signal } = context;
     if (caller.via !== "token") return;
@@ -443,11 +444,10 @@ export function tokenExpiryGuard(
 }
 
 const errorCodeTrailer = "quidditch-error-code";
-/** Trailer with the details of the error, as JSON. */
 const errorDetailsTrailer = "quidditch-error-details";
 /** Trailer with the host:port of the leader, if known. */
 const leaderTrailer = "quidditch-leader";
-/** Trailer of a response that no leader has confirmed. */
+/** Marks a response from this member's local state, which no leader has confirmed as current. */
 export const staleTrailer = "quidditch-stale";
 
 function withRequestId(

@@ -1,4 +1,8 @@
-/** Handlers of OpenIndex, CloseIndex, and the methods for cluster settings and their history. */
+/**
+ * Handlers of OpenIndex, CloseIndex, and the methods for cluster settings and their history. A
+ * transient mark is an internal entry among the stored settings that flags another setting as
+ * transient, in the sense of OpenSearch.
+ */
 import { MasterError } from "../../base/errors.js";
 import { ownValue } from "../../base/own-value.js";
 import { sortedStrings } from "../../base/sorted.js";
@@ -29,7 +33,7 @@ import { isEnabled, upgradeNeeded } from "../../state/versions.js";
 import { clusterBarredWarnings, writeOptions } from "./indices.js";
 import { requireText, toPrecondition } from "./convert.js";
 
-/** Returns all known settings, and unknown ones that are set. */
+/** Returns all settings that this release defines, and any others that have a stored value. */
 export async function getClusterSettings(
   request: GetClusterSettingsRequest__Output,
   context: CallContext,

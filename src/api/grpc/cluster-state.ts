@@ -1,6 +1,7 @@
 /**
  * Handlers of GetClusterState and GetIndexMetadata. Clients call them for every search and every
- * document, so responses are assembled from cached bytes.
+ * document, so responses are assembled from fragments, the cached encodings of single indices and
+ * nodes.
  */
 import { Metadata } from "@grpc/grpc-js";
 
@@ -147,8 +148,9 @@ interface CacheEntry {
   readonly state: ClusterState;
   readonly leader: LeaderView;
   /**
-   * Wall clock time of the encoding in units of `lastSeenStepMs`, the precision of `last_seen`. It
-   * is 0 if the response lists no nodes.
+   * Wall clock time of the encoding in units of `lastSeenStepMs`, or 0 if the response lists no
+   * nodes. The `last_seen` times of nodes have this precision, so the entry expires with the next
+   * step.
    */
   readonly step: number;
   readonly answer: Promise<Buffer>;
@@ -199,7 +201,9 @@ export class StateAnswers {
     return answer;
   }
 
-  /** Failed responses are cached, too: the next attempt would also fail. */
+  /**
+   * Also caches a failure to encode, because the next attempt with the same state would fail, too.
+   */
   #store(key: number, entry: CacheEntry): void {
     this.#cachedBytes -= this.#cache.get(key)?.bytes ?? 0;
     this.#cache.delete(key);
@@ -215,7 +219,7 @@ export class StateAnswers {
     );
   }
 
-  /** Removes the oldest responses until the cache is within its limit. The newest always fits. */
+  /** The newest response always fits into the cache. */
   #evict(): void {
     for (const [key, entry] of this.#cache) {
       if (this.#cachedBytes <= answerCacheBytesMax) return;
@@ -243,6 +247,7 @@ export class StateAnswers {
     return Buffer.concat(answer.parts, answer.bytes);
   }
 
+  /** `nextName` is the last index of this page if another page follows, and undefined otherwise. */
   async #collect(
     state: ClusterState,
     query: StateQuery,
@@ -268,8 +273,8 @@ export class StateAnswers {
   }
 
   /**
-   * Yields the requested indices. They are sorted only for a page or a list of names: clients
-   * put a complete response into a map.
+   * The indices are sorted only for a page or a list of names, because clients put a response with
+   * all indices into a map, where the order does not matter.
    */
   *#records(state: ClusterState, query: StateQuery): Generator<IndexRecord, undefined> {
     if (query.names.length === 0 && query.pageAfter === undefined) {
@@ -285,7 +290,6 @@ export class StateAnswers {
     return undefined;
   }
 
-  /** All pages of a version share the sorted names. */
   #sortedNames(state: ClusterState): readonly string[] {
     if (this.#sorted?.state.indices !== state.indices) {
       this.#sorted = { state, names: state.indices.sortedKeys() };

@@ -1,6 +1,6 @@
 /**
  * Converts between gRPC messages and the types of the cluster state, and validates fields of
- * requests.
+ * requests. "Existing clients" are the older nodes, written in Go.
  */
 import {
   type Capability,
@@ -43,8 +43,8 @@ import { entriesPerPageCountMax } from "../limits.js";
 export type RoutingState = "INITIALIZING" | "STARTED" | "RELOCATING" | "UNASSIGNED";
 
 /**
- * Location of a shard's primary, for clients that do not support replicas. While the primary moves,
- * this is the node that it leaves.
+ * Location of a shard's primary, as published to clients that do not support replicas. While the
+ * primary moves, this is the node that it leaves.
  */
 export interface Published {
   /** Empty if the shard is unassigned. */
@@ -164,7 +164,7 @@ export function toNodeInfo(node: NodeRecord, lastSeenMs: number | undefined): No
   };
 }
 
-/** The ID is empty if there is no leader. */
+/** `node_id` is empty if there is no leader. */
 export function toMasterNode(leader: LeaderView): MasterNode {
   return {
     node_id: leader.nodeId,
@@ -218,7 +218,7 @@ const nodeTypes: Readonly<Record<NodeType__Output, NodeType>> = {
   NODE_TYPE_INGEST: "ingest",
 };
 
-/** Clients search for this text, so it must not change. */
+/** Clients match the text of this error, so it must not change. */
 export function indexNotFound(name: string): MasterError {
   return new MasterError("index_not_found", `index not found: ${name}`, { index: name });
 }
@@ -288,7 +288,7 @@ export function toMappings(
   return Object.fromEntries(fields);
 }
 
-/** Unknown types of later releases become `unknown`. */
+/** Types that a later release has added become `unknown`. */
 export function toNodeType(type: NodeType__Output): NodeType {
   const known: Partial<Record<string, NodeType>> = nodeTypes;
   return known[type] ?? "unknown";

@@ -1,6 +1,9 @@
 /**
  * Handlers of AdoptIndex and DiscardIndex. They act on dangling shards, which are on data nodes but
  * not in the cluster state. AdoptIndex creates an index from them, and DiscardIndex deletes them.
+ * `shownShards(nodeId, key)` returns the copies of one shard that a node has reported to the
+ * leader. It returns undefined if the node does not respond or has not reported yet, and a call
+ * with an empty key tests only for that.
  */
 import { MasterError } from "../../base/errors.js";
 import type {
@@ -172,7 +175,7 @@ function findIndex(requested: RequestedIndex, sources: Sources): FoundIndex {
   return { uuid: uuid === "" ? sources.newId() : uuid, shards };
 }
 
-/** Returns the UUID under which data nodes know the index. Empty if they know none. */
+/** Returns the UUID that data nodes report for the index, or "" if they report none. */
 function uuidOf({ name, nodeIds }: RequestedIndex, { state, shownShards }: Sources): string {
   const uuids = new Set<string>();
   for (const node of state.nodes.values()) {
@@ -267,9 +270,8 @@ function requireHoldersRespond(
 const allShardNumbers = Array.from({ length: limits.shardsPerIndexCountMax }, (_, shard) => shard);
 
 /**
- * Returns all possible shard numbers if the state may omit dangling shards of the node, and
- * otherwise none. The state lists a limited number of them per node, so a list that has reached
- * this limit may be incomplete.
+ * The cluster state lists a limited number of dangling shards per node. If the node's list has
+ * reached this limit, it may be incomplete, so this returns all possible shard numbers to check.
  */
 function unlistedShardNumbers({ dangling }: NodeRecord): readonly number[] {
   return dangling.length < limits.danglingShardsPerNodeMax ? [] : allShardNumbers;
@@ -310,8 +312,8 @@ function newestCopy(
     const text = `${where} is on no data node that responds: start the node that has it`;
     throw new MasterError("wrong_state", text, details);
   }
-  const isClear = next === undefined || next.copy.primaryTerm < best.copy.primaryTerm;
-  if (isClear || acceptDataLoss) return best;
+  const isUnambiguous = next === undefined || next.copy.primaryTerm < best.copy.primaryTerm;
+  if (isUnambiguous || acceptDataLoss) return best;
   const who = all.map(({ node }) => node.nodeId).join(", ");
   const text =
     `${where} is on several nodes (${who}), and it is unknown which copy has all documents; ` +
@@ -374,7 +376,6 @@ interface DanglingCopy {
   readonly dangling: DanglingShard;
 }
 
-/** @throws MasterError if there are no such shards, or if they belong to several indices. */
 function discardCommand(
   { index, nodeIds }: DiscardTarget,
   state: ClusterState,
@@ -403,7 +404,7 @@ function discardCommand(
     kind: "index.discard",
     name,
     uuid,
-    shards: found.map((one) => toStrayShard(one, queries)),
+    shards: found.map((one) => toShardToDelete(one, queries)),
   };
 }
 
@@ -418,7 +419,7 @@ function isInUse({ node, dangling }: DanglingCopy, { indices }: ClusterState): b
   return copies.some((copy) => copy.nodeId === node.nodeId && copy.state !== "UNASSIGNED");
 }
 
-function toStrayShard(
+function toShardToDelete(
   { node: { nodeId }, dangling }: DanglingCopy,
   queries: Pick<LeaderQueries, "shownShards">,
 ): StrayShard {

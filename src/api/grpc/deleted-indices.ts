@@ -38,9 +38,10 @@ export async function undeleteIndex(
   const [index, ...earlier] = await findDeleted(request.index, context, deps);
   const { index_name: name, index_uuid: uuid } = index;
   // If a newer index had the same name and was purged, waits briefly until the data nodes have
-  // deleted its files.
+  // deleted its files, which they could mistake for those of the restored index.
   const isPurgeDone = (state: ClusterState): true | undefined => {
     const later = laterIndexOf(state, uuid);
+    // An index with `kept` can still be restored, so it is not being purged.
     return later === undefined || later.kept !== undefined || undefined;
   };
   const deadlineMs = Math.min(deps.clock.monotonicMs() + purgeWaitMs, context.deadlineMs);

@@ -22,7 +22,7 @@ const keyTag = 0x0a;
 /** Protobuf tag of field number 1: IndexMetadataResponse.metadata. */
 const metadataTag = 0x0a;
 
-/** Caches encoded parts of responses. A process needs only one instance. */
+/** A process needs only one instance of this cache. */
 export class Fragments {
   readonly #metadata = new WeakMap<IndexRecord, Buffer>();
   readonly #fullMetadata = new WeakMap<IndexRecord, Buffer>();
@@ -77,7 +77,10 @@ function cached<K extends object>(cache: WeakMap<K, Buffer>, key: K, make: () =>
   return encoded;
 }
 
-/** Field tags: number << 3 | wire type (0 = varint, 2 = length-delimited). */
+/**
+ * Protobuf tags, named after their field number: number << 3 | wire type (0 = varint, 2 =
+ * length-delimited).
+ */
 const tag = {
   /** RoutingTable.indices = 2, IndexRoutingTable.shards = 2, the value of a map entry = 2. */
   second: 0x12,
@@ -130,7 +133,8 @@ export function fieldHead(fieldTag: number, length: number): Buffer {
 
 /**
  * Encodes the primaries of an index as an entry of `RoutingTable.indices`, ten times as fast as the
- * general encoder. Existing coordination nodes request the routing of all indices for every search.
+ * general encoder. The speed matters because the older coordination nodes, which route client
+ * requests, fetch the routing of all indices for every search.
  */
 export function routingEntryBytes(record: IndexRecord): Buffer {
   const shardTails = record.shards.map((shard) => {
@@ -154,7 +158,10 @@ export function routingEntryBytes(record: IndexRecord): Buffer {
   return out;
 }
 
-/** Encodes `is_primary` and `allocation`, which all shards with the same node and state share. */
+/**
+ * Encodes the tail of a ShardRouting (`is_primary` and `allocation`), and caches it in `tails`,
+ * because all shards with the same node and state share it.
+ */
 function tailOf(nodeId: string, state: RoutingState): Buffer {
   const key = `${state}${nodeId}`;
   const known = tails.get(key);

@@ -1,7 +1,7 @@
 /**
  * Handlers of ExplainShard, which explains where the copies of a shard are and why, and
  * SafeToRestart, which lists the nodes that can be stopped. Both run the placement rules on the
- * leader and change nothing.
+ * leader and change nothing. A slot is the number that identifies a copy within its shard.
  */
 import { adviseInSteps } from "../../placement/explain/advice.js";
 import {
@@ -54,7 +54,7 @@ export async function explainShard(
   const named = request.index_name === "" ? mostUrgent(view) : requestedShard(request);
   const { copies } = requireShard(view.state.indices, named).shard;
   const ref = slot === undefined ? named : { ...named, slot: requireCount(slot, "slot") };
-  const nodesMax = nodesMaxOf(request.nodes_max, slot === undefined ? copies.length : 1);
+  const nodesMax = nodesPerCopyOf(request.nodes_max, slot === undefined ? copies.length : 1);
   const slicer = new Slicer(clock);
   const options = { plan: moves, nodesMax };
   const explanation = await slicer.runAll(explainShardInSteps(view, leaderStats, ref, options));
@@ -134,8 +134,7 @@ function mostUrgent(view: ClusterView): ShardName {
   return { indexName: place.index.name, shard: place.shard.number };
 }
 
-/** Returns the number of nodes to list for each copy. */
-function nodesMaxOf(requested: number, copiesCount: number): number {
+function nodesPerCopyOf(requested: number, copiesCount: number): number {
   const given = requireCount(requested, "nodes_max");
   const perCopy = given === 0 ? explainedNodesDefault : Math.min(given, explainedNodesMax);
   return Math.min(perCopy, Math.max(1, Math.floor(explainedRowsMax / Math.max(1, copiesCount))));

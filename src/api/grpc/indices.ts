@@ -1,6 +1,6 @@
 /**
- * Handlers of CreateIndex, DeleteIndex and UpdateIndexSettings. Also has {@link Writer}, through
- * which handlers propose commands to the cluster.
+ * Handlers of CreateIndex, DeleteIndex and UpdateIndexSettings. This file also defines
+ * {@link Writer}, through which handlers propose commands to the cluster.
  */
 import type { CancelSignal } from "../../base/cancel-signal.js";
 import { counted } from "../../base/counted.js";
@@ -77,7 +77,10 @@ export interface NewIndex {
     index: Pick<RequestedIndex, "aliases" | "mappings">,
     state: ClusterState,
   ) => void;
-  /** Requested name with date math, from which a rollover derives the next name. */
+  /**
+   * Name as requested, with its date math (such as `<logs-{now/d}>`), from which a rollover derives
+   * the next name.
+   */
   readonly providedName?: string | undefined;
   readonly rollover?: Rollover;
   /** Maximum time to wait for active copies, capped at `activeShardsWaitMaxMs`. */
@@ -94,14 +97,15 @@ export async function createIndex(
   const name = requireText(request.index_name, "index_name");
   const { fields, named } = toRequestedSettings(requireSettings(request.settings));
   const { numberOfReplicas, ...others } = fields;
-  const isDefault = request.default_replicas === true;
+  const usesDefaultReplicas = request.default_replicas === true;
   const requested = {
-    settings: { fields: isDefault ? others : fields, named },
+    settings: { fields: usesDefaultReplicas ? others : fields, named },
     mappings: toMappings(request.mappings),
     aliases: request.aliases,
   };
-  // Older coordination nodes, written in Go, omit the number of replicas if it is 0.
-  const replicasIfAbsent = isDefault ? undefined : (numberOfReplicas ?? 0);
+  // A missing number of replicas means 0 unless the request sets `default_replicas`, because the
+  // older coordination nodes, written in Go, omit the field if it is 0.
+  const replicasIfAbsent = usesDefaultReplicas ? undefined : (numberOfReplicas ?? 0);
   const copiesMin = requireCount(request.wait_for_active_shards ?? 1, "wait_for_active_shards");
   return {
     message: await makeIndex(
@@ -124,7 +128,7 @@ function requireAliasesNotIndices(
 
 /**
  * Creates an index for a request over gRPC or HTTP, with the matching templates. If its shards do
- * not start in time, the response says so.
+ * not start in time, `shards_acknowledged` is false.
  */
 export async function makeIndex(
   { name, asked, copiesMin: requestedCopies, replicasIfAbsent, ...others }: NewIndex,
@@ -210,16 +214,13 @@ export async function updateIndexSettings(
     writeOptions(context),
   );
   const changed = deps.controlPlane.local().state;
-  const barred = indexBarredWarnings(changed, name, patch);
-  const outlook = barred.length > 0 ? [] : unassignableWarnings(changed, name, patch);
+  const barred = indexFilterWarnings(changed, name, patch);
+  const unassignable = barred.length > 0 ? [] : unassignableWarnings(changed, name, patch);
   return {
-    message: { acknowledged: true, version, warnings: [...warnings, ...barred, ...outlook] },
+    message: { acknowledged: true, version, warnings: [...warnings, ...barred, ...unassignable] },
   };
 }
 
-/**
- * Warns of copies that no node can take after a change of the replica count or the allowed nodes.
- */
 function unassignableWarnings(
   state: ClusterState,
   name: string,
@@ -338,9 +339,9 @@ interface AwaitedShards {
 }
 
 /**
- * Waits until the shards of a new index are active, because existing clients send documents at
- * once. Returns false after the deadline, or as soon as waiting cannot help: the index was deleted,
- * allocation is disabled, or no node can take the shards.
+ * Waits until the shards of a new index are active, because older clients send documents
+ * immediately after the response. Returns false after the deadline, or as soon as waiting cannot
+ * help: the index was deleted, allocation is disabled, or no node can take the shards.
  */
 export async function waitForActiveShards(
   awaited: AwaitedShards,
@@ -414,7 +415,7 @@ export function clusterBarredWarnings(
 }
 
 /** Warns if the filters of an index exclude all data nodes. */
-function indexBarredWarnings(
+function indexFilterWarnings(
   { indices, nodes }: ClusterState,
   name: string,
   { custom = {} }: IndexSettingsPatch,

@@ -1,8 +1,9 @@
 /**
- * Limits the large gRPC responses that are sent at the same time. The server copies each response,
- * and keeps the copy until the client has read it. Without a limit, many concurrent calls would
- * block the event loop, and clients that do not read would fill the memory. A waiting response
- * needs no extra memory, because all calls for the same state share its bytes.
+ * Limits the total size of the large gRPC responses (answers) that are sent at the same time. The
+ * server copies each response, and keeps the copy until the client has read it. Without a limit,
+ * many concurrent calls would block the event loop, and clients that do not read would fill the
+ * memory. A waiting response needs no extra memory, because all calls for the same state share its
+ * bytes.
  */
 import type { CancelSignal } from "../../base/cancel-signal.js";
 import type { Clock, TimerHandle } from "../../base/clock.js";
@@ -23,7 +24,7 @@ interface LargeAnswer {
   readonly bytes: number;
   readonly go: () => void;
   /**
-   * Starts when the response is sent, and disconnects the client if it does not read it in time.
+   * Timer that disconnects a client that reads too slowly, or undefined while the response waits.
    */
   unread?: TimerHandle;
 }
@@ -58,8 +59,9 @@ export class LargeAnswers {
   }
 
   /**
-   * Resolves when the response can be sent. Returns undefined if it can be sent now. The response
-   * counts as read when the call ends.
+   * Returns a promise that resolves when the response can be sent, or undefined if the response is
+   * small or the call has ended. The response counts as read when the call ends, which aborts
+   * `signal`.
    */
   turnOf(answer: unknown, { origin: peer, signal }: LargeAnswerCall): Promise<void> | undefined {
     if (!isLarge(answer)) return undefined;

@@ -28,7 +28,10 @@ import { forwardedMarker, requestIdField } from "../request-origin.js";
 import type { Reader } from "../read-policy.js";
 import { type Answer, type CallContext, fromStatus, type Handler, type Methods } from "./call.js";
 
-/** State of the leader, which a handler must read again after each `await`. */
+/**
+ * The leader's placement data: lookup tables over the cluster state (`view`), the reports of data
+ * nodes, and the next planned moves. A handler must read them again after each `await`.
+ */
 export interface LeaderContext {
   readonly view: ClusterView;
   readonly leaderStats: LeaderStats;
@@ -59,7 +62,7 @@ export interface LeaderCall<Request, Response> extends ForwardedCall<Request, Re
   readonly serve: (leader: LeaderContext) => Promise<Response>;
 }
 
-/** Transport for calls to the leader, which simulations replace. */
+/** Transport for calls to the leader, which the simulation tests replace with their own. */
 export interface LeaderLink {
   /** Waits until the deadline of the call at most. Rejects with the error of the gRPC client. */
   ask<Request, Response>(
@@ -80,7 +83,7 @@ const transientCodes: readonly ErrorCode[] = ["not_leader", "no_leader", "stoppi
 /** Errors after which the call has certainly changed nothing. */
 const unchangedCodes: readonly ErrorCode[] = ["not_leader", "no_leader", "stopping"];
 
-/** Methods that any member handles and that can be repeated when their outcome is unknown. */
+/** Methods that `hereOrAtLeader` may forward again when their outcome is unknown. */
 const repeatableMethods: ReadonlySet<string> = new Set<LeaderMethod>([
   "GetClusterState",
   "GetIndexMetadata",
@@ -129,7 +132,7 @@ export class LeaderCalls {
 
   /**
    * Runs `handle` on this member. If this member cannot apply new log entries because its disk is
-   * full, it forwards the call to the leader, because existing clients cannot switch to another
+   * full, it forwards the call to the leader, because older clients cannot switch to another
    * member. The leader's response is returned as encoded bytes.
    */
   async hereOrAtLeader<Request, Response>(
@@ -186,6 +189,7 @@ export class LeaderCalls {
     this.#pendingCount += 1;
     try {
       const response = await this.#link.ask(address, call);
+      // The leader has audited the call, so this member must not record it again.
       changeFacts.isElsewhere = true;
       return response;
     } catch (thrown) {
@@ -217,7 +221,7 @@ type MemberHandler<Deps> = (
 ) => Promise<Answer<unknown>>;
 
 /**
- * Binds handlers to their dependencies. Any member runs them, unless its disk is full: see
+ * The member that receives a call runs its handler, unless its disk is full: see
  * {@link LeaderCalls.hereOrAtLeader}.
  */
 export function memberMethods<
@@ -291,7 +295,6 @@ export class LeaderConnection {
     this.#security = security;
   }
 
-  /** Closes the connection to any other address. */
   to(address: string): FreshConnection<LeaderClient> {
     if (this.#connection !== undefined && this.#address === address) return this.#connection;
     this.close();

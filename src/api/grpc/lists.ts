@@ -1,6 +1,7 @@
 /**
  * Handlers of the gRPC methods that return paged lists: ListDataNodes, ListShardFigures,
- * ListRecoveries, ListIndices and ListMoves.
+ * ListRecoveries, ListIndices and ListMoves. The first three run on the leader, and use its `view`
+ * (lookup tables over the cluster state) and the figures that data nodes report to it.
  */
 import { type ClusterView, shardKey } from "../../placement/view/cluster-view.js";
 import type { NodeFigures, ShardFigures } from "../../placement/view/leader-stats.js";
@@ -149,11 +150,11 @@ function toDataNode(
     outgoing_count: outgoing,
     intents: view.intentsOf(node.nodeId).map(toIntent),
     ...livenessOf(figures),
-    ...figuresOfNode(node.nodeId, view, figures),
+    ...usageOfNode(node.nodeId, view, figures),
   };
 }
 
-function figuresOfNode(
+function usageOfNode(
   nodeId: string,
   view: ClusterView,
   figures: NodeFigures | undefined,
@@ -240,15 +241,15 @@ export function listRecoveries(
       const key = shardKey(indexName, shard.number);
       const done = leaderQueries.recoveredBytes(nodeId, { key, allocationId: copy.allocationId });
       const total = leaderStats.shardBytes(key);
-      const moved = shard.copies.find((one) => one.slot === copy.relocatesSlot);
+      const leaving = shard.copies.find((one) => one.slot === copy.relocatesSlot);
       recoveries.push({
         index_name: indexName,
         shard_id: shard.number,
         slot: copy.slot,
-        is_primary: (moved ?? copy).role === "primary",
+        is_primary: (leaving ?? copy).role === "primary",
         source_node: primaryOf(shard)?.nodeId ?? "",
         target_node: nodeId,
-        moves_from: moved?.nodeId ?? "",
+        moves_from: leaving?.nodeId ?? "",
         since_ms: copy.sinceMs,
         ...(done === undefined ? {} : { bytes_done: done }),
         ...(total === 0 ? {} : { bytes_total: total }),
@@ -335,7 +336,7 @@ function toSummary(index: IndexRecord): IndexSummary {
 
 const encodeMoves = wire.AllocationAdmin.service.ListMoves.responseSerialize;
 
-/** Returns the past moves of one shard, or of all shards, since a version of the cluster state. */
+/** Returns the history of moves of one shard, or of all shards, since a cluster state version. */
 export async function listMoves(
   request: ListMovesRequest__Output,
   context: CallContext,
@@ -356,6 +357,7 @@ export async function listMoves(
   requireShard(state.indices, ref);
   const found = movesOfShard(state, ref, pageSize);
   const moves = (found?.moves ?? []).filter((move) => move.version > since);
+  // If the filter has dropped an older move, the list reaches back to `since`.
   const isComplete = moves.length < (found?.moves.length ?? 0) || found?.truncated === "no";
   const summary = { ...common, is_truncated: !isComplete };
   return encodedParts(moveParts(moves, summary), encodeMoves, clock);

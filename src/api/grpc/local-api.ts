@@ -1,6 +1,7 @@
 /**
  * The API for callers in this process, such as HTTP routes. A call runs the same function as the
- * gRPC method, on this member or on the leader. Messages are only encoded for another member.
+ * gRPC method, on this member or on the leader. A request is encoded only if it is forwarded to
+ * another member.
  */
 import type { MethodDefinition } from "@grpc/proto-loader";
 

@@ -73,7 +73,7 @@ export function masterService(deps: ServiceDeps, gate: Gate): UntypedServiceImpl
   };
 }
 
-/** Methods that change indices. The HTTP API uses them, too. */
+/** The HTTP API uses these methods, too. */
 export function indexMethods(deps: WriteDeps & Pick<ServiceDeps, "leaderCalls">): Methods {
   return memberMethods(
     {
@@ -87,27 +87,27 @@ export function indexMethods(deps: WriteDeps & Pick<ServiceDeps, "leaderCalls">)
 
 /**
  * Returns the first `countMax` fields of an encoded message. A list of a million empty names is
- * small, but decoding it would block the event loop for 100 ms, only to reject it. Malformed
- * messages are returned unchanged: the decoder reports the error.
+ * small, but decoding it would block the event loop for 100 ms before the handler could reject it.
+ * Malformed messages are returned unchanged: the decoder reports the error.
  */
 export function firstFields(message: Buffer, countMax: number): Buffer {
   let at = 0;
   for (let count = 0; at < message.length; count += 1) {
     if (count >= countMax) return message.subarray(0, at);
     const wireType = (message[at] ?? 0) & 7;
-    const value = afterVarint(message, at);
+    const valueAt = afterVarint(message, at);
     switch (wireType) {
       case 0:
-        at = afterVarint(message, value);
+        at = afterVarint(message, valueAt);
         break;
       case 1:
-        at = value + 8;
+        at = valueAt + 8;
         break;
       case 2:
-        at = afterVarint(message, value) + varintAt(message, value);
+        at = afterVarint(message, valueAt) + varintAt(message, valueAt);
         break;
       case 5:
-        at = value + 4;
+        at = valueAt + 4;
         break;
       default:
         return message;

@@ -52,7 +52,7 @@ import { pause } from "../../host/pause.js";
 import type { WatchDrainRequest__Output } from "../../net/protocol/gen/quidditch/master/WatchDrainRequest.js";
 import type { WatchDrainResponse } from "../../net/protocol/gen/quidditch/master/WatchDrainResponse.js";
 
-/** Runs on the leader, because the expiry depends on its clock. */
+/** Runs on the leader, because the expiry of the intent is computed from the leader's clock. */
 export async function setNodeIntent(
   request: SetNodeIntentRequest__Output,
   { context }: AtLeader,
@@ -61,7 +61,7 @@ export async function setNodeIntent(
   const command = toCommand(request, deps.controlPlane.nowMs());
   const { version } = await (request.replaces_reason === undefined
     ? deps.writer.write(command, writeOptions(context))
-    : writeIfUnclaimed(command, { replaces: request.replaces_reason, context }, deps));
+    : writeIfNoConflict(command, { replaces: request.replaces_reason, context }, deps));
   const { nodeId, intent: kind } = command;
   const origin = context.origin;
   const fields = { event: "node-intent-set", nodeId, kind, owner: command.owner, origin };
@@ -75,7 +75,7 @@ export async function setNodeIntent(
   };
 }
 
-/** The latest write of `writeIfUnclaimed` on each member, for which the next one waits. */
+/** The latest write of `writeIfNoConflict` on each member, for which the next one waits. */
 const conditionalWrites = new WeakMap<ControlPlane, Promise<unknown>>();
 
 /**
@@ -85,7 +85,7 @@ const conditionalWrites = new WeakMap<ControlPlane, Promise<unknown>>();
  * Instead, the leader checks it and runs these writes one at a time, and a write fails if the
  * leader has changed since the check.
  */
-function writeIfUnclaimed(
+function writeIfNoConflict(
   command: NodeIntentSet,
   { replaces, context }: { readonly replaces: string; readonly context: CallContext },
   { controlPlane, writer }: AllocationDeps,
@@ -258,7 +258,6 @@ const transientCodes: readonly ErrorCode[] = ["no_leader", "not_leader", "deadli
 export class DrainWatches {
   readonly #deps: AllocationDeps;
   readonly #gate: Gate;
-  /** Functions that end the watches when this member stops. */
   readonly #cancellers = new Set<() => void>();
 
   constructor(deps: AllocationDeps, gate: Gate) {
@@ -290,7 +289,7 @@ export class DrainWatches {
     );
   }
 
-  /** Ends all watches, which clients then resume on another member. */
+  /** Ends all watches when this member stops, so that clients resume them on another member. */
   endAll(): void {
     for (const end of [...this.#cancellers]) end();
   }
@@ -310,7 +309,7 @@ export class DrainWatches {
     this.#cancellers.add(end);
     try {
       call.sendMetadata(new Metadata());
-      await this.#follow(nodeId, call, withLimits(context, { signal: aborter.signal }));
+      await this.#pollAndSend(nodeId, call, withLimits(context, { signal: aborter.signal }));
     } finally {
       this.#cancellers.delete(end);
       context.signal.removeEventListener("abort", end);
@@ -320,7 +319,7 @@ export class DrainWatches {
     }
   }
 
-  async #follow(nodeId: string, call: DrainCall, context: CallContext): Promise<void> {
+  async #pollAndSend(nodeId: string, call: DrainCall, context: CallContext): Promise<void> {
     const { clock } = this.#deps;
     let sentMs = -Infinity;
     let sentText = "";
@@ -341,7 +340,10 @@ export class DrainWatches {
     }
   }
 
-  /** Returns undefined if the watch was cancelled. */
+  /**
+   * A missing drain is an error if the leader has not answered before (`isFirst`), and later means
+   * that the drain has ended.
+   */
   async #pollEvent(
     nodeId: string,
     context: CallContext,
