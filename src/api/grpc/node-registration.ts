@@ -1,6 +1,8 @@
 /**
  * Handlers of the calls with which nodes join, leave and send heartbeats, and of RemoveNode, with
- * which an operator removes a lost node.
+ * which an operator removes a lost node. A node reports capabilities (optional functions, such as
+ * `tls`) when it registers. The cluster stores a new kind of capability only after an upgrade of
+ * all masters has raised its feature version.
  */
 import { isIPv4, isIPv6 } from "node:net";
 
@@ -74,6 +76,7 @@ export async function registerNode(
   }
 }
 
+/** Errors that a retry does not fix, which `refusedNodes` records for operators. */
 const permanentCodes: readonly ErrorCode[] = ["wrong_state", "invalid_argument"];
 
 async function tryToRegister(
@@ -98,9 +101,9 @@ async function tryToRegister(
   }
   // Puts the resolved address into the request: if the call is forwarded, the leader would
   // otherwise mistake the address of this member for the node's.
-  const named = { ...request, bind_addr: command.bindAddr };
+  const resolved = { ...request, bind_addr: command.bindAddr };
   const answer = await withRetries(context, deps, (attempt) => {
-    const call = { method: "RegisterNode", request: named, context: attempt } as const;
+    const call = { method: "RegisterNode", request: resolved, context: attempt } as const;
     return deps.leaderCalls.hereOrAtLeader(call, async () => {
       const message = await register(command, attempt, deps);
       return { message: { ...message, warnings: warningsFor(request, deps) } };
@@ -241,6 +244,7 @@ export async function nodeHeartbeat(
   }
   return {
     message: {
+      // False makes the node register again.
       acknowledged: registered && !deps.lateCapabilities.takeDue(known, state),
       cluster_version: state.version,
       cluster_uuid: state.clusterUuid,
@@ -352,11 +356,12 @@ async function stateForHeartbeat(
   return (await deps.controlPlane.read("linearizable", { deadlineMs, signal })).state;
 }
 
-interface AddressClaim {
+interface HostCandidates {
   /** Address that the node has sent. */
   readonly claimed: string;
   /** Source address of the node's connection, or the string "unknown" without a connection. */
   readonly peerHost: string;
+  /** Public host of this master, used for a node that connects over loopback. */
   readonly advertiseHost: string;
 }
 
@@ -364,12 +369,12 @@ interface AddressClaim {
  * Returns the host at which others can reach the node. Existing nodes send their listen address,
  * which is a wildcard by default. In that case, the source address of the connection is used.
  */
-export function resolveNodeHost(claim: AddressClaim): string {
-  const claimed = bareHost(claim.claimed);
+export function resolveNodeHost(hosts: HostCandidates): string {
+  const claimed = bareHost(hosts.claimed);
   if (!isWildcard(claimed)) return claimed;
-  const peer = bareHost(claim.peerHost);
+  const peer = bareHost(hosts.peerHost);
   if (!isIPv4(peer) && !isIPv6(peer)) return claimed;
-  const advertise = bareHost(claim.advertiseHost);
+  const advertise = bareHost(hosts.advertiseHost);
   const usable = advertise !== "" && !isWildcard(advertise) && !isLoopback(advertise);
   return isLoopback(peer) && usable ? advertise : peer;
 }

@@ -1,6 +1,7 @@
 /**
  * Handlers of PlanAllocation and ApplyPlan. The first simulates a change, such as a drain or a new
- * setting, and returns the resulting moves. The second makes that change.
+ * setting, and returns the resulting moves. The second makes that change. The simulated change is
+ * called the hypothetical, and each of its parts is an assumption.
  */
 import {
   applyPlan as applicationOf,
@@ -101,7 +102,8 @@ export async function applyPlan(
 
 /**
  * Proposes a change that the plan assumed, with the operator as its author. Returns the new cluster
- * version, or 0 if the change is an order for a node, such as a drain, that already exists.
+ * version, or 0 if the change is an intent (an order for a node, such as a drain) that already
+ * exists.
  */
 async function applyAssumption(
   command: Command,
@@ -309,7 +311,7 @@ function lastingChanges(
   }
   for (const name of sortedStrings(Object.keys(ofIndices))) {
     for (const [what, to] of sortedChanges(ofIndices[name] ?? {})) {
-      const from = indexValue(state, name, what);
+      const from = indexSettingValue(state, name, what);
       changes.push({
         what,
         of: name,
@@ -332,7 +334,7 @@ function sortedChanges(
   return sortedStrings(Object.keys(changes)).map((key) => [key, changes[key] ?? null]);
 }
 
-function indexValue({ indices }: ClusterState, name: string, key: string): string {
+function indexSettingValue({ indices }: ClusterState, name: string, key: string): string {
   const settings = indices.get(name)?.settings;
   if (settings === undefined) return "";
   if (key === indexFields.numberOfReplicas.key) return String(settings.numberOfReplicas);

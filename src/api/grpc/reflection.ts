@@ -30,11 +30,11 @@ interface Reflection {
  * Adds both versions of the service. The descriptors are indexed at the first call, because
  * reflection is rare and startup must be fast.
  *
- * @throws FatalError if the file is missing or invalid.
+ * @throws FatalError if `file`, the descriptor set from the build, is missing or invalid.
  */
 export function addReflection(server: Server, file: string, names: readonly string[]): void {
   const files = splitDescriptorSet(readDescriptors(file), file);
-  // Lists only the public services, although the file also describes internal ones.
+  // Lists only the public services (`names`), although the file also describes internal ones.
   const services = [...names, "grpc.health.v1.Health"];
   let byPath: ReadonlyMap<string, Reflection> | undefined;
   for (const version of versions) {
@@ -77,9 +77,8 @@ function reflectionsOf(
 }
 
 /**
- * Returns the files of a FileDescriptorSet, which are the repeated field number 1.
- *
- * @throws FatalError if the bytes have another format.
+ * Returns the files of a FileDescriptorSet, each of which is encoded as the byte 0x0a (field 1),
+ * its length as a varint, and its content.
  */
 function splitDescriptorSet(bytes: Buffer, file: string): Buffer[] {
   const files: Buffer[] = [];

@@ -1,6 +1,7 @@
 /**
  * Handlers of Reroute and RetryFailed, with which operators move, allocate or retry single shard
- * copies.
+ * copies. Each command of a Reroute request becomes an `Order`, and all orders are proposed
+ * together as one state machine command, `shard.assign`.
  */
 import {
   OperatorOrderChecker,
@@ -42,8 +43,8 @@ export async function reroute(
   deps: AllocationDeps,
 ): Promise<RerouteResponse> {
   const orders = toOrders(request.commands);
-  const judge = new OperatorOrderChecker(leader.view, leader.leaderStats, deps.newId);
-  const checked = orders.map((order) => judge.judge(order));
+  const checker = new OperatorOrderChecker(leader.view, leader.leaderStats, deps.newId);
+  const checked = orders.map((order) => checker.judge(order));
   const command = commandOf(checked, request);
   const outcomes = dryRunOutcomes(checked, command, leader.view.state, deps);
   const isAccepted = outcomes.every((outcome) => outcome.ok);
@@ -106,8 +107,8 @@ export async function retryFailed(
 }
 
 /**
- * Applies the commands to a copy of the state, and returns one outcome for each. Commands that the
- * placement rules have rejected get that rejection.
+ * Applies `command` to a copy of the state, and returns one outcome for each order. An order that
+ * the placement rules have rejected is not part of `command`, and its outcome is that rejection.
  */
 function dryRunOutcomes(
   checked: readonly OrderResult[],

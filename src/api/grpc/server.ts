@@ -98,6 +98,7 @@ export function createGrpcServer(options: GrpcServerOptions, deps: GrpcServerDep
     listener.cut(peer);
     if (local) local.cut(peer);
   });
+  // Ends a streaming call when its token expires or is revoked.
   const watchOver = tokenExpiryGuard(deps.admission, deps.clock);
   const gate: Gate = { stopping: false, largeAnswers, watchOver };
   const fragments = new Fragments();
@@ -154,7 +155,8 @@ export function createGrpcServer(options: GrpcServerOptions, deps: GrpcServerDep
 const servedNames: readonly string[] = [serviceName, adminServiceName, allocationServiceName];
 
 /**
- * {@link NativeServer} implements the part of the `Server` class of grpc-js that this file uses.
+ * {@link NativeServer}, the gRPC server of this project, implements the part of the `Server` class
+ * of grpc-js that this file uses.
  */
 function nativeServer({ networkClock }: GrpcServerOptions, deps: GrpcServerDeps): Server {
   const disconnects = new DisconnectLog(deps);
@@ -272,8 +274,9 @@ function admissionCheck(
   };
 }
 
-interface HostLine {
+interface LastLogLine {
   readonly loggedMs: number;
+  /** Disconnects of the host since that line. */
   count: number;
 }
 
@@ -284,15 +287,14 @@ interface HostLine {
 export class DisconnectLog {
   readonly #deps: Pick<ServerDeps, "clock" | "log">;
   /** The host with the latest log line is last. */
-  readonly #lines = new Map<string, HostLine>();
+  readonly #lines = new Map<string, LastLogLine>();
 
   constructor(deps: Pick<ServerDeps, "clock" | "log">) {
     this.#deps = deps;
   }
 
-  /** `peer` is host:port. */
-  add(peer: string, reason: string): void {
-    const host = peer.slice(0, Math.max(0, peer.lastIndexOf(":")));
+  add(hostAndPort: string, reason: string): void {
+    const host = hostAndPort.slice(0, Math.max(0, hostAndPort.lastIndexOf(":")));
     const nowMs = this.#deps.clock.monotonicMs();
     const last = this.#lines.get(host);
     const count = (last?.count ?? 0) + 1;
@@ -300,7 +302,7 @@ export class DisconnectLog {
       last.count = count;
       return;
     }
-    const fields = { event: "client-disconnected", peer, reason, count };
+    const fields = { event: "client-disconnected", peer: hostAndPort, reason, count };
     this.#deps.log.warn(fields, "disconnected a client that broke the protocol or a limit");
     this.#lines.delete(host);
     this.#lines.set(host, { loggedMs: nowMs, count: 0 });

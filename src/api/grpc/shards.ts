@@ -43,6 +43,7 @@ export async function allocateShard(
   return { message: await deps.leaderCalls.run(call) };
 }
 
+/** Plans again if the shard changes before the assignment is committed. */
 async function placeShard(
   requested: PlacementRequest,
   at: {
@@ -54,7 +55,7 @@ async function placeShard(
   const { context, deps } = at;
   let leader: LeaderContext | undefined = at.leader;
   for (let attempt = 1; leader !== undefined; attempt += 1) {
-    const answer = plan(leader, requested, deps.newId);
+    const answer = requirePlacement(leader, requested, deps.newId);
     if (answer.kind === "assigned") return alreadyPlacedResponse(answer.copy);
     try {
       return await assign(answer, context, deps);
@@ -111,7 +112,7 @@ export async function rebalanceShards(
   };
 }
 
-function plan(
+function requirePlacement(
   leader: LeaderContext,
   requested: PlacementRequest,
   newId: () => string,
@@ -168,6 +169,7 @@ async function assign(
     },
     writeOptions(context),
   );
+  // "resume" reuses an in-sync copy on a node that has returned, so no recovery is needed.
   const state = assignment.action === "resume" ? "STARTED" : "INITIALIZING";
   return {
     acknowledged: true,
@@ -266,23 +268,20 @@ function requireHolder(state: ClusterState, report: Report): void {
   throw wrongReporterError(report, [holder]);
 }
 
-/**
- * @throws MasterError if the copy exists, and neither it nor its primary is on the node that
- *   reports.
- */
 function requireHolderOrPrimary(state: ClusterState, report: Report): void {
   const holder = holderOf(state, report);
   if (holder === undefined || holder === report.nodeId) return;
   const shard = shardOf(state, report);
   const primary = shard === undefined ? undefined : primaryOf(shard);
-  const isPrimaryThere = primary !== undefined && isActive(primary);
-  if (isPrimaryThere && primary.nodeId === report.nodeId) return;
-  throw wrongReporterError(report, isPrimaryThere ? [holder, primary.nodeId] : [holder]);
+  const isPrimaryActive = primary !== undefined && isActive(primary);
+  if (isPrimaryActive && primary.nodeId === report.nodeId) return;
+  throw wrongReporterError(report, isPrimaryActive ? [holder, primary.nodeId] : [holder]);
 }
 
 /**
- * Returns the node of the copy, or undefined if there is no such copy. @throws MasterError if the
- * node that reports is not registered.
+ * Returns the holder (the node that has the copy), or undefined if there is no such copy.
+ *
+ * @throws MasterError if the node that reports is not registered.
  */
 function holderOf(state: ClusterState, report: Report): string | undefined {
   const { nodeId, allocationId } = report;

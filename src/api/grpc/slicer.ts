@@ -131,7 +131,7 @@ function isWriteRecent(): boolean {
 }
 
 /**
- * Schedules the next slice. Long tasks rest before it in two cases:
+ * Schedules the next slice. In two cases, a short delay (a "rest") comes before that slice:
  *
  * - During a major garbage collection, until it ends or the maximum number of rests is reached. For
  *   every 64 KiB of new objects, the main thread must help the collector for some milliseconds.

@@ -71,6 +71,7 @@ async function createToken(
   const command = {
     ...({ kind: "token.set", name, role, hash: hashOfSecret(secret), createdBy } as const),
     expiresAtMs: endOf(request.expires_in_ms, "expires_in_ms", nowMs),
+    // If the token already exists, its previous secret stays valid until this time.
     formerUntilMs: endOf(request.overlap_ms, "overlap_ms", nowMs),
   };
   const { version } = await deps.writer.write(command, writeOptions(context));
@@ -84,6 +85,7 @@ async function createToken(
   };
 }
 
+/** Returns 0 for a duration of 0, which means no expiry or no overlap. */
 function endOf(durationMs: number, field: string, nowMs: number): number {
   return requireCount(durationMs, field) === 0 ? 0 : requireCount(nowMs + durationMs, field);
 }

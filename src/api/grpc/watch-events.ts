@@ -1,6 +1,7 @@
 /**
  * Encodes changes and snapshots of the cluster state as events of WatchClusterState, for watch.ts.
- * All watchers share the events of a version.
+ * A "piece" is one encoded ClusterStateChange message, and the payload of an event is a
+ * concatenation of pieces. All watchers share the events of a version.
  */
 import type { Change, PastDelta, StateHead } from "../../state/changes.js";
 import {
@@ -43,10 +44,10 @@ const progressOf = new WeakMap<readonly Change[], Progress>();
 /**
  * Returns the events for one version of the cluster state: one for each event type, or several if
  * one would exceed `eventBytesTarget`. A version without visible changes gets one empty BOOKMARK
- * event, so that clients learn its version number. Returns undefined if `isDue` interrupts the
- * work. The next call then continues.
+ * event, so that clients learn its version number. Returns undefined as soon as `isTimeUp` returns
+ * true. The next call then continues the work.
  */
-export function eventsOf(delta: PastDelta, isDue: () => boolean): readonly Buffer[] | undefined {
+export function eventsOf(delta: PastDelta, isTimeUp: () => boolean): readonly Buffer[] | undefined {
   let progress = progressOf.get(delta.changes);
   if (progress === undefined) {
     progress = { changesDone: 0, groups: new Map(), events: undefined };
@@ -54,7 +55,7 @@ export function eventsOf(delta: PastDelta, isDue: () => boolean): readonly Buffe
   }
   if (progress.events !== undefined) return progress.events;
   for (const change of delta.changes.slice(progress.changesDone)) {
-    if (isDue()) return undefined;
+    if (isTimeUp()) return undefined;
     addChange(progress.groups, change, delta);
     progress.changesDone += 1;
   }
@@ -259,7 +260,7 @@ function splitBySize(pieces: readonly Buffer[]): Buffer[][] {
   return chunks;
 }
 
-/** Callers concatenate the results, which Protocol Buffers decode as one merged message. */
+/** Protocol Buffers decode concatenated pieces as one merged message. */
 function encodeChange(change: ClusterStateChange): Buffer {
   return messages.ClusterStateChange.serialize(change);
 }
@@ -279,8 +280,8 @@ function encodeEvent(event: {
 }
 
 /**
- * Describes changed values, such as `cluster.routing.allocation.enable: all -> none`. Created and
- * deleted records, and shards, have separate events.
+ * Describes changed values, such as `cluster.routing.allocation.enable: all -> none`. Returns
+ * nothing for shards or for created and deleted nodes and indices, which have separate events.
  */
 export function differencesOf(change: Change, delta: PastDelta): readonly string[] {
   switch (change.kind) {
@@ -310,7 +311,7 @@ export function differencesOf(change: Change, delta: PastDelta): readonly string
 
 type Values = ReadonlyMap<string, string>;
 
-/** A setting that was removed has its default value again. */
+/** Shows the default value for a setting before it was added or after it was removed. */
 function differencesOfSettings({ before, after }: PastDelta): readonly string[] {
   const isSet = (key: string): boolean =>
     Object.hasOwn(before.settings, key) || Object.hasOwn(after.settings, key);

@@ -48,8 +48,7 @@ const method = "WatchClusterState";
 export class Watches {
   readonly #deps: ServerDeps;
   readonly #gate: Gate;
-  /** Host of the client, by watcher. */
-  readonly #watchers = new Map<Watcher, string>();
+  readonly #hostByWatcher = new Map<Watcher, string>();
 
   constructor(deps: ServerDeps, gate: Gate) {
     this.#deps = deps;
@@ -61,7 +60,7 @@ export class Watches {
     const context = contextOf(call, this.#deps);
     this.#gate.watchOver?.(call, context);
     const watcher = new Watcher(call, context, this.#deps, (status) => {
-      if (this.#watchers.delete(watcher)) this.#deps.metrics.watchers(-1);
+      if (this.#hostByWatcher.delete(watcher)) this.#deps.metrics.watchers(-1);
       const seconds = (this.#deps.clock.monotonicMs() - startedMs) / 1000;
       this.#deps.metrics.grpcCall({ method, status: statusName(status), seconds });
     });
@@ -79,7 +78,7 @@ export class Watches {
 
   /** Ends all watches, which clients then resume on another member from their last version. */
   endAll(): void {
-    for (const watcher of [...this.#watchers.keys()]) {
+    for (const watcher of [...this.#hostByWatcher.keys()]) {
       watcher.fail(
         new MasterError("leader_lost", "this member is stopping: resume on another one"),
       );
@@ -89,22 +88,23 @@ export class Watches {
   async #start(watcher: Watcher, call: WatchCall, context: CallContext): Promise<void> {
     admitStream(call, this.#gate);
     const fromVersion = requireCount(call.request.from_version, "from_version");
-    if (this.#watchers.size >= watchersCountMax) {
+    if (this.#hostByWatcher.size >= watchersCountMax) {
       const text = `this master serves ${String(watchersCountMax)} watches, the maximum: use another master`;
       throw new MasterError("overloaded", text);
     }
-    const ofHost = [...this.#watchers.values()].filter((host) => host === context.peerHost);
+    const ofHost = [...this.#hostByWatcher.values()].filter((host) => host === context.peerHost);
     if (ofHost.length >= watchersPerHostMax) {
       const text = `${context.peerHost} has ${counted(ofHost.length, "watch", "watches")} on this master: close some of them first`;
       throw new MasterError("overloaded", text);
     }
-    this.#watchers.set(watcher, context.peerHost);
+    this.#hostByWatcher.set(watcher, context.peerHost);
     this.#deps.metrics.watchers(1);
     call.sendMetadata(new Metadata());
     const uuid = call.request.cluster_uuid;
     // There is no reason to wait for a version of another cluster.
     if (!this.#isOtherCluster(uuid)) await this.#waitForVersion(fromVersion, context);
     if (context.signal.aborted) return;
+    // From version 0, the watch starts with a snapshot.
     watcher.run(this.#isOtherCluster(uuid) ? 0 : fromVersion);
   }
 
@@ -126,6 +126,7 @@ export class Watches {
     switch (end.kind) {
       case "met":
       case "gone":
+        // "gone" means that the client has cancelled.
         return;
       case "ended":
         throw new MasterError("stopping", "this member is stopping: use another one");
@@ -139,10 +140,6 @@ export class Watches {
   }
 }
 
-/**
- * Work that waits for a watcher: a version to encode, or a snapshot whose events are encoded one by
- * one.
- */
 type QueuedWork =
   | {
       readonly kind: "delta";
@@ -242,11 +239,11 @@ class Watcher {
   #enqueue(waiting: QueuedWork): void {
     if (this.#ended) return;
     this.#waiting.push(waiting);
-    this.#count(waiting, 1);
+    this.#adjustWaitingTotals(waiting, 1);
     this.#schedule();
   }
 
-  #count(waiting: QueuedWork, sign: 1 | -1): void {
+  #adjustWaitingTotals(waiting: QueuedWork, sign: 1 | -1): void {
     if (waiting.kind !== "delta" || waiting.weightBytes === 0) return;
     this.#waitingBytes += sign * waiting.weightBytes;
     this.#waitingLiveCount += sign;
@@ -301,7 +298,7 @@ class Watcher {
         }
       }
       this.#waiting.shift();
-      this.#count(next, -1);
+      this.#adjustWaitingTotals(next, -1);
     }
   }
 
@@ -315,7 +312,10 @@ class Watcher {
     return true;
   }
 
-  /** Encoding an event of a snapshot takes time, so each iteration sends only one. */
+  /**
+   * Sends the encoded events, but only one snapshot event per iteration of the event loop, because
+   * those are encoded here.
+   */
   #write(): void {
     while (!this.#ended && this.#inFlightBytes < watcherInFlightBytesMax) {
       const event = this.#ready.shift();

@@ -19,13 +19,16 @@ declare module "fastify" {
   interface FastifyRequest {
     /** Set for every request that matches a route, unless authentication failed. */
     caller: Caller;
-    /** Facts for the audit log, which the handler of a change fills in. */
+    /**
+     * Details for the audit log, such as the new cluster version, which the handler of a change
+     * fills in.
+     */
     changeFacts?: ChangeFacts;
   }
 }
 
 export interface HttpAccessOptions {
-  /** The setting `http_writes`. */
+  /** True if other hosts may send changes without TLS or a token (`http_writes`). */
   readonly takesWrites: boolean;
   /** The setting `http_cors_origins`. */
   readonly corsOrigins: readonly string[];
@@ -38,7 +41,7 @@ export const defaultHttpAccess: HttpAccessOptions = {
   advertiseHost: "",
 };
 
-/** Response headers for a CORS preflight request. Browsers cache them for 600 s. */
+/** Browsers cache the response to a CORS preflight request for 600 s. */
 const preflightHeaders = {
   "access-control-allow-methods": "GET, HEAD, POST, PUT, DELETE, OPTIONS",
   "access-control-allow-headers": "Authorization, Content-Type",
@@ -46,7 +49,7 @@ const preflightHeaders = {
 };
 
 /** Rejects requests from web pages of other origins (CORS). Call it before adding other checks. */
-export function checkOrigins(app: FastifyInstance, openness: HttpAccessOptions): void {
+export function checkOrigins(app: FastifyInstance, options: HttpAccessOptions): void {
   app.addHook("onRequest", (request, reply, done) => {
     const { origin } = request.headers;
     if (origin === undefined) {
@@ -54,8 +57,8 @@ export function checkOrigins(app: FastifyInstance, openness: HttpAccessOptions):
       return;
     }
     reply.header("vary", "Origin");
-    const isListed = openness.corsOrigins.includes(origin.toLowerCase());
-    if (!isListed && !isOwnPage(origin, request.headers.host, openness)) {
+    const isListed = options.corsOrigins.includes(origin.toLowerCase());
+    if (!isListed && !isOwnPage(origin, request.headers.host, options)) {
       done(originRejected(origin));
       return;
     }
@@ -168,7 +171,6 @@ function codeOf(error: Error): string {
   return error instanceof MasterError ? error.code : error.name;
 }
 
-/** Headers that proxies add to the requests that they forward. */
 const proxyHeaders = ["forwarded", "x-forwarded-for", "x-real-ip", "via"];
 
 /**
@@ -206,7 +208,10 @@ export function isOwnPage(
   return cannotBeRebound || host === advertiseHost.toLowerCase();
 }
 
-/** Adds port 0 if the header `Host` has none. The colons of an IPv6 address are not a port. */
+/**
+ * Adds port 0 if `host` has none, because the address helpers expect host:port. The colons of an
+ * IPv6 address are not a port.
+ */
 function withPort(host: string): string {
   return /:\d+$/.test(host) && !/^[^[]*:.*:/.test(host) ? host : `${host}:0`;
 }

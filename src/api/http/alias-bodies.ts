@@ -16,7 +16,7 @@ import {
   wordField,
 } from "./object-parser.js";
 
-/** One action of a request. The names of indices and aliases can be patterns. */
+/** The names of indices and aliases can be patterns. */
 export type RequestedAction =
   | {
       readonly kind: "add";
@@ -159,7 +159,6 @@ function namesIn(
   throw illegalArgument(`One of [${one}] or [${many}] is required in [${action}]`);
 }
 
-/** Alternative spellings of fields in the body for a single alias. */
 const alternativeSpellings: Readonly<Record<string, string>> = {
   indexRouting: "index_routing",
   "index-routing": "index_routing",

@@ -1,4 +1,7 @@
-/** Checks new aliases with OpenSearch's errors, and selects aliases by name or pattern. */
+/**
+ * Validates new aliases, reports problems with the same errors as OpenSearch, and selects aliases
+ * by name or pattern.
+ */
 import { MasterError } from "../../base/errors.js";
 import { globOf } from "../../base/glob.js";
 import { aliasNameProblem } from "../../state/commands/aliases.js";
@@ -84,7 +87,7 @@ export function aliasMatcher(names: readonly string[]): (alias: string) => boole
     );
 }
 
-/** Splits a list of alias names. An empty result selects all aliases. */
+/** Returns an empty list for `_all`, because an empty list selects all aliases. */
 export function aliasNamesIn(expression: string): readonly string[] {
   return expression === "_all" ? [] : expression.split(",").filter((name) => name !== "");
 }
@@ -98,11 +101,11 @@ export function missingAliasNames(
   found: ReadonlySet<string>,
 ): readonly string[] {
   const firstPattern = names.findIndex((name) => name.includes("*"));
-  const patternsFrom = firstPattern === -1 ? names.length : firstPattern;
+  const exclusionsFrom = firstPattern === -1 ? names.length : firstPattern;
   const missing = names.filter((name, at) => {
-    const isExclusion = name.startsWith("-") && at > patternsFrom;
+    const isExclusion = name.startsWith("-") && at > exclusionsFrom;
     if (name === "_all" || name.includes("*") || isExclusion || found.has(name)) return false;
-    const later = names.slice(Math.max(at + 1, patternsFrom));
+    const later = names.slice(Math.max(at + 1, exclusionsFrom));
     return !later.some((one) => one.startsWith("-") && globOf(one.slice(1))(name));
   });
   return [...new Set(missing)].sort();

@@ -15,8 +15,8 @@ export interface BinaryEncoding {
 }
 
 /**
- * Encodes a value in pieces. An empty piece marks a point at which the caller can pause, so that
- * other work can run.
+ * Encodes a value in pieces, one for each bracket, name and scalar. An empty piece marks a point at
+ * which the caller can pause, so that other work can run.
  */
 export function* binaryPieces(
   value: unknown,
@@ -58,7 +58,7 @@ function scalarBytes(value: unknown, encoding: BinaryEncoding): Uint8Array {
 
 const endsEarly = "unexpected end of data; send the whole body";
 
-/** Reads a binary request body. Its methods throw a RestError if the body is invalid. */
+/** All methods that read throw a RestError if the request body is invalid. */
 export class ByteReader {
   readonly #bytes: Buffer;
   readonly #formatName: string;

@@ -1,7 +1,7 @@
 /**
  * Parses request bodies in JSON, YAML, CBOR or Smile, which can be compressed. All other media
- * types are rejected. This also stops cross-site requests, because a browser sends the accepted
- * types only after a CORS preflight request.
+ * types are rejected. This also stops cross-site requests, because a browser sends these four types
+ * to another site only after a CORS preflight request.
  */
 import { promisify } from "node:util";
 import { gunzip, inflate, inflateRaw } from "node:zlib";
@@ -76,6 +76,7 @@ interface SourceQuery {
 async function bodyOf({ headers, routeOptions }: FastifyRequest, body: Buffer): Promise<unknown> {
   const contentType = headers["content-type"];
   if (body.length > 0 && routeOptions.config.takesBody !== true) {
+    // The route ignores its body, but an unsupported media type is still an error.
     formatOf(contentType);
     return undefined;
   }
@@ -86,7 +87,7 @@ async function bodyOf({ headers, routeOptions }: FastifyRequest, body: Buffer): 
 /**
  * Parser that OpenSearch uses for a route, which determines the error types:
  *
- * - `map` reads the body as a map, and fails with status 500 if it is not an object.
+ * - `map` reads the body as a map, and fails with status 500 (not 400) if it is not an object.
  * - `settings` treats a body that is not an object as `{}`.
  * - `object` wraps each JSON syntax error in another error, as its `caused_by`.
  * - `fields` wraps only syntax errors that are inside a nested value.
@@ -120,10 +121,6 @@ export function parsedBody(
   throw notAnObject(shown(value), parserKind);
 }
 
-/**
- * For the parser kind `map`, the status is 500 as in OpenSearch, although the client made the
- * mistake.
- */
 function notAnObject(found: string, parserKind: ParserKind): RestError {
   const text = `[request body] must be an object, not ${found}`;
   return parserKind === "map"
@@ -140,7 +137,7 @@ function valueOf(bytes: Uint8Array, format: DataFormat, parserKind: ParserKind):
 }
 
 /**
- * Returns `value` if it is an object. `where` is its path in the body, for the error message.
+ * `where` is the path of `value` in the body, for the error message.
  *
  * @throws RestError `parse_exception`
  */
@@ -238,8 +235,7 @@ const decoders = {
 } as const;
 
 /**
- * Decodes a body according to the header `Content-Encoding`. Stops when the result exceeds the
- * maximum size.
+ * Stops when the result exceeds the maximum size.
  *
  * @throws RestError with status 400, 413 or 415
  */

@@ -89,6 +89,7 @@ export const tableResponse: ResponseBody = {
   isText: true,
 };
 
+/** `h` selects columns, `v` adds a header, `s` sorts, and `ts=false` hides the time columns. */
 export const tableParameters: readonly string[] = [
   ...["h", "v", "s", "help", "bytes", "time", "ts", "pri", "size", "timeout"],
 ];
@@ -234,7 +235,6 @@ function* sortedRows<T>(
 
 interface SortKey<T> {
   readonly cellOf: Column<T>["cellOf"];
-  /** -1 for descending order. */
   readonly sign: 1 | -1;
 }
 
@@ -273,7 +273,10 @@ function textOf(cell: Cell | undefined, formatQuantity: QuantityText): string | 
   return cell instanceof Quantity ? formatQuantity(cell) : String(cell);
 }
 
-/** Encodes rows in batches, because encoding them one by one allocates much more memory. */
+/**
+ * Encodes rows in batches (each a `TextRun`), because encoding them one by one allocates much more
+ * memory.
+ */
 function* rowRuns<T>(
   rows: Iterable<T | undefined>,
   columns: readonly ShownColumn<T>[],
@@ -307,8 +310,8 @@ function* membersOf(rows: readonly object[]): Generator<Member, undefined> {
 }
 
 /**
- * Yields the table as plain text. It iterates twice instead of storing the rows: the first pass
- * finds the width of each column.
+ * Iterates twice instead of storing the rows: the first pass finds the width of each column, and
+ * yields empty strings so that the caller can pause.
  */
 function* textPieces<T>(
   rows: Rows<T>,
@@ -353,6 +356,7 @@ function lineOf<C extends { readonly width: number; readonly isRightAligned: boo
   return `${line.trimEnd()}\n`;
 }
 
+/** A size or duration, whose unit the client can choose with the parameter `bytes` or `time`. */
 export class Quantity {
   readonly kind: "bytes" | "ms";
   readonly value: number;

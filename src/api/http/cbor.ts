@@ -1,7 +1,10 @@
 /** Encodes responses as CBOR (RFC 8949), and converts CBOR request bodies to JSON text. */
 import { ByteReader, type BinaryEncoding } from "./binary-json.js";
 
-/** Major types: the first three bits of a value. */
+/**
+ * Major types: the high three bits of the first byte of a value. The low five bits (`info`) are a
+ * number below 24, or 24 to 27 if the number follows in 1, 2, 4 or 8 bytes.
+ */
 const major = { positive: 0, negative: 1, bytes: 2, text: 3, list: 4, map: 5, tag: 6 } as const;
 /** Tags of integers with more than 64 bits. */
 const bigTags = { positive: 2, negative: 3 } as const;
@@ -9,6 +12,7 @@ const bigTags = { positive: 2, negative: 3 } as const;
 const indefinite = 31;
 const breakByte = 0xff;
 
+/** Encodes a major type with its number: an integer value, a length or a tag. */
 function headOf(kind: number, count: bigint): Buffer {
   const first = kind << 5;
   if (count < 24n) return Buffer.of(first | Number(count));
@@ -83,7 +87,7 @@ function valueText(reader: ByteReader, level: number): string {
     case major.tag:
       return taggedText(reader, countOf(reader, info), level);
     default:
-      return simpleText(reader, info);
+      return literalOrFloatText(reader, info);
   }
 }
 
@@ -92,7 +96,7 @@ function memberText(reader: ByteReader, level: number): string {
   return `${valueText(reader, level)}:${valueText(reader, level)}`;
 }
 
-/** Decodes big integers. Ignores all other tags. */
+/** Ignores all tags except those of big integers. */
 function taggedText(reader: ByteReader, tag: bigint, level: number): string {
   const isBig = tag === BigInt(bigTags.positive) || tag === BigInt(bigTags.negative);
   if (!isBig) return valueText(reader, level + 1);
@@ -103,7 +107,7 @@ function taggedText(reader: ByteReader, tag: bigint, level: number): string {
   return String(tag === BigInt(bigTags.negative) ? -1n - count : count);
 }
 
-function simpleText(reader: ByteReader, info: number): string {
+function literalOrFloatText(reader: ByteReader, info: number): string {
   if (info === 20) return "false";
   if (info === 21) return "true";
   if (info === 22 || info === 23) return "null";

@@ -8,7 +8,10 @@ import { RestError, type ErrorCause } from "./errors.js";
 
 const parserError = "x_content_parse_exception";
 
-/** OpenSearch reports a cause of these types as `root_cause`, and others only in `caused_by`. */
+/**
+ * OpenSearch reports a cause with one of these types as `root_cause`, and others only in
+ * `caused_by`.
+ */
 const rootTypes: readonly string[] = [
   parserError,
   "parse_exception",

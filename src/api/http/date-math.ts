@@ -44,7 +44,10 @@ function resolveTemplate(template: string, nowMs: number): string {
   );
 }
 
-/** Applies steps such as `-1d` and `/M` to the current time, from left to right. */
+/**
+ * Applies steps such as `-1d` (subtract a day) and `/M` (round down to the month) to the current
+ * time, from left to right.
+ */
 function applyDateMath(math: string, now: ZonedTime): ZonedTime {
   const [, steps] = /^now((?:[+-]\d{0,6}[yMwdhHms]|\/[yMwdhHms])*)$/.exec(math) ?? [];
   if (steps === undefined) {
@@ -153,7 +156,7 @@ type DateUnit = "y" | "M" | "w" | "d" | "h" | "m" | "s";
 const unitMs: Readonly<Partial<Record<DateUnit, number>>> = { h: 3_600_000, m: 60_000, s: 1_000 };
 const dayMs = 86_400_000;
 
-/** A date and time in a time zone. Read {@link local} with the `getUTC` methods of `Date`. */
+/** Read {@link local} with the `getUTC` methods of `Date`. */
 class ZonedTime {
   readonly #zone: string;
   /** Local date and time, stored as if the time zone were UTC. */
@@ -200,6 +203,7 @@ class ZonedTime {
 
   get epochMs(): number {
     const localMs = this.local.getTime();
+    // The offset depends on the instant, so the first lookup only estimates that instant.
     const estimateMs = localMs - offsetMs(localMs, this.#zone);
     return localMs - offsetMs(estimateMs, this.#zone);
   }

@@ -8,8 +8,8 @@ import type { AllocationDecision__Output } from "../../net/protocol/gen/quidditc
 type Decision = AllocationDecision__Output;
 
 /**
- * OpenSearch's deciders in its order, each with the rules that correspond to it. A decision that
- * names no rule is identified by its code.
+ * OpenSearch's deciders in its order, each with the rules that correspond to it (none if it always
+ * decides YES). A decision that names no rule is matched by its reason code, such as `retry_limit`.
  */
 const deciders: readonly (readonly [name: string, rulesAndCodes: readonly string[]])[] = [
   ["max_retry", ["retry", "retry_limit", "retry_backoff", "refused"]],

@@ -48,8 +48,8 @@ interface ErrorBody {
 }
 
 /**
- * Returns the error for a request that needs documents, which only coordination nodes serve. `url`
- * is the address of these nodes.
+ * Returns the error for a request that needs documents, which only coordination nodes (the nodes
+ * that route searches and writes) serve. `url` is the address of these nodes.
  */
 export function coordinationError(what: string, url: string | undefined): RestError {
   const address = url === undefined ? "" : `; send this request to ${url}`;
@@ -125,8 +125,8 @@ function bodyOf(
 }
 
 /**
- * Adds `stack_trace` to an error and its causes, for clients that set `error_trace`. The trace
- * omits function names, because they change with each release.
+ * Adds `stack_trace` to an error and its causes, for clients that set `error_trace`. The trace has
+ * only the type and the reason, because function names change with each release.
  */
 function withTrace(error: ErrorText & Pick<Details, "root_cause" | "caused_by">): object {
   const { root_cause: roots, caused_by: cause, type, reason } = error;
@@ -138,7 +138,7 @@ function withTrace(error: ErrorText & Pick<Details, "root_cause" | "caused_by">)
   };
 }
 
-/** Responds to a request that fails before routing. The error is a plain string. */
+/** Responds to a request that fails before routing. */
 export function respondToMalformed(
   { message: error, statusCode: status = 400 }: FastifyError,
   _request: FastifyRequest,

@@ -41,13 +41,13 @@ export class ClusterFigures {
   /** Omits shards that no data node has reported. */
   shards(callerContext: CallContext): Promise<ShardFiguresByIndex> {
     return this.#shards.get("", (last = new Map()) =>
-      unlessUnavailable(listShards(this.#deps, this.#contextOf(callerContext)), last),
+      orLastIfUnavailable(listShards(this.#deps, this.#contextOf(callerContext)), last),
     );
   }
 
   nodes(callerContext: CallContext): Promise<NodeFiguresById> {
     return this.#nodes.get("", (last = new Map()) =>
-      unlessUnavailable(listNodes(this.#deps, this.#contextOf(callerContext)), last),
+      orLastIfUnavailable(listNodes(this.#deps, this.#contextOf(callerContext)), last),
     );
   }
 
@@ -55,7 +55,7 @@ export class ClusterFigures {
   async recoveries(state: ClusterState, callerContext: CallContext): Promise<RecoveredBytes> {
     if (clusterHealth(state).initializingShards === 0) return new Map();
     return this.#recoveries.get("", (last = new Map()) =>
-      unlessUnavailable(listRecoveries(this.#deps, this.#contextOf(callerContext)), last),
+      orLastIfUnavailable(listRecoveries(this.#deps, this.#contextOf(callerContext)), last),
     );
   }
 
@@ -86,7 +86,7 @@ const unavailableCodes: readonly ErrorCode[] = [
   ...(["overloaded", "unimplemented", "wrong_state", "falling_behind"] as const),
 ];
 
-async function unlessUnavailable<T>(listing: Promise<T>, last: T): Promise<T> {
+async function orLastIfUnavailable<T>(listing: Promise<T>, last: T): Promise<T> {
   try {
     return await listing;
   } catch (thrown) {
@@ -99,7 +99,6 @@ export type ShardFiguresByIndex = ReadonlyMap<string, ShardFigures>;
 
 export type NodeFiguresById = ReadonlyMap<string, DataNode__Output>;
 
-/** @throws MasterError */
 async function listShards(
   { api, clock }: FiguresDeps,
   context: CallContext,
@@ -191,8 +190,7 @@ export interface IndexTotals {
 class ShardFigures {
   /** Two numbers for each shard: its document count and its bytes. NaN if not reported. */
   readonly #pairs: Float64Array;
-  /** The last totals, and the index record from which they were calculated. */
-  #totals: { readonly index: IndexRecord; readonly totals: IndexTotals } | undefined;
+  #cachedTotals: { readonly index: IndexRecord; readonly totals: IndexTotals } | undefined;
 
   constructor({ shard_ids: ids, docs_counts: docs, sizes_bytes: sizes }: IndexFigures__Output) {
     this.#pairs = new Float64Array(2 * (1 + Math.max(-1, ...ids))).fill(NaN);
@@ -214,8 +212,10 @@ class ShardFigures {
   }
 
   totalsOf(index: IndexRecord): IndexTotals {
-    if (this.#totals?.index !== index) this.#totals = { index, totals: this.#sum(index) };
-    return this.#totals.totals;
+    if (this.#cachedTotals?.index !== index) {
+      this.#cachedTotals = { index, totals: this.#sum(index) };
+    }
+    return this.#cachedTotals.totals;
   }
 
   #sum({ shards }: IndexRecord): IndexTotals {
@@ -260,10 +260,7 @@ export function shownTotals(index: IndexRecord, known: KnownFigures): IndexTotal
   );
 }
 
-/**
- * Returns a function that looks up a shard by its number. A shard without a report has zeros while
- * the index is new, and is undefined later.
- */
+/** A shard without a report has zeros while the index is new, and is undefined later. */
 export function shownFigures(
   index: IndexRecord,
   known: KnownFigures,

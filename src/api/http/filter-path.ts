@@ -6,7 +6,10 @@ import { filterPathLengthMax } from "../limits.js";
 import { withoutRuns, LazyJson, type Member } from "./lazy-json.js";
 import type { Query } from "./parameters.js";
 
-/** The rest of a path below the current level. `end` means that the path ends here. */
+/**
+ * The names of a dotted path that remain to be matched, as a linked list. `end` means that the path
+ * ends here.
+ */
 type Path = PathStep | "end";
 
 interface PathStep {

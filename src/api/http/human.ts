@@ -39,6 +39,7 @@ const exceptions: ReadonlyMap<string, string | undefined> = new Map([
 ]);
 
 function readableMember(name: string, value: number): Member | undefined {
+  // The names are swapped here: the one with `_in_bytes` has the readable form.
   if (name === "total_indexing_buffer") return [`${name}_in_bytes`, sizeText(value)];
   const [, baseName, unit] = /^(.+?)(?:_in)?_(bytes|millis|nanos)$/.exec(name) ?? [];
   if (baseName === undefined || (unit === "nanos" && !name.endsWith("_in_nanos"))) return undefined;
@@ -78,7 +79,6 @@ export function durationText(ms: number): string {
   return inUnits(ms, durationUnits) ?? "0s";
 }
 
-/** Returns undefined if the value is below the smallest unit. */
 function inUnits(value: number, units: Units): string | undefined {
   const [name, size] = units.find((unit) => value >= unit[1]) ?? [];
   if (name === undefined || size === undefined) return undefined;

@@ -144,8 +144,9 @@ function* select(
 ): Generator<undefined, readonly IndexRecord[]> {
   const { state, kinds, allowsNone, skipsMissing } = rules;
   const parts = partsOf(expression);
-  const hasPatterns = kinds.has("open") || kinds.has("closed");
-  const names = hasPatterns ? yield* expandPatterns(parts, rules) : parts;
+  const expandsPatterns = kinds.has("open") || kinds.has("closed");
+  const names = expandsPatterns ? yield* expandPatterns(parts, rules) : parts;
+  // As in OpenSearch, `allow_no_indices` decides for one name, `ignore_unavailable` for several.
   const isMissingAllowed = parts.length === 1 ? allowsNone : skipsMissing;
   const selected = new Set<string>();
   for (const name of names) {
@@ -153,7 +154,7 @@ function* select(
     else if (exists(name, rules)) {
       for (const member of indexNamesOfAlias(state, name)) selected.add(member);
     } else if (!isMissingAllowed) {
-      throw missingIndexError(name, state, "index_expression");
+      throw missingOrAliasError(name, state, "index_expression");
     }
     yield;
   }
@@ -161,7 +162,7 @@ function* select(
   return [...selected].sort().flatMap((name) => state.indices.get(name) ?? []);
 }
 
-/** Returns the names in a list. Commas at its end are ignored. @throws RestError if there are none */
+/** Ignores commas at the end of the list. @throws RestError if the list is empty */
 function partsOf(expression: string): readonly string[] {
   const list = expression.replace(/,+$/, "");
   if (list === "") {
@@ -203,7 +204,6 @@ function* expandPatterns(
   return selected;
 }
 
-/** @throws MasterError or RestError for a name that does not exist, if the rules require it. */
 function* namesOf(name: string, rules: SelectionRules): Generator<undefined, readonly string[]> {
   if (name.includes("*")) {
     const matches = yield* matchesOf(name, rules);
@@ -211,7 +211,7 @@ function* namesOf(name: string, rules: SelectionRules): Generator<undefined, rea
     return matches ?? [];
   }
   if (!rules.skipsMissing && !exists(name, rules)) {
-    throw missingIndexError(name, rules.state, "index_or_alias");
+    throw missingOrAliasError(name, rules.state, "index_or_alias");
   }
   return [name];
 }
@@ -296,8 +296,7 @@ function startsWithUnderscore(name: string): RestError {
   return new RestError(400, "invalid_index_name_exception", text, details);
 }
 
-/** Returns the error for a name that is not an index, but possibly an alias. */
-function missingIndexError(
+function missingOrAliasError(
   name: string,
   state: ClusterState,
   resourceType: "index_or_alias" | "index_expression",
@@ -351,7 +350,6 @@ export function matcherOf(expression: string): (name: string) => boolean {
   return (name) => matchers.some((matches) => matches(name));
 }
 
-/** Returns the names in a comma-separated list that are neither patterns nor `_all`. */
 export function plainNames(expression: string): readonly string[] {
   const names = expression.split(",");
   return names.filter((name) => name !== "" && name !== "_all" && !name.includes("*"));

@@ -1,6 +1,6 @@
 /**
  * Statistics of copies, indices and nodes, as in `/_stats` and `/_nodes/stats`. Data nodes report
- * documents and sizes. All other values are those of an index that was never used.
+ * documents and sizes. All other values are "idle": constants for an index that was never used.
  */
 import { ExactNumber } from "../../base/exact-number.js";
 import { sortedBy } from "../../base/sorted.js";
@@ -128,6 +128,7 @@ export class IndexStatistics {
       return [name, isSearch ? { ...(values as object), request: searchPhases } : values];
     });
     this.#idleNode = constantMembers(withPhases);
+    // Encoded as text, because callers can join the statistics of copies into a longer string.
     this.#idleCopy = constantMembers(withPhases, "text");
   }
 

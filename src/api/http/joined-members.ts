@@ -26,7 +26,7 @@ export function constantMembers(
   return [new TextRun(members, () => (encoded ??= encode()))];
 }
 
-/** Encodes small members in one step, which is faster than one step for each. */
+/** Encodes small members together as one `TextRun`, which is faster than encoding each one. */
 export function joinedMembers(members: readonly Member[]): readonly TextRun[] {
   return members.length === 0 ? [] : [new TextRun(members, () => compactText("{}", members))];
 }

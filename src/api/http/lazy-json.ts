@@ -19,7 +19,7 @@ export class TextRun {
   readonly members: Iterable<Member>;
   readonly #line: () => Piece;
 
-  /** `line` must return the same text as {@link compactText} does for `members`. */
+  /** `line` must return the same single-line text as {@link compactText} does for `members`. */
   constructor(members: Iterable<Member>, line: () => Piece) {
     this.members = members;
     this.#line = line;
@@ -47,7 +47,7 @@ export class LazyJson {
   }
 }
 
-interface Level {
+interface OpenLevel {
   readonly members: Iterator<Step>;
   readonly brackets: string;
   /** Line break and indentation. Empty for compact text. */
@@ -110,13 +110,14 @@ function* lazyJsonPieces(whole: LazyJson, lineStart: string): Generator<Piece, u
   return undefined;
 }
 
-function levelOf(value: LazyJson, lineStart: string): Level {
+function levelOf(value: LazyJson, lineStart: string): OpenLevel {
   const { brackets } = value;
   const memberStart = lineStart === "" ? "" : `${lineStart}  `;
   const steps = lineStart === "" ? value.members : withoutRuns(value.members);
   return { members: steps[Symbol.iterator](), brackets, lineStart, memberStart, isEmpty: true };
 }
 
+/** Replaces each run by its single members. */
 export function* withoutRuns(steps: Iterable<Step>): Generator<Member | undefined, undefined> {
   for (const step of steps) {
     if (step instanceof TextRun) yield* step.members;

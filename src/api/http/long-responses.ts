@@ -88,6 +88,7 @@ export class LongResponses {
         resolve();
       };
       this.#waiting.add(start);
+      // A disconnected client takes a slot beyond the limit, until its stream closes.
       raw.once("close", start);
     });
   }
@@ -115,9 +116,10 @@ async function* chunksOf(pieces: Iterable<Piece>, clock: Clock): AsyncGenerator<
 }
 
 /**
- * Collects the pieces of one chunk of a response, and converts text to bytes before the chunk is
- * full. Otherwise, with many concurrent responses, the strings would live so long that V8 moves
- * them to the old generation of its heap.
+ * Collects the pieces of one chunk of a response (a "portion" in the names of the limits), and
+ * converts text to bytes early, whenever `portionTextLength` characters are pending. Otherwise,
+ * with many concurrent responses, the strings would live so long that V8 moves them to the old
+ * generation of its heap.
  */
 export class ChunkBuffer {
   /** First part of the chunk. Undefined while all of it is text. */
@@ -145,7 +147,7 @@ export class ChunkBuffer {
     this.#bytesLength += piece.length;
   }
 
-  /** Returns the collected chunk and starts a new one. A short chunk of text stays a string. */
+  /** A short chunk of text stays a string. */
   take(): Piece {
     if (this.#bytes === undefined) {
       const text = this.#text;

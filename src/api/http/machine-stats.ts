@@ -66,7 +66,7 @@ export const unknownMachine: MachineStats = {
   },
 };
 
-/** Reads the disk statistics from the volume that contains `directory`. */
+/** `directory` selects the volume for the disk statistics. */
 export async function measureMachine(directory: string | undefined): Promise<MachineStats> {
   const [memory, status, volume, group] = await Promise.all([
     textOf("/proc/meminfo"),
@@ -113,7 +113,7 @@ async function textOf(path: string): Promise<string> {
   return readFile(path, "utf8").catch(() => "");
 }
 
-/** Returns the number after a name at the beginning of a line. 0 if there is none. */
+/** Returns the number on the line that begins with `name`, or 0. */
 function numberIn(text: string, name: string): number {
   return Number(new RegExp(`^${name}:?\\s+(\\d+)`, "m").exec(text)?.[1] ?? 0);
 }

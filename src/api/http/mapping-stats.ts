@@ -81,7 +81,10 @@ function countsOf(index: IndexRecord): CountsByList {
   return lists;
 }
 
-/** Returns the settings below `index.analysis` by group and name, such as `analyzer.mine`. */
+/**
+ * Returns the settings of each component that the index defines below `index.analysis`, by a key
+ * such as `analyzer.mine`. All other components count as built in.
+ */
 function componentsOf(
   settings: Readonly<Record<string, string>>,
 ): ReadonlyMap<string, ReadonlyMap<string, string>> {
@@ -95,7 +98,6 @@ function componentsOf(
   return components;
 }
 
-/** Yields all fields, including multi-fields. */
 function* fieldsOf(parent: JsonObject): Generator<JsonObject, undefined> {
   const { fields } = parent as { readonly fields?: unknown };
   const multiFields = isJsonObject(fields) ? Object.values(fields).filter(isJsonObject) : [];

@@ -26,14 +26,14 @@ export interface ListedNode {
   readonly address: string;
   readonly isLeader: boolean;
   readonly isSelf: boolean;
-  /** Record of the node in the cluster state. Undefined for a master. */
+  /** Undefined for a master. */
   readonly record: NodeRecord | undefined;
 }
 
 /** Each node of OpenSearch has these attributes. */
 const commonAttributes = { shard_indexing_pressure_enabled: "true" };
 
-/** Returns the labels as OpenSearch shows them. `node` is undefined for a master. */
+/** `node` is undefined for a master, which has no labels. */
 export function attributesOf(node: NodeRecord | undefined): Readonly<Record<string, string>> {
   return { ...commonAttributes, ...node?.attributes.labels };
 }
@@ -58,7 +58,7 @@ const rolesOf: Readonly<Record<NodeType, readonly string[]>> = {
 const listCache = new WeakMap<ClusterState["nodes"], { readonly of: string; nodes: ListedNodes }>();
 type ListedNodes = readonly ListedNode[];
 
-/** Returns the masters and the registered nodes, sorted by ID. */
+/** Sorted by ID. */
 export function listedNodes(view: ReadView, deps: Deps): ListedNodes {
   const masters = masterAddresses(deps);
   const mastersKey = JSON.stringify([view.leader.nodeId, deps.self.nodeId, ...masters]);
@@ -99,7 +99,7 @@ function masterAddresses({ memberAdmin, self }: Deps): ReadonlyMap<string, strin
   return new Map([...known.filter(([nodeId]) => nodeId !== ""), [self.nodeId, self.grpcAddress]]);
 }
 
-/** Returns the only node that an expression selects. @throws RestError */
+/** @throws RestError unless the expression selects exactly one node */
 export function soleNode(nodes: readonly ListedNode[], expression: string): ListedNode {
   const [found, ...others] = selectNodes(nodes, expression);
   if (found !== undefined && others.length === 0) return found;

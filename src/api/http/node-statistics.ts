@@ -1,7 +1,7 @@
 /**
  * Builds the sections of `/_nodes/stats`. The responding master measures its own process and
- * machine. Data nodes report their CPU and disk. Everything else is 0 or empty, as in an OpenSearch
- * node that was never used.
+ * machine. Data nodes report their CPU and disk. Everything else is "idle": 0 or empty, as in an
+ * OpenSearch node that was never used.
  */
 import { constantMembers, joinedMembers, zeros } from "./joined-members.js";
 import { sizeText } from "./human.js";
@@ -287,7 +287,7 @@ export const nodeMetrics: readonly string[] = [
   ...["indices", ...Object.keys(measuredSections), ...Object.keys(idleSections), "file_cache"],
 ];
 
-const reportedMetrics: readonly string[] = ["os", "process", "fs"];
+const dataNodeMetrics: readonly string[] = ["os", "process", "fs"];
 
 export class NodeStatistics {
   readonly #timestamp: number;
@@ -302,7 +302,7 @@ export class NodeStatistics {
       metrics.includes(metric),
     );
     const isReported = ([metric]: readonly [string, Section]): boolean =>
-      reportedMetrics.includes(metric);
+      dataNodeMetrics.includes(metric);
     this.#measured = selected.map(([metric, section]) => [
       metric === "breaker" ? "breakers" : metric,
       section,

@@ -18,7 +18,7 @@ export interface Field {
 
 export type Fields = Readonly<Record<string, Field>>;
 
-/** Returns the converted fields. `name` is OpenSearch's name of the object. @throws RestError */
+/** `name` is OpenSearch's name of the object. @throws RestError */
 export function parseObject(name: string, given: unknown, fields: Fields): JsonObject {
   if (!isJsonObject(given)) throw parseFailure(`[${name}] must be an object, not ${shown(given)}`);
   const entries = Object.entries(given).map(([key, value]) => {
@@ -40,7 +40,6 @@ export function parseObject(name: string, given: unknown, fields: Fields): JsonO
   return Object.fromEntries(entries);
 }
 
-/** Runs `parse`, and wraps its error in one that begins with `what`. @throws RestError */
 function withErrorContext<T>(what: string, parse: () => T): T {
   try {
     return parse();
@@ -60,7 +59,6 @@ export function failureBecauseOf(type: string, what: string, thrown: unknown): R
   return new RestError(400, type, `${what}: ${rootReason(cause)}`, { caused_by: cause });
 }
 
-/** Converts an error that the client caused. Rethrows any other error. */
 function causeOf(thrown: unknown): ErrorCause {
   if (thrown instanceof RestError) {
     return { type: thrown.type, reason: thrown.message, ...thrown.details };

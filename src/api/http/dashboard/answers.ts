@@ -23,6 +23,7 @@ export interface Master {
    * recent, and null if the current leader has never received one.
    */
   readonly silentSeconds: number | null;
+  /** "room" means that there is enough free space. */
   readonly disk: "unknown" | "room" | "low" | "full";
 }
 
@@ -59,11 +60,12 @@ export interface Overview {
   /** Earlier leaders that this master has seen, newest first. */
   readonly earlierLeaders: readonly Leadership[];
   /**
-   * Time at which this master last received statistics of the data nodes from a leader. Null while
-   * there is a leader, or if none were received.
+   * Time at which this master last received statistics of the data nodes, to show their age while
+   * there is no leader. Null while there is a leader, or if no statistics were received.
    */
   readonly figuresAtMs: number | null;
   readonly masters: readonly Master[];
+  /** Numbers of copies, of which `wantedCount` is the configured total. */
   readonly shards: {
     readonly indicesCount: number;
     readonly wantedCount: number;
@@ -112,7 +114,7 @@ export interface DataNodeRow {
   readonly status: "healthy" | "degraded" | "unhealthy" | "offline";
   readonly statusReason: string;
   readonly diskStage: DiskStage;
-  /** This and the following members are null if they are unknown. */
+  /** The disk sizes, the CPU usage and the numbers of copies are null if they are unknown. */
   readonly diskTotalBytes: number | null;
   readonly diskUsedBytes: number | null;
   readonly cpuPercent: number | null;

@@ -1,6 +1,7 @@
 /**
  * Builds the dashboard's rows for data nodes. A row combines the node in the cluster state with the
- * disk usage, load and copies that the leader last reported.
+ * disk usage, load and copies that the leader last reported, and with its intents (plans of
+ * operators, such as a drain).
  */
 import { sortedBy } from "../../../base/sorted.js";
 import { allocationSettings, type AllocationSettings } from "../../../state/allocation-settings.js";
@@ -108,6 +109,7 @@ export function nodeTotals(rows: readonly DataNodeRow[], reported: NodeFiguresBy
   };
 }
 
+/** Status, disk and intents share one scale, from 0 (worst, listed first) to 4 (no problem). */
 const statusRanks = { offline: 0, unhealthy: 1, degraded: 2, healthy: 4 } as const;
 const diskRanks = { flood: 0, high: 1, low: 3, ok: 4, unknown: 4 } as const;
 

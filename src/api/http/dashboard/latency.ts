@@ -34,16 +34,16 @@ export class LatencySamples {
   #samples: readonly LatencySample[] = [];
   #previous: Counters | undefined;
   #timer: TimerHandle | undefined;
-  #watchedUntilMs = -Infinity;
+  #timeReadsUntilMs = -Infinity;
   #isClosed = false;
 
   constructor(deps: Deps) {
     this.#deps = deps;
   }
 
-  /** Returns the samples, and measures reads for the next `watchedMs`. */
+  /** Returns the samples for a viewer, and turns on the timed reads for the next `watchedMs`. */
   shown(): readonly LatencySample[] {
-    this.#watchedUntilMs = this.#deps.clock.monotonicMs() + watchedMs;
+    this.#timeReadsUntilMs = this.#deps.clock.monotonicMs() + watchedMs;
     return this.#samples;
   }
 
@@ -67,7 +67,7 @@ export class LatencySamples {
 
   async #takeSample(): Promise<void> {
     const { clock, controlPlane } = this.#deps;
-    const readMs = clock.monotonicMs() < this.#watchedUntilMs ? await this.#readMs() : null;
+    const readMs = clock.monotonicMs() < this.#timeReadsUntilMs ? await this.#timeOneRead() : null;
     const calls = await this.#bucketsOf("quidditch_master_grpc_request_duration_seconds");
     const commits = await this.#bucketsOf("quidditch_raft_commit_latency_seconds");
     const now: Counters = {
@@ -83,7 +83,7 @@ export class LatencySamples {
     this.#samples = [...this.#samples, sample].slice(-samplesKeptCount);
   }
 
-  async #readMs(): Promise<number | null> {
+  async #timeOneRead(): Promise<number | null> {
     const { clock, controlPlane } = this.#deps;
     const startedMs = clock.monotonicMs();
     try {

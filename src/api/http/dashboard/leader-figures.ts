@@ -62,7 +62,10 @@ export class LeaderFigures {
   readonly recoveries: LeaderValue<ListRecoveriesResponse__Output>;
   readonly #deps: HttpDeps;
   readonly #subscription: Subscription;
-  /** Aborted when the leader changes. Pending requests then get the last value. */
+  /**
+   * Aborted when the leader changes, and stays aborted while there is no leader or after the
+   * cluster has moved between Raft and Kubernetes. Requests then get the last value.
+   */
   #leaderAborter = new AbortController();
 
   constructor(deps: HttpDeps) {

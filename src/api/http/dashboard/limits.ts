@@ -9,8 +9,8 @@ export const gridShardsCount = 20;
 export const listedShardsMax = 128;
 export const movesListedMax = 50;
 /**
- * Maximum number of reasons in the list of unassigned copies. Only the first `reasonsExplainedMax`
- * reasons have advice.
+ * Maximum number of groups in the list of unassigned copies, which has one group per reason. Only
+ * the first `reasonsExplainedMax` groups have advice on how to fix the problem.
  */
 export const reasonsListedMax: number = 12;
 export const reasonsExplainedMax: number = 4;
@@ -21,7 +21,9 @@ export const filterTextLengthMax = 256;
 /** Identical requests within this time get the same response. */
 export const answerKeptMs: number = 1_000;
 export const answersKeptCount = 128;
-/** Maximum time that a request for the overview waits for a change. */
+/**
+ * Maximum time that a long poll for the overview (the summary of the cluster) waits for a change.
+ */
 export const overviewWaitMs: number = 15_000;
 /** Maximum time that the overview waits for the leader's data before it uses the last values. */
 export const overviewLeaderWaitMs: number = 300;

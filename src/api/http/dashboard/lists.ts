@@ -1,6 +1,6 @@
 /**
- * Lists for the dashboard: indices, the grid of an index, recoveries, the history of copies, and
- * reasons for unassigned copies.
+ * Lists for the dashboard: indices, the grid of an index (its copies, with one column per shard),
+ * recoveries, the history of copies, and reasons for unassigned copies.
  */
 import { compareStrings } from "../../../base/sorted.js";
 import { clusterHealth, indexHealth, shardHealth, whyUnassigned } from "../../../state/health.js";
@@ -35,22 +35,23 @@ import {
 import { limits as stateLimits } from "../../../state/limits.js";
 import type { ListRecoveriesResponse__Output } from "../../../net/protocol/gen/quidditch/master/ListRecoveriesResponse.js";
 
+/** Selects a page by the position of its first row (`from`) and a search text (`find`). */
 export interface ListSelection {
   readonly from: number;
   readonly find: string;
 }
 
+/** A long computation that yields wherever other work may run. */
 type Steps<Result> = Generator<undefined, Result>;
 
-const ranks = { RED: 0, YELLOW: 1, GREEN: 2 } as const;
+const healthRanks = { RED: 0, YELLOW: 1, GREEN: 2 } as const;
 
-/** Returns one page of the indices, worst health first. */
 export function* indexPage(
   state: ClusterState,
   { from, find }: ListSelection,
 ): Steps<Omit<Page<IndexRow>, "nowMs">> {
   const first = new SmallestValues<IndexRecord>(from + rowsPerPageCount, (a, b) => {
-    const rank = ranks[indexHealth(a).status] - ranks[indexHealth(b).status];
+    const rank = healthRanks[indexHealth(a).status] - healthRanks[indexHealth(b).status];
     return rank === 0 ? compareStrings(a.name, b.name) : rank;
   });
   let count = 0;
@@ -69,8 +70,8 @@ class SmallestValues<T> {
   readonly #countMax: number;
   readonly #compare: (a: T, b: T) => number;
   #values: T[] = [];
-  /** Largest value that is kept. Undefined until there are `countMax` values. */
-  #largest: T | undefined;
+  /** Undefined until there are `countMax` values. */
+  #largestKept: T | undefined;
 
   constructor(countMax: number, compare: (a: T, b: T) => number) {
     this.#countMax = countMax;
@@ -78,14 +79,14 @@ class SmallestValues<T> {
   }
 
   add(value: T): void {
-    if (this.#largest !== undefined && this.#compare(value, this.#largest) > 0) return;
+    if (this.#largestKept !== undefined && this.#compare(value, this.#largestKept) > 0) return;
     this.#values.push(value);
     if (this.#values.length >= 2 * this.#countMax) this.sorted();
   }
 
   sorted(): readonly T[] {
     this.#values = this.#values.sort(this.#compare).slice(0, this.#countMax);
-    if (this.#values.length === this.#countMax) this.#largest = this.#values.at(-1);
+    if (this.#values.length === this.#countMax) this.#largestKept = this.#values.at(-1);
     return this.#values;
   }
 }
@@ -142,7 +143,7 @@ function toCell(copy: ShardCopy, { copies }: ShardRecord): CopyCell {
   }
 }
 
-/** Without a report from the leader, only the number of recoveries is known. */
+/** Lists all running recoveries, not only moves, or just their number without a leader's report. */
 export function movePage(
   report: ListRecoveriesResponse__Output | undefined,
   state: ClusterState,

@@ -47,7 +47,7 @@ export class OverviewFeed {
   #building: Promise<TaggedContent> | undefined;
   #builtAtMs = -Infinity;
   #waitersCount = 0;
-  /** The last findings that were received. Undefined until the first ones arrive. */
+  /** Undefined until the first findings arrive. */
   #findings: readonly TimedFinding[] | undefined;
   /** One callback for each waiting request, which makes it check for a change. */
   readonly #wakers = new Set<() => void>();
@@ -80,7 +80,7 @@ export class OverviewFeed {
         if (latest.tag !== tag || mustReturn) {
           return { tag: latest.tag, nowMs: clock.wallMs(), ...latest.content };
         }
-        await this.#pause(signal);
+        await this.#waitForNextCheck(signal);
       }
     } finally {
       this.#waitersCount -= 1;
@@ -161,8 +161,8 @@ export class OverviewFeed {
 
   /**
    * Requests new findings, and normally waits for them at most `overviewLeaderWaitMs`. It waits
-   * until they arrive if there are no findings yet, or if the cluster is red or has no leader but
-   * none of the previous findings is critical (heading "act now").
+   * until they arrive if there are no findings yet. It also does so if the cluster is red or has no
+   * leader, unless a previous finding is already critical (heading "act now").
    */
   async #updateFindings(): Promise<void> {
     const update = this.#deps.findings(false).then(({ findings }) => {
@@ -171,8 +171,9 @@ export class OverviewFeed {
     await this.#orLastIfLate(update, undefined);
     const { state, leader } = this.#deps.controlPlane.local();
     const isCritical = leader.nodeId === "" || clusterHealth(state).status === "RED";
-    const isShown = this.#findings !== undefined && headingOf(this.#findings) === "act now";
-    if (this.#findings === undefined || (isCritical && !isShown)) await update;
+    const isCriticalReported =
+      this.#findings !== undefined && headingOf(this.#findings) === "act now";
+    if (this.#findings === undefined || (isCritical && !isCriticalReported)) await update;
   }
 
   /**
@@ -190,7 +191,7 @@ export class OverviewFeed {
     });
   }
 
-  async #pause(signal: CancelSignal): Promise<void> {
+  async #waitForNextCheck(signal: CancelSignal): Promise<void> {
     await new Promise<void>((resolve) => {
       const wake = (): void => {
         timer.cancel();
@@ -224,6 +225,7 @@ function copyCounts(state: ClusterState, health: ClusterHealth): Overview["shard
 function mastersOf(view: MembersView | undefined, leaderId: string): Master[] {
   if (view === undefined) return [];
   const silentMs = view.home === "kubernetes" ? kubernetesMasterSilentMs : masterSilentMs;
+  // `seenBy` is absent in the member list that comes from the leader.
   const isOwnView = view.seenBy !== undefined;
   return sortedBy(view.members, ({ nodeId }) => nodeId).map((member) => {
     const isLeader = leaderId === "" ? false : member.nodeId === leaderId;

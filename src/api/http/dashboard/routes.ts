@@ -153,6 +153,7 @@ class Dashboard {
     const { state } = this.deps.controlPlane.local();
     const { from } = selectionOf(query);
     const { index: selected = "" } = query;
+    // Without a selected index, shows the one with the worst health.
     const first = { from: 0, find: "" };
     const name =
       selected === "" ? (await this.#runSliced(indexPage(state, first))).rows[0]?.name : selected;
@@ -171,6 +172,7 @@ class Dashboard {
     const { state } = this.deps.controlPlane.local();
     const groups = await this.#runSliced(unassignedGroups(state));
     const { advisor } = this.deps;
+    // Advice is expensive in a large cluster, so only the first groups get it.
     const explainedCount = advisor.isSlow ? 1 : reasonsExplainedMax;
     const rows = groups.slice(0, reasonsListedMax).map(async (group, position) => {
       const [example] = group.examples;
@@ -242,7 +244,10 @@ const protectiveHeaders: Readonly<Record<string, string>> = {
   "cross-origin-resource-policy": "same-origin",
 };
 
-/** The build adds a hash to the names of these files, and compresses them. */
+/**
+ * Serves the static files of the page from memory. The build compresses them, and adds a hash to
+ * all names except `pageName`.
+ */
 class PageFiles {
   #files: Promise<ReadonlyMap<string, Buffer>> | undefined;
 
@@ -268,7 +273,7 @@ class PageFiles {
         "cross-origin-opener-policy": "same-origin",
       }),
     });
-    for (const [encoding, suffix] of encodings) {
+    for (const [encoding, suffix] of encodingsByPreference) {
       const compressed = files.get(`${name}${suffix}`);
       if (compressed === undefined || !acceptEncoding.includes(encoding)) continue;
       return reply.header("content-encoding", encoding).send(compressed);
@@ -277,8 +282,7 @@ class PageFiles {
   }
 }
 
-/** Content encodings with the suffix of their files, the preferred one first. */
-const encodings = [
+const encodingsByPreference = [
   ["br", ".br"],
   ["gzip", ".gz"],
 ] as const;
