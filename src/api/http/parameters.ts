@@ -1,4 +1,4 @@
-/** Describes and parses query parameters in the syntax of OpenSearch. Unknown ones are rejected. */
+/** Describes and parses query parameters in the syntax of OpenSearch. */
 import { editDistance } from "../../base/edit-distance.js";
 import { MasterError } from "../../base/errors.js";
 import { RestError } from "./errors.js";
@@ -19,7 +19,7 @@ const word = (description: string, ...values: readonly string[]): Parameter => (
   enum: values,
 });
 const ignored = "Accepted for compatibility; has no effect";
-const byField = "Add an empty `fields` to the statistics `fielddata` and `completion`";
+const addsEmptyFields = "Add an empty `fields` to the statistics `fielddata` and `completion`";
 
 export const commonParameters: Readonly<Record<string, Parameter>> = {
   pretty: flag("Format JSON with line breaks and indentation"),
@@ -57,8 +57,8 @@ const routeParameters: Readonly<Record<string, Parameter>> = {
   forbid_closed_indices: flag("Reject closed indices that are named, and skip them in patterns"),
   include_unloaded_segments: flag(ignored),
   include_segment_file_sizes: flag(ignored),
-  completion_fields: text(byField),
-  fielddata_fields: text(byField),
+  completion_fields: text(addsEmptyFields),
+  fielddata_fields: text(addsEmptyFields),
   index: text("Index names, as in the path"),
   name: text("Names, as in the path"),
   write_index_only: flag("For an alias, change only its write index"),
@@ -82,7 +82,7 @@ const routeParameters: Readonly<Record<string, Parameter>> = {
   include_disk_info: flag("Include the disk usage of nodes"),
   active_only: flag("Only running recoveries"),
   detailed: flag("Include details, where the response has any"),
-  fields: text(byField),
+  fields: text(addsEmptyFields),
   groups: text(ignored),
   types: text(ignored),
   actions: text(ignored),
@@ -132,7 +132,7 @@ export function queryOf(raw: unknown, known: readonly string[], url = ""): Query
     if (isKnown && describedParameter(name).type === "boolean") requireFlag(name, text);
     query[name] = text;
   }
-  if (unknown.length > 0) throw unrecognized(unknown.sort(), known, url);
+  if (unknown.length > 0) throw unrecognizedError(unknown.sort(), known, url);
   return query;
 }
 
@@ -145,7 +145,7 @@ function requireValidEscapes(url: string): void {
   throw new RestError(400, "bad_parameter_exception", reason, { caused_by: cause });
 }
 
-const selectionFlags: readonly string[] = [
+const flagsReportedWithCause: readonly string[] = [
   ...["ignore_unavailable", "allow_no_indices", "ignore_throttled"],
 ];
 
@@ -158,11 +158,11 @@ function requireFlag(name: string, value: string): void {
   const type = "illegal_argument_exception";
   const reason = `Failed to parse value [${value}] as only [true] or [false] are allowed.`;
   const text = `Could not convert [${name}] to boolean: ${reason}`;
-  const details = selectionFlags.includes(name) ? { caused_by: { type, reason } } : {};
+  const details = flagsReportedWithCause.includes(name) ? { caused_by: { type, reason } } : {};
   throw new RestError(400, type, text, details);
 }
 
-function unrecognized(
+function unrecognizedError(
   names: readonly string[],
   known: readonly string[],
   url: string,
@@ -180,7 +180,6 @@ function unrecognized(
   return new MasterError("invalid_argument", `${text}: ${found.join(", ")}`);
 }
 
-/** True if the edit distance is less than half the length of the longer name. */
 function isSimilar(known: string, given: string): boolean {
   const { length } = known.length > given.length ? known : given;
   // A very long name cannot be similar, and comparing it would take long.
@@ -201,7 +200,6 @@ export function choiceOf<T extends string>(
   throw new MasterError("invalid_argument", text);
 }
 
-/** True if the parameter is present, unless its value is "false". */
 export function flagOf(query: Query, name: string): boolean {
   const given = query[name];
   return given !== undefined && given !== "false";

@@ -1,9 +1,9 @@
 /** Tests if two index patterns can match the same name, to find templates that overlap. */
 
 export function doOverlap(one: string, other: string): boolean {
-  if (!havePossiblePrefixes(one, other) || !havePossibleSuffixes(one, other)) return false;
-  // `reached` holds the lengths of all prefixes of `other` that can match the same text as the part
-  // of `one` that was read so far.
+  if (!canPrefixesMatch(one, other) || !canSuffixesMatch(one, other)) return false;
+  // `reached` holds each position in `other` at which the text before it can match the same name as
+  // the part of `one` that was read so far.
   let reached = skipStars(new Set([0]), other);
   for (const character of one) {
     const next =
@@ -38,12 +38,12 @@ function skipStars(positions: Set<number>, pattern: string): Set<number> {
 }
 
 /** Fast check that decides most cases: compares the text before the first `*` of both patterns. */
-function havePossiblePrefixes(one: string, other: string): boolean {
+function canPrefixesMatch(one: string, other: string): boolean {
   const [a = "", b = ""] = [one.split("*", 1)[0], other.split("*", 1)[0]];
   return a.startsWith(b) || b.startsWith(a);
 }
 
-function havePossibleSuffixes(one: string, other: string): boolean {
+function canSuffixesMatch(one: string, other: string): boolean {
   const [a, b] = [one.slice(one.lastIndexOf("*") + 1), other.slice(other.lastIndexOf("*") + 1)];
   return a.endsWith(b) || b.endsWith(a);
 }

@@ -35,13 +35,13 @@ export interface ProcessStats {
   };
   /** Numbers of open and of allowed file descriptors, 0 if the system does not report them. */
   readonly files: { readonly openCount: number; readonly maxCount: number };
-  readonly collections: { readonly young: Collections; readonly old: Collections };
+  readonly collections: { readonly young: GarbageCollections; readonly old: GarbageCollections };
   /** Disk of the data directory, if there is one. */
   readonly disk: { readonly totalBytes: number; readonly freeBytes: number } | undefined;
 }
 
-/** Garbage collections since the start. */
-interface Collections {
+/** Number and total duration since the start of the process. */
+interface GarbageCollections {
   readonly count: number;
   readonly ms: number;
 }
@@ -93,15 +93,15 @@ export async function measureProcess({
       usedPercent: Math.round((100 * heapUsed) / maxBytes),
     },
     files: {
-      openCount: await sumOf(registry, "process_open_fds"),
-      maxCount: await sumOf(registry, "process_max_fds"),
+      openCount: await metricSum(registry, "process_open_fds"),
+      maxCount: await metricSum(registry, "process_max_fds"),
     },
     collections: await collectionsOf(registry),
     disk: await diskOf(self.dataDirectory),
   };
 }
 
-async function sumOf(registry: Registry, name: string): Promise<number> {
+async function metricSum(registry: Registry, name: string): Promise<number> {
   const metric = await registry.getSingleMetric(name)?.get();
   return (metric?.values ?? []).reduce((sum, { value }) => sum + value, 0);
 }

@@ -1,6 +1,6 @@
 /**
- * Checks the filters of aliases, with OpenSearch's errors. Coordination nodes would reject every
- * search in an alias with an invalid filter.
+ * Checks the filters of aliases, with OpenSearch's errors. Coordination nodes, which run searches,
+ * would reject every search in an alias with an invalid filter.
  */
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import { parseJson } from "../../base/exact-number.js";
@@ -29,8 +29,8 @@ const queryNames: ReadonlySet<string> = new Set(
     span_term span_within template term terms terms_set wildcard wrapper xy_shape`.split(/\s+/),
 );
 
-/** Parameters of queries that have the form `{"term": {"user": {"value": "kim"}}}`. */
-const parametersOfField: Readonly<Record<string, readonly string[] | undefined>> = {
+/** Allowed parameters, by query name, of queries like `{"term": {"user": {"value": "kim"}}}`. */
+const fieldQueryOptions: Readonly<Record<string, readonly string[] | undefined>> = {
   fuzzy: words("value fuzziness prefix_length max_expansions transpositions rewrite"),
   match: words(
     "query operator minimum_should_match fuzziness prefix_length max_expansions analyzer lenient " +
@@ -44,7 +44,7 @@ const parametersOfField: Readonly<Record<string, readonly string[] | undefined>>
   wildcard: words("value wildcard rewrite case_insensitive"),
 };
 
-const requiredKeys: Readonly<Record<string, string | undefined>> = {
+const requiredKeyByQuery: Readonly<Record<string, string | undefined>> = {
   boosting: "positive",
   constant_score: "filter",
   dis_max: "queries",
@@ -54,7 +54,7 @@ const requiredKeys: Readonly<Record<string, string | undefined>> = {
   simple_query_string: "query",
 };
 
-const innerQueries: Readonly<Record<string, readonly string[] | undefined>> = {
+const subqueryKeys: Readonly<Record<string, readonly string[] | undefined>> = {
   boosting: ["positive", "negative"],
   constant_score: ["filter"],
   dis_max: ["queries"],
@@ -139,9 +139,9 @@ class QueryCheck {
   }
 
   #checkBody(name: string, body: JsonObject): void {
-    const parameters = parametersOfField[name];
+    const parameters = fieldQueryOptions[name];
     if (parameters !== undefined) this.#checkField(name, body, parameters);
-    for (const key of innerQueries[name] ?? []) {
+    for (const key of subqueryKeys[name] ?? []) {
       for (const one of [body[key] ?? []].flat()) this.check(one);
     }
     switch (name) {
@@ -164,7 +164,7 @@ class QueryCheck {
       default:
         break;
     }
-    const key = requiredKeys[name];
+    const key = requiredKeyByQuery[name];
     if (key === undefined || body[key] !== undefined) return;
     throw this.#parsingError(name, `[${name}] must be provided with [${key}]`);
   }
@@ -224,6 +224,7 @@ class QueryCheck {
     const unknown = Object.keys(fields).find((key) => !known.includes(key));
     if (unknown === undefined) return;
     const text = `[${name}] query does not support [${unknown}]; use [${known.join(", ")}]`;
+    // Only the errors of `match_all` and `match_none` have a cause.
     if (!name.startsWith("match_")) throw this.#parsingError(unknown, text);
     const { type, message: reason } = parseFailure(text);
     throw this.#parsingError(unknown, text, { type, reason });
@@ -239,7 +240,7 @@ class QueryCheck {
 }
 
 function subqueriesOf(name: string, body: JsonObject): readonly JsonObject[] {
-  const keys = name === "bool" ? ["must", "filter", "should", "must_not"] : innerQueries[name];
+  const keys = name === "bool" ? ["must", "filter", "should", "must_not"] : subqueryKeys[name];
   return (keys ?? []).flatMap((key) => [body[key] ?? []].flat() as JsonObject[]);
 }
 
@@ -273,7 +274,7 @@ function cannotMatch(query: JsonObject, mapping: MappingTree): boolean {
   if (name === "exists") return fieldAt(String(body?.["field"]), mapping) === undefined;
   const [field = ""] = Object.keys(body ?? {});
   const isFieldQuery =
-    name === "terms" || (name !== "match" && parametersOfField[name] !== undefined);
+    name === "terms" || (name !== "match" && fieldQueryOptions[name] !== undefined);
   return isFieldQuery && fieldAt(field, mapping) === undefined;
 }
 

@@ -1,7 +1,8 @@
 /**
  * Lists the recovery of each assigned copy, for `/_recovery` and `/_cat/recovery`. A running
- * recovery is read from the copy itself. A completed one is reconstructed from the shard history,
- * which has a limited size, so it disappears when newer events overwrite its records.
+ * recovery is read from the copy itself. A completed one is reconstructed from the shard history
+ * (`state.moves`), whose size is limited, so the recovery disappears when newer events overwrite
+ * its records.
  */
 import { sortedBy } from "../../base/sorted.js";
 import {
@@ -44,7 +45,7 @@ export interface Recovery {
   /** Undefined if no data is copied. */
   readonly source: RecoveryNode | undefined;
   readonly target: RecoveryNode;
-  /** Size of the shard, if it is known. */
+  /** Size of the shard, if the statistics from data nodes (`figures`) include it. */
   readonly bytes: number | undefined;
 }
 
@@ -89,8 +90,8 @@ export function* recoveriesOf(
 }
 
 function runningRecovery(shard: ShardRecord, copy: InitializingCopy): RecoveryDetails {
-  const moved = shard.copies.find(({ slot }) => slot === copy.relocatesSlot);
-  const isPrimary = (moved ?? copy).role === "primary";
+  const relocated = shard.copies.find(({ slot }) => slot === copy.relocatesSlot);
+  const isPrimary = (relocated ?? copy).role === "primary";
   const common = { isPrimary, startMs: copy.sinceMs, stopMs: 0 };
   // In OpenSearch, a replica always recovers from its primary.
   const isFromPeer = copy.role === "replica" || copy.source === "peer";
@@ -115,13 +116,14 @@ function completedRecovery(
   copy: ShardCopy,
   state: ClusterState,
 ): RecoveryDetails | undefined {
-  const moves = movesOf(shard, copy, state);
+  const moves = historyOf(shard, copy, state);
   const start = moves.at(-1);
   const source = start && sourcesOfEvents[start.event];
   if (start === undefined || source === undefined) return undefined;
   const isPrimary = copy.role === "primary";
   const promotion = moves.findLast(({ event }) => event === "promoted" || event === "swapped");
-  /** Undefined for a copy that was the primary from the start. */
+  // The sender of the data is taken to be the current primary or, for a promoted replica, the
+  // primary that it replaced. A copy that was the primary from the start has no `primaryId`.
   const primaryId = isPrimary ? promotion?.fromNode : primaryOf(shard)?.nodeId;
   const { event, fromNode, atMs: startMs } = start;
   const end = moves.find((move) => move.event === "moved");
@@ -133,14 +135,14 @@ function completedRecovery(
 }
 
 /** Returns the events of a copy, newest first, back to the one that put it on its node. */
-function movesOf(
+function historyOf(
   shard: ShardRecord,
   { allocationId }: ShardCopy,
   state: ClusterState,
 ): readonly MoveRecord[] {
   const found: MoveRecord[] = [];
-  let move = moveAt(shard.lastMoveSeq, state);
-  for (; move !== undefined; move = moveAt(move.previous, state)) {
+  let move = recordAt(shard.lastMoveSeq, state);
+  for (; move !== undefined; move = recordAt(move.previous, state)) {
     if (move.allocationId !== allocationId) continue;
     found.push(move);
     if (sourcesOfEvents[move.event] !== undefined) break;
@@ -149,7 +151,7 @@ function movesOf(
 }
 
 /** Returns undefined if a newer event has overwritten the record. */
-function moveAt(seq: number, { moves }: ClusterState): MoveRecord | undefined {
+function recordAt(seq: number, { moves }: ClusterState): MoveRecord | undefined {
   const move = seq === 0 ? undefined : moves.get(moveKey(seq));
   return move?.seq === seq ? move : undefined;
 }

@@ -81,6 +81,7 @@ export function mapperParsingError(reason: string): RestError {
   return new RestError(400, "mapper_parsing_exception", reason);
 }
 
+/** Each line of `details.cause` becomes a `caused_by`, nested in that of the previous line. */
 function toRestError({ message, details }: MasterError): RestError {
   const { type = "mapper_parsing_exception", cause = "" } = details;
   const reasons = String(cause).split("\n");

@@ -13,7 +13,7 @@ export interface IndexAmounts {
 }
 
 interface Condition {
-  /** As in the response, such as `[max_age: 7d]`. */
+  /** Name of the condition in the response, such as `[max_age: 7d]`. */
   readonly text: string;
   readonly isMet: (amounts: IndexAmounts) => boolean;
 }
@@ -44,6 +44,7 @@ function parsedBody(body: unknown): JsonObject {
       aliases: anyObject,
     });
   } catch (thrown) {
+    // A nested `parse_exception`, as for an invalid `max_size`, becomes the `root_cause`.
     const root = thrown instanceof RestError ? thrown.details.caused_by?.caused_by : undefined;
     if (!(thrown instanceof RestError) || root?.type !== "parse_exception") throw thrown;
     const { statusCode, type, message, details } = thrown;

@@ -104,11 +104,12 @@ export interface RouteRequest {
   /** Returns the path or query parameter with this name. Empty if the request has neither. */
   readonly part: (name: string) => string;
   readonly context: CallContext;
+  /** Pauses long work, so that it does not block the event loop. */
   readonly slicer: Slicer;
 }
 
 export interface RouteResponse {
-  /** A value, or a {@link PlainText}. */
+  /** A value to encode in the requested format, or a {@link PlainText} to send unchanged. */
   readonly body: unknown;
   readonly status?: number;
   /** Sentences for the header `Warning`, which OpenSearch clients display. */
@@ -174,8 +175,8 @@ export interface ReadRequest extends RouteRequest {
 }
 
 /**
- * A route that only reads, by default with the method `GET`. The read is linearizable, except in
- * the cases of {@link readModeOf}.
+ * A route that only reads the cluster state (`view`), by default with the method `GET`. The read is
+ * linearizable, unless {@link readModeOf} returns "local".
  */
 export function readRoute({
   respond,
@@ -217,7 +218,7 @@ export interface ChangeRequest extends RouteRequest {
   readonly read: () => Promise<ReadView>;
 }
 
-/** A route that changes the cluster. `respond` returns the body of the response. */
+/** Unlike in the other builders, `respond` returns only the body of the response. */
 export function changeRoute({
   respond,
   parameters = [],
@@ -243,7 +244,7 @@ export function changeRoute({
   });
 }
 
-/** Returns the context of a request, as the gRPC API uses it. @throws MasterError */
+/** Returns the context in which handlers call the gRPC API in this process. @throws MasterError */
 function contextOf(
   request: FastifyRequest,
   reply: FastifyReply,

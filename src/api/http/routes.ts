@@ -43,7 +43,7 @@ import { undeleteRoutes } from "./routes/undelete.js";
 import { votingExclusionRoutes } from "./routes/voting-exclusions.js";
 import { open, plainText, responseBody } from "./schema.js";
 
-function tableIndexRoute(path: string): ApiRoute {
+function tableListRoute(path: string): ApiRoute {
   return apiRoute({
     methods: ["GET"],
     paths: [path],
@@ -76,8 +76,8 @@ const openApi: ApiRoute = {
 export const routes: readonly ApiRoute[] = [
   ...[...rootRoutes, ...probeRoutes, openApi],
   ...[
-    tableIndexRoute("/_cat"),
-    tableIndexRoute("/_list"),
+    tableListRoute("/_cat"),
+    tableListRoute("/_list"),
     catAliases,
     catAllocation,
     catCount,

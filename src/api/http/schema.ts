@@ -9,9 +9,10 @@ export const text: Schema = { type: "string" };
 export const count: Schema = { type: "integer" };
 export const figure: Schema = { type: "number" };
 export const flag: Schema = { type: "boolean" };
+/** An object with any members. */
 export const open: Schema = { type: "object" };
 
-/** An object with these members. Names that end with `?` are optional. Other members are allowed. */
+/** Members whose names end with `?` are optional. Members that are not listed are allowed. */
 export function object(members: Readonly<Record<string, Schema>>): Schema {
   const names = Object.keys(members);
   const entries = Object.entries(members).map(([name, schema]) => [name.replace("?", ""), schema]);

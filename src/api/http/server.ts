@@ -50,9 +50,12 @@ export interface HttpServerOptions {
   readonly port: number;
   /** TLS for incoming connections. If undefined, the port serves plain HTTP. */
   readonly security?: IncomingSecurity | undefined;
-  /** Default: accepts changes only from this host, and no web pages of other origins. */
+  /**
+   * Access rules, which by default accept changes only from this host, and reject requests from web
+   * pages of other origins.
+   */
   readonly openness?: HttpAccessOptions;
-  /** The setting `http.coordination_url`. */
+  /** Address of the coordination nodes (`http.coordination_url`), for error messages. */
   readonly coordinationUrl?: string | undefined;
 }
 
@@ -100,7 +103,7 @@ export function createHttpServer(options: HttpServerOptions, deps: Deps): HttpSe
   checkPermissions(app, { admission: deps.admission, openness });
   auditChanges(app, deps.audit);
   resolveDateMath(app, deps);
-  formatObjects(app);
+  formatSerializedResponses(app);
   countRequests(app, deps);
   acceptBodies(app, deps);
   const api = new LocalApi(deps);
@@ -161,7 +164,7 @@ function addResponseHeaders(app: FastifyInstance, phase: { readonly stopping: bo
 }
 
 /**
- * Resolves date math in the path, and saves the original name in the parameter `givenName`.
+ * Resolves date math in the path, and saves the original name in the path parameter `givenName`.
  * Handlers call {@link resolveNames} for the names in a body.
  */
 function resolveDateMath(app: FastifyInstance, { clock }: Pick<ServerDeps, "clock">): void {
@@ -222,7 +225,7 @@ function addTlsGate(server: Server, security: IncomingSecurity): Gate {
  * Applies `format`, `pretty` and `filter_path` to responses that fastify serializes, such as errors
  * and `/health`. Errors are never filtered.
  */
-function formatObjects(app: FastifyInstance): void {
+function formatSerializedResponses(app: FastifyInstance): void {
   app.addHook("preSerialization", (request, reply, payload, done) => {
     const query = request.query as Record<string, string>;
     const format = responseFormat(query["format"], request.headers);

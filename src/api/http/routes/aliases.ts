@@ -64,7 +64,7 @@ const namedAliases = {
 
 const nameParameters: readonly string[] = ["index", "name"];
 
-const addRoute: Omit<Parameters<typeof changeRoute>[0], "methods" | "paths"> = {
+const addAliasRoute: Omit<Parameters<typeof changeRoute>[0], "methods" | "paths"> = {
   permission: "index",
   summary: "Add an alias to indices",
   parameters: nameParameters,
@@ -107,7 +107,7 @@ export const aliasRoutes: readonly ApiRoute[] = [
     respond: (change, deps) => updateAliases(actionsOf(change.body), change, deps),
   }),
   changeRoute({
-    ...addRoute,
+    ...addAliasRoute,
     methods: ["PUT", "POST"],
     paths: [
       ...["/:index/_alias/:name", "/:index/_aliases/:name"],
@@ -115,7 +115,7 @@ export const aliasRoutes: readonly ApiRoute[] = [
     ],
   }),
   changeRoute({
-    ...addRoute,
+    ...addAliasRoute,
     methods: ["PUT"],
     paths: ["/_alias", "/:index/_alias", "/:index/_aliases"],
   }),
@@ -165,12 +165,12 @@ async function aliasesResponse(request: ReadRequest): Promise<RouteResponse> {
     ["error", `alias${missing.length > 1 ? "es" : ""} [${missing.join(",")}] missing`],
     ["status", 404],
   ];
-  const all = (function* (): Generator<Step, undefined> {
+  const withError = (function* (): Generator<Step, undefined> {
     yield* head;
     yield* members;
     return undefined;
   })();
-  return { ...response, body: new LazyJson("{}", all), status: 404 };
+  return { ...response, body: new LazyJson("{}", withError), status: 404 };
 }
 
 /** Requests for aliases also match hidden indices, unless `expand_wildcards` excludes them. */
@@ -221,8 +221,8 @@ function* selectOpenIndices(
   names: readonly string[],
   state: ClusterState,
 ): Generator<undefined, readonly IndexRecord[]> {
-  const list = names.find((name) => name.includes(","));
-  if (list !== undefined) throw noSuchIndex(list);
+  const nameWithComma = names.find((name) => name.includes(","));
+  if (nameWithComma !== undefined) throw noSuchIndex(nameWithComma);
   const query = { expand_wildcards: "open", allow_no_indices: "false" };
   return yield* selectNamedIndices(names.join(","), query, state);
 }
@@ -281,7 +281,6 @@ function actionsFor(request: RequestedAction, index: IndexRecord): AliasAction[]
   }
 }
 
-/** @throws RestError if the action sets `must_exist` and the index lacks any of the aliases. */
 function aliasesToRemove(
   { aliases, mustExist }: Extract<RequestedAction, { readonly kind: "remove" }>,
   index: Pick<IndexRecord, "aliases">,

@@ -1,4 +1,9 @@
-/** `/_cluster/allocation/explain`: explains why a copy is on its node or unassigned. */
+/**
+ * `/_cluster/allocation/explain`: explains why a copy is on its node or unassigned. This file
+ * converts the result of the gRPC call `ExplainShard` to OpenSearch's format. In that result,
+ * `anywhere` is the allocator's decision that applies to all nodes, `remain` its decision about
+ * staying on the current node, and `next` its next action.
+ */
 import { MasterError } from "../../../base/errors.js";
 import { allocationSettings } from "../../../state/allocation-settings.js";
 import { massLossDelayMs } from "../../../state/mass-loss.js";
@@ -127,7 +132,7 @@ interface ExplainContext {
   readonly withYes: boolean;
 }
 
-/** Returns undefined if the body names nothing. @throws RestError */
+/** Returns undefined if the body names no copy. @throws RestError */
 function requestedCopy(body: unknown): RequestedCopy | undefined {
   if (body === undefined) return undefined;
   if (!isJsonObject(body)) throw contentError(`the body must be an object, not ${shown(body)}`);
@@ -212,22 +217,22 @@ function disksOf(figures: NodeFiguresById): object {
   return Object.fromEntries(disks);
 }
 
-const verdicts: Readonly<Record<string, string>> = {
+const canAllocateByCode: Readonly<Record<string, string>> = {
   delayed: "allocation_delayed",
   no_valid_copy: "no_valid_shard_copy",
   throttled: "throttled",
   node_not_reported: "awaiting_info",
 };
 
-function canAllocate({ next, anywhere: copyDecision }: CopyExplanation__Output): string {
+function canAllocateValue({ next, anywhere: copyDecision }: CopyExplanation__Output): string {
   if (next?.kind !== "wait") return "yes";
-  return verdicts[(next.why ?? copyDecision)?.code ?? ""] ?? "no";
+  return canAllocateByCode[(next.why ?? copyDecision)?.code ?? ""] ?? "no";
 }
 
 function unassignedInfoBody(copy: CopyExplanation__Output): object {
   if (copy.waiting === null) return {};
   const { reason, since_ms: sinceMs, failed_attempts: attempts, detail } = copy.waiting;
-  const verdict = canAllocate(copy);
+  const verdict = canAllocateValue(copy);
   const info = {
     reason: (reasonNames as Readonly<Record<string, string>>)[reason] ?? reason.toUpperCase(),
     at: new Date(sinceMs).toISOString(),
@@ -241,7 +246,7 @@ function unassignedInfoBody(copy: CopyExplanation__Output): object {
 function unassignedBody(copy: CopyExplanation__Output, explainContext: ExplainContext): object {
   const { waiting, next, anywhere: copyDecision } = copy;
   const { state, explained, nodes } = explainContext;
-  const verdict = canAllocate(copy);
+  const verdict = canAllocateValue(copy);
   const texts = [(next?.why ?? copyDecision)?.text, explained.advice?.text];
   const reasons = texts.filter((text) => text !== undefined && text !== "");
   const isDelayed = verdict === "allocation_delayed";
@@ -302,7 +307,7 @@ function startedBody(copy: CopyExplanation__Output, explainContext: ExplainConte
   };
 }
 
-const rebalanceDeciders: Readonly<Record<string, string>> = {
+const decidersByCode: Readonly<Record<string, string>> = {
   rebalance_disabled: "enable",
   rebalance_not_allowed: "cluster_rebalance",
   shard_not_active: "rebalance_only_when_active",
@@ -312,7 +317,7 @@ const rebalanceDeciders: Readonly<Record<string, string>> = {
 function rebalanceBody(copyDecision: Decision | null, state: ClusterState): object {
   const word = decisionWordOf(copyDecision);
   if (copyDecision === null || word === "YES") return { can_rebalance_cluster: "yes" };
-  const decider = rebalanceDeciders[copyDecision.code] ?? copyDecision.code;
+  const decider = decidersByCode[copyDecision.code] ?? copyDecision.code;
   const decisions = [{ decider, decision: word, explanation: copyDecision.text }];
   const { allowRebalance } = allocationSettings(state.settings);
   if (copyDecision.code === "shard_not_active" && allowRebalance === "indices_all_active") {

@@ -1,4 +1,6 @@
-/** `/_cat/allocation`: copies and disk usage of the data nodes. */
+/**
+ * `/_cat/allocation`: copies of the data nodes, and the disk usage (`figures`) that they report.
+ */
 import { clusterHealth } from "../../../state/health.js";
 import { isActive } from "../../../state/model.js";
 import { listed, Quantity, right, tableRoute, type Row } from "../cat-table.js";

@@ -22,10 +22,7 @@ import { object, open, optionalBody } from "../schema.js";
 
 type EmptyTable = Pick<Table, "columns" | "defaultColumns" | "find">;
 
-/**
- * Defines a table without rows. Columns in `hidden` are only shown on request, and `check` throws
- * if a request is invalid.
- */
+/** Columns in `hidden` are only shown on request, and `check` throws if a request is invalid. */
 function emptyTable(
   columns: readonly (string | Column<Row>)[],
   hidden: readonly string[] = [],
@@ -67,11 +64,11 @@ const taskColumns: EmptyTable["columns"] = [
   ...["node n: name of the node", "version v: version of the node"],
   "x_opaque_id x: X-Opaque-Id header of the request",
 ];
-const rareTaskColumns = ["id", "running_time_ns", "node_id", "port", "version", "x_opaque_id"];
-const tasks = emptyTable(taskColumns, rareTaskColumns);
+const hiddenTaskColumns = ["id", "running_time_ns", "node_id", "port", "version", "x_opaque_id"];
+const tasks = emptyTable(taskColumns, hiddenTaskColumns);
 const detailedTasks = emptyTable(
   [...taskColumns, "description desc: details", "resource_stats: used memory and processor time"],
-  [...rareTaskColumns, "resource_stats"],
+  [...hiddenTaskColumns, "resource_stats"],
 );
 
 const snapshots = emptyTable(

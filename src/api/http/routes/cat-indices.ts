@@ -1,4 +1,7 @@
-/** `/_cat/indices` and `/_cat/count`: indices with their sizes, and the number of documents. */
+/**
+ * `/_cat/indices` and `/_cat/count`: indices with the sizes and document counts (`figures`) that
+ * data nodes report.
+ */
 import { MasterError } from "../../../base/errors.js";
 import { indexHealth } from "../../../state/health.js";
 import type { IndexRecord } from "../../../state/model.js";
@@ -127,12 +130,12 @@ export const catCount: ApiRoute = tableRoute({
     }
     const indices = await selectedOpenIndices(request);
     const known = await figures.shards(request.context);
-    const count = await request.slicer.runAll(documentsOf(indices, known));
+    const count = await request.slicer.runAll(countDocuments(indices, known));
     return listed([{ ...timeCells(clock), count }]);
   },
 });
 
-function* documentsOf(
+function* countDocuments(
   indices: readonly IndexRecord[],
   known: ShardFiguresByIndex,
 ): Generator<undefined, number> {

@@ -1,4 +1,7 @@
-/** `/_cat/nodes`, `/_cat/master` and `/_cat/nodeattrs`: masters and registered nodes. */
+/**
+ * `/_cat/nodes`, `/_cat/master` and `/_cat/nodeattrs`: masters, and the nodes that have registered
+ * with them, such as data nodes.
+ */
 import { splitAddress } from "../../../base/host-port.js";
 import type { DataNode__Output } from "../../../net/protocol/gen/quidditch/master/DataNode.js";
 import { statisticColumns } from "../cat-statistics.js";
@@ -18,7 +21,10 @@ import type { ApiRoute, HttpDeps } from "../route.js";
 
 interface NodeRow {
   readonly node: ListedNode;
-  /** Undefined for masters, and for data nodes that the leader does not know. */
+  /**
+   * Statistics that the node has reported, undefined for masters and for data nodes that the leader
+   * does not know.
+   */
   readonly figures: DataNode__Output | undefined;
   /** Statistics of this process. Undefined in the rows of other nodes. */
   readonly own: ProcessStats | undefined;

@@ -40,13 +40,13 @@ export const catRecovery: ApiRoute = tableRoute<RecoveryRow>({
     left("files_recovered fr: copied files", () => 0),
     left("files_percent fp: percentage of files copied", () => "0.0%"),
     left("files_total tf: number of files", () => 0),
-    left("bytes b: bytes to copy", bytesOf),
+    left("bytes b: bytes to copy", bytesToCopy),
     left("bytes_recovered br: copied bytes", copiedBytes),
     left("bytes_percent bp: percentage of bytes copied", (recovery) => {
-      const bytes = bytesOf(recovery);
+      const bytes = bytesToCopy(recovery);
       return `${(bytes === 0 ? 0 : (100 * copiedBytes(recovery)) / bytes).toFixed(1)}%`;
     }),
-    left("bytes_total tb: size of the shard", bytesOf),
+    left("bytes_total tb: size of the shard", bytesToCopy),
     left("translog_ops to: translog operations to replay", ({ isDone }) => (isDone ? 0 : -1)),
     left("translog_ops_recovered tor: translog operations replayed", () => 0),
     left("translog_ops_percent top: percentage of translog operations replayed", ({ isDone }) => {
@@ -65,11 +65,11 @@ export const catRecovery: ApiRoute = tableRoute<RecoveryRow>({
     const { state } = request.view;
     const reported = await deps.figures.recoveries(state, request.context);
     const nowMs = deps.controlPlane.nowMs();
-    const isAll = !flagOf(request.query, "active_only");
+    const includesDone = !flagOf(request.query, "active_only");
     return function* (): Generator<RecoveryRow | undefined, undefined> {
       for (const index of indices) {
         for (const recovery of recoveriesOf(index, { state, figures })) {
-          if (!isAll && recovery.isDone) continue;
+          if (!includesDone && recovery.isDone) continue;
           const key = recoveryKey(recovery.index, recovery.shard, recovery.target.id);
           yield { ...recovery, reportedBytes: reported.get(key) ?? 0, nowMs };
         }
@@ -80,11 +80,11 @@ export const catRecovery: ApiRoute = tableRoute<RecoveryRow>({
   },
 });
 
-function bytesOf({ source, bytes = 0 }: Recovery): number {
+function bytesToCopy({ source, bytes = 0 }: Recovery): number {
   return source === undefined ? 0 : bytes;
 }
 
 function copiedBytes(recovery: RecoveryRow): number {
-  const bytes = bytesOf(recovery);
+  const bytes = bytesToCopy(recovery);
   return recovery.isDone ? bytes : Math.min(bytes, recovery.reportedBytes);
 }

@@ -1,4 +1,4 @@
-/** `/_cat/shards`: all copies of all shards. */
+/** `/_cat/shards`: all copies of all shards, with the sizes (`figures`) that data nodes report. */
 import {
   type ClusterState,
   type IndexRecord,
@@ -49,7 +49,7 @@ function hasStatistics({ size }: ShardRow): boolean {
   return size !== undefined;
 }
 
-function ofActive(value: Cell): (row: ShardRow) => Cell {
+function ifHasStats(value: Cell): (row: ShardRow) => Cell {
   return ({ size }) => (size === undefined ? null : value);
 }
 
@@ -92,13 +92,13 @@ export const shardsTable: Pick<Table<ShardRow>, "columns" | "defaultColumns"> = 
       hasStatistics,
     ),
     // Data nodes do not report these, so they have OpenSearch's values of an empty shard.
-    right("seq_no.max sqm maxSeqNo: highest sequence number", ofActive(-1)),
-    right("seq_no.local_checkpoint sql localCheckpoint: local checkpoint", ofActive(-1)),
-    right("seq_no.global_checkpoint sqg globalCheckpoint: global checkpoint", ofActive(-1)),
+    right("seq_no.max sqm maxSeqNo: highest sequence number", ifHasStats(-1)),
+    right("seq_no.local_checkpoint sql localCheckpoint: local checkpoint", ifHasStats(-1)),
+    right("seq_no.global_checkpoint sqg globalCheckpoint: global checkpoint", ifHasStats(-1)),
     ...statisticColumns<ShardRow>(["warmer"], hasStatistics),
-    right("path.data pd dataPath: directory of the data", ofActive("")),
-    right("path.state ps statsPath: directory of the state", ofActive("")),
-    right("docs.deleted dd docsDeleted: deleted documents", ofActive(0)),
+    right("path.data pd dataPath: directory of the data", ifHasStats("")),
+    right("path.state ps statsPath: directory of the state", ifHasStats("")),
+    right("docs.deleted dd docsDeleted: deleted documents", ifHasStats(0)),
   ],
   defaultColumns: ["index", "shard", "prirep", "state", "docs", "store", "ip", "node"],
 };
@@ -157,6 +157,7 @@ function nodeCell({ copy, shard, known: { state } }: ShardRow): string | null {
   return copy.state === "RELOCATING" ? relocationText(copy, shard, state) : copy.nodeId;
 }
 
+/** The target appears twice, because OpenSearch shows both its ID and its name. */
 function relocationText(
   { nodeId, targetSlot }: RelocatingCopy,
   { copies }: ShardRecord,

@@ -1,4 +1,6 @@
-/** `/_cluster/health`: the health of the cluster or of some indices. Clients can wait for a status. */
+/**
+ * `/_cluster/health`: the health of the cluster or of some indices. Clients can wait for a status.
+ */
 import { MasterError } from "../../../base/errors.js";
 import type { ReadView } from "../../../cluster/control-plane.js";
 import { allocationSettings } from "../../../state/allocation-settings.js";
@@ -133,7 +135,7 @@ async function respondHealth(
   let timedOut = false;
   const select = { expression: part("index") || "_all", query };
   let scope = await slicer.runAll(scopeOf(view.state, select));
-  const isMet = testOf(conditions, scope);
+  const isMet = conditionsTest(conditions, scope);
   if (!isMet(view.state)) {
     const deadlineMs = startedMs + waitMs;
     const isLate = deadlineMs <= clock.monotonicMs();
@@ -176,7 +178,7 @@ async function waitUntil(
 
 /** The `wait_for_*` conditions, which must hold at the same time. Named indices must also exist. */
 interface Conditions {
-  /** Conditions that each selected index must meet. */
+  /** Conditions that each selected index must meet, or the cluster if all indices are selected. */
   readonly ofTotals: readonly ((totals: ShardTotals) => boolean)[];
   readonly activeShardsMin: number;
   readonly ofNodes: (nodesCount: number) => boolean;
@@ -244,7 +246,7 @@ interface NamedIndices {
   /** Includes missing names, because a client can wait for an index before it is created. */
   readonly names: readonly string[];
   /**
-   * Indices that the request names directly or by an alias, which must exist, unlike matches of a
+   * Indices that must exist, because the request names them directly or by an alias, not by a
    * pattern.
    */
   readonly required: ReadonlySet<string>;
@@ -271,7 +273,7 @@ function* scopeOf(
     .filter((name) => !name.startsWith("-"))
     .flatMap((name) => (state.indices.has(name) ? name : aliasIndicesOrName(state, name)));
   const missing = given.filter((name) => !state.indices.has(name));
-  // As in OpenSearch, all counts are 0 if a required index is missing.
+  // As in OpenSearch, all counts are 0 if an index is missing and `ignore_unavailable` is false.
   const isStrict = query["ignore_unavailable"] === "false" && missing.length > 0;
   const names = isStrict ? missing : [...found.map(({ name }) => name), ...missing].sort();
   const required = new Set(names.filter((name) => given.includes(name)));
@@ -297,12 +299,12 @@ function* recordsOf(state: ClusterState, scope: Scope): Generator<IndexRecord, u
  * it after every change of the state. Each call begins with the index that did not meet the
  * conditions last time, because that index usually still does not.
  */
-function testOf(conditions: Conditions, scope: Scope): (state: ClusterState) => boolean {
+function conditionsTest(conditions: Conditions, scope: Scope): (state: ClusterState) => boolean {
   const { ofTotals, activeShardsMin, ofNodes } = conditions;
   const isMetBy = (totals: ShardTotals): boolean => ofTotals.every((isMet) => isMet(totals));
   const { names = [], required = new Set<string>() } = scope ?? {};
   const hasConditions = ofTotals.length > 0 || activeShardsMin > 0 || required.size > 0;
-  let at = 0;
+  let position = 0;
   return (state) => {
     const cluster = clusterHealth(state);
     if (!ofNodes(cluster.numberOfNodes)) return false;
@@ -310,14 +312,14 @@ function testOf(conditions: Conditions, scope: Scope): (state: ClusterState) => 
     if (!hasConditions) return true;
     let activeShards = 0;
     for (let tested = 0; tested < names.length; tested += 1) {
-      const name = names[at] ?? "";
+      const name = names[position] ?? "";
       const records = recordsNamed(name, state);
       if (records.length === 0 && required.has(name)) return false;
       for (const totals of records.map(indexHealth)) {
         if (!isMetBy(totals)) return false;
         activeShards += totals.activeShards;
       }
-      at = (at + 1) % names.length;
+      position = (position + 1) % names.length;
     }
     return activeShards >= activeShardsMin;
   };
@@ -360,7 +362,11 @@ function* totalsOf(state: ClusterState, scope: Scope): Generator<undefined, Shar
   return totals;
 }
 
-/** Counts the replicas whose allocation is delayed, because their node may return. */
+/**
+ * Counts the replicas whose allocation is delayed, because their node may return after a single
+ * failure or after a mass loss (many nodes lost at once). Only replicas whose node has left
+ * (`awaitedShards`) can be delayed, so the scan ends after the last of them.
+ */
 function* countDelayed(
   state: ClusterState,
   {

@@ -82,10 +82,10 @@ async function stateBody(request: ChangeRequest, deps: HttpDeps): Promise<LazyJs
   return new LazyJson("{}", stateMembers(view, selection, deps));
 }
 
-/** A command that this master rejects without sending it to the leader. */
+/** Error of a command that this master refuses without sending it to the leader. */
 interface Refusal {
   readonly error: RestError;
-  /** True if `explain` reports the rejection in the response instead of failing the request. */
+  /** True if `explain` reports the refusal in the response instead of failing the request. */
   readonly isExplained: boolean;
 }
 
@@ -109,8 +109,9 @@ async function execute(
   const sent = commands.filter((_, at) => refusals[at] === undefined);
   const message = {
     commands: sent.map((command) => messageOf(command, nodes)),
-    // If this master has rejected a command, the leader must not execute the other commands.
+    // If this master has refused a command, the leader must not execute the other commands.
     dry_run: isDryRun || sent.length < commands.length,
+    // The shard history records the owner, which is empty for an anonymous caller without TLS.
     owner: context.caller.via === "plain" ? "" : context.caller.name,
   };
   const { answers } =
@@ -139,7 +140,7 @@ function illegalArgumentError(reason: string): RestError {
   return new RestError(400, "illegal_argument_exception", reason);
 }
 
-/** Checks nodes, index and shard, with the errors of OpenSearch for each command. */
+/** Checks the nodes, index and shard of a command, with the errors that OpenSearch has for it. */
 function refusalOf(
   command: RequestedCommand,
   nodes: readonly ListedNode[],
@@ -176,9 +177,9 @@ function primaryRefusal(
 ): Refusal | undefined {
   const { index, shard, node = "", allow_primary: isAllowed } = parameters;
   const primary = primaryOf(found);
-  const isPrimary =
+  const isRecoveringPrimary =
     primary?.state === "INITIALIZING" && primary.nodeId === soleNode(nodes, node).id;
-  if (isAllowed === true || !isPrimary) return undefined;
+  if (isAllowed === true || !isRecoveringPrimary) return undefined;
   const text =
     `[cancel] can't cancel [${index}][${String(shard)}] on node [${node}]: ` +
     "it is a recovering primary; to cancel it anyway, set [allow_primary]";
@@ -211,7 +212,7 @@ function messageOf(
 function explanationOf({ command: { name, parameters }, answer }: Result): unknown {
   const { decisions, text, is_accepted: isAccepted } = answer;
   const ruleDecisions = decisions.length === 0 ? [] : shownDeciders(decisions, true);
-  const isExplained = isAccepted
+  const rulesExplainResult = isAccepted
     ? ruleDecisions.length > 0
     : ruleDecisions.some((one) => one.decision === "NO");
   const commandDecision = {
@@ -222,7 +223,7 @@ function explanationOf({ command: { name, parameters }, answer }: Result): unkno
     explanation: text === "" ? "the command is allowed" : text,
   };
   // An accepted command can have a warning, such as about documents that it discards.
-  const showsCommandDecision = !isExplained || (isAccepted && text !== "");
+  const showsCommandDecision = !rulesExplainResult || (isAccepted && text !== "");
   return {
     command: name,
     parameters,
@@ -309,8 +310,8 @@ function commandOf(given: unknown, where: string): RequestedCommand {
 }
 
 /**
- * As in OpenSearch, `move` and `cancel` (`isOlder`) have other error types than the `allocate_*`
- * commands.
+ * `isOlder` marks `move` and `cancel`, whose parse errors have other types in OpenSearch than those
+ * of the `allocate_*` commands.
  */
 function parametersOf(name: CommandName, value: unknown, path: string): CommandParameters {
   const isOlder = name === "move" || name === "cancel";

@@ -86,6 +86,7 @@ async function updateSettings(request: ChangeRequest, { api }: HttpDeps): Promis
   if (given.transient.size + given.persistent.size === 0) throw nothingToUpdate();
   const { state } = await request.read();
   const { settings } = state;
+  // Until all masters support separate transient settings, both kinds are stored as persistent.
   const isLayered = isEnabled(state, "transientSettings");
   const layers = isLayered
     ? settingLayers(settings)

@@ -195,7 +195,8 @@ function stateUuid({ clusterUuid, version }: ClusterState): string {
 }
 
 const readAndWrite = ["read", "write"];
-const blockDefinitions: readonly (readonly [string, string, object])[] = [
+/** OpenSearch identifies blocks by numbers, including 2 (no leader) and 4 (index closed). */
+const blockDefinitions: readonly (readonly [setting: string, id: string, block: object])[] = [
   [
     "index.blocks.read_only",
     "5",
@@ -281,8 +282,9 @@ function metadataBody(
   const form = flagOf(query, "flat_settings") ? "flat" : "nested";
   function* bodies(): Generator<TextRun, undefined> {
     for (const index of indices) {
-      const members = bodyOf(index, query);
+      const members = indexMember(index, query);
       const part = `metadata/${form}/${index.name}`;
+      // `texts` caches the JSON text of an index until the index changes.
       yield new TextRun(members, () => texts.get(part, [index], () => compactText("{}", members)));
     }
     return undefined;
@@ -315,7 +317,7 @@ function composableTemplateMembers(state: ClusterState): readonly Member[] {
   ];
 }
 
-function* bodyOf(index: IndexRecord, query: Query): Generator<Member, undefined> {
+function* indexMember(index: IndexRecord, query: Query): Generator<Member, undefined> {
   yield [index.name, indexBody(index, query)];
   return undefined;
 }

@@ -1,4 +1,7 @@
-/** `/_cluster/stats`: totals of indices, shards, documents and nodes. */
+/**
+ * `/_cluster/stats`: totals of indices, shards, documents and nodes, from the cluster state and the
+ * statistics (`figures`) that data nodes report.
+ */
 import { ExactNumber } from "../../../base/exact-number.js";
 import { clusterHealth, indexHealth } from "../../../state/health.js";
 import { isActive, type IndexRecord } from "../../../state/model.js";
@@ -77,6 +80,7 @@ export const clusterStatsRoutes: readonly ApiRoute[] = [
     respond: async (request, deps) => {
       const { view, part, context, slicer } = request;
       const { state } = view;
+      // `timeout` is only validated.
       durationMsOf(request.query, "timeout");
       const metrics = selectedMetrics(request);
       const listed = listedNodes(view, deps);
@@ -92,7 +96,7 @@ export const clusterStatsRoutes: readonly ApiRoute[] = [
           }),
         ),
       };
-      const figures = metrics.ofNodes.size > 0 && {
+      const nodesPart = metrics.ofNodes.size > 0 && {
         nodes: nodesBody(nodes, {
           nodeFigures: await deps.figures.nodes(context),
           own: await measureProcess(deps),
@@ -108,7 +112,7 @@ export const clusterStatsRoutes: readonly ApiRoute[] = [
           timestamp: deps.clock.wallMs(),
           ...(total > 0 && { status: clusterHealth(state).status.toLowerCase() }),
           ...indices,
-          ...figures,
+          ...nodesPart,
         },
       };
     },
@@ -180,7 +184,7 @@ function* indicesBody(
   for (const index of indices) {
     if (countsMappings) mappings.add(index);
     const counts =
-      nodeIds === undefined ? wholeCounts(index, figures) : countsOn(nodeIds, index, figures);
+      nodeIds === undefined ? countsOnAll(index, figures) : countsOn(nodeIds, index, figures);
     if (nodeIds === undefined || counts.shards > 0) {
       const { shards, primaries } = counts;
       count += 1;
@@ -281,7 +285,7 @@ interface IndexCounts {
   readonly bytes: number;
 }
 
-function wholeCounts(index: IndexRecord, figures: ShardFiguresByIndex): IndexCounts {
+function countsOnAll(index: IndexRecord, figures: ShardFiguresByIndex): IndexCounts {
   const { activeShards, activePrimaryShards } = indexHealth(index);
   const totals = indexTotals(index, figures);
   return {

@@ -69,14 +69,14 @@ export const danglingRoutes: readonly ApiRoute[] = [
   }),
 ];
 
-interface Entry {
+interface DanglingIndex {
   readonly indexName: string;
   readonly indexUuid: string;
   readonly shards: { readonly node_id: string; readonly shard: number }[];
 }
 
 function* danglingBody(state: ClusterState): Generator<undefined, LazyJson> {
-  const entries = new Map<string, Entry>();
+  const entries = new Map<string, DanglingIndex>();
   for (const node of state.nodes.sortedValues()) {
     for (const { indexName, indexUuid, shard } of node.dangling) {
       const key = JSON.stringify([indexName, indexUuid]);
@@ -95,7 +95,7 @@ function* danglingBody(state: ClusterState): Generator<undefined, LazyJson> {
   return new LazyJson("{}", members);
 }
 
-function* entryMembers(entries: ReadonlyMap<string, Entry>): Generator<Member, undefined> {
+function* entryMembers(entries: ReadonlyMap<string, DanglingIndex>): Generator<Member, undefined> {
   for (const key of sortedStrings(entries.keys())) {
     const entry = entries.get(key);
     if (entry !== undefined) yield ["", entryBody(entry)];
@@ -103,7 +103,7 @@ function* entryMembers(entries: ReadonlyMap<string, Entry>): Generator<Member, u
   return undefined;
 }
 
-function entryBody(entry: Entry): object {
+function entryBody(entry: DanglingIndex): object {
   return {
     index_name: entry.indexName,
     index_uuid: entry.indexUuid,

@@ -77,7 +77,7 @@ export const indexSettingsRoutes: readonly ApiRoute[] = [
   }),
 ];
 
-/** Returns the settings of an index. The path can select some of them by name. */
+/** The path parameter `name` can select some of the settings. */
 export function settingsBody(
   index: IndexRecord,
   { query, part }: Pick<ReadRequest, "query" | "part">,
@@ -152,18 +152,17 @@ async function updateSettings(change: ChangeRequest, deps: HttpDeps): Promise<un
   return { acknowledged: true };
 }
 
-/** @throws MasterError if an open index would get settings that only closed ones can change. */
-function requireClosed(indices: readonly IndexRecord[], names: readonly string[]): void {
+function requireClosed(indices: readonly IndexRecord[], staticNames: readonly string[]): void {
   const open = indices.filter(({ state }) => state === "open");
-  if (open.length === 0 || names.length === 0) return;
-  const openNames = open.slice(0, openNamesMax).map(({ name, uuid }) => `[${name}/${uuid}]`);
+  if (open.length === 0 || staticNames.length === 0) return;
+  const openNames = open.slice(0, shownIndicesMax).map(({ name, uuid }) => `[${name}/${uuid}]`);
   const text =
-    `Can't update non dynamic settings [[${names.join(", ")}]] for open indices ` +
+    `Can't update non dynamic settings [[${staticNames.join(", ")}]] for open indices ` +
     `[${openNames.join(", ")}]; close them first`;
   throw new MasterError("invalid_argument", text);
 }
 
-const openNamesMax = 20;
+const shownIndicesMax = 20;
 
 function settingsFor(
   given: FlatSettings,

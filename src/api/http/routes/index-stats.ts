@@ -1,4 +1,7 @@
-/** `/_stats` and `/_segments`: statistics of indices and their copies. */
+/**
+ * `/_stats` and `/_segments`: statistics (`figures`) of indices and their copies, as data nodes
+ * report them.
+ */
 import { indexHealth } from "../../../state/health.js";
 import type { IndexRecord } from "../../../state/model.js";
 import { joinedMembers } from "../joined-members.js";
@@ -62,7 +65,7 @@ export const indexStatsRoutes: readonly ApiRoute[] = [
       const metrics = selectMetrics(request.part("metric"), indexMetrics);
       const options = { hasCopies: true, hasFields: hasFields(query) };
       const statistics = new IndexStatistics(metrics, options);
-      const indices = await openIndices(request);
+      const indices = await selectIndicesForStats(request);
       const shardFigures = await figures.shards(request.context);
       const sum = await slicer.runAll(sumOf(indices, shardFigures));
       const toBody = (of: CopyFigures): LazyJson => new LazyJson("{}", statistics.ofIndex(of));
@@ -106,7 +109,7 @@ export const indexStatsRoutes: readonly ApiRoute[] = [
       }),
     ),
     respond: async (request) => {
-      const indices = await openIndices(request);
+      const indices = await selectIndicesForStats(request);
       const sum = await request.slicer.runAll(sumOf(indices, new Map()));
       const bodies = indexBodies(indices, (index) => [["shards", segmentsOf(index)]]);
       const members: Member[] = [
@@ -122,7 +125,7 @@ export const indexStatsRoutes: readonly ApiRoute[] = [
  * By default, patterns match only open indices. A selected closed index fails the request, unless
  * the request sets `ignore_unavailable` or `forbid_closed_indices=false`.
  */
-async function openIndices(request: ReadRequest): Promise<readonly IndexRecord[]> {
+async function selectIndicesForStats(request: ReadRequest): Promise<readonly IndexRecord[]> {
   const query: Query = { expand_wildcards: "open", ...request.query };
   const indices = await selectedIndices({ ...request, query }, "read");
   if (query["forbid_closed_indices"] === "false") return indices;

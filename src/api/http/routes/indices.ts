@@ -121,7 +121,7 @@ export const indexRoutes: readonly ApiRoute[] = [
 async function createIndex(change: ChangeRequest, deps: HttpDeps): Promise<unknown> {
   const name = change.part("index");
   const copiesMin = copiesMinOf(change.query);
-  indexFieldsOf(change.body);
+  requireIndexFields(change.body);
   const { state } = deps.controlPlane.local();
   // The local state can be stale, so a rejection is confirmed with the newest state.
   if (nameProblem(name, state) !== undefined) requireFreeName(name, (await change.read()).state);
@@ -201,7 +201,7 @@ async function closeIndices(change: ChangeRequest, deps: HttpDeps): Promise<unkn
     return deps.api.call("CloseIndex", request, change.context);
   });
   // A closed index keeps its copies, so there is nothing to wait for.
-  const isActive = indices.every((index) => hasActiveCopies(index, countOf(copiesMin, index)));
+  const isActive = indices.every((index) => hasActiveCopies(index, copiesFor(copiesMin, index)));
   const closed = indices.map(({ name }) => [name, { closed: true }] as const);
   return {
     acknowledged: true,
@@ -210,7 +210,7 @@ async function closeIndices(change: ChangeRequest, deps: HttpDeps): Promise<unkn
   };
 }
 
-/** Selects the indices to open or close. By default, patterns match those in the state `kind`. */
+/** By default, patterns match only indices in the state `kind`. */
 async function indicesToChange(
   change: ChangeRequest,
   kind: IndexRecord["state"],
@@ -238,13 +238,13 @@ export async function areCopiesActive(
   let isActive = true;
   await changeEach(indices, async (index) => {
     const { name: indexName, uuid: indexUuid } = index;
-    const awaited = { indexName, indexUuid, copiesMin: countOf(copiesMin, index) };
+    const awaited = { indexName, indexUuid, copiesMin: copiesFor(copiesMin, index) };
     isActive = (await waitForActiveShards(awaited, limits, deps)) && isActive;
   });
   return isActive;
 }
 
-function countOf(copiesMin: number | "all", { settings }: Pick<IndexRecord, "settings">): number {
+function copiesFor(copiesMin: number | "all", { settings }: Pick<IndexRecord, "settings">): number {
   return copiesMin === "all" ? settings.numberOfReplicas + 1 : copiesMin;
 }
 
@@ -284,7 +284,7 @@ function isIndexNotFound(thrown: unknown): boolean {
   return thrown instanceof MasterError && thrown.code === "index_not_found";
 }
 
-function indexFieldsOf(body: unknown): JsonObject {
+function requireIndexFields(body: unknown): JsonObject {
   const fields = objectAt(body ?? {}, "request body");
   requireKnown(fields, ["settings", "mappings", "aliases"], "");
   if (fields["settings"] !== undefined) objectAt(fields["settings"], "settings");
@@ -293,7 +293,7 @@ function indexFieldsOf(body: unknown): JsonObject {
 
 /** @throws MasterError or RestError */
 export function indexBodyOf(body: unknown, state: ClusterState): RequestedIndex {
-  const { settings = {}, mappings = {}, aliases = {} } = indexFieldsOf(body);
+  const { settings = {}, mappings = {}, aliases = {} } = requireIndexFields(body);
   const flat = indexSettingsOf(settings, "settings");
   const named = customOf(newSettings(flat));
   const parsedAliases = parseAliases(objectAt(aliases ?? {}, "aliases"));
@@ -307,8 +307,7 @@ export function indexBodyOf(body: unknown, state: ClusterState): RequestedIndex 
 
 /**
  * Returns the mappings in the format of older releases (a map of fields) if some master does not
- * support the feature `mappings` yet, and the conversion loses nothing. Otherwise returns the JSON
- * text.
+ * support the feature `mappings` yet, and the conversion loses nothing.
  */
 function mappingsFor(text: string, state: ClusterState): Mappings {
   if (text === "{}") return {};

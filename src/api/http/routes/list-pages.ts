@@ -28,7 +28,7 @@ const indexPageSizes: PageSizes = { usual: 500, least: 1, most: 5_000 };
 /** For `/_list/shards`, the size of a page is its number of copies, not of shards. */
 const shardPageSizes: PageSizes = { usual: 2_000, least: 2_000, most: 20_000 };
 
-function sizeOf({ size: given }: Query, { usual, least, most }: PageSizes): number {
+function pageSizeOf({ size: given }: Query, { usual, least, most }: PageSizes): number {
   if (given === undefined) return usual;
   if (!/^[+-]?\d{1,9}$/.test(given)) {
     const cause = { type: "number_format_exception", reason: `For input string: "${given}"` };
@@ -51,7 +51,10 @@ function orderOf({ sort = "asc" }: Query): (one: SortKey, other: SortKey) => num
     sign * (one.createdAtMs - other.createdAtMs || compareStrings(one.name, other.name));
 }
 
-/** Decodes `next_token`, or returns undefined if the request has none. @throws RestError */
+/**
+ * Decodes `next_token`, which identifies the last index or shard of the previous page, or returns
+ * undefined if the request has none. @throws RestError
+ */
 function tokenParts({ next_token: token }: Query, form: RegExp): readonly string[] | undefined {
   if (token === undefined) return undefined;
   const parts = form.exec(Buffer.from(token, "base64").toString());
@@ -74,7 +77,7 @@ function sortKeyOf(createdAt: string | undefined, name = ""): SortKey {
  */
 async function pageOfIndices(request: ReadRequest): Promise<Page> {
   const { query, part, view } = request;
-  const size = sizeOf(query, indexPageSizes);
+  const size = pageSizeOf(query, indexPageSizes);
   const compare = orderOf(query);
   const parts = tokenParts(query, /^(\d+)\|([^|]+)$/);
   const after = parts && sortKeyOf(...(parts as [string, string]));
@@ -90,10 +93,13 @@ async function pageOfIndices(request: ReadRequest): Promise<Page> {
   };
 }
 
-/** All copies of a shard are on the same page. */
+/**
+ * All copies of a shard are on the same page. The first shard is included even if its copies exceed
+ * the size of the page.
+ */
 async function pageOfShards(request: ReadRequest): Promise<Page> {
   const { query, part } = request;
-  const size = sizeOf(query, shardPageSizes);
+  const size = pageSizeOf(query, shardPageSizes);
   const compare = orderOf(query);
   const parts = tokenParts(query, /^(\d+)\|(\d+)\|([^|]+)$/);
   const [lastShard, ...last] = parts ?? [];

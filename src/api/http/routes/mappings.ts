@@ -175,7 +175,6 @@ function requireSameObjects(existing: JsonObject, added: JsonObject, path: strin
   }
 }
 
-/** @throws MasterError if `includes` or `excludes` of `_source` would change. */
 function requireSameSource(
   { _source: oldSource = {} }: { readonly _source?: JsonObject },
   { _source: newSource }: { readonly _source?: JsonObject },

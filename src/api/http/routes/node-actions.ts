@@ -126,6 +126,7 @@ interface ThreadOptions {
 }
 
 function threadOptionsOf(query: Query): ThreadOptions {
+  // `snapshots` is only validated, because the threads are measured once.
   countOf(query, "snapshots", 10);
   const intervalMs = durationMsOf(query, "interval") ?? 500;
   return {

@@ -1,4 +1,7 @@
-/** `/_nodes/stats`: load, memory and disks of nodes, and statistics of their copies. */
+/**
+ * `/_nodes/stats`: load, memory and disks of nodes, and statistics of their copies, measured by
+ * this master (`own`) or reported by data nodes (`figures`).
+ */
 import { MasterError } from "../../../base/errors.js";
 import type { DataNode__Output } from "../../../net/protocol/gen/quidditch/master/DataNode.js";
 import { isActive, type ShardRecord } from "../../../state/model.js";

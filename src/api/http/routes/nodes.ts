@@ -182,7 +182,7 @@ const infoSections: Readonly<Record<string, Section>> = {
     ...refreshInterval,
     name: "Linux",
     pretty_name: isSelf ? distribution : "Linux",
-    arch: isSelf ? (javaNames[arch()] ?? arch()) : "unknown",
+    arch: isSelf ? (javaArchNames[arch()] ?? arch()) : "unknown",
     version: isSelf ? release() : "unknown",
     available_processors: isSelf ? processorsCount : 0,
     allocated_processors: isSelf ? processorsCount : 0,
@@ -210,7 +210,7 @@ const infoSections: Readonly<Record<string, Section>> = {
 
 const infoMetrics: readonly string[] = [...Object.keys(infoSections), ...featureMetrics, "indices"];
 
-const javaNames: Readonly<Record<string, string>> = { x64: "amd64", arm64: "aarch64" };
+const javaArchNames: Readonly<Record<string, string>> = { x64: "amd64", arm64: "aarch64" };
 
 interface Runtime {
   readonly pid: number;

@@ -57,25 +57,25 @@ interface Selection {
 }
 
 /**
- * Returns names of indices and aliases, sorted. Unlike other routes, this one ignores missing
- * names, and treats `_all` as an ordinary name.
+ * Returns names of indices and aliases, sorted. Unlike other routes, this one treats `_all` as an
+ * ordinary name, and accepts a missing name unless it was given with date math.
  */
 function* namesIn(
   expression: string,
   { state, kinds, allowsNone, nowMs }: Selection,
 ): Generator<undefined, readonly string[]> {
-  const hasPatterns = kinds.has("open") || kinds.has("closed");
+  const expandsPatterns = kinds.has("open") || kinds.has("closed");
   const selected = new Set<string>();
   let isAfterPattern = false;
   for (const part of expression.split(",")) {
     const isExcluded = isAfterPattern && part.startsWith("-");
     const given = isExcluded ? part.slice(1) : part;
     const name = resolveNames(given, nowMs);
-    const isPattern = hasPatterns && name.includes("*");
+    const isPattern = expandsPatterns && name.includes("*");
     const names = isPattern ? yield* matching(name, { state, kinds }) : [name];
     isAfterPattern ||= isPattern;
-    const isMissing = isPattern ? names.length === 0 && !allowsNone : given !== name;
-    if (isMissing && !exists(name, state)) throw noSuchName(name);
+    const mustExist = isPattern ? names.length === 0 && !allowsNone : given !== name;
+    if (mustExist && !exists(name, state)) throw noSuchName(name);
     for (const one of names) {
       if (isExcluded) selected.delete(one);
       else selected.add(one);

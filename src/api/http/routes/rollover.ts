@@ -71,7 +71,7 @@ async function rollOver(change: ChangeRequest, deps: HttpDeps): Promise<unknown>
   const providedName = change.part("newIndex") || nextName(old, deps);
   const name = resolveNames(providedName, deps.clock.wallMs());
   requireFreeName(name, state);
-  requireOneAlias(alias, name, state);
+  requireAliasNotInTemplate(alias, name, state);
   const amounts = await amountsOf(old, change, deps);
   const results = conditions.map(({ text, isMet }) => [text, isMet(amounts)] as const);
   const isDryRun = flagOf(query, "dry_run");
@@ -100,8 +100,8 @@ async function rollOver(change: ChangeRequest, deps: HttpDeps): Promise<unknown>
 }
 
 function oldIndexOf(alias: string, state: ClusterState): IndexRecord {
-  const writer = writeIndexOf(state, alias);
-  if (writer !== undefined) return writer;
+  const writeIndex = writeIndexOf(state, alias);
+  if (writeIndex !== undefined) return writeIndex;
   const problem = state.indices.has(alias)
     ? "is a [concrete index] but one of [alias,data_stream] was expected"
     : indexNamesOfAlias(state, alias).length === 0
@@ -112,8 +112,8 @@ function oldIndexOf(alias: string, state: ClusterState): IndexRecord {
 
 /**
  * Returns the name of the old index with its number increased by one and padded to six digits. If
- * the old name was given with date math, the result keeps it, so the new index gets the current
- * date.
+ * the old name was given with date math, the result keeps the date math, so the new index gets the
+ * current date.
  *
  * @throws MasterError if the name does not end with a number.
  */
@@ -129,8 +129,7 @@ function nextName({ name, settings }: IndexRecord, { clock }: Pick<HttpDeps, "cl
   throw new MasterError("invalid_argument", text);
 }
 
-/** Rejects an alias that a template would add to the new index, too. @throws MasterError */
-function requireOneAlias(alias: string, name: string, state: ClusterState): void {
+function requireAliasNotInTemplate(alias: string, name: string, state: ClusterState): void {
   if (!Object.hasOwn(templateFor(name, state).aliases, alias)) return;
   const text =
     `Rollover alias [${alias}] can point to multiple indices, because a template adds it to ` +

@@ -65,12 +65,12 @@ async function countDocuments(
     const text = `masters only serve [POST /_search] with {"size": 0}, which counts all documents`;
     throw coordinationError(text, coordinationUrl);
   }
-  const known = await figures.shards(context);
+  const reported = await figures.shards(context);
   const value = await slicer.runAll(
     (function* (): Generator<undefined, number> {
       let count = 0;
       for (const index of state.indices.values()) {
-        count += indexTotals(index, known)?.primaries.docsCount ?? 0;
+        count += indexTotals(index, reported)?.primaries.docsCount ?? 0;
         yield;
       }
       return count;

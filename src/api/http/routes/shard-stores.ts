@@ -65,7 +65,7 @@ function* storesOf(
   return undefined;
 }
 
-const ranks = { primary: 0, replica: 1, unused: 2 } as const;
+const sortRanks = { primary: 0, replica: 1, unused: 2 } as const;
 
 /** Includes an unassigned copy if the node that last had it is registered and not offline. */
 function copiesOf({ copies }: ShardRecord, { nodes }: ClusterState): readonly object[] {
@@ -78,13 +78,13 @@ function copiesOf({ copies }: ShardRecord, { nodes }: ClusterState): readonly ob
       transport_address: addressOf(node),
       attributes: attributesOf(node),
     };
-    const allocation = useOf(copy);
+    const allocation = allocationOf(copy);
     return [{ [node.nodeId]: body, allocation_id: copy.allocationId, allocation }];
   });
-  return found.sort((a, b) => ranks[a.allocation] - ranks[b.allocation]);
+  return found.sort((a, b) => sortRanks[a.allocation] - sortRanks[b.allocation]);
 }
 
-function useOf(copy: ShardCopy): keyof typeof ranks {
+function allocationOf(copy: ShardCopy): keyof typeof sortRanks {
   if (copy.role === "primary" && copy.state !== "UNASSIGNED") return "primary";
   return isActive(copy) ? "replica" : "unused";
 }

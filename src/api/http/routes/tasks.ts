@@ -16,7 +16,7 @@ export const taskRoutes: readonly ApiRoute[] = [
     summary: "Tasks. Always empty",
     parameters: [...listParameters, "detailed", "wait_for_completion"],
     response: tasks,
-    respond: ({ query }) => ({ body: emptyList(query) }),
+    respond: ({ query }) => ({ body: validatedEmptyList(query) }),
   }),
   readRoute({
     paths: ["/_tasks/:task_id"],
@@ -24,7 +24,7 @@ export const taskRoutes: readonly ApiRoute[] = [
     parameters: ["timeout", "wait_for_completion"],
     response: responseBody("Task", open),
     respond: (request, deps) => {
-      const { id, nodeId } = taskIdOf(request.part("task_id"));
+      const { id, nodeId } = parseTaskId(request.part("task_id"));
       durationMsOf(request.query, "timeout");
       const cause = { type: "index_not_found_exception", reason: "no such index [.tasks]" };
       const resource = { "resource.type": "index_expression", "resource.id": ".tasks" };
@@ -48,10 +48,10 @@ export const taskRoutes: readonly ApiRoute[] = [
     parameters: [...listParameters, "wait_for_completion"],
     response: tasks,
     respond: (request, deps) => {
-      const list = emptyList(request.query);
+      const list = validatedEmptyList(request.query);
       const taskId = request.part("task_id");
       if (taskId === "") return { body: list };
-      const { id, nodeId } = taskIdOf(taskId);
+      const { id, nodeId } = parseTaskId(taskId);
       if (namesIn(request.query["nodes"] ?? "").length > 0) {
         const text = "Validation Failed: 1: task id cannot be used together with node ids;";
         throw new RestError(400, "action_request_validation_exception", text);
@@ -75,10 +75,10 @@ export const taskRoutes: readonly ApiRoute[] = [
   }),
 ];
 
-function emptyList(query: Query): object {
+function validatedEmptyList(query: Query): object {
   const { group_by: groupBy = "nodes", parent_task_id: parentId = "" } = query;
   durationMsOf(query, "timeout");
-  if (parentId !== "") taskIdOf(parentId);
+  if (parentId !== "") parseTaskId(parentId);
   if (groupBy === "nodes") return { nodes: {} };
   if (groupBy === "parents") return { tasks: {} };
   if (groupBy === "none") return { tasks: [] };
@@ -86,8 +86,7 @@ function emptyList(query: Query): object {
   throw new MasterError("invalid_argument", text);
 }
 
-/** Parses a task ID of the form `NODE:NUMBER`. @throws MasterError or RestError */
-function taskIdOf(id: string): { readonly id: string; readonly nodeId: string } {
+function parseTaskId(id: string): { readonly id: string; readonly nodeId: string } {
   const colon = id.lastIndexOf(":");
   const number = id.slice(colon + 1);
   const reason = `malformed task id ${id}; use NODE:NUMBER`;

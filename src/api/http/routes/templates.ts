@@ -254,7 +254,6 @@ function legacyTemplatesOf({ view: { state }, part, query }: ReadRequest): Route
   return { body: Object.fromEntries(bodies), status };
 }
 
-/** Simulates the template in the body, or the stored template that the path names. */
 async function simulateTemplate(change: ChangeRequest): Promise<unknown> {
   const { state } = await change.read();
   const name = change.part("name");
@@ -266,7 +265,7 @@ async function simulateTemplate(change: ChangeRequest): Promise<unknown> {
   return simulationBody(composed, othersOverlapping(template, state));
 }
 
-/** Simulates a new index. A template in the body counts as if it were stored. */
+/** A template in the body counts as if it were stored. */
 async function simulateIndex(change: ChangeRequest): Promise<unknown> {
   const { state } = await change.read();
   const name = change.part("name");

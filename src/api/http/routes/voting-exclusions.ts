@@ -29,7 +29,6 @@ export const votingExclusionRoutes: readonly ApiRoute[] = [
     summary: "Clearing voting exclusions has no effect, because they are not stored",
     parameters: ["wait_for_removal"],
     response: emptyResponse,
-    // Exclusions are not stored, so there is nothing to remove.
     respond: ({ query }) => {
       flagOf(query, "wait_for_removal");
       return Promise.resolve(noBody);
@@ -39,7 +38,7 @@ export const votingExclusionRoutes: readonly ApiRoute[] = [
 
 async function exclude(request: ChangeRequest, deps: HttpDeps): Promise<unknown> {
   const { query, context, part } = request;
-  const names = namesOf([part("node_name"), query["node_names"], query["node_ids"]]);
+  const names = namesInSoleList([part("node_name"), query["node_names"], query["node_ids"]]);
   const { memberAdmin } = deps;
   // Without Raft members, there is no majority to protect.
   if (memberAdmin === undefined) return noBody;
@@ -75,7 +74,7 @@ async function transferLeadership(
   await memberAdmin.administer({ kind: "transfer", memberId: next?.memberId ?? 0 }, context);
 }
 
-function namesOf(lists: readonly (string | undefined)[]): readonly string[] {
+function namesInSoleList(lists: readonly (string | undefined)[]): readonly string[] {
   const [names = [], ...others] = lists
     .map((list = "") => list.split(",").filter((name) => name !== ""))
     .filter((list) => list.length > 0);
