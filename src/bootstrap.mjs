@@ -29,7 +29,7 @@ const bundler = at("node_modules/esbuild");
 
 /** Commands of this script. `command` is called after the installation and the build. */
 const verbs = {
-  // The demo stops its processes when the channel to this one closes.
+  // `channel` opens an IPC channel, so that the demo stops its processes when this script ends.
   start: {
     build: true,
     channel: true,
@@ -40,9 +40,9 @@ const verbs = {
     command: (args) => {
       // vitest.config.mjs reads TEST_PART. Test files that the command line names always run,
       // whether they are fast or long tests.
-      const part = args.some((arg) => !arg.startsWith("-")) ? "named" : undefined;
+      const named = args.some((arg) => !arg.startsWith("-")) ? "named" : undefined;
       const flag = args.includes("--all") ? "all" : "fast";
-      process.env.TEST_PART = args.includes("--long") ? "long" : (part ?? flag);
+      process.env.TEST_PART = args.includes("--long") ? "long" : (named ?? flag);
       const others = args.filter((arg) => arg !== "--all" && arg !== "--long");
       // The time limit only ends tests that hang. Benchmarks measure speed.
       const options = ["run", "--testTimeout=30000", ...others];
@@ -77,8 +77,7 @@ const launchers = [
   { program: "quidditch-devnode", main: "devnode/main.js" },
 ];
 
-/** Interval at which this script checks if npm is still running. */
-const npmCheckMs = 300;
+const npmAliveCheckIntervalMs = 300;
 
 await main(process.argv.slice(2));
 
@@ -87,7 +86,7 @@ async function main([verbName, ...args]) {
   if (verb === undefined) {
     fail(64, `usage: node src/bootstrap.mjs ${Object.keys(verbs).join("|")} [arguments]`);
   }
-  if (verbName === "prepare" && !mayPrepare()) return;
+  if (verbName === "prepare" && !shouldPrepareBuild()) return;
   if (!isInstalled()) install();
   const node = pinnedNode();
   // Child processes that run `node`, such as npm's programs and tests, use the same version.
@@ -97,10 +96,10 @@ async function main([verbName, ...args]) {
 }
 
 /**
- * Returns true if npm needs a build. npm also calls `prepare` after `npm ci`, which must only
- * install, and after installations without development packages.
+ * Returns true if the `prepare` command should build. npm also calls `prepare` after `npm ci` and
+ * after installations without development packages, and neither of these may build.
  */
-function mayPrepare() {
+function shouldPrepareBuild() {
   const { npm_command: command, npm_config_global: isGlobal } = process.env;
   if (command === "ci" || existsSync(bundler)) return command !== "ci";
   if (isGlobal !== "true") return false;
@@ -136,7 +135,7 @@ function install() {
   const npm = process.env.npm_execpath;
   const [file, all] =
     npm !== undefined && npm.endsWith(".js") ? [process.execPath, [npm, ...args]] : ["npm", args];
-  must(file, all, "npm ci failed");
+  runOrExit(file, all, "npm ci failed");
 }
 
 function pinnedNode() {
@@ -164,8 +163,8 @@ function build(node) {
   say("building");
   const made = at("dist.new");
   rmSync(made, { recursive: true, force: true });
-  must(node, [at("src/tooling/launcher/bundle.mjs"), made], "esbuild failed");
-  must(node, [at("src/dashboard/bundle.mjs"), join(made, "dashboard")], "esbuild failed");
+  runOrExit(node, [at("src/tooling/launcher/bundle.mjs"), made], "esbuild failed");
+  runOrExit(node, [at("src/dashboard/bundle.mjs"), join(made, "dashboard")], "esbuild failed");
   mkdirSync(join(made, "proto"));
   // gRPC reflection returns these descriptors. The standard compiler creates them, because it names
   // the entries of map fields as other languages expect.
@@ -184,7 +183,7 @@ function build(node) {
 /** Compiles folders of .proto files. Concatenated descriptor sets are a valid descriptor set. */
 function writeDescriptors(folders, path) {
   const sets = folders.map((folder) => {
-    must(bin("buf"), ["build", folder, "-o", `${path}.part`], "buf build failed");
+    runOrExit(bin("buf"), ["build", folder, "-o", `${path}.part`], "buf build failed");
     return readFileSync(`${path}.part`);
   });
   rmSync(`${path}.part`);
@@ -214,8 +213,7 @@ function filesBelow(folder) {
   });
 }
 
-/** Runs a step and shows its output. If the step fails, this process exits. */
-function must(file, args, what) {
+function runOrExit(file, args, what) {
   const result = spawnSync(file, args, { cwd: root, stdio: ["ignore", 2, 2] });
   if (result.error !== undefined) fail(1, `${what}: ${result.error.message}`);
   if (result.signal !== null) fail(128 + constants.signals[result.signal], what);
@@ -236,7 +234,7 @@ function run(node, args, { channel = false }) {
       if (npmProcesses() === npm) return;
       clearInterval(watch);
       child.kill("SIGTERM");
-    }, npmCheckMs).unref();
+    }, npmAliveCheckIntervalMs).unref();
     process.on("SIGINT", () => {
       if (process.stdin.isTTY !== true) child.kill("SIGINT");
     });

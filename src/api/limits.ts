@@ -1,4 +1,7 @@
-/** Limits and timeouts of the gRPC and HTTP APIs. */
+/**
+ * Limits and timeouts of the gRPC and HTTP APIs. In the names, "answer" means response, "budget"
+ * means timeout, and "figures" are the statistics that data nodes report to the leader.
+ */
 import { assert } from "../base/assert.js";
 import type { CacheOptions } from "../base/cache.js";
 import type { BucketSize } from "../base/token-buckets.js";
@@ -16,12 +19,15 @@ export const answerCacheBytesMax: number = 24 * 1024 * 1024;
 export const indexNamesPerRequestMax = 10_000;
 /**
  * Maximum number of protobuf fields that are decoded from a request with index names. Each name is
- * one field, and the margin covers the other fields and shows whether there are too many names.
+ * one field, and the extra 32 leave space for the other fields and for detecting too many names.
  */
 export const fieldsOfNamesMax: number = indexNamesPerRequestMax + 32;
 /** A page token contains a version and an index name in base64url. */
 export const pageTokenLengthMax = 1024;
-/** Time for all long tasks together in one iteration of the event loop: see grpc/slicer.ts. */
+/**
+ * Length of a slice: the time that all long tasks, such as the encoding of large responses, share
+ * in one iteration of the event loop (see grpc/slicer.ts).
+ */
 export const encodeSliceMs: number = 2;
 /** Replaces `encodeSliceMs` while a write to the cluster state is pending. */
 export const sliceBesideWritesMs: number = 0.4;
@@ -79,6 +85,7 @@ export const allocateAttemptsMax = 3;
 /** Pause before a registration is repeated because its outcome is unknown. */
 export const registerRetryMs = 200;
 
+/** Maximum number of calls on one member that wait for the leader at the same time. */
 export const leaderCallsMax = 256;
 export const leaderRetryMs = 100;
 export const rerouteCommandsMax = 1_000;
@@ -87,6 +94,7 @@ export const retryShardsPerCommandMax = 1_000;
 export const nodesPerRequestMax = 1_000;
 /** Maximum length of a name, reason or owner that an operator gives. */
 export const operatorTextLengthMax = 1_024;
+/** Maximum number of node intents, such as drains, whose progress one response includes. */
 export const intentsWithProgressMax = 64;
 /** Computing the progress of one drain takes at most 5 % of the leader's time. */
 export const drainProgressCaching: CacheOptions = {
@@ -146,9 +154,12 @@ export const sessionMemoryMegabytesMax = 256;
 export const largeAnswerBytes: number = 64 * 1024;
 /** Maximum size of all incomplete requests on a connection. */
 export const requestsHeldBytesMax: number = 32 * 1024 * 1024;
-/** Maximum size of the large responses that a connection has not read yet. Further ones wait. */
+/**
+ * Maximum total size of the large responses that the client of a connection has not read yet.
+ * Further ones wait.
+ */
 export const unsentPerConnectionBytesMax: number = 8 * 1024 * 1024;
-/** The same, for all connections together. */
+/** Like `unsentPerConnectionBytesMax`, but for all connections together. */
 export const unsentBytesMax: number = 256 * 1024 * 1024;
 /** Time after which a connection that does not read a large response is closed. */
 export const answerUnreadMaxMs: number = 60_000;

@@ -93,7 +93,7 @@ export function createMetrics(logLinesDropped: () => number = () => 0): ClusterM
   const grpc = grpcMetrics(registry);
   const http = httpMetrics(registry);
   const state = stateMetrics(registry);
-  const orders = new Counter({
+  const shardOperations = new Counter({
     name: "quidditch_master_shard_operations_total",
     help: "Shard operations that this master sent to data nodes, by operation and outcome",
     labelNames: ["operation", "status"],
@@ -110,7 +110,7 @@ export function createMetrics(logLinesDropped: () => number = () => 0): ClusterM
     ...http,
     ...state,
     shardOperation: (operation, status) => {
-      orders.inc({ operation, status });
+      shardOperations.inc({ operation, status });
     },
     lateReplicas: (count) => {
       lateReplicas.inc(count);
@@ -184,7 +184,7 @@ function stateMetrics(registry: Registry): StateMetrics {
     "quidditch_master_stale_reads_total",
     "Reads served from possibly stale local state because no leader responded",
   );
-  const near = counter(
+  const nearLimitResponses = counter(
     "quidditch_master_cluster_state_near_limit_total",
     "GetClusterState responses that reached at least 80% of the maximum message size",
   );
@@ -218,7 +218,7 @@ function stateMetrics(registry: Registry): StateMetrics {
     },
     stateAnswer: (bytes, nearLimit) => {
       size.set(bytes);
-      if (nearLimit) near.inc();
+      if (nearLimit) nearLimitResponses.inc();
     },
     watchers: (change) => {
       watchers.inc(change);

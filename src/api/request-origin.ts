@@ -7,7 +7,10 @@ import type { Caller } from "../security/access/callers.js";
 /** Metadata key that marks a call as forwarded by a master. Its value names the original client. */
 export const forwardedMarker = "quidditch-forwarded";
 
-/** Names the client for logs and histories. `peer` is the host:port of the connection. */
+/**
+ * Names the client for logs and histories, or only its address if it has not logged in. `peer` is
+ * the host:port of the connection, and `marker` is the value of `forwardedMarker` in the call.
+ */
 export function originOf(caller: Caller, peer: string, marker: string | undefined): string {
   const { via, name } = caller;
   const originalClient = trustedOriginalClient(caller, marker);

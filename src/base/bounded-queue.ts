@@ -27,6 +27,7 @@ export class BoundedQueue<T> {
     const item = this.#items[this.#head];
     this.#items[this.#head] = undefined;
     this.#head += 1;
+    // Drops the consumed slots only once they fill half of the array, so that copying is rare.
     if (this.#head > 64 && this.#head * 2 > this.#items.length) {
       this.#items = this.#items.slice(this.#head);
       this.#head = 0;

@@ -27,7 +27,7 @@ export class Cancellation implements CancelSignal {
     this.#listeners?.delete(listener);
   }
 
-  /** Calls the listeners in the order in which they were added. Further calls have no effect. */
+  /** Calls the listeners in the order in which they were added. */
   abort(): void {
     if (this.#aborted) return;
     this.#aborted = true;

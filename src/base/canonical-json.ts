@@ -7,7 +7,6 @@ import { compareStrings } from "./sorted.js";
 
 export type JsonObject = Readonly<Record<string, unknown>>;
 
-/** True for a JSON object, but not for an array or an {@link ExactNumber}. */
 export function isJsonObject(value: unknown): value is JsonObject {
   return (
     typeof value === "object" &&

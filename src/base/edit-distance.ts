@@ -51,20 +51,21 @@ const differencesCountMax = 2;
  * without their prefix: `election_timeout` matches `raft.election_timeout`.
  */
 export function nearestKey(written: string, known: Iterable<string>): string | undefined {
-  const word = plainKey(written);
+  const word = normalized(written);
   let nearest: string | undefined;
+  // Allows at most one edit for every three letters, so that short words do not match by chance.
   let fewest = Math.min(differencesCountMax, Math.floor(lastPart(word).length / 3)) + 1;
   for (const key of known) {
-    const whole = editDistance(word, plainKey(key));
-    const part = editDistance(lastPart(word), plainKey(lastPart(key)));
-    // Prefers a key with the same prefix.
+    const whole = editDistance(word, normalized(key));
+    const part = editDistance(lastPart(word), normalized(lastPart(key)));
+    // A match without the prefix costs half an edit more, so a key with the same prefix wins.
     const count = Math.min(whole, part + (whole === part ? 0 : 0.5));
     if (count < fewest) [nearest, fewest] = [key, count];
   }
   return nearest;
 }
 
-function plainKey(key: string): string {
+function normalized(key: string): string {
   return key.toLowerCase().replace(/[-_ ]/g, "");
 }
 

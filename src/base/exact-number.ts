@@ -28,10 +28,7 @@ export function isJsonNumber(value: unknown): value is number | ExactNumber {
   return typeof value === "number" || value instanceof ExactNumber;
 }
 
-/**
- * Converts a number such as 1.0 to 1, as OpenSearch does where it expects an integer. Returns any
- * other value unchanged.
- */
+/** Converts a number such as 1.0 to 1, as OpenSearch does where it expects an integer. */
 export function asInteger(value: unknown): unknown {
   if (!(value instanceof ExactNumber)) return value;
   const [, digits] = /^(-?\d+)\.0+$/.exec(value.text) ?? [];

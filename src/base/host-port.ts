@@ -1,6 +1,5 @@
 /** Formats and compares addresses such as `host:port`. */
 
-/** Adds brackets to an IPv6 address. */
 export function hostPortText(address: { readonly host: string; readonly port: number }): string {
   const { host, port } = address;
   return `${host.includes(":") ? `[${host}]` : host}:${String(port)}`;
@@ -33,7 +32,6 @@ export function comparableAddress(address: string): string {
   return `${comparableHost(host)} ${String(port)}`;
 }
 
-/** True if the host of a host:port is `localhost` or a loopback IP address. */
 export function isLoopback(address: string): boolean {
   return /^(localhost|127(\.\d+){3}|0:0:0:0:0:0:0:1) /.test(comparableAddress(address));
 }
@@ -65,7 +63,6 @@ function groupsOf(part: string): number[] {
   });
 }
 
-/** True if both lists contain the same addresses, in any order and spelling. */
 export function areSameAddresses(list: readonly string[], other: readonly string[]): boolean {
   const one = new Set(list.map(comparableAddress));
   const two = new Set(other.map(comparableAddress));

@@ -37,7 +37,7 @@ const remediesByWord: ReadonlyMap<string, string> = new Map([
 ]);
 
 const space = /[ \t\r\n]*/y;
-const stringStart = /"[^"\\\0-\x1f]*(?:\\(?:["\\/bfnrt]|u[\da-fA-F]{4})[^"\\\0-\x1f]*)*/y;
+const stringWithoutEnd = /"[^"\\\0-\x1f]*(?:\\(?:["\\/bfnrt]|u[\da-fA-F]{4})[^"\\\0-\x1f]*)*/y;
 const scalar = /(?:-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][-+]?\d+)?|true|false|null)(?![\w.+-])/y;
 
 /**
@@ -80,6 +80,7 @@ class Scan {
     );
   }
 
+  /** Like `#open`, `#close` and `#string`, returns the position after the token, or a fault. */
   #token(): number | JsonFault {
     const character = this.#text.charAt(this.#at);
     switch (character) {
@@ -131,7 +132,7 @@ class Scan {
   }
 
   #string(): number | JsonFault {
-    const end = endOf(stringStart, this.#text, this.#at) ?? this.#at;
+    const end = endOf(stringWithoutEnd, this.#text, this.#at) ?? this.#at;
     if (this.#text.charAt(end) !== '"') return this.#brokenString(end);
     if (this.#expectsValue()) {
       this.#expected = this.#afterValue();
@@ -185,10 +186,10 @@ class Scan {
     if (/^[\]},]/.test(word) && this.#lastCommaAt >= 0 && isAfterComma) {
       return "remove the comma before it";
     }
-    return remediesByWord.get(word) ?? this.#missing(word);
+    return remediesByWord.get(word) ?? this.#remedyForExpected(word);
   }
 
-  #missing(word: string): string {
+  #remedyForExpected(word: string): string {
     switch (this.#expected) {
       case "value":
       case "value or ]":

@@ -44,7 +44,6 @@ export class PersistentMap<V> {
     return PersistentMap.#empty;
   }
 
-  /** If a key is repeated, the last value counts. */
   static from<V>(entries: Iterable<readonly [string, V]>): PersistentMap<V> {
     let map = PersistentMap.empty<V>();
     for (const [key, value] of entries) map = map.set(key, value);
@@ -80,7 +79,6 @@ export class PersistentMap<V> {
     return new PersistentMap(insert(this.#root, leaf, 0), this.size + grown);
   }
 
-  /** Returns the same map if there is no such key. */
   delete(key: string): PersistentMap<V> {
     if (this.#root === undefined || !this.has(key)) return this;
     const root = remove(this.#root, { key, hash: hashOf(key) }, 0);

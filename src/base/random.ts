@@ -10,7 +10,6 @@ export interface Random {
   below(bound: number): number;
 }
 
-/** The sequence depends only on `seed`, a safe integer. */
 export function createRandom(seed: number): Random {
   assert(Number.isSafeInteger(seed), "a seed is a safe integer");
   const next = splitmix32(seed >>> 0, Math.floor(seed / 2 ** 32) >>> 0);

@@ -5,6 +5,7 @@
 import type { Clock, TimerHandle } from "./clock.js";
 import { assert } from "./assert.js";
 
+/** One pending call of `after`, with a sequence `number` that orders alarms with equal times. */
 class Alarm implements TimerHandle, BagMember {
   readonly atMs: number;
   readonly callback: () => void;
@@ -26,8 +27,8 @@ class Alarm implements TimerHandle, BagMember {
 }
 
 /**
- * Each time the system timer fires, it scans all alarms, so two scans are at least 1 ms apart for
- * every 2,000 alarms.
+ * Limits the time spent on scanning all alarms when the system timer fires: the next scan waits at
+ * least 1 ms for every 2,000 alarms.
  */
 const alarmsPerMsCount = 2000;
 

@@ -34,7 +34,8 @@ const connectionErrorPattern =
 
 /**
  * Returns the cause from a connection error of grpc-js, or undefined for other errors. Removes
- * timestamps, so that equal errors have equal texts.
+ * timestamps and the numbers and file names in OpenSSL errors, so that equal errors have equal
+ * texts.
  */
 export function connectionErrorText(details: string): string | undefined {
   if (!connectionErrorPattern.test(details)) return undefined;

@@ -8,27 +8,27 @@ export interface BucketSize {
 export class TokenBucket {
   readonly #size: BucketSize;
   #tokens: number;
-  #filledMs: number;
+  #refilledAtMs: number;
 
   constructor(size: BucketSize, nowMs: number) {
     this.#size = size;
     this.#tokens = size.burst;
-    this.#filledMs = nowMs;
+    this.#refilledAtMs = nowMs;
   }
 
   take(nowMs: number): boolean {
     const { burst, perSecond } = this.#size;
-    const gained = ((nowMs - this.#filledMs) / 1000) * perSecond;
+    const gained = ((nowMs - this.#refilledAtMs) / 1000) * perSecond;
     this.#tokens = Math.min(burst, this.#tokens + gained);
-    this.#filledMs = nowMs;
+    this.#refilledAtMs = nowMs;
     if (this.#tokens < 1) return false;
     this.#tokens -= 1;
     return true;
   }
 }
 
-/** Maximum number of buckets. Beyond it, the least recently used bucket is dropped. */
-const namesCountMax = 4_096;
+/** Beyond this number, the least recently used bucket is dropped. */
+const bucketsCountMax = 4_096;
 
 export class TokenBuckets {
   readonly #size: BucketSize;
@@ -43,7 +43,7 @@ export class TokenBuckets {
     this.#buckets.delete(name);
     this.#buckets.set(name, bucket);
     const [oldest] = this.#buckets.keys();
-    if (this.#buckets.size > namesCountMax && oldest !== undefined) this.#buckets.delete(oldest);
+    if (this.#buckets.size > bucketsCountMax && oldest !== undefined) this.#buckets.delete(oldest);
     return bucket.take(nowMs);
   }
 }

@@ -28,9 +28,9 @@ export class WhileLeading<Session extends Closable> {
   constructor(leadership: Leadership, start: (epoch: number) => Session | undefined) {
     this.#start = start;
     this.#subscription = leadership.onLeaderChange((leader) => {
-      this.#follow(leader);
+      this.#onLeaderChange(leader);
     });
-    this.#follow(leadership.leader());
+    this.#onLeaderChange(leadership.leader());
   }
 
   get session(): Session | undefined {
@@ -43,7 +43,7 @@ export class WhileLeading<Session extends Closable> {
     this.#end();
   }
 
-  #follow({ isSelf, epoch }: Leader): void {
+  #onLeaderChange({ isSelf, epoch }: Leader): void {
     if (this.#isClosed || (isSelf && this.#running?.epoch === epoch)) return;
     this.#end();
     if (!isSelf) return;

@@ -1,4 +1,7 @@
-/** Defines the help and arguments of the `tls` and `token` commands. */
+/**
+ * Defines the help and arguments of the `tls` commands, which call no master (`local`), and of the
+ * `token` commands, which do (`online`).
+ */
 import { accessRoles } from "../base/access-role.js";
 import { durationMs, host, name, wholeNumber } from "../config/values.js";
 import type { CertificateRequest } from "../security/tls/authority.js";

@@ -27,7 +27,10 @@ export async function getPath(
     throw new FatalError(refusedExit, `the master responded with HTTP status ${String(status)}`);
 }
 
-/** If `connection.apis` lists gRPC addresses, asks the masters there for their HTTP ports. */
+/**
+ * If the user gave only gRPC addresses (`apis`), the HTTP ports in `endpoints` are guesses, which
+ * this function replaces with the ports that the masters report.
+ */
 async function withHttpPorts(connection: Connection, clock: Clock): Promise<Connection> {
   const { apis, endpoints, timeoutMs = callTimeoutDefaultMs, security } = connection;
   if (apis === undefined) return connection;

@@ -1,4 +1,7 @@
-/** Parses the command line of quidditch-admin, and explains mistakes in it. */
+/**
+ * Parses the command line of quidditch-admin, and explains mistakes in it. A command is named by a
+ * group and a name, as in `index create`, and the words after them are its operands.
+ */
 import { parseArgs, type ParseArgsOptionsConfig } from "node:util";
 
 import type { FatalError } from "../base/errors.js";
@@ -49,7 +52,7 @@ export function parseAdminArguments(
 ): Invocation {
   const problem = typographyProblem(args);
   if (problem !== undefined) throw usageError(problem, subjectOf(args));
-  const { words, flags } = split(withHelpAsFlag(args));
+  const { words, flags } = wordsAndFlagsOf(withHelpAsFlag(args));
   if (flags.has("version")) return { kind: "version" };
   const [group, name, ...operands] = words;
   const subject = subjectOf(words);
@@ -102,11 +105,11 @@ function subjectOf([group, name = ""]: readonly string[]): HelpSubject {
 }
 
 /**
- * Separates positional words from flags. A flag that usually has no value can take one in a single
- * command, as `--wait` does in `upgrade check`. For such a command, the arguments are parsed a
- * second time with the flag definitions of that command.
+ * A flag that usually has no value can take one in a single command, as `--wait` does in `upgrade
+ * check`. For such a command, the arguments are parsed a second time with the flag definitions of
+ * that command.
  */
-function split(
+function wordsAndFlagsOf(
   args: readonly string[],
   command?: Command,
 ): { readonly words: readonly string[]; readonly flags: Flags } {
@@ -116,7 +119,7 @@ function split(
   const words = tokens.flatMap((token) => (token.kind === "positional" ? [token.value] : []));
   const subject = subjectOf(words);
   if (typeof subject === "object" && subject.flagValues !== undefined && subject !== command) {
-    return split(args, subject);
+    return wordsAndFlagsOf(args, subject);
   }
   const flags = new Map<FlagName, string[]>();
   for (const token of tokens) {
@@ -182,7 +185,6 @@ function checkDashes(command: Command, operands: readonly string[], args: readon
   if (isEmpty && args.includes("--")) throw usageError("COMMAND is missing", command);
 }
 
-/** Suggests `--set` if the extra word looks like a setting or its value. */
 function surplusHint(word: string, command: Command, flags: Flags): string {
   if (!command.flags.includes("set")) return "";
   if (word.includes("=")) return `, perhaps --set ${word}`;
@@ -205,7 +207,7 @@ function withHelpAsFlag(args: readonly string[]): readonly string[] {
 
 function unknownGroup(words: readonly string[]): FatalError {
   const names = [...groups, ...groupAliases.keys()];
-  // For `get nodes`, the second word is the group.
+  // Tries every word, because users of kubectl may write the group second, as in `get nodes`.
   const [name = ""] = words.flatMap((word) => nearestKey(word, names) ?? []);
   const guess = groupAliases.get(name) ?? groups.find((one) => one === name);
   const perhaps = guess === undefined ? "" : `, perhaps '${guess}'`;

@@ -109,7 +109,7 @@ async function receive(
   const startedMs = clock.monotonicMs();
   let summary: BackupSummary__Output | undefined;
   let itemsCount = 0;
-  let isShown = false;
+  let hasShownProgress = false;
   for await (const piece of pieces) {
     summary ??= piece.summary ?? undefined;
     await file.write(piece.data);
@@ -117,9 +117,9 @@ async function receive(
     if (showProgress === undefined || clock.monotonicMs() - startedMs < 1000) continue;
     const percent = Math.floor((100 * itemsCount) / Math.max(1, summary?.items_count ?? 0));
     showProgress(`${String(Math.min(99, percent))} %, ${sizeText(file.bytes)}`);
-    isShown = true;
+    hasShownProgress = true;
   }
-  if (isShown) showProgress?.("");
+  if (hasShownProgress) showProgress?.("");
   return assertDefined(summary, "the first part contains the summary");
 }
 

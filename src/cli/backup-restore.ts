@@ -61,6 +61,7 @@ export interface RestoreOptions {
   readonly isCopy: boolean;
 }
 
+/** Calls `restoreBackup` with the real disk, network and configuration of this machine. */
 export async function restoreHere(options: RestoreOptions, context: CommandContext): Promise<void> {
   const { clock, terminal, json, connection } = context;
   const deps: RestoreDeps = {
@@ -158,8 +159,8 @@ async function requireNoLiveMaster(
   { endpoints, isLocal = false, security, timeoutMs = restoreProbeMs }: Connection,
   { askMasters }: RestoreDeps,
 ): Promise<void> {
-  const named = isLocal ? [] : endpoints;
-  const addresses = [...new Set([...masters.map((one) => one.grpcAddress), ...named])];
+  const userEndpoints = isLocal ? [] : endpoints;
+  const addresses = [...new Set([...masters.map((one) => one.grpcAddress), ...userEndpoints])];
   for (const { endpoint, answer, error } of await askMasters(addresses, security, timeoutMs)) {
     if (answer?.members?.cluster_uuid === clusterUuid) {
       const text =
@@ -198,8 +199,8 @@ export async function askMasters(
  */
 function isAbsent(error: ServiceError): boolean {
   if (isFromMember(error)) return error.code === status.FAILED_PRECONDITION;
-  const isRefused = /ECONNREFUSED|EHOSTUNREACH|ENETUNREACH|ENOTFOUND|EAI_AGAIN|resolution/;
-  return error.code === status.DEADLINE_EXCEEDED || isRefused.test(error.details);
+  const noConnection = /ECONNREFUSED|EHOSTUNREACH|ENETUNREACH|ENOTFOUND|EAI_AGAIN|resolution/;
+  return error.code === status.DEADLINE_EXCEEDED || noConnection.test(error.details);
 }
 
 function report(

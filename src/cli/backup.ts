@@ -1,4 +1,7 @@
-/** Implements `backup create`, `backup verify` and `state export`. */
+/**
+ * Implements `backup create`, `backup verify` and `state export`. The functions named `…Here`
+ * supply the real disk to their counterparts, which take it as a parameter.
+ */
 import { hostname, tmpdir } from "node:os";
 import { resolve } from "node:path";
 
@@ -113,6 +116,7 @@ export async function withFileErrors<T>(path: string, read: () => Promise<T>): P
   }
 }
 
+/** Name under which records are counted, by the prefix of their key, as in `index/NAME`. */
 const kinds = {
   index: "indices",
   shard: "shards",
@@ -201,8 +205,8 @@ function clusterNameIn(meta: string): string {
  * verifies the backup, so that a damaged one prints nothing.
  */
 export async function printState(file: string, disk: Disk, terminal: Terminal): Promise<void> {
-  const { pages: all } = await openBackup(disk, file);
-  while ((await all.next()).done !== true);
+  const { pages: firstPass } = await openBackup(disk, file);
+  while ((await firstPass.next()).done !== true);
   const { head, pages } = await openBackup(disk, file);
   const takenAt = new Date(head.takenAtMs).toISOString();
   terminal.out(`{"version":${String(head.version)},"taken_at":"${takenAt}","records":{`);

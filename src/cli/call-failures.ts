@@ -12,7 +12,10 @@ export const channelOptions: ChannelOptions = {
   "grpc.max_reconnect_backoff_ms": reconnectMsMax,
 };
 
-/** Returns the error for a failed change, with `isOutcomeUnknown` if it may have taken effect. */
+/**
+ * Returns the error for a failed change, with `isOutcomeUnknown` if the change may have taken
+ * effect.
+ */
 export function changeFailure(
   error: ServiceError,
   call: {
@@ -63,6 +66,7 @@ function isUnsent(error: ServiceError): boolean {
   return !isFromMember(error) && /^(No connection established|Name resolution)/.test(error.details);
 }
 
+/** True if a master sent the error, and false if it comes from grpc-js or the network. */
 export function isFromMember(error: ServiceError): boolean {
   return codeOf(error) !== undefined;
 }
@@ -106,6 +110,7 @@ const hints: Readonly<Record<string, string>> = {
 
 function hintFor(error: ServiceError): string {
   const hint = hints[codeOf(error) ?? ""];
+  // Omits the hint if the message of the master already contains it, or the command in it.
   const [, command = hint ?? ""] = /quidditch-admin ([^']+)'/.exec(hint ?? "") ?? [];
   return hint === undefined || error.details.includes(command) ? "" : `; ${hint}`;
 }

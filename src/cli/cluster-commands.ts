@@ -1,4 +1,7 @@
-/** Defines the help and arguments of `wal`, `snapshot`, `cluster`, `backup` and `state`. */
+/**
+ * Defines the help and arguments of `wal`, `snapshot`, `cluster`, `backup` and `state`. An `online`
+ * command calls masters, and a `local` one only uses files on this machine.
+ */
 import { local, online, type Command, type CommandLine } from "./command.js";
 import type { MoveRequest } from "./kubernetes.js";
 import { backupsKeptCountMax } from "./limits.js";

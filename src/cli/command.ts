@@ -182,7 +182,6 @@ interface Description {
   /** As in the help: `[NODE]` is optional, and `[NODE...]` takes any number of words. */
   readonly operands?: readonly string[];
   readonly flags?: readonly FlagName[];
-  /** Default: all formats. */
   readonly forms?: readonly OutputForm[];
   /** One imperative line without a final full stop. */
   readonly summary: string;
@@ -209,7 +208,7 @@ export interface Command extends Required<Omit<Description, "flagTexts" | "flagV
 interface Definition<Options, Context, Result> extends Description {
   /** Converts the arguments to the options of `run`. */
   readonly read?: (line: CommandLine) => Options;
-  /** Runs the command. It imports its code on demand, so that the program starts quickly. */
+  /** Imports the code of the command only when it runs, so that the program starts quickly. */
   readonly run: (options: Options, context: Context) => Promise<Result>;
 }
 
@@ -265,7 +264,6 @@ export function callOf({ group, name }: Pick<Command, "group" | "name">): string
 /** A command, a group of commands, or the program. */
 export type HelpSubject = Command | GroupName | undefined;
 
-/** Creates the error for an invalid command line, with a pointer to the matching `--help`. */
 export function usageError(text: string, subject: HelpSubject): FatalError {
   const words = typeof subject === "object" ? callOf(subject) : (subject ?? "");
   const help = `quidditch-admin ${words}`.trimEnd();
@@ -313,11 +311,10 @@ export class CommandLine {
     return this.value(flag, wholeNumber(0, max));
   }
 
-  /** @param what Name of the argument in the error. */
-  parse<T>(what: string, text: string, parse: Parser<T>): T {
-    const parsed = parse({ kind: "scalar", value: text, origin: what });
+  parse<T>(argumentName: string, text: string, parse: Parser<T>): T {
+    const parsed = parse({ kind: "scalar", value: text, origin: argumentName });
     if (parsed.ok) return parsed.value;
-    throw this.error(`${what}: ${parsed.problems.map((one) => one.text).join("; ")}`);
+    throw this.error(`${argumentName}: ${parsed.problems.map((one) => one.text).join("; ")}`);
   }
 
   error(text: string): FatalError {

@@ -29,8 +29,8 @@ export async function openConnection(
   try {
     const security = await openCredentials(connection, clock);
     if (security === undefined) return { ...connection, endpoints };
-    const trouble = socket ? undefined : await clientCertificateWarning(connection, clock);
-    if (trouble !== undefined) terminal.err(`warning: ${trouble}`);
+    const certWarning = socket ? undefined : await clientCertificateWarning(connection, clock);
+    if (certWarning !== undefined) terminal.err(`warning: ${certWarning}`);
     return { ...connection, endpoints, security };
   } catch (thrown) {
     // The local socket needs no credentials, so the command can run without them. Credentials are
@@ -61,7 +61,7 @@ export async function localEndpoint(
   return undefined;
 }
 
-/** Returns the error code of a connection attempt. Undefined if a master accepts it. */
+/** Undefined if a master accepts the connection. */
 function connectErrorOf(path: string): Promise<string | undefined> {
   return new Promise((resolve) => {
     const socket = connectSocket({ path });

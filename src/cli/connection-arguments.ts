@@ -8,7 +8,7 @@ import type { CommandLine, FlagName } from "./command.js";
 import { type Connection, httpPortDefault, isSocket } from "./connection.js";
 import { endpointsCountMax, timeoutMsMax, timeoutMsMin } from "./limits.js";
 
-const apiPortDefault = 9301;
+const grpcPortDefault = 9301;
 
 export type ConnectionVariables = Readonly<
   Partial<Record<"endpoint" | "ca" | "cert" | "key" | "token-file", string>>
@@ -26,13 +26,14 @@ const explicitConnectionFlags: readonly FlagName[] = [
 export function connectionOf(line: CommandLine, variables: ConnectionVariables): Connection {
   const isHttp = line.command.group === "api";
   const isExplicit = explicitConnectionFlags.some((flag) => line.has(flag)) || !!variables.endpoint;
-  // The environment variable lists gRPC ports, so the HTTP ports are a guess.
+  // `api get` needs HTTP ports, but QUIDDITCH_ADMIN_ENDPOINT lists gRPC ports, so the default HTTP
+  // port is a guess and `apis` keeps the gRPC addresses.
   const isGuess = isHttp && !line.has("endpoint") && !!variables.endpoint;
   const endpoints = endpointsOf(line, variables, isHttp && !isGuess);
   return {
     endpoints: isGuess ? endpoints.map(atHttpPort) : endpoints,
     ...(isGuess && { apis: endpoints }),
-    // The socket only serves gRPC.
+    // `isLocal` tries the Unix socket of this machine's master, which serves only gRPC.
     isLocal: !isHttp && !isExplicit,
     timeoutMs: line.value("timeout", durationMs(timeoutMsMin, timeoutMsMax)),
     tls: tlsOf(line, variables),
@@ -46,7 +47,7 @@ function endpointsOf(
   isHttp: boolean,
 ): readonly string[] {
   const texts = line.has("endpoint") ? line.texts("endpoint") : [variables.endpoint || "127.0.0.1"];
-  const parse = hostPort(isHttp ? httpPortDefault : apiPortDefault);
+  const parse = hostPort(isHttp ? httpPortDefault : grpcPortDefault);
   const endpoints = texts
     .flatMap((text) => text.split(","))
     .map((text) => {

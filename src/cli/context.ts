@@ -19,6 +19,7 @@ export interface RunContext {
 export type Shell = "bash" | "zsh" | "fish";
 
 export interface LocalContext extends RunContext {
+  /** Returns the completion script for a shell, or the manual page. */
   readonly scriptOf: (name: Shell | "man") => Promise<string>;
 }
 
@@ -39,7 +40,7 @@ export function show(
   else for (const line of lines()) terminal.out(line);
 }
 
-/** Prints a status message. With `--json`, it goes to stderr, so that stdout stays valid JSON. */
+/** With `--json`, the sentence goes to stderr, so that stdout stays valid JSON. */
 export function say(sentence: string, { json, terminal }: RunContext): void {
   if (json) terminal.err(sentence);
   else terminal.out(sentence);

@@ -17,7 +17,7 @@ import { MasterClient } from "./master-client.js";
 import { timeText } from "./table.js";
 import { programVersion } from "../config/environment.js";
 
-const paths = ["/_health", "/metrics", "/_cluster/health?local&level=indices"];
+const httpPaths = ["/_health", "/metrics", "/_cluster/health?local&level=indices"];
 
 export async function writeDebugBundle(
   file: string | undefined,
@@ -35,7 +35,8 @@ export async function writeDebugBundle(
     terminal.err(`collecting ${name}`);
     return [name, await pending.catch((thrown: unknown) => ({ failed: String(thrown) }))];
   };
-  // Leaves most of the time for collecting the parts.
+  // A view is one master's local list of the members. The first round of views finds the addresses
+  // of all masters for the second, and both leave most of the time for collecting the parts.
   const viewMs = Math.min(ownViewMs, timeoutMs / 4);
   const firstViews = await client.readFromEach("ListMembers", { local: true }, viewMs);
   const members = firstViews.flatMap((answer) => answer.members?.members ?? []);
@@ -60,7 +61,7 @@ export async function writeDebugBundle(
     collect("intents", client.read("ListNodeIntents", {}, budgetMs)),
     collect("moves", client.read("ListMoves", moves, budgetMs)),
     ...endpoints.flatMap((endpoint) =>
-      paths.map((path) => collect(`${endpoint}${path}`, httpGet(endpoint, path, http))),
+      httpPaths.map((path) => collect(`${endpoint}${path}`, httpGet(endpoint, path, http))),
     ),
   ]);
   const bundle = {
@@ -75,7 +76,6 @@ export async function writeDebugBundle(
   terminal.out(path);
 }
 
-/** If a later page fails, the result has the earlier pages and the error. */
 async function allPages<List extends string>(
   list: List,
   read: (page: {

@@ -21,7 +21,7 @@ interface EventsOptions {
   readonly follow: boolean;
 }
 
-/** Prints events of one master. If it stops responding, continues with the next one. */
+/** If a master stops responding, continues with the next one. */
 export async function showEvents(
   { since, follow }: EventsOptions,
   { connection, client, json, clock, terminal }: CommandContext,
@@ -73,7 +73,7 @@ async function firstAvailable(
 ): Promise<number> {
   const { wanted, newestVersion, cluster } = range;
   if (wanted >= newestVersion) return wanted;
-  let missing = wanted - 1;
+  let unavailable = wanted - 1;
   let available = newestVersion;
   let tried = wanted;
   while (tried < available && leftMs() > 0) {
@@ -83,11 +83,11 @@ async function firstAvailable(
       types.push(type);
       return false;
     });
-    // After an error, the caller starts its watch at this version, and handles a repeated error.
+    // After an error, `showEvents` starts at the requested version and handles any further error.
     if (problem !== undefined) return wanted;
-    if (types[0] === "EVENT_TYPE_SNAPSHOT") missing = tried;
+    if (types[0] === "EVENT_TYPE_SNAPSHOT") unavailable = tried;
     else available = tried;
-    tried = Math.max(missing + 1, Math.floor((missing + available) / 2));
+    tried = Math.max(unavailable + 1, Math.floor((unavailable + available) / 2));
   }
   return available;
 }
@@ -130,7 +130,7 @@ function eventLines(
   type: ClusterStateEvent__Output["type"],
   change: ClusterStateChange__Output,
 ): string[] {
-  // Masters of older releases do not send `differences`, the description of the change as text.
+  // `differences` describes the change as text, and the switch is for older masters that omit it.
   if (change.differences.length > 0) return change.differences;
   switch (type) {
     case "EVENT_TYPE_INDEX_CREATED":

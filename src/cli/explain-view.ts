@@ -47,6 +47,7 @@ export function commandLines({ changes }: AllocationAdvice__Output): string[] {
   return commands.map(({ command }) => `  quidditch-admin ${command}`);
 }
 
+/** Describes a dangling copy: one that is still on a node, but that the cluster no longer uses. */
 function danglingLines(
   { node_id: nodeId, docs_count: docs, primary_docs_count: primaryDocs }: UnservedCopy__Output,
   { index_name: index, shard_id: shard }: ExplainShardResponse__Output,
@@ -126,6 +127,7 @@ const columns: readonly Column[] = [
 function nodeLines(copy: CopyExplanation__Output): string[] {
   if (copy.nodes.length === 0) return ["there are no data nodes"];
   const omitted = copy.nodes_omitted_count;
+  // `anywhere` is the decision of the rules that apply to the copy regardless of the node.
   const isHeldBack = copy.waiting !== null && copy.anywhere !== null && !isYes(copy.anywhere);
   return [
     ...(isHeldBack ? ["if it could be allocated now:"] : []),

@@ -55,9 +55,10 @@ function linesOf(document: unknown, form: "wide" | "yaml" | "name"): string[] {
 }
 
 /**
- * Returns the rows for a table: the least nested list of objects in the document. An empty list
- * gives no rows, but is skipped if the document has one of `nameFields`. If no list is found, the
- * document itself is the only row. Lists of messages, whose first field is `text`, are ignored.
+ * Returns the rows for a table: the least nested list of objects in the document. If that list is
+ * empty, there are no rows, unless the document describes a single named object (see `nameFields`),
+ * in which case the search continues. If no list is found, the document itself is the only row.
+ * Lists of messages, whose first field is `text`, are ignored.
  */
 function rowsOf(document: unknown): readonly JsonObject[] {
   const isRow = (value: unknown): value is JsonObject =>

@@ -139,7 +139,7 @@ export class GoDataNodes {
     return { nodeId: answer.node_id, shards: new Map(shards) };
   }
 
-  /** Counts the documents of a shard by a search. Undefined if there is no response. */
+  /** Undefined if there is no response. */
   async countDocuments(
     at: HostPort,
     shardId: { readonly indexName: string; readonly shard: number },

@@ -17,7 +17,7 @@ const wordsIndent = 16;
 const exitCodesText =
   "exit status: 0 ok, 1 failed, 10 unhealthy, 64 usage, 75 no response or timeout, 78 config, 79 damage";
 
-/** Lists all groups, or the commands of one group. The text must fit on a screen of 24 lines. */
+/** The text must fit on a screen of 24 lines. */
 export function overviewText(group?: GroupName): string {
   const subject = group === undefined ? "GROUP [COMMAND]" : `${group} COMMAND`;
   return [
@@ -94,7 +94,7 @@ export function helpText(command: Command): string {
     `usage: quidditch-admin ${usageWithFlagsOf(command)}`,
     "",
     `${command.summary}.`,
-    ...paragraphsOf(command).flatMap((words) => wrapped(words, lineLengthMax)),
+    ...wordsByParagraph(command).flatMap((words) => wrapped(words, lineLengthMax)),
     "",
     ...flags.map(([call = "", text = ""]) => `  ${call.padEnd(width)} ${text}`),
     "",
@@ -102,8 +102,8 @@ export function helpText(command: Command): string {
   ].join("\n");
 }
 
-/** Splits each paragraph into words. A quoted command, or a number with its unit, is one word. */
-function paragraphsOf({ details }: Command): string[][] {
+/** A quoted command, or a number with its unit, is one word. */
+function wordsByParagraph({ details }: Command): string[][] {
   const paragraphs = details.map((line) => (line === "" ? "\n" : line)).join(" ");
   const words = /'[^']+'\S*|\d+ (?:s|minutes)\b\S*|status \d+\S*|\S+/g;
   return paragraphs.split("\n").flatMap((text) => {
@@ -160,7 +160,7 @@ function flagLine(name: FlagName): string {
   return value === undefined ? flag : `${flag} \\fI${literal(value)}\\fR`;
 }
 
-/** Escapes text for `man`: a line must not start like one of its commands. */
+/** Escapes text for `man`, which reads a line that starts with `.` or `'` as a command. */
 export function literal(text: string): string {
   return text
     .replaceAll("\\", "\\e")

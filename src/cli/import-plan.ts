@@ -1,7 +1,7 @@
 /**
- * Decides which nodes and indices of a Go master `import` can take over. The action `here` means
- * that this cluster already has the node or index. An import never creates an empty shard: if the
- * node of one shard is uncertain, the whole index is rejected.
+ * Decides which nodes and indices of a Go master `import` can take over. The action `take` imports
+ * an index, and `here` means that this cluster already has the node or index. An import never
+ * creates an empty shard: if the node of one shard is uncertain, the whole index is rejected.
  */
 import { indexNameProblem } from "../state/validation.js";
 import {
@@ -74,7 +74,7 @@ interface GoShard {
   readonly nodeId: string;
 }
 
-/** Finds the node of a shard without replicas. If that node is down, the shard will wait for it. */
+/** Accepts a node that is down, because the imported shard will wait for it. */
 function locateSingleCopy(
   { index: { name }, shard, nodeId }: GoShard,
   { nodes }: IndexSources,
@@ -111,11 +111,11 @@ async function locateReplicatedShard(
   goShard: GoShard,
   { nodes, dataNodes }: IndexSources,
 ): Promise<ShardLocation> {
-  const { index, shard, nodeId: named } = goShard;
+  const { index, shard, nodeId: listedNodeId } = goShard;
   const where = `shard ${String(shard)} of index ${index.name}`;
-  const silent = [...nodes.values()].filter(({ shown }) => shown === undefined);
-  if (silent.length > 0) {
-    const who = silent.map(({ nodeId }) => nodeId).join(", ");
+  const unresponsive = [...nodes.values()].filter(({ shown }) => shown === undefined);
+  if (unresponsive.length > 0) {
+    const who = unresponsive.map(({ nodeId }) => nodeId).join(", ");
     const problem =
       `${where} has replicas, so all nodes must respond to find the copy with the documents. Start ` +
       `these nodes: ${who}`;
@@ -144,7 +144,8 @@ async function locateReplicatedShard(
     return { problem };
   }
   if (nodesWithDocuments[0] !== undefined) return { nodeId: nodesWithDocuments[0] };
-  const holder = holders.find(({ nodeId }) => nodeId === named) ?? holders[0];
+  // No copy has documents, which proves that the shard is empty only if all copies were found.
+  const holder = holders.find(({ nodeId }) => nodeId === listedNodeId) ?? holders[0];
   if (holder !== undefined && holders.length > index.replicasCount) {
     return { nodeId: holder.nodeId };
   }

@@ -46,6 +46,7 @@ interface ImportOptions {
 
 interface Context extends CommandContext {
   readonly options: ImportOptions;
+  /** This cluster, which receives the nodes and indices. */
   readonly own: TargetCluster;
   readonly dataNodes: GoDataNodes;
   readonly progress: ProgressLines;
@@ -96,7 +97,7 @@ async function importAll(context: Context): Promise<ImportReport> {
     const { isDryRun } = options;
     const report = { from, isDryRun, indices: outcomes, nodes, waiting: [], leftOver: [] };
     if (isDryRun) return { ...report, version: go.version };
-    const waiting = await missingShards([...imported.values()], context);
+    const waiting = await waitForImportedShards([...imported.values()], context);
     const later = await readGo(context);
     if (later.version === go.version) {
       const dangling = await own.danglingOn(nodes.map(({ nodeId }) => nodeId));
@@ -229,7 +230,7 @@ async function adopt(
  * Waits until the imported indices are no longer red, except those with a shard on a node that does
  * not respond. Returns the indices that are still red, as texts of the form `INDEX (NODES)`.
  */
-async function missingShards(
+async function waitForImportedShards(
   indices: readonly IndexOutcome[],
   context: Context,
 ): Promise<readonly string[]> {
@@ -294,6 +295,9 @@ interface IndexOutcome {
   readonly shardsCount: number;
   /** Number of replicas on the Go master. The imported index has none. */
   readonly formerReplicasCount: number;
+  /**
+   * `taken` means imported, `here` already in this cluster, and `planned` accepted by a dry run.
+   */
   readonly outcome: "taken" | "here" | "refused" | "planned";
   /** ID of the node of each shard, by shard number. */
   readonly nodeIds: readonly string[];

@@ -105,6 +105,7 @@ export async function changeIndexSettings(
 
 async function deletionConfirmed(name: string, context: CommandContext): Promise<CommandContext> {
   if (context.terminal.ask === undefined || context.isConfirmed === true) return context;
+  // Fails before the question if the index does not exist.
   await summaryOf(name, context);
   const question = `Delete index ${name} and all its documents?`;
   return confirmed(question, context, "nothing was deleted");
@@ -176,7 +177,7 @@ export async function summaryOf(
 }
 
 /**
- * Converts changes to the settings of a request, where the value "" resets a setting. The number of
+ * Builds the `settings` field of a request, in which the value "" resets a setting. The number of
  * replicas is not sent in the map `custom`, because masters of older releases only read the field
  * `number_of_replicas`.
  */
@@ -312,6 +313,7 @@ interface AdoptOptions {
   readonly isDryRun: boolean;
 }
 
+/** Creates an index from dangling shards: copies on data nodes that the cluster does not use. */
 export async function adoptIndex(options: AdoptOptions, given: CommandContext): Promise<void> {
   const { indexName, shardsCount, replicasCount, acceptDataLoss, isDryRun } = options;
   const request = {

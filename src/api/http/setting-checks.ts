@@ -1,6 +1,7 @@
 /**
- * Checks settings in requests by the rules of OpenSearch. Settings that OpenSearch does not have,
- * but masters or plugins do, pass these checks. state/requested-settings.ts checks their values.
+ * Checks settings in requests by the rules of OpenSearch. `knownSetting` finds only OpenSearch's
+ * settings, while `isKnownSetting` also accepts those of masters and plugins. The latter settings
+ * pass these checks, and state/requested-settings.ts checks their values.
  */
 import { nearestWord } from "../../base/edit-distance.js";
 import { globOf } from "../../base/glob.js";
@@ -48,13 +49,13 @@ export function checkChangedSettings(
   given: FlatSettings,
   isStored: (name: string) => boolean,
 ): void {
-  const plain = [...given].filter(
+  const toCheck = [...given].filter(
     ([name]) =>
       !name.includes("*") &&
       !isArchived(name) &&
       (knownSetting("index", name) !== undefined || !isStored(name)),
   );
-  requireValidSettings(new Map(plain), (name) =>
+  requireValidSettings(new Map(toCheck), (name) =>
     knownSetting("index", name)?.changes === "private"
       ? {
           reason: `can not update private setting [${name}]; this setting is managed by OpenSearch`,
@@ -63,7 +64,6 @@ export function checkChangedSettings(
   );
 }
 
-/** The error contains the first problem, and lists the others as `suppressed`. */
 function requireValidSettings(
   given: FlatSettings,
   otherProblem: (name: string) => ValueProblem | undefined,
@@ -146,8 +146,8 @@ function requireChangeable(name: string, value: string | null, destination: Sett
   const known = knownSetting(scope, name);
   // Earlier releases stored unknown settings and node settings, which clients must be able to
   // reset.
-  const canChange = known === undefined || (scope === "cluster" && value === null);
-  if (canChange && stored.includes(name)) return;
+  const isAllowedIfStored = known === undefined || (scope === "cluster" && value === null);
+  if (isAllowedIfStored && stored.includes(name)) return;
   if (known === undefined) {
     const isAccepted =
       !name.includes("*") && !isArchived(name) && isKnownSetting(scope, name, value);

@@ -15,7 +15,7 @@ type Texts = Readonly<Record<string, string>>;
 
 export function flatSettingsOf({ name, uuid, createdAtMs, settings }: IndexRecord): Texts {
   const { refreshInterval, compression, tiering, delayedTimeoutMs } = settings;
-  const optional: readonly (readonly [string, string])[] = [
+  const omittedIfEmpty: readonly (readonly [string, string])[] = [
     [indexFields.refreshInterval.key, refreshInterval],
     [indexFields.compressionCodec.key, compression.codec],
     [indexFields.compressionLevel.key, compression.level === 0 ? "" : String(compression.level)],
@@ -27,7 +27,7 @@ export function flatSettingsOf({ name, uuid, createdAtMs, settings }: IndexRecor
   ];
   return {
     ...settings.custom,
-    ...Object.fromEntries(optional.filter(([, value]) => value !== "")),
+    ...Object.fromEntries(omittedIfEmpty.filter(([, value]) => value !== "")),
     [indexFields.numberOfShards.key]: String(settings.numberOfShards),
     [indexFields.numberOfReplicas.key]: String(settings.numberOfReplicas),
     "index.uuid": uuid,
@@ -44,6 +44,7 @@ function timeText(ms: number): string {
   return `${String(ms / size)}${unit}`;
 }
 
+/** Like `flatSettingsOf`, plus settings that the state does not store but OpenSearch shows. */
 export function openSearchSettingsOf(index: IndexRecord): Texts {
   return {
     "index.replication.type": "DOCUMENT",
@@ -60,11 +61,12 @@ export function shownSettings(flat: Texts, query: Query): object {
 
 const defaultsOfScope = new Map<SettingScope, Texts>();
 
-export function unsetDefaults(set: Texts, scope: SettingScope): Texts {
+/** Returns the default value of each setting that is missing from `explicit`. */
+export function unsetDefaults(explicit: Texts, scope: SettingScope): Texts {
   const defaults = defaultsOfScope.get(scope) ?? allDefaults(scope);
   defaultsOfScope.set(scope, defaults);
-  const all = scope === "index" ? { ...defaults, ...dependentDefaults(set) } : defaults;
-  return Object.fromEntries(Object.entries(all).filter(([key]) => !Object.hasOwn(set, key)));
+  const all = scope === "index" ? { ...defaults, ...dependentDefaults(explicit) } : defaults;
+  return Object.fromEntries(Object.entries(all).filter(([key]) => !Object.hasOwn(explicit, key)));
 }
 
 function dependentDefaults({
@@ -128,7 +130,10 @@ function toObject(nested: Nested): Readonly<Record<string, unknown>> {
   );
 }
 
-/** Returns the names of settings that a request can reset. */
+/**
+ * Returns the names of the index settings that a request can reset: the changeable ones that
+ * masters use, and those in the index's map of other settings, `custom`.
+ */
 export function settableNames(custom: Readonly<Record<string, string>>): readonly string[] {
   const fields = settingRows("index").flatMap(({ key, isFixed }) => (isFixed ? [] : [key]));
   const names = new Set([...Object.keys(custom), ...fields]);

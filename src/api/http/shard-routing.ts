@@ -1,6 +1,7 @@
 /**
- * The routing table of `/_cluster/state`: copies by index, and by node. The JSON text of shards is
- * cached until they change.
+ * The routing table of `/_cluster/state`: copies by index, and by node. Generators produce the JSON
+ * while it is sent (`LazyJson`), and yield undefined to let other work run. The text of each batch
+ * of shards (a `TextRun`) is cached until one of its shards changes.
  */
 import {
   type IndexRecord,
@@ -124,7 +125,6 @@ export function routingNodes(
   texts: TextCache,
 ): LazyJson {
   function* members(): Generator<Step, undefined> {
-    // Runs only when this part of the response is generated.
     const dataNodes = nodes.filter(({ roles }) => roles.includes("data"));
     const copiesByNode = yield* CopiesByNode.of(
       indices,
@@ -171,11 +171,11 @@ function* unassignedOf(indices: readonly IndexRecord[]): Generator<Step, undefin
 function* copiesOf(
   shards: readonly ShardRecord[],
   isSelected: (copy: ShardCopy) => boolean,
-  indexOf: (at: number) => string,
+  indexNameAt: (at: number) => string,
 ): Generator<Member, undefined> {
   for (const [at, shard] of shards.entries()) {
     for (const copy of shard.copies) {
-      if (isSelected(copy)) yield ["", shardRouting(indexOf(at), shard, copy)];
+      if (isSelected(copy)) yield ["", shardRouting(indexNameAt(at), shard, copy)];
     }
   }
   return undefined;
@@ -252,13 +252,12 @@ export class CopiesByNode {
     return new CopiesByNode(indices, [...positions.keys()], { firstShards, ...lists });
   }
 
-  /** Returns the shards on the node `nodeIds[position]`. */
-  shardsOf(position: number): NamedShards {
+  shardsOf(positionInNodeIds: number): NamedShards {
     const names: string[] = [];
     const shards: ShardRecord[] = [];
-    const end = this.#starts[position + 1] ?? 0;
+    const end = this.#starts[positionInNodeIds + 1] ?? 0;
     let index = 0;
-    for (let at = this.#starts[position] ?? 0; at < end; at += 1) {
+    for (let at = this.#starts[positionInNodeIds] ?? 0; at < end; at += 1) {
       const number = this.#shards[at] ?? 0;
       while ((this.#firstShards[index + 1] ?? Infinity) <= number) index += 1;
       const record = this.#indices[index];

@@ -1,10 +1,13 @@
-/** Formats mappings for responses. Like OpenSearch, it omits empty parts and redundant types. */
+/**
+ * Formats mappings for responses. Like OpenSearch, it omits empty parts and redundant types. A
+ * group is a field of type `object` or `nested`, which contains other fields.
+ */
 import type { JsonObject } from "../../base/canonical-json.js";
 import { withDefaults } from "../../state/field-types.js";
 import { isGroup, type MappingTree, propertiesOf, toMappingTree } from "../../state/mapping.js";
 import type { Mappings } from "../../state/model.js";
 
-/** Matches the text of a mapping from which `tidyMapping` may have to remove something. */
+/** A mapping that is stored as JSON text can skip `tidyMapping` unless this pattern matches. */
 const mayNeedTidying = /"type":"object"|"(?:_source|_routing|properties)":\{\}/;
 
 export function shownMapping(mappings: Mappings): JsonObject {
@@ -50,20 +53,19 @@ export interface FieldView {
   readonly mapping: JsonObject;
 }
 
-/** Fields that every index has. */
 const metadataFields: readonly string[] = [
   ...["_data_stream_timestamp", "_doc_count", "_field_names", "_id", "_ignored", "_index"],
   ...["_nested_path", "_routing", "_seq_no", "_source", "_version"],
 ];
 
 /**
- * Returns the fields whose full names pass `isSelected`. For a field of type `object`, only the
- * fields inside it can be returned.
+ * Returns the fields whose full names pass `isSelected`. A group is never returned, only the fields
+ * inside it.
  */
 export function selectedFields(
   mappings: Mappings,
   isSelected: (name: string) => boolean,
-  hasDefaults: boolean,
+  includeDefaults: boolean,
 ): Readonly<Record<string, FieldView>> {
   const tree = shownMapping(mappings);
   const metadata = metadataFields.map((name) => {
@@ -72,7 +74,7 @@ export function selectedFields(
   });
   const fields = [...fieldsIn(propertiesOf(tree), "")].map(([name, field]) => {
     const last = name.slice(name.lastIndexOf(".") + 1);
-    return [name, { [last]: hasDefaults ? withDefaults(field) : field }] as const;
+    return [name, { [last]: includeDefaults ? withDefaults(field) : field }] as const;
   });
   const selected = [...metadata, ...fields].filter(([name]) => isSelected(name));
   return Object.fromEntries(

@@ -1,4 +1,8 @@
-/** Encodes responses as Smile, Jackson's binary JSON, and converts Smile request bodies to JSON. */
+/**
+ * Encodes responses as Smile, Jackson's binary JSON, and converts Smile request bodies to JSON.
+ * Each name or value starts with a token byte from the Smile specification, which gives its type
+ * and, for short strings, its length.
+ */
 import { httpBodyBytesMax } from "../limits.js";
 import { ByteReader, type BinaryEncoding } from "./binary-json.js";
 
@@ -7,7 +11,7 @@ const header = Buffer.from(":)\n");
 const flags = { sharedNames: 1, sharedTexts: 2 } as const;
 const textEnd = 0xfc;
 const [objectStart, objectEnd, listStart, listEnd] = [0xfa, 0xfb, 0xf8, 0xf9] as const;
-const sharedCountMax = 1024;
+const backReferenceTableSize = 1024;
 
 function joined(first: number, bytes: Uint8Array, ...last: readonly number[]): Buffer {
   return Buffer.concat([Buffer.of(first), bytes, Buffer.from(last)]);
@@ -85,7 +89,10 @@ export function smileToJson(bytes: Uint8Array): string {
 
 class SmileReader {
   readonly #input: ByteReader;
-  /** Names and strings for back references. Undefined if the header disables such references. */
+  /**
+   * Names and strings read so far, which a back reference repeats by giving their position.
+   * Undefined if the header disables such references.
+   */
   #names: string[] | undefined;
   #texts: string[] | undefined;
   /**
@@ -210,9 +217,9 @@ function fromZigzag(zigzag: bigint): bigint {
   return (zigzag & 1n) === 0n ? zigzag >> 1n : -(zigzag >> 1n) - 1n;
 }
 
-/** Gives the text the next number for back references, and returns the text. */
+/** Adds the text to a table for back references, which restarts from 0 when it is full. */
 function remember(known: string[] | undefined, text: string): string {
-  if (known?.length === sharedCountMax) known.length = 0;
+  if (known?.length === backReferenceTableSize) known.length = 0;
   known?.push(text);
   return text;
 }

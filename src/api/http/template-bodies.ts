@@ -1,4 +1,8 @@
-/** Converts templates between OpenSearch's format and the form in which the state stores them. */
+/**
+ * Converts templates between OpenSearch's format and the form in which the state stores them. The
+ * "part" of a template is its settings, mappings and aliases: at the top level of a legacy
+ * template, and under the key `template` in the other kinds.
+ */
 import { canonicalJson, type JsonObject } from "../../base/canonical-json.js";
 import { MasterError } from "../../base/errors.js";
 import { asInteger, isJsonNumber, parseJson } from "../../base/exact-number.js";
@@ -48,8 +52,8 @@ const indexTemplateFields: Fields = {
   allow_auto_create: flagField,
 };
 
-const parts = ["settings", "mappings", "aliases"] as const;
-const legacyKeys = ["index_patterns", "template", "order", "version", ...parts];
+const partKeys = ["settings", "mappings", "aliases"] as const;
+const legacyKeys = ["index_patterns", "template", "order", "version", ...partKeys];
 
 /**
  * Converts a request body to the form in which it is stored. `order` is the query parameter of that
@@ -90,15 +94,15 @@ export function templateText(body: JsonObject): string {
 }
 
 /** Legacy templates can have a single pattern in the key `template`. */
-function legacyBody(given: JsonObject, parameter: string | undefined): JsonObject {
+function legacyBody(given: JsonObject, queryOrder: string | undefined): JsonObject {
   requireKnown(given, legacyKeys, "");
   const { template, index_patterns: patterns = template, order, version, ...rest } = given;
   if (version !== undefined && !isJsonNumber(version)) {
     throw illegalArgument(`Malformed [version] value, should be an integer, not ${shown(version)}`);
   }
-  const content = partOf(Object.fromEntries(parts.map((key) => [key, rest[key] ?? {}])));
+  const content = partOf(Object.fromEntries(partKeys.map((key) => [key, rest[key] ?? {}])));
   return {
-    order: orderOf(order, parameter),
+    order: orderOf(order, queryOrder),
     ...(version === undefined ? {} : { version: integerField.parse(version) }),
     index_patterns: legacyPatterns(patterns),
     mappings: {},
@@ -106,12 +110,12 @@ function legacyBody(given: JsonObject, parameter: string | undefined): JsonObjec
   };
 }
 
-function orderOf(order: unknown, parameter = "0"): number {
+function orderOf(order: unknown, queryOrder = "0"): number {
   if (order === undefined || order === null) {
     try {
-      return integerOf(parameter);
+      return integerOf(queryOrder);
     } catch (thrown) {
-      const what = `Failed to parse int parameter [order] with value [${parameter}]`;
+      const what = `Failed to parse int parameter [order] with value [${queryOrder}]`;
       throw failureBecauseOf("illegal_argument_exception", what, thrown);
     }
   }

@@ -1,4 +1,7 @@
-/** Checks a new template, alone and against the stored templates, with OpenSearch's errors. */
+/**
+ * Checks a new template, alone and against the stored templates, with OpenSearch's errors. A "part"
+ * is the settings, mappings and aliases of one template, and `resolved` merges parts.
+ */
 import type { JsonObject } from "../../base/canonical-json.js";
 import { MasterError } from "../../base/errors.js";
 import { bodyOf, partsOf, resolved, type ResolvedTemplate } from "../../state/apply-templates.js";
@@ -44,7 +47,7 @@ export function requireValidTemplate(template: Template, state: ClusterState): v
     // error in another one, which OpenSearch does not do for legacy templates.
     if (mappings?.["_doc"] !== undefined) mappingOf(mappings);
     requireMapping(mappings ?? {});
-    requireVisible(template, resolved([part ?? {}]));
+    rejectGlobalHidden(template, resolved([part ?? {}]));
   } else {
     if (mappings !== undefined) requireMapping(mappings);
     requireValidDependents(template, state);
@@ -127,7 +130,7 @@ function requireValidComposition(template: Template, state: ClusterState): void 
   const composed = withErrorContext(illegalArgumentType, what, () =>
     composition(name, body, state),
   );
-  requireVisible(template, composed);
+  rejectGlobalHidden(template, composed);
   const named = { fields: {}, named: Object.fromEntries(composed.settings) };
   try {
     newIndexSettings(named, state);
@@ -159,7 +162,7 @@ function requireMapping(mappings: unknown): void {
 }
 
 /** Rejects `index.hidden` in a template for `*`, because it would hide every new index. */
-function requireVisible(template: Template, { settings }: ResolvedTemplate): void {
+function rejectGlobalHidden(template: Template, { settings }: ResolvedTemplate): void {
   if (!outlineOf(template).indexPatterns.includes("*") || !settings.has("index.hidden")) return;
   const text = "global templates may not specify the setting index.hidden";
   throw invalidTemplate(template.name, text);
@@ -192,16 +195,14 @@ function isValidNow(template: Template, state: ClusterState): boolean {
   }
 }
 
-/** Runs `check`, and wraps its error in one of `type` that begins with `what`. */
-function withErrorContext<T>(type: string, what: string, check: () => T): T {
+function withErrorContext<T>(type: string, messageStart: string, check: () => T): T {
   try {
     return check();
   } catch (thrown) {
-    throw failureBecauseOf(type, what, thrown);
+    throw failureBecauseOf(type, messageStart, thrown);
   }
 }
 
-/** Returns the templates with a pattern that can match the same names as these patterns. */
 export function overlappingTemplates(
   kind: "index" | "legacy",
   patterns: readonly string[],

@@ -10,6 +10,7 @@ import { coordinationError, listOfPaths, RestError } from "./errors.js";
 import { openSearchPaths, pathPattern } from "./opensearch-paths.js";
 
 interface KnownPath {
+  /** Segments of the path, in which `:` stands for a parameter such as an index name. */
   readonly parts: readonly string[];
   /** Methods that OpenSearch or a master accepts. `served` is the subset that a master accepts. */
   readonly methods: Set<string>;
@@ -70,6 +71,10 @@ const fixedSegments: ReadonlySet<string> = new Set([
   ...["hot_threads", "hotthreads", "usage", "reload_secure_settings"],
 ]);
 
+/**
+ * True if the value of a route parameter suggests that fastify matched the wrong route, as when it
+ * takes `_search` for an index name.
+ */
 function mayBeFixedSegment(name: string): boolean {
   if (name === "" || fixedSegments.has(name)) return true;
   return (name.startsWith("_") || name.includes(",_")) && !specialNames.has(name);
@@ -108,7 +113,7 @@ function partsOf(path: string): string[] {
   return path.split("/").filter((part) => part !== "");
 }
 
-/** Returns the known path that matches. Fixed segments have priority over parameters. */
+/** Fixed segments have priority over parameters. */
 function bestMatch(
   known: ReadonlyMap<string, KnownPath>,
   parts: readonly string[],
