@@ -100,10 +100,10 @@ function runWal(paths: WalPaths, { verb, json }: ReportOptions, deps: InspectDep
   const { disk, terminal } = deps;
   const { directory } = paths;
   const isRunning = warnIfRunning(paths.dataDirectory, deps);
-  const claims = readIfPossible(() => expectationsOf(paths, disk), verb, terminal);
-  const inspection = verb === "inspect" ? inspectWal(disk, directory, claims) : undefined;
-  const verdict: WalVerdict | undefined = inspection ?? verifyWal(disk, directory, claims);
-  if (verdict === undefined) return noLog(paths, disk);
+  const expected = readIfPossible(() => expectationsOf(paths, disk), verb, terminal);
+  const inspection = verb === "inspect" ? inspectWal(disk, directory, expected) : undefined;
+  const verdict: WalVerdict | undefined = inspection ?? verifyWal(disk, directory, expected);
+  if (verdict === undefined) return throwNoLog(paths, disk);
   if (json) terminal.out(toJson({ isRunning, ...verdict }));
   else
     for (const line of inspection === undefined ? renderWalVerdict(verdict) : renderWal(inspection))
@@ -121,7 +121,7 @@ function runWal(paths: WalPaths, { verb, json }: ReportOptions, deps: InspectDep
  */
 function expectationsOf({ directory, dataDirectory }: WalPaths, disk: Disk): WalClaims | undefined {
   const { wal, state } = dataPaths(dataDirectory);
-  const clusterUuid = directory === wal ? clusterOf(dataDirectory, disk) : undefined;
+  const clusterUuid = directory === wal ? clusterUuidOf(dataDirectory, disk) : undefined;
   if (clusterUuid === undefined) return undefined;
   const memberId = readIdentity(disk, dataDirectory)?.memberId;
   const logIndex = knownAppliedLogIndex({ disk, directory: state, bootId: readBootId(disk) });
@@ -131,8 +131,8 @@ function expectationsOf({ directory, dataDirectory }: WalPaths, disk: Disk): Wal
   };
 }
 
-/** Returns the cluster UUID of a data directory. Undefined if the directory is incomplete. */
-function clusterOf(dataDirectory: string, disk: Disk): string | undefined {
+/** Undefined if the data directory is incomplete. */
+function clusterUuidOf(dataDirectory: string, disk: Disk): string | undefined {
   const { identity, formation } = dataPaths(dataDirectory);
   const isComplete = [identity, formation].every((path) => disk.stat(path) !== undefined);
   return isComplete ? readFormation(disk, dataDirectory)?.clusterUuid : undefined;
@@ -154,10 +154,10 @@ function readIfPossible<T>(
 }
 
 /**
- * Throws the error for a directory without log segments. If the directory belongs to a member of a
- * cluster, the error reports a lost log.
+ * If the directory without log segments belongs to a member of a cluster, the error reports a lost
+ * log.
  */
-function noLog({ directory, dataDirectory }: WalPaths, disk: Disk): never {
+function throwNoLog({ directory, dataDirectory }: WalPaths, disk: Disk): never {
   const { formation, wal } = dataPaths(dataDirectory);
   if (directory === wal && disk.stat(formation) !== undefined) refuseLostLog(disk, dataDirectory);
   throw new FatalError(refusedExit, `there is no log in ${directory}`);
@@ -173,12 +173,12 @@ async function runSnapshot(
   if (stat === undefined) {
     throw new FatalError(refusedExit, `there is no file ${path}; ${noFilesHint}`);
   }
-  if (stat.isDirectory) throw new FatalError(refusedExit, directoryText(path, disk));
+  if (stat.isDirectory) throw new FatalError(refusedExit, notAFileText(path, disk));
   const dataDirectory = dirname(dirname(path));
   const isRunning = warnIfRunning(dataDirectory, deps);
-  const isInPlace = dirname(path) === dataPaths(dataDirectory).snapshots;
-  const clusterUuid = isInPlace
-    ? readIfPossible(() => clusterOf(dataDirectory, disk), verb, terminal)
+  const isInDataDirectory = dirname(path) === dataPaths(dataDirectory).snapshots;
+  const clusterUuid = isInDataDirectory
+    ? readIfPossible(() => clusterUuidOf(dataDirectory, disk), verb, terminal)
     : undefined;
   const inspection = await inspectSnapshot(disk, path, clusterUuid);
   if (json) {
@@ -191,7 +191,7 @@ async function runSnapshot(
   return inspection.isWhole || verb === "inspect" ? exitCode.clean : exitCode.dataRefused;
 }
 
-function directoryText(path: string, disk: Disk): string {
+function notAFileText(path: string, disk: Disk): string {
   const below =
     disk.stat(join(path, "snapshots"))?.isDirectory === true ? join(path, "snapshots") : path;
   const files = disk.list(below).filter((name) => name.endsWith(".snap"));
@@ -308,12 +308,12 @@ function findingLines(findings: readonly Finding[]): string[] {
   if (findings.length === 0) return [];
   const lines = findings.flatMap((finding) => [
     `  ${finding.file} at byte ${String(finding.offset)} (${finding.fact})`,
-    `    expected ${finding.expected}, found ${finding.actual}${lostOf(finding)}`,
+    `    expected ${finding.expected}, found ${finding.actual}${unreadableText(finding)}`,
   ]);
   return ["", `${counted(findings.length, "problem")}:`, ...lines];
 }
 
-function lostOf({ firstLogIndex: first, lastLogIndex: last }: Finding): string {
+function unreadableText({ firstLogIndex: first, lastLogIndex: last }: Finding): string {
   if (first === undefined) return "";
   if (last === undefined) return `; log indexes from ${String(first)} on are unreadable`;
   if (first === last) return `; log index ${String(first)} is unreadable`;

@@ -1,7 +1,8 @@
 /**
- * Implements `cluster move` and `cluster rewrite`, and the errors of `member` commands that
- * Kubernetes mode does not support. In this mode, the masters store their log in the Kubernetes API
- * instead of replicating it with Raft.
+ * Implements `cluster move` (between Raft and Kubernetes mode), `cluster rewrite` (repair of the
+ * log in Kubernetes mode), and the errors of `member` commands that Kubernetes mode does not
+ * support. In this mode, the masters store their log in the Kubernetes API instead of replicating
+ * it with Raft.
  */
 import { exitCode, FatalError, refusedExit } from "../base/errors.js";
 import { pause } from "../host/pause.js";
@@ -25,7 +26,7 @@ export async function moveCluster(request: MoveRequest, given: CommandContext): 
   let lastText = "";
   let hasStarted = false;
   while (clock.monotonicMs() < context.endMs) {
-    const response = await call(endpoints, request, context).catch((thrown: unknown) => {
+    const response = await callMove(endpoints, request, context).catch((thrown: unknown) => {
       // A retry is safe, because the request is idempotent even across a change of leader.
       const isTemporary = thrown instanceof FatalError && thrown.exit === exitCode.temporary;
       const isElecting = clock.monotonicMs() < startMs + electionMs;
@@ -33,10 +34,10 @@ export async function moveCluster(request: MoveRequest, given: CommandContext): 
       throw thrown;
     });
     // If `ask` is not empty, it is the address of another master that must receive the request.
-    const next = response?.ask ?? "";
-    endpoints = next === "" ? connection.endpoints : [next];
+    const redirect = response?.ask ?? "";
+    endpoints = redirect === "" ? connection.endpoints : [redirect];
     hasStarted ||= response !== undefined;
-    if (response !== undefined && next === "") {
+    if (response !== undefined && redirect === "") {
       if (response.is_done) {
         show(response, () => [response.text], context);
         return;
@@ -45,14 +46,14 @@ export async function moveCluster(request: MoveRequest, given: CommandContext): 
       lastText = response.text;
     }
     const leftMs = Math.max(0, context.endMs - clock.monotonicMs());
-    if (next === "") await pause(clock, Math.min(followIntervalMs, leftMs));
+    if (redirect === "") await pause(clock, Math.min(followIntervalMs, leftMs));
   }
   const state = lastText === "" ? "" : ` (${lastText})`;
   const text = `the move has not finished${state}. It continues. Repeat this command to follow it`;
   throw new FatalError(exitCode.temporary, text);
 }
 
-async function call(
+async function callMove(
   endpoints: readonly string[],
   request: MoveRequest,
   { clock, endMs, connection }: CommandContext & { readonly endMs: number },

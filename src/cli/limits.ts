@@ -77,20 +77,23 @@ export const endpointsCountMax = 16;
 export const reconnectMsMin: number = 100;
 export const reconnectMsMax: number = 1_000;
 export const importTimeoutDefaultMs: number = 3_600_000;
-/** Maximum time for a response of a Go master or a Go data node. */
+/** Maximum time for a response of a Go master (the older program) or a Go data node. */
 export const goCallMs: number = 10_000;
 /** Maximum number of passes of an import, which repeats if the Go master has changed meanwhile. */
 export const importPassesMax = 5;
 /** Maximum time that `import` waits for the imported shards to start. */
 export const servedWaitMs: number = 30_000;
 export const removedIdsShownCount = 8;
-/** Validity of certificates. The maximum is the lifetime of the CA certificate. */
+/** The maximum validity of a certificate is the lifetime of the CA certificate. */
 export const certificateDaysDefault = 365;
 export const certificateDaysMax = 3_650;
 
 export const rolloutLimits = {
   checkIntervalMs: 1_000,
-  /** Time that a rollout gives the leader to notice a stopped node, or to start a recovery. */
+  /**
+   * Time that a rollout (a restart of all data nodes) gives the leader to notice a stopped node, or
+   * to start a recovery.
+   */
   settleMs: 5_000,
   /**
    * Interval at which a running `node rollout` (a run) updates one of the restarts that it has

@@ -234,11 +234,7 @@ export class MasterClient {
     throw assertDefined(failure, "there is an endpoint");
   }
 
-  /**
-   * Follows a drain until the stream ends.
-   *
-   * @throws FatalError with the exit code 75 if another attempt can succeed.
-   */
+  /** @throws FatalError with the exit code 75 if another attempt can succeed. */
   async watchDrain(
     nodeId: string,
     budgetMs: number,
@@ -267,8 +263,8 @@ export class MasterClient {
   }
 
   /**
-   * Follows the cluster state until `onEvent` returns false or the stream ends. Returns errors
-   * instead of throwing them.
+   * Follows the cluster state until `onEvent` returns false or the stream ends. Returns an error
+   * instead of throwing it, with `isFinal` if every other master would reject the call, too.
    */
   async watchState(
     request: RequestOf<"WatchClusterState">,
@@ -421,6 +417,7 @@ async function* backupPieces(
     return undefined;
   } catch (thrown) {
     const error = thrown as Partial<ServiceError>;
+    // Only gRPC errors have `metadata`.
     if (error.metadata === undefined) throw thrown;
     const serviceError = error as ServiceError;
     if (isFromMember(serviceError) && isFinal(serviceError))

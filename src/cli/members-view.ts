@@ -1,4 +1,7 @@
-/** Renders the table of `member list`, and converts between names and IDs of members. */
+/**
+ * Renders the table of `member list`, and converts between names and IDs of members. A view is the
+ * list of members as the leader sees it or, if `seen_by` is not empty, as that member does.
+ */
 import { counted } from "../base/counted.js";
 import { FatalError, refusedExit } from "../base/errors.js";
 import { sortedBy } from "../base/sorted.js";

@@ -68,13 +68,16 @@ interface Changed {
   readonly members: Members__Output;
 }
 
-/** Shows the leader's view of the members or, without a leader, the view of each member. */
+/**
+ * Shows the members as the leader sees them (its view) or, without a leader, the local view of each
+ * member.
+ */
 export async function listMembers(context: CommandContext): Promise<void> {
   const { client, terminal, json } = context;
   const budgetMs = callBudgetMs(context);
-  const ownMs = (budgetMs * ownViewsPercent) / 100;
+  const localViewsMs = (budgetMs * ownViewsPercent) / 100;
   try {
-    const response = await client.read("ListMembers", {}, budgetMs - ownMs);
+    const response = await client.read("ListMembers", {}, budgetMs - localViewsMs);
     const members = learnMembers(client, response);
     const { upgrade, moved } = response;
     if (moved !== undefined) terminal.err(`warning: ${moved}`);
@@ -82,7 +85,7 @@ export async function listMembers(context: CommandContext): Promise<void> {
     if (!json) for (const line of upgradeLines(upgrade)) terminal.out(line);
   } catch (thrown) {
     if (!(thrown instanceof FatalError) || thrown.exit !== exitCode.temporary) throw thrown;
-    const responses = await client.readFromEach("ListMembers", { local: true }, ownMs);
+    const responses = await client.readFromEach("ListMembers", { local: true }, localViewsMs);
     const views = responses.flatMap(({ members }) => members ?? []);
     if (json && views.length > 0) terminal.out(toJson({ own_views: views }));
     if (!json)
@@ -152,14 +155,14 @@ async function sendChange(
     if (!(thrown instanceof FatalError) || thrown.details["isOutcomeUnknown"] !== true)
       throw thrown;
     const members = await readMembers(client, callBudgetMs(context)).catch(() => undefined);
-    const memberId = members && changedMember(request, before, members);
+    const memberId = members && changedMemberId(request, before, members);
     if (members === undefined || memberId === undefined) throw thrown;
     return { memberId, members };
   }
 }
 
 /** Returns the ID of the affected member if `after` shows the requested change, else undefined. */
-function changedMember(
+function changedMemberId(
   request: Request,
   before: Members__Output,
   after: Members__Output,
@@ -287,11 +290,11 @@ async function waitUntilVoter(
       const text = `member ${String(changed.memberId)} was removed before it became a voter`;
       throw new FatalError(refusedExit, text);
     }
-    const remains = replaced !== 0 && memberIn(view, replaced) !== undefined;
+    const isOldListed = replaced !== 0 && memberIn(view, replaced) !== undefined;
     // If a spare (a learner that replaces a lost voter automatically) has taken the vote of the
     // replaced member in the meantime, the new member becomes a spare instead of a voter.
     const isSpare = replaced !== 0 && member.spare;
-    if ((isVoter(member) || isSpare) && !view.is_joint && !remains) {
+    if ((isVoter(member) || isSpare) && !view.is_joint && !isOldListed) {
       const removed = command.name === "replace" ? `; removed ${command.member} permanently` : "";
       say(`${nameOf(member)} is now a ${isSpare ? "spare" : "voter"}${removed}`, context);
       return view;
@@ -305,7 +308,10 @@ async function waitUntilVoter(
   }
 }
 
-/** Returns the last view if no master responds now, for example during an election. */
+/**
+ * Reads the members, but returns the given `view` if no master responds now, for example during an
+ * election.
+ */
 async function readAgain(
   view: Members__Output,
   budgetMs: number,

@@ -1,4 +1,7 @@
-/** Defines the help and arguments of the `node` commands. */
+/**
+ * Defines the help and arguments of the `node` commands (`online` marks a command that calls
+ * masters).
+ */
 import { durationMs, wholeNumber } from "../config/values.js";
 import { online, type Command, type CommandLine } from "./command.js";
 import {

@@ -65,7 +65,7 @@ export async function setIntent(command: IntentOptions, context: CommandContext)
   const call = changeCall(`node intents ${nodeId}`, context);
   const answer = await context.client.change("SetNodeIntent", request, call);
   const absent = answer.is_registered ? "" : "; it is not registered now";
-  if (intent === "replace") await warnOfNoReplacement(command.replacementId, context);
+  if (intent === "replace") await warnIfReplacementUnknown(command.replacementId, context);
   const until = command.expiresInMs === 0 ? "" : ` for ${span(command.expiresInMs)}`;
   const sentence = `${intentSentence(command)}${until}${absent}`;
   if (!command.wait) {
@@ -97,7 +97,7 @@ async function requireNode(
   }
 }
 
-/** Returns a message with similar names. Undefined if the node is registered. */
+/** Undefined if the node is registered. */
 async function unknownNodeText(
   nodeId: string,
   context: CommandContext,
@@ -118,7 +118,7 @@ async function unknownNodeText(
  * Only warns if the replacement node is not registered: the copies stay on the old node until the
  * replacement joins.
  */
-async function warnOfNoReplacement(nodeId: string, context: CommandContext): Promise<void> {
+async function warnIfReplacementUnknown(nodeId: string, context: CommandContext): Promise<void> {
   const problem = await unknownNodeText(nodeId, context);
   if (problem === undefined) return;
   warn([`${problem}; the copies wait until ${nodeId} is registered`], context);
@@ -137,7 +137,7 @@ function intentSentence({ intent, nodeId, replacementId }: IntentOptions): strin
   }
 }
 
-/** Follows a drain until the node is empty. If a master stops responding, uses the next one. */
+/** If a master stops responding, follows the drain on the next one. */
 async function followDrain(command: IntentOptions, context: CommandContext): Promise<void> {
   const { nodeId, intent } = command;
   const { client, clock } = context;
@@ -178,8 +178,8 @@ function reportDrain(
   lines: ProgressLines,
 ): void {
   const stuck = progress === null ? [] : stuckLines(progress);
-  const kind = [event, ...stuck].join("\n");
-  lines.report(kind, progress === null ? text : progressText(progress), stuck);
+  const stepKey = [event, ...stuck].join("\n");
+  lines.report(stepKey, progress === null ? text : progressText(progress), stuck);
 }
 
 /** Succeeds even if the node has no such intent, because scripts repeat this command. */
@@ -399,8 +399,9 @@ function stuckGroupLines(group: readonly StuckCopy__Output[]): string[] {
     copy === null ? [] : [`[${copy.index_name}][${String(copy.shard_id)}]`],
   );
   const { decision, advice } = first;
-  const isFix = group.length > 1 && advice?.kind === "KIND_FIX";
-  const words = isFix
+  // The text of the advice names only the first copy, so a group shows just the changes.
+  const isSharedFix = group.length > 1 && advice?.kind === "KIND_FIX";
+  const words = isSharedFix
     ? [advice.changes.map(({ text }) => text).join("; and "), ...commandLines(advice)]
     : adviceLines(advice);
   return [

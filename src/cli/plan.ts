@@ -1,4 +1,8 @@
-/** Implements `plan`, which previews the moves that a change would cause, and `plan apply`. */
+/**
+ * Implements `plan`, which previews the shard moves that a hypothetical change (the `supposition`)
+ * would cause, and `plan apply`. A plan consists of steps, and the steps of one round run at the
+ * same time.
+ */
 
 import { counted } from "../base/counted.js";
 import type { AllocationPlan__Output } from "../net/protocol/gen/quidditch/master/AllocationPlan.js";
@@ -96,7 +100,7 @@ function renderPlan(plan: AllocationPlan__Output, limit: number): string[] {
     ...(shown.length === 0 ? [] : ["", ...renderTable(stepColumns, shown.map(stepRow))]),
     ...(omitted > 0 ? [`and ${counted(omitted, "more step")}; to see them, use --limit`] : []),
     "",
-    ...renderTable(outlookColumns, plan.nodes.map(outlookRow)),
+    ...renderTable(nodeColumns, plan.nodes.map(nodeRow)),
     ...unassignedLines(plan),
     ...renderChanges(plan.changes, "The plan also makes these changes, until you cancel them:"),
     "",
@@ -141,7 +145,7 @@ function stepRow(step: PlanStep__Output): string[] {
   ];
 }
 
-const outlookColumns: readonly Column[] = [
+const nodeColumns: readonly Column[] = [
   { title: "NODE", align: "left" },
   { title: "COPIES", align: "right" },
   { title: "PRIMARIES", align: "right" },
@@ -150,7 +154,7 @@ const outlookColumns: readonly Column[] = [
   { title: "DISK", align: "right" },
 ];
 
-function outlookRow(node: AllocationPlan__Output["nodes"][number]): string[] {
+function nodeRow(node: AllocationPlan__Output["nodes"][number]): string[] {
   return [
     node.node_id,
     String(node.copies),

@@ -89,8 +89,8 @@ export async function revive(
       terminal.out(`${directory} is already prepared. Start the member.`);
       return exitCode.clean;
     }
-    const remains = readOfflineMemberData(disk, directory);
-    for (const line of await describe(directory, remains, deps)) terminal.out(line);
+    const offlineData = readOfflineMemberData(disk, directory);
+    for (const line of await describe(directory, offlineData, deps)) terminal.out(line);
     if (!command.acceptDataLoss) {
       terminal.out(
         "Nothing was changed. If no other member has a higher term or position, repeat this command " +
@@ -100,7 +100,7 @@ export async function revive(
     }
     const question = `Revive this member, and lose the changes that only others have?`;
     await confirm(question, { terminal, isConfirmed: command.isConfirmed ?? false });
-    const plan = { ...remains, newMemberId: newId(), nowMs: nowMs() };
+    const plan = { ...offlineData, newMemberId: newId(), nowMs: nowMs() };
     const oldDataPath = planRevival(disk, directory, plan);
     terminal.out(`Moved the old data to ${oldDataPath}. Start this member, then the others.`);
     return exitCode.clean;
@@ -119,18 +119,18 @@ async function describe(
   const { clusterUuid } = formation;
   const paths = dataPaths(directory);
   const stores = { disk, openKeyValue, logger: warningsTo(terminal), soon: setImmediate };
-  const former = await withCopyOf(paths.state, (state) =>
+  const recoverable = await withCopyOf(paths.state, (state) =>
     readRestartState({ ...paths, state }, { formation, formerId: memberId }, stores),
   );
-  const claims = { identity: { memberId, clusterUuid }, witnesses: [] };
-  const isRemoved = former.state.directory.removed.includes(memberId);
+  const expectedOwner = { identity: { memberId, clusterUuid }, witnesses: [] };
+  const isRemoved = recoverable.state.directory.removed.includes(memberId);
   return [
     `member ${nodeId} (${String(memberId)}) of cluster ${clusterUuid}`,
     ...(isRemoved
       ? ["it was removed from the cluster: the remaining members have newer data"]
       : []),
-    ...recoverableLines(former),
-    ...damageLines(verifyWal(disk, paths.wal, claims)),
+    ...recoverableLines(recoverable),
+    ...damageLines(verifyWal(disk, paths.wal, expectedOwner)),
     "Stop all other members first: changes that they accept from now on will be lost.",
   ];
 }

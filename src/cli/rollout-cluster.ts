@@ -1,7 +1,8 @@
 /**
- * The calls to the masters that `node rollout` (rollout.ts) needs. All are idempotent, so they are
- * retried after a change of leader. An intent is a drain, exclusion, replacement or restart that
- * the cluster stores for a data node, and an announcement is a restart intent.
+ * The calls to the masters that `node rollout` (rollout.ts) needs to restart all data nodes. All
+ * are idempotent, so they are retried after a change of leader. An intent is a drain, exclusion,
+ * replacement or restart that the cluster stores for a data node, and an announcement is a restart
+ * intent.
  */
 import { exitCode, FatalError, refusedExit } from "../base/errors.js";
 import { splitAddress } from "../base/host-port.js";
@@ -77,7 +78,10 @@ export class RolloutCluster {
     this.#context = context;
   }
 
-  /** Time since the last call that needed a retry or, without one, since the first call. */
+  /**
+   * Time for which the masters have been reachable: since the last call that needed a retry, or
+   * else since the first call.
+   */
   get reachableMs(): number {
     const nowMs = this.#context.clock.monotonicMs();
     return nowMs - (this.#reachableSinceMs ?? nowMs);
@@ -203,20 +207,20 @@ export class RolloutCluster {
    */
   async #call<T>(send: (budgetMs: number) => Promise<T>): Promise<T> {
     const { clock, client, terminal, endMs = Infinity } = this.#context;
-    const lastMs = Math.min(endMs, clock.monotonicMs() + rolloutLimits.leaderWaitMs);
-    for (let isFirst = true; ; isFirst = false) {
+    const deadlineMs = Math.min(endMs, clock.monotonicMs() + rolloutLimits.leaderWaitMs);
+    for (let isFirstAttempt = true; ; isFirstAttempt = false) {
       try {
         const response = await send(Math.min(callBudgetMs(this.#context), callTimeoutDefaultMs));
-        if (!isFirst || this.#reachableSinceMs === undefined) {
+        if (!isFirstAttempt || this.#reachableSinceMs === undefined) {
           this.#reachableSinceMs = clock.monotonicMs();
         }
         return response;
       } catch (thrown) {
         const isTemporary = thrown instanceof FatalError && thrown.exit === exitCode.temporary;
-        const isLate = clock.monotonicMs() + rolloutLimits.checkIntervalMs >= lastMs;
+        const isLate = clock.monotonicMs() + rolloutLimits.checkIntervalMs >= deadlineMs;
         if (!isTemporary || isLate || this.#reachableSinceMs === undefined) throw thrown;
       }
-      if (isFirst) terminal.err("waiting for a leader");
+      if (isFirstAttempt) terminal.err("waiting for a leader");
       client.rotate();
       await pause(clock, rolloutLimits.checkIntervalMs);
     }

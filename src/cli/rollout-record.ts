@@ -36,17 +36,20 @@ export function processMark(processId: string): string {
   return createHash("sha256").update(processId).digest("base64url").slice(0, 8);
 }
 
-/** Returns the setting changes that store the record, or remove it if `record` is undefined. */
+/**
+ * Returns the setting changes that replace the `stored` settings with the JSON of the record in
+ * numbered parts, or only remove them if `record` is undefined.
+ */
 export function recordChanges(
   record: RolloutRecord | undefined,
   stored: ReadonlyMap<string, string>,
 ): SettingChange[] {
   const changes = new Map<string, SettingChange>([...stored.keys()].map((key) => [key, { key }]));
   const text = record ? JSON.stringify({ ...record, processes: [...record.processes] }) : "";
-  const length = limits.settingValueLengthMax;
-  for (let part = 0; part * length < text.length; part += 1) {
+  const partLength = limits.settingValueLengthMax;
+  for (let part = 0; part * partLength < text.length; part += 1) {
     const key = `${recordPrefix}${String(part)}`;
-    changes.set(key, { key, value: text.slice(part * length, (part + 1) * length) });
+    changes.set(key, { key, value: text.slice(part * partLength, (part + 1) * partLength) });
   }
   return [...changes.values()];
 }
@@ -55,7 +58,7 @@ export function recordChanges(
 export function recordOf(stored: ReadonlyMap<string, string>): RolloutRecord | undefined {
   if (stored.size === 0) return undefined;
   const parts = [...stored.keys()].map((_, part) => stored.get(`${recordPrefix}${String(part)}`));
-  const record = parsed(parts.join(""));
+  const record = parseRecord(parts.join(""));
   if (record !== undefined) return record;
   throw new FatalError(
     refusedExit,
@@ -64,7 +67,7 @@ export function recordOf(stored: ReadonlyMap<string, string>): RolloutRecord | u
   );
 }
 
-function parsed(text: string): RolloutRecord | undefined {
+function parseRecord(text: string): RolloutRecord | undefined {
   try {
     const value: unknown = JSON.parse(text);
     if (!isJsonObject(value)) return undefined;

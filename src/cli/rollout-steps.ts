@@ -1,5 +1,6 @@
 /**
- * Chooses the next step of `node rollout` (rollout.ts): restart a set of nodes, wait, or finish.
+ * Chooses the next step of `node rollout` (rollout.ts), which restarts all data nodes: restart a
+ * set of nodes that are safe to stop together, wait, or finish.
  */
 import { counted } from "../base/counted.js";
 import type { Clock } from "../base/clock.js";
@@ -67,7 +68,7 @@ function worseHealthStep(cause: string, problem: string): WaitStep {
   return { kind: "wait", cause, text: `waiting because ${problem}`, stop };
 }
 
-const recoveries = { kind: "wait", cause: "recoveries" } as const;
+const recoveryWait = { kind: "wait", cause: "recoveries" } as const;
 const nodeLeftStep: WaitStep = {
   kind: "wait",
   cause: "changed",
@@ -75,32 +76,32 @@ const nodeLeftStep: WaitStep = {
 };
 
 /**
- * Chooses the next set of nodes to restart. The caller repeats `next` until a set is ready, and
- * this class tracks the progress of recoveries from one call to the next.
+ * The caller repeats `next` until a set of nodes is ready to restart, and this class tracks the
+ * progress of recoveries from one call to the next.
  */
 export class RolloutSteps {
   readonly #cluster: RolloutCluster;
   readonly #clock: Clock;
   readonly #rules: SetRules;
-  #recoveringAtMs: number;
-  #progressAtMs: number;
+  #lastRecoveryAtMs: number;
+  #lastProgressAtMs: number;
   #activeCopiesCountMax = 0;
 
   constructor(cluster: RolloutCluster, clock: Clock, rules: SetRules) {
     this.#cluster = cluster;
     this.#clock = clock;
     this.#rules = rules;
-    this.#recoveringAtMs = clock.monotonicMs();
-    this.#progressAtMs = this.#recoveringAtMs;
+    this.#lastRecoveryAtMs = clock.monotonicMs();
+    this.#lastProgressAtMs = this.#lastRecoveryAtMs;
   }
 
   /** True while recoveries run, including the short pauses before and between them. */
   get #isRecovering(): boolean {
-    return this.#clock.monotonicMs() - this.#recoveringAtMs < rolloutLimits.settleMs;
+    return this.#clock.monotonicMs() - this.#lastRecoveryAtMs < rolloutLimits.settleMs;
   }
 
   get #isProgressing(): boolean {
-    const stalledMs = this.#clock.monotonicMs() - this.#progressAtMs;
+    const stalledMs = this.#clock.monotonicMs() - this.#lastProgressAtMs;
     return this.#isRecovering && stalledMs < rolloutLimits.largerSetWaitMs;
   }
 
@@ -109,8 +110,8 @@ export class RolloutSteps {
    * recoveries start only when they return.
    */
   expectRecoveries(): void {
-    this.#recoveringAtMs = this.#clock.monotonicMs();
-    this.#progressAtMs = this.#recoveringAtMs;
+    this.#lastRecoveryAtMs = this.#clock.monotonicMs();
+    this.#lastProgressAtMs = this.#lastRecoveryAtMs;
   }
 
   async next(snapshot: Snapshot, record: RolloutRecord): Promise<Step> {
@@ -123,6 +124,8 @@ export class RolloutSteps {
     // Waits for restarts that were announced outside of this rollout, as with `node restart`.
     const announced = [...snapshot.restarts.keys()].filter((nodeId) => {
       const node = snapshot.nodes.get(nodeId);
+      // An announced node that is still up does not delay a safe set, because the safety check
+      // already treats that node as down.
       if (node?.isUp === true) return step.kind !== "restart" || step.causesDowntime === true;
       return record.processes.has(nodeId) && !record.downNodes.includes(nodeId);
     });
@@ -135,9 +138,9 @@ export class RolloutSteps {
 
   #noteProgress(nodes: readonly RolloutNode[]): void {
     const nowMs = this.#clock.monotonicMs();
-    if (nodes.some((node) => node.incomingCount > 0)) this.#recoveringAtMs = nowMs;
+    if (nodes.some((node) => node.incomingCount > 0)) this.#lastRecoveryAtMs = nowMs;
     const count = nodes.reduce((sum, node) => sum + node.activeCopiesCount, 0);
-    if (count > this.#activeCopiesCountMax) this.#progressAtMs = nowMs;
+    if (count > this.#activeCopiesCountMax) this.#lastProgressAtMs = nowMs;
     this.#activeCopiesCountMax = Math.max(count, this.#activeCopiesCountMax);
   }
 
@@ -157,7 +160,7 @@ export class RolloutSteps {
     if (count <= record.missingCopiesCount) return undefined;
     const copies = counted(count - record.missingCopiesCount, "more copy is", "more copies are");
     if (!this.#isRecovering) return worseHealthStep("copies", `${copies} unassigned`);
-    return { ...recoveries, text: `waiting for ${counted(count, "copy", "copies")} to recover` };
+    return { ...recoveryWait, text: `waiting for ${counted(count, "copy", "copies")} to recover` };
   }
 
   /** Picks the first zone with a safe node. Waits if recoveries will soon allow a larger set. */
@@ -185,7 +188,7 @@ export class RolloutSteps {
       const busyCount = atRisk.length + safe.length - idle.length;
       if (busyCount > 0 && this.#isProgressing) {
         const nodes = counted(busyCount, "node");
-        return { ...recoveries, text: `waiting for recoveries of the shards of ${nodes}` };
+        return { ...recoveryWait, text: `waiting for recoveries of the shards of ${nodes}` };
       }
       if (safe.length > 0) return { kind: "restart", nodes: safe.slice(0, nodesCountMax) };
       unsafe.push(...atRisk);
@@ -195,18 +198,18 @@ export class RolloutSteps {
 
   #withoutSafeNode(pending: readonly RolloutNode[], unsafe: readonly NodeRestart__Output[]): Step {
     const senders = new Set(pending.filter((node) => node.canCopy).map((node) => node.nodeId));
-    const mayImprove = unsafe.some(
+    const expectsSecondCopy = unsafe.some(
       (node) =>
         senders.has(node.node_id) && node.shards_at_risk.some(({ why }) => why !== "no_replicas"),
     );
     const names = nodesText(pending.map(({ nodeId }) => nodeId));
     const text = `waiting for a second copy of the shards of ${names}`;
-    if (mayImprove && this.#isRecovering) return { ...recoveries, text };
+    if (expectsSecondCopy && this.#isRecovering) return { ...recoveryWait, text };
     if (this.#rules.allowsDowntime) {
       return { kind: "restart", nodes: pending.slice(0, 1), causesDowntime: true };
     }
     const stop = {
-      afterMs: mayImprove ? rolloutLimits.secondCopyWaitMs : 0,
+      afterMs: expectsSecondCopy ? rolloutLimits.secondCopyWaitMs : 0,
       exit: refusedExit,
       text:
         `cannot restart ${names}: some shards have no other copy. Add replicas, or add ` +

@@ -2,7 +2,8 @@
  * Implements `node rollout`, which restarts all data nodes in sets that are safe to stop together.
  * A run is one invocation of the command. Before it restarts a node, it stores an announcement: the
  * same entry in the cluster state that `node restart` creates (a restart intent). Its `reason`
- * contains the ID of the run, so it serves as a lock on the node.
+ * contains the ID of the run, so it serves as a lock on the node. The record of the rollout, which
+ * is stored in the cluster settings, lets a later run continue where an earlier one stopped.
  *
  * Invariant: a run restarts a node only while it holds the node's announcement, and only after a
  * safety check that started after it announced the whole set. The check treats the copies on all
@@ -98,29 +99,29 @@ export async function runRollout(
   given: RolloutContext,
   deps: RolloutDeps,
 ): Promise<ExitCode> {
-  const first = new RolloutCluster(given);
-  const snapshot = await first.snapshot();
-  if (options.isCancel) return cancel(first, snapshot, given);
+  const clusterBeforePrompt = new RolloutCluster(given);
+  const snapshot = await clusterBeforePrompt.snapshot();
+  if (options.isCancel) return cancel(clusterBeforePrompt, snapshot, given);
   const stored = recordOf(snapshot.stored);
   requirePlainNames([...snapshot.nodes.values()]);
   const context = await confirmRollout(options, { snapshot, stored }, given);
   const cluster = new RolloutCluster(context);
   // The cluster may have changed during the confirmation prompt.
   const current = await cluster.snapshot();
-  const before = recordOf(current.stored);
-  if (stored !== undefined && before === undefined) throw endedElsewhere();
-  let record = before ?? {
+  const existing = recordOf(current.stored);
+  if (stored !== undefined && existing === undefined) throw endedElsewhere();
+  let record = existing ?? {
     owner: context.userName,
     startedAtMs: Math.round(context.clock.wallMs()),
     processes: new Map([...current.nodes.values()].map((node) => [node.nodeId, node.process])),
     ...(await baselineOf(cluster, current, current.nodes.keys())),
   };
-  if (before !== undefined && options.acceptsHealth) {
-    record = { ...before, ...(await baselineOf(cluster, current, before.processes.keys())) };
+  if (existing !== undefined && options.acceptsHealth) {
+    record = { ...existing, ...(await baselineOf(cluster, current, existing.processes.keys())) };
   }
   if (!options.isDryRun) {
     context.terminal.interruptNote = "to continue the rollout, run this command again";
-    if (record !== before) await cluster.store(record, current);
+    if (record !== existing) await cluster.store(record, current);
   }
   return new Rollout({ options, context, cluster, ...deps }, record, current).run();
 }
@@ -299,8 +300,8 @@ class Rollout {
   async #nextStep(steps: RolloutSteps): Promise<Step> {
     const { nodes, restarts } = this.#snapshot;
     const announced = [...restarts].filter(([nodeId, reason]) => {
-      const isAccepted = this.#record.downNodes.includes(nodeId) && !nodes.get(nodeId)?.isUp;
-      return !isAccepted && (reason.startsWith(runPrefix) || reason.startsWith(scriptPrefix));
+      const isKnownDown = this.#record.downNodes.includes(nodeId) && !nodes.get(nodeId)?.isUp;
+      return !isKnownDown && (reason.startsWith(runPrefix) || reason.startsWith(scriptPrefix));
     });
     const lost = lostNodesStep(this.#snapshot, this.#record);
     if (announced.length === 0) return lost ?? steps.next(this.#snapshot, this.#record);
@@ -330,7 +331,7 @@ class Rollout {
   async #earlierSetStep(announced: readonly (readonly [string, string])[]): Promise<Step> {
     const { options, cluster } = this.#run;
     const down: string[] = [];
-    const idle: string[] = [];
+    const leftToScript: string[] = [];
     const toRestart: RolloutNode[] = [];
     for (const [nodeId, reason] of announced) {
       const node = this.#snapshot.nodes.get(nodeId);
@@ -344,22 +345,22 @@ class Rollout {
       else if (!isPending(node, this.#record)) {
         if (!options.isDryRun) await cluster.release(nodeId);
       } else if (canTakeOver) toRestart.push(node);
-      else idle.push(nodeId);
+      else leftToScript.push(nodeId);
     }
     if (toRestart.length > 0)
       return { kind: "restart", nodes: toRestart.slice(0, options.nodesCountMax) };
     if (down.length > 0) {
       return { kind: "wait", cause: "down", text: `waiting for ${nodesText(down)} to return` };
     }
-    if (idle.length === 0)
+    if (leftToScript.length === 0)
       return { kind: "wait", cause: "back", text: "checking the nodes that have returned" };
     const text =
-      `the restart of ${nodesText(idle)} was announced, but has not happened. ` +
+      `the restart of ${nodesText(leftToScript)} was announced, but has not happened. ` +
       "Restart these nodes, or add --take-over to repeat this set";
     return {
       kind: "wait",
-      cause: `idle ${String(idle.length)}`,
-      text: `waiting for a script to restart ${nodesText(idle)}`,
+      cause: `idle ${String(leftToScript.length)}`,
+      text: `waiting for a script to restart ${nodesText(leftToScript)}`,
       stop: { afterMs: rolloutLimits.stopWaitMs, exit: refusedExit, text },
     };
   }
@@ -387,6 +388,8 @@ class Rollout {
       const others = [...this.#snapshot.restarts.keys()].filter(
         (nodeId) => !held.includes(nodeId) && !this.#record.downNodes.includes(nodeId),
       );
+      // A set with downtime cannot pass the check, so it only requires that no other node of the
+      // rollout is announced.
       const isSafe = causesDowntime
         ? !others.some((nodeId) => this.#record.processes.has(nodeId))
         : (await cluster.advice(nodeIds))?.together.length === nodes.length;
@@ -452,6 +455,7 @@ class Rollout {
     const isUp = node?.isUp === true;
     const sinceEndMs = this.#nowMs() - (end?.atMs ?? Infinity);
     const hasFailed = end?.failure !== undefined;
+    // A failed command may have stopped the node, and the leader needs time to notice that.
     if (hasFailed && sinceEndMs < rolloutLimits.settleMs) return "open";
     if (hasFailed || (isUp && !isPending(node, this.#record))) {
       if (isUp && this.#holds(nodeId)) await cluster.release(nodeId);

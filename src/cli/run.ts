@@ -35,8 +35,8 @@ export async function runCommand(
 ): Promise<ExitCode> {
   const { clock, terminal: screen, userName } = deps;
   const { form, json, isConfirmed, connection } = invocation;
-  const isConverted = form !== "table" && form !== "json";
-  const terminal = isConverted
+  const needsOutputConversion = form !== "table" && form !== "json";
+  const terminal = needsOutputConversion
     ? (await import("./forms.js")).withOutputFormat(screen, form)
     : screen;
   const context = { clock, terminal, json, isConfirmed, endMs: undefined };
@@ -47,8 +47,8 @@ export async function runCommand(
   try {
     return await runOnline(invocation.run, opened, { ...context, userName });
   } catch (thrown) {
-    const doubt = await certificateDoubtOf(thrown, opened, clock);
-    if (doubt !== undefined) terminal.err(`warning: ${doubt}`);
+    const warning = await certificateWarningOf(thrown, opened, clock);
+    if (warning !== undefined) terminal.err(`warning: ${warning}`);
     throw thrown;
   }
 }
@@ -72,7 +72,7 @@ async function runOnline(
 }
 
 /** If no master responded, returns a warning if the client certificate may be the reason. */
-async function certificateDoubtOf(
+async function certificateWarningOf(
   thrown: unknown,
   connection: Connection,
   clock: Clock,

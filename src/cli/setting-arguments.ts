@@ -7,7 +7,10 @@ export interface SettingChange {
   readonly value: string | undefined;
 }
 
-/** Parses words such as `a=1`, and suggests that form for `a 1`, `a = 1` or `a: 1`. */
+/**
+ * Parses words such as `a=1`, and throws an error that suggests that form for `a 1`, `a= 1`, `a =
+ * 1` or `a: 1`.
+ */
 export function settingsOf(line: CommandLine, words: readonly string[]): SettingChange[] {
   return words.map((word, position) => {
     const [next, afterNext] = words.slice(position + 1);
@@ -19,9 +22,9 @@ export function settingsOf(line: CommandLine, words: readonly string[]): Setting
   });
 }
 
-export function settingOf(line: CommandLine, what: string, text: string): SettingChange {
+export function settingOf(line: CommandLine, argumentName: string, text: string): SettingChange {
   const at = text.indexOf("=");
-  if (at <= 0) throw line.error(`${what}: ${text} has no value; write ${text}=VALUE`);
+  if (at <= 0) throw line.error(`${argumentName}: ${text} has no value; write ${text}=VALUE`);
   const value = text.slice(at + 1);
   return { key: text.slice(0, at), value: value === "" ? undefined : value };
 }

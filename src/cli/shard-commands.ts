@@ -1,4 +1,7 @@
-/** Defines the help and arguments of the `shard` and `plan` commands. */
+/**
+ * Defines the help and arguments of the `shard` and `plan` commands (`online` marks a command that
+ * calls masters).
+ */
 import { sizeBytes } from "../config/values.js";
 import { wholeNumber } from "../config/values.js";
 import { limits } from "../state/limits.js";
@@ -45,7 +48,7 @@ function primaryCommand(verb: keyof typeof primaryTexts): Command {
     operands: ["INDEX", "SHARD", "NODE"],
     flags: ["owner", "reason", "dry-run", "accept-data-loss", "yes", ...replaceActive],
     ...primaryTexts[verb],
-    read: (line) => orderOf(line, verb),
+    read: (line) => rerouteOptionsOf(line, verb),
     run: async (options, context) => (await import("./shards.js")).rerouteCopy(options, context),
   });
 }
@@ -108,7 +111,7 @@ export const shardCommands: readonly Command[] = [
       "SHARD is a shard number, and FROM and TO are IDs of data nodes.",
       "The allocation rules apply, but the limits on concurrent recoveries do not.",
     ],
-    read: (line) => orderOf(line, "move"),
+    read: (line) => rerouteOptionsOf(line, "move"),
     run: async (options, context) => (await import("./shards.js")).rerouteCopy(options, context),
   }),
   online({
@@ -121,7 +124,7 @@ export const shardCommands: readonly Command[] = [
       "NODE is the node that receives the copy. For a move, it can also be the node that the copy",
       "leaves. After a cancelled move, the copy stays on its original node.",
     ],
-    read: (line) => orderOf(line, "cancel"),
+    read: (line) => rerouteOptionsOf(line, "cancel"),
     run: async (options, context) => (await import("./shards.js")).rerouteCopy(options, context),
   }),
   online({
@@ -134,7 +137,7 @@ export const shardCommands: readonly Command[] = [
       "NODE is the node of the replica. Without NODE, the command uses any replica that has every",
       "document.",
     ],
-    read: (line) => orderOf(line, "swap-primary"),
+    read: (line) => rerouteOptionsOf(line, "swap-primary"),
     run: async (options, context) => (await import("./shards.js")).rerouteCopy(options, context),
   }),
   online({
@@ -147,7 +150,7 @@ export const shardCommands: readonly Command[] = [
       "Allocates the replica now, even if the cluster still waits for its previous node to return,",
       "or waits before it retries a failed allocation.",
     ],
-    read: (line) => orderOf(line, "allocate-replica"),
+    read: (line) => rerouteOptionsOf(line, "allocate-replica"),
     run: async (options, context) => (await import("./shards.js")).rerouteCopy(options, context),
   }),
   primaryCommand("allocate-stale-primary"),
@@ -177,7 +180,7 @@ export const shardCommands: readonly Command[] = [
       "Describe the change with the flags below: the command only simulates it. Shows the steps in",
       "order, the amount of data to copy, and the ID for 'plan apply'.",
     ],
-    read: (line) => ({ supposition: suppositionOf(line), limit: limitOf(line) }),
+    read: (line) => ({ supposition: hypotheticalChangeOf(line), limit: limitOf(line) }),
     run: async (options, context) => (await import("./plan.js")).showPlan(options, context),
   }),
   online({
@@ -197,7 +200,7 @@ export const shardCommands: readonly Command[] = [
   }),
 ];
 
-function orderOf(line: CommandLine, verb: RerouteOptions["verb"]): RerouteOptions {
+function rerouteOptionsOf(line: CommandLine, verb: RerouteOptions["verb"]): RerouteOptions {
   return {
     verb,
     ...shardOf(line),
@@ -230,7 +233,7 @@ function limitOf(line: CommandLine): number {
   return line.count("limit", listedRowsMax) ?? listedRowsDefault;
 }
 
-function suppositionOf(line: CommandLine): HypotheticalChange {
+function hypotheticalChangeOf(line: CommandLine): HypotheticalChange {
   const zone = line.text("remove-zone");
   return {
     drain: line.texts("drain"),

@@ -56,6 +56,7 @@ export interface RerouteOptions extends NamedShard {
 interface ExplainOptions {
   /** Without an index, the master chooses a shard with an unassigned copy. */
   readonly shards: NamedShards | undefined;
+  /** Number of one copy within its shard, or undefined for all copies. */
   readonly slot: number | undefined;
   readonly nodesMax: number;
 }
@@ -108,16 +109,12 @@ export async function retryShards(
 
 interface MovesOptions {
   readonly shards: NamedShards | undefined;
-  /**
-   * Cluster version after which moves (events in the allocation history) are shown. Undefined
-   * without `--since`.
-   */
+  /** Cluster version after which moves (events in the allocation history) are shown. */
   readonly since: number | undefined;
   readonly limit: number;
 }
 
-/** Factor by which `newestMoves` widens its range of cluster versions if it finds too few moves. */
-const lookBackFactor = 4;
+const versionRangeGrowthFactor = 4;
 
 export async function showMoves(command: MovesOptions, context: CommandContext): Promise<void> {
   const { shards, since, limit } = command;
@@ -160,7 +157,7 @@ async function newestMoves(
   limit: number,
   context: CommandContext,
 ): Promise<ListMovesResponse__Output> {
-  for (let versionsCount = limit; ; versionsCount *= lookBackFactor) {
+  for (let versionsCount = limit; ; versionsCount *= versionRangeGrowthFactor) {
     const since = Math.max(0, version - versionsCount);
     const all = await movesSince(since, context);
     if (all.moves.length < limit && since > 0) continue;
@@ -187,7 +184,7 @@ async function movesSince(
   return { ...answer, moves };
 }
 
-const columns: readonly Column[] = [
+const recoveryColumns: readonly Column[] = [
   { title: "SHARD", align: "left" },
   { title: "COPY", align: "left" },
   { title: "LEAVES", align: "left" },
@@ -223,7 +220,7 @@ function renderRecoveries(answer: ListRecoveriesResponse__Output): string[] {
   });
   const omitted = count - recoveries.length;
   const more = omitted > 0 ? ["", `${String(omitted)} more. To see them, use --limit`] : [];
-  return [...renderTable(columns, rows), ...more];
+  return [...renderTable(recoveryColumns, rows), ...more];
 }
 
 function percentText(done: number, total: number): string {
@@ -231,20 +228,20 @@ function percentText(done: number, total: number): string {
 }
 
 /** @throws FatalError with the exit code 1 if the leader rejects the change. */
-export async function rerouteCopy(order: RerouteOptions, given: CommandContext): Promise<void> {
-  const { isDryRun, acceptDataLoss } = order;
+export async function rerouteCopy(options: RerouteOptions, given: CommandContext): Promise<void> {
+  const { isDryRun, acceptDataLoss } = options;
   const request = {
-    commands: [toCommand(order)],
+    commands: [toCommand(options)],
     dry_run: isDryRun,
-    owner: order.owner ?? given.userName,
-    reason: order.reason,
+    owner: options.owner ?? given.userName,
+    reason: options.reason,
   };
   const losesData = acceptDataLoss && !isDryRun;
-  const context = losesData ? await lossConfirmed(order, request, given) : given;
+  const context = losesData ? await confirmDataLoss(options, request, given) : given;
   const response = await context.client.change(
     "Reroute",
     request,
-    changeOrDryRunCall(checkCommandOf(order), isDryRun, context),
+    changeOrDryRunCall(checkCommandOf(options), isDryRun, context),
   );
   const [answer] = response.answers;
   show(response, () => (answer === undefined ? [] : renderAnswer(answer, isDryRun)), context);
@@ -257,8 +254,8 @@ function checkCommandOf({ indexName, shard }: RerouteOptions): string {
 }
 
 /** Asks for confirmation, and names the nodes that can still return with a complete copy. */
-async function lossConfirmed(
-  order: RerouteOptions,
+async function confirmDataLoss(
+  options: RerouteOptions,
   request: RerouteRequest,
   context: CommandContext,
 ): Promise<CommandContext> {
@@ -268,19 +265,19 @@ async function lossConfirmed(
   const [only] = answers;
   // The dry run was rejected, so no prompt is needed: the real request will fail with the reason.
   if (only?.is_accepted !== true) return context;
-  const shard = `[${order.indexName}][${String(order.shard)}]`;
+  const shard = `[${options.indexName}][${String(options.shard)}]`;
   const lost =
-    order.verb === "allocate-stale-primary"
+    options.verb === "allocate-stale-primary"
       ? `Restore shard ${shard} from an old copy, and lose all later documents?`
       : `Replace shard ${shard} with an empty one, and lose all its documents?`;
   return confirmed(only.text === "" ? lost : `${only.text}\n${lost}`, context);
 }
 
-function toCommand(order: RerouteOptions): RerouteCommand {
-  const { indexName, shard, nodeId, toNode } = order;
+function toCommand(options: RerouteOptions): RerouteCommand {
+  const { indexName, shard, nodeId, toNode } = options;
   const copy = { index_name: indexName, shard_id: shard, node_id: nodeId };
-  const { acceptDataLoss: accept_data_loss, replacesActive: replaces_active } = order;
-  switch (order.verb) {
+  const { acceptDataLoss: accept_data_loss, replacesActive: replaces_active } = options;
+  switch (options.verb) {
     case "move":
       return {
         move: { index_name: indexName, shard_id: shard, from_node: nodeId, to_node: toNode },

@@ -142,7 +142,6 @@ interface ClusterStatus {
   readonly nodes: readonly { readonly node_id: string; readonly status: string }[];
 }
 
-/** Health values that are not listed here are shown in red. */
 const colours: Readonly<Record<string, Colour>> = { green: "green", yellow: "yellow" };
 
 const headingColours: Readonly<Record<Heading, Colour>> = {
@@ -261,8 +260,8 @@ function severityOf(severity: string): "critical" | "warning" | "info" {
 }
 
 /**
- * Returns the local view of each master that responds, and gives the client the addresses of the
- * members in these views.
+ * Returns the local view (list of members) of each master that responds, and gives the client the
+ * addresses of the members in these views.
  */
 async function memberViews(
   client: MasterClient,

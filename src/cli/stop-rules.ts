@@ -1,4 +1,7 @@
-/** The rules of `upgrade check`: the order in which to stop masters, and the reasons to wait. */
+/**
+ * The rules of `upgrade check`: the order in which to stop masters, and the reasons to wait
+ * (obstacles), both derived from facts that upgrade.ts collects from the masters.
+ */
 import { counted } from "../base/counted.js";
 import type { Upgrade__Output } from "../net/protocol/gen/quidditch/master/Upgrade.js";
 
@@ -54,23 +57,23 @@ export function stopOrder({ masters, upgrade }: ClusterFacts): readonly MasterFa
   const isNewest = (one: MasterFacts): boolean =>
     newest !== undefined && one.release !== undefined && compare(one, newest, upgrade) === 0;
   const present = masters.filter((one) => !one.isLostSpare);
-  const left = known.every(isNewest) ? present : present.filter((one) => !isNewest(one));
-  return [...left].sort(
+  const remaining = known.every(isNewest) ? present : present.filter((one) => !isNewest(one));
+  return [...remaining].sort(
     (a, b) => Number(a.isLeader) - Number(b.isLeader) || a.nodeId.localeCompare(b.nodeId),
   );
 }
 
 /**
- * Compares the releases of two masters by the newest feature version (see upgrade.ts) that each
- * supports, then by release number.
+ * Compares the releases of two masters by the newest feature version (a number that decides which
+ * features masters may use) that each supports, then by release number.
  */
 function compare(a: MasterFacts, b: MasterFacts, upgrade: Upgrade__Output | null): number {
-  const newestIn = ({ nodeId }: MasterFacts): number => {
+  const featureVersionOf = ({ nodeId }: MasterFacts): number => {
     const lacking = upgrade?.waits_for.find(({ node_id: waiting }) => waiting === nodeId);
     return lacking?.feature_version ?? upgrade?.newest_feature_version ?? 0;
   };
-  const byName = (a.release ?? "").localeCompare(b.release ?? "", "en", { numeric: true });
-  return newestIn(a) - newestIn(b) || byName;
+  const byRelease = (a.release ?? "").localeCompare(b.release ?? "", "en", { numeric: true });
+  return featureVersionOf(a) - featureVersionOf(b) || byRelease;
 }
 
 export function obstaclesTo(nodeId: string, facts: ClusterFacts): readonly Obstacle[] {

@@ -12,7 +12,7 @@ export interface Terminal {
   err(line: string): void;
   /** Message that describes the effect of Ctrl-C at this moment. */
   interruptNote: string;
-  /** Colours a text for stdout. If it is omitted, the text stays plain. */
+  /** Colours a text for stdout. */
   readonly paint?: (colour: Colour, text: string) => string;
   /** Replaces the last progress text ("" clears it), if stderr is a terminal. */
   readonly showProgress?: (text: string) => void;

@@ -1,4 +1,7 @@
-/** Defines the help and arguments of `import`, `events`, `api`, `debug` and `completion`. */
+/**
+ * Defines the help and arguments of `import`, `events`, `api`, `debug` and `completion` (`online`
+ * commands call masters, `local` ones do not).
+ */
 import { exitCode } from "../base/errors.js";
 import type { HostPort } from "../config/model.js";
 import { durationMs, hostPort, logLevel } from "../config/values.js";

@@ -121,7 +121,7 @@ export async function checkUpgrade(
     const nowMs = clock.monotonicMs();
     const isLast = nowMs + followIntervalMs >= endMs;
     const attempt = attemptMs === undefined ? context : { ...context, endMs: nowMs + attemptMs };
-    const result = await check(member, attempt).catch(temporaryOnly);
+    const result = await checkOnce(member, attempt).catch(rethrowUnlessTemporary);
     if (result instanceof FatalError) {
       // Retries temporary errors, because elections and starting masters are normal in an upgrade.
       if (isLast) throw result;
@@ -135,7 +135,7 @@ export async function checkUpgrade(
   }
 }
 
-function temporaryOnly(thrown: unknown): FatalError {
+function rethrowUnlessTemporary(thrown: unknown): FatalError {
   if (thrown instanceof FatalError && thrown.exit === exitCode.temporary) return thrown;
   throw thrown;
 }
@@ -154,11 +154,8 @@ function reasonsOf({ obstacles }: CheckResult): string {
   return obstacles.map(({ text }) => text).join("\n");
 }
 
-/**
- * Makes one attempt of `upgrade check`. It polls for up to `catchUpMs`, so that masters have time
- * to send a heartbeat and to catch up.
- */
-async function check(named: string | undefined, context: CommandContext): Promise<CheckResult> {
+/** Polls for up to `catchUpMs`, so that masters have time to send a heartbeat and to catch up. */
+async function checkOnce(named: string | undefined, context: CommandContext): Promise<CheckResult> {
   const { clock } = context;
   const startMs = clock.monotonicMs();
   // Each wait below gets at most a quarter of the time, so that a short --timeout is enough.
@@ -193,7 +190,7 @@ async function leaderView(
     const response = await client.read("ListMembers", {}, budgetMs);
     return response.members === null ? undefined : { ...response, members: response.members };
   } catch (thrown) {
-    const failure = temporaryOnly(thrown);
+    const failure = rethrowUnlessTemporary(thrown);
     const responses = await client.readFromEach("ListMembers", { local: true }, ownMs);
     const { said, isLeaderless } = failure.details;
     if (isLeaderless === true) return undefined;
@@ -228,9 +225,9 @@ function nodeIdOf(view: Members__Output, member: string): string {
 }
 
 /**
- * Combines the leader's view with the responses of all masters. A master is silent unless it has
- * sent a heartbeat within `sinceMs`, the time since the check started (in Kubernetes mode, within
- * `masterSilentMs`).
+ * Combines the leader's view with each master's own response, for which it waits `ownMs`. A master
+ * is silent unless it has sent a heartbeat within `sinceMs`, the time since the check started (in
+ * Kubernetes mode, within `masterSilentMs`).
  */
 async function factsOf(
   leader: LeaderView,
@@ -260,7 +257,7 @@ async function factsOf(
       troubles: own.get(one.node_id)?.troubles ?? [],
       release: releaseOf(own.get(one.node_id)),
     })),
-    // Masters of the first release do not report the upgrade state.
+    // Any response can supply the upgrade state, which masters of the first release omit.
     upgrade: upgrades[0] ?? null,
     quorum: onKubernetes ? 1 : Math.floor(view.members.filter(isVoter).length / 2) + 1,
     changes: changesIn(view, [leader, ...responses]),
@@ -304,22 +301,23 @@ function changesIn(
 }
 
 /**
- * Names the masters that the leader sees, but that do not respond to this command. They may require
- * a certificate.
+ * Names the masters that the leader sees, but that do not respond to this command. One possible
+ * cause is that they require a client certificate.
  */
 function uncheckedText(
   unchecked: readonly Member__Output[],
   outcomes: Awaited<ReturnType<MasterClient["listLocalViews"]>>,
 ): string | undefined {
   const errors = new Map(outcomes.map(({ endpoint, error }) => [endpoint, error]));
-  const silent = unchecked.filter(({ grpc_address: address }) => {
+  // Omits masters without an address, and masters whose call succeeded.
+  const unreachable = unchecked.filter(({ grpc_address: address }) => {
     return address !== "" && !(errors.has(address) && errors.get(address) === undefined);
   });
-  if (silent.length === 0) return undefined;
-  const names = silent.map((one) => one.node_id).join(", ");
+  if (unreachable.length === 0) return undefined;
+  const names = unreachable.map((one) => one.node_id).join(", ");
   // The disks are unchecked, too, if the leader runs an older release, which omits `disk_low`.
-  const parts = silent.every((one) => one.disk_low !== undefined) ? "" : "disks and ";
-  const reasons = silent.map((one) => silenceReason(errors.get(one.grpc_address)));
+  const parts = unreachable.every((one) => one.disk_low !== undefined) ? "" : "disks and ";
+  const reasons = unreachable.map((one) => unreachableReason(errors.get(one.grpc_address)));
   // Suggests a login only if the cause is unknown, because a login does not help if the master is
   // stopped.
   const why = reasons.includes("")
@@ -331,7 +329,7 @@ function uncheckedText(
 /**
  * Explains why a master does not respond, or returns "" if missing credentials may be the cause.
  */
-function silenceReason(error: ServiceError | undefined): string {
+function unreachableReason(error: ServiceError | undefined): string {
   if (error === undefined) return "";
   if (error.code === status.DEADLINE_EXCEEDED) return "its machine or the network does not respond";
   const known = [

@@ -19,6 +19,7 @@ export const forwardTimeoutMs = 2000;
 export const proposalRetryMs = 20;
 /** Time after which a read index without a response is requested again. */
 export const readRetryMs = 300;
+/** Maximum number of read index requests (rounds) without a response. */
 export const readRoundsMax = 8;
 /**
  * Minimum delay before the next read index request while an earlier one has no response. A busy
@@ -129,9 +130,16 @@ export const successorLagEntriesMax = 1000;
  * Number of past log positions that a leader remembers, to report the lag of members in seconds.
  */
 export const lagSamplesCount = 600;
+/**
+ * Interval at which a member probes its peers while it waits to join or restart the cluster, for
+ * example to replace its damaged data (healing).
+ */
 export const healingProbeIntervalMs = 1000;
 export const healingReminderMs = 10_000;
-/** Time that `cluster revive` waits for other members before one member restarts the cluster. */
+/**
+ * Time that a member waits for other members after `cluster revive`, before it restarts the cluster
+ * alone.
+ */
 export const revivalPatienceMs = 10_000;
 /**
  * After `cluster revive` or a restore from a backup, the term, the log position and the version of

@@ -256,6 +256,7 @@ export interface ClusterMember {
   readonly log?: LogAdmin;
   /** Empty until it is known. */
   readonly clusterUuid: string;
+  /** Feature version (see {@link UpgradeView}) with which a new cluster starts. */
   readonly foundingFeatureVersion: number;
   /**
    * Reason why this member cannot serve requests, or undefined while it serves or starts normally.

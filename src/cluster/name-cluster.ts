@@ -9,7 +9,6 @@ import type { Command } from "../state/commands.js";
 import type { ControlPlane, LeaderView } from "./control-plane.js";
 
 const proposalTimeoutMs = 5000;
-/** Delay before a failed proposal is repeated, if this member still leads in the same epoch. */
 const retryMs = 1000;
 
 export function nameCluster(
@@ -17,7 +16,10 @@ export function nameCluster(
   options: {
     readonly clusterName: string;
     readonly clusterUuid: () => string;
-    /** Returns the newest feature version that all initial members support. The default is 1. */
+    /**
+     * Returns the newest feature version (a number that enables new commands and fields) that all
+     * initial members support.
+     */
     readonly featureVersion?: () => number | undefined;
     readonly log: Logger;
     readonly clock: Clock;

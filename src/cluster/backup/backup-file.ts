@@ -96,7 +96,10 @@ export class BackupFile {
   }
 }
 
-/** Temporary files of ended processes on this machine. Other machines may use the same folder. */
+/**
+ * Temporary files of ended processes on this machine, including an earlier process with the same ID
+ * as this one. Other machines may use the same folder.
+ */
 function staleTemporaryFiles(
   names: readonly string[],
   { hostName, processId, isRunning }: WritingProcess,

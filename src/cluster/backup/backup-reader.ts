@@ -59,6 +59,7 @@ export async function openBackup(disk: Disk, file: string): Promise<BackupReadin
 
 export async function readBackupHead(disk: Disk, file: string): Promise<BackupHead> {
   const { head, pages } = await openBackup(disk, file);
+  // Starts the generator, because `return` closes the file only after that.
   await pages.next();
   await pages.return(undefined);
   return head;
@@ -87,7 +88,10 @@ export interface BackupMaster {
   readonly grpcAddress: string;
 }
 
-/** Fields that a backup adds to the metadata text. Readers of snapshots ignore them. */
+/**
+ * Fields that a backup adds to the JSON of the metadata, under the key `backup`. Readers of
+ * snapshots ignore them.
+ */
 interface BackupFacts {
   /** Milliseconds since the Unix epoch. */
   readonly takenAtMs: number;

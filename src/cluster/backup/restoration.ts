@@ -1,10 +1,10 @@
 /**
- * Implements `backup restore`: writes a verified backup into `set-aside/` of an empty data
- * directory, as if a previous identity of the member had left it there. The next start of the
- * member restarts the cluster from it (raft/recovery/revival.ts). The identity file is written
- * first, so that after an interrupted restore, the member fails to start instead of treating the
- * directory as empty. A backup can also be restored as a test copy, which has another UUID, no
- * other masters and no data nodes.
+ * Implements `backup restore`: writes a verified backup into an empty data directory, below
+ * `set-aside/`, where a member keeps the data of its previous identities (member IDs). The next
+ * start of the member restarts the cluster from it (raft/recovery/revival.ts). The identity file is
+ * written first, so that after an interrupted restore, the member fails to start instead of
+ * treating the directory as empty. A backup can also be restored as a test copy, which has another
+ * UUID, no other masters and no data nodes.
  */
 import { newShard } from "../../state/shard-copies.js";
 import { join } from "node:path";
@@ -49,10 +49,10 @@ export async function restoreInto(
   const members = copyUuid === undefined ? head.meta.directory.members : [];
   const self = { memberId, nodeId, address: `${nodeId}:9300` };
   const former = members.find((one) => one.nodeId === nodeId) ?? self;
-  const known = members.length === 0 ? [self] : members;
+  const formerMembers = members.length === 0 ? [self] : members;
   const time = new Date(nowMs).toISOString().replace(/\..*$/, "Z").replaceAll(":", "-");
   const folderName = `${time}-${restoreReason}`;
-  const addresses = known.map((one) => one.address);
+  const addresses = formerMembers.map((one) => one.address);
   disk.makeDirectory(directory);
   writeIdentity(disk, directory, {
     memberId,
@@ -61,16 +61,16 @@ export async function restoreInto(
     revives: folderName,
     replaces: { memberId: former.memberId, reason: restoreReason, clusterUuid, addresses },
   });
-  const source = dataPaths(join(dataPaths(directory).setAside, folderName));
-  disk.makeDirectory(source.directory);
+  const setAside = dataPaths(join(dataPaths(directory).setAside, folderName));
+  disk.makeDirectory(setAside.directory);
   disk.syncDirectory(directory);
-  const founders = known.map((one) => ({
+  const founders = formerMembers.map((one) => ({
     memberId: one.memberId,
     nodeId: one.nodeId,
     address: one.address,
   }));
-  writeFormation(disk, source.directory, { clusterUuid, members: founders });
-  const snapshots = new SnapshotStore({ disk, directory: source.snapshots, clusterUuid });
+  writeFormation(disk, setAside.directory, { clusterUuid, members: founders });
+  const snapshots = new SnapshotStore({ disk, directory: setAside.snapshots, clusterUuid });
   if (copyUuid === undefined) await copyFile(disk, file, snapshots.receive(snapshotId(head)));
   else await writeTestCopy(snapshots, head, await testCopyOf({ disk, file, nowMs }, copyUuid));
 }

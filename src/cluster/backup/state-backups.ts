@@ -80,10 +80,10 @@ function* piecesOf(state: MachineState, meta: string): Generator<BackupPiece, un
   const header = { clusterUuid: cluster.clusterUuid, logIndex, term, meta: Buffer.from(meta) };
   yield { bytes: encoder.begin(header), itemsCount: 0 };
   for (const { text, itemsCount } of itemLines(cluster)) {
-    let left = itemsCount;
+    let unreportedCount = itemsCount;
     for (const bytes of encoder.body(Buffer.from(text, "utf8"))) {
-      yield { bytes, itemsCount: left };
-      left = 0;
+      yield { bytes, itemsCount: unreportedCount };
+      unreportedCount = 0;
     }
   }
   yield { bytes: Buffer.concat(encoder.end()), itemsCount: 0 };
@@ -93,6 +93,8 @@ function* piecesOf(state: MachineState, meta: string): Generator<BackupPiece, un
 /** Estimates the number of records without a loop over all shards. */
 function countItems(cluster: ClusterState): number {
   const { nodes, indices, tombstones, intents, tokens, templates, moves, backups } = cluster;
+  // The metadata and the settings are one record each, as are the lists of backups and of past
+  // settings unless they are empty.
   let count = 2 + Math.sign(backups.length) + Math.sign(cluster.settingsHistory.records.length);
   for (const map of [nodes, indices, tombstones, intents, tokens, templates, moves]) {
     count += map.size;

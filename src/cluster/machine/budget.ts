@@ -6,7 +6,6 @@
 import type { Clock, TimerHandle } from "../../base/clock.js";
 import type { CallOptions } from "../control-plane.js";
 
-/** Result of a wait that was ended by the deadline or the caller. */
 export type Expired = { readonly kind: "expired" };
 const expired: Expired = { kind: "expired" };
 
@@ -80,7 +79,7 @@ export class Budget {
     return waited === true;
   }
 
-  /** Releases the timer. Pending waits never resolve. */
+  /** After this call, pending waits never resolve. */
   close(): void {
     this.#timer?.cancel();
     this.#signal?.removeEventListener("abort", this.#onAbort);

@@ -1,7 +1,8 @@
 /**
- * Encodes the state machine for the state store, snapshots and backups. {@link MachineMeta} is one
- * JSON text; the items of the state (key-value pairs, see state/items.ts) are lines of JSON.
- * Everything read back is checked field by field and against the hash of the state.
+ * Encodes the state machine for the state store, snapshots and backups. {@link MachineMeta}, which
+ * includes the directory (list of members), is one JSON text; the items of the state (key-value
+ * pairs, see state/items.ts) are lines of JSON. Everything read back is checked field by field and
+ * against the hash of the state.
  */
 import { type ClusterState, initialState } from "../../state/model.js";
 import { hash as digest } from "node:crypto";
@@ -58,9 +59,9 @@ export function comparableHash({
   directory,
 }: Pick<MachineState, "hash" | "directory">): string {
   const known = directoryHashes.get(directory);
-  const names = known ?? digest("sha256", directoryText(directory), "hex").slice(0, 32);
-  if (known === undefined) directoryHashes.set(directory, names);
-  return `${hash}-${names}`;
+  const directoryHash = known ?? digest("sha256", directoryText(directory), "hex").slice(0, 32);
+  if (known === undefined) directoryHashes.set(directory, directoryHash);
+  return `${hash}-${directoryHash}`;
 }
 
 /**
@@ -79,19 +80,19 @@ export function comparablePosition(machine: Machine): ComparablePosition {
 }
 
 /**
- * Cache of the JSON for each list of members. The list rarely changes, and it is the longest part
- * of the text that `encodeMeta` returns.
+ * The list of members rarely changes, and it is the longest part of the text that `encodeMeta`
+ * returns.
  */
-const directoryParts = new WeakMap<Directory, string>();
+const directoryJsonCache = new WeakMap<Directory, string>();
 
 /** `membership` stays at the top level of the JSON, where release 0.1.0 reads it. */
 export function encodeMeta(meta: MachineMeta): string {
   const { directory, ...rest } = meta;
-  let part = directoryParts.get(directory);
+  let part = directoryJsonCache.get(directory);
   if (part === undefined) {
     const { membership, ...names } = directory;
     part = JSON.stringify({ membership, directory: names }).slice(1);
-    directoryParts.set(directory, part);
+    directoryJsonCache.set(directory, part);
   }
   return `${JSON.stringify(rest).slice(0, -1)},${part}`;
 }
@@ -269,7 +270,7 @@ export interface CollectedState {
 }
 
 /**
- * Items of a state, in pages. `hash` is set if the reader computes their hash; it is then valid
+ * Items of a state, in pages. `hash` is set if the source computes their hash; it is then valid
  * after the last page.
  */
 interface ItemSource {

@@ -55,6 +55,7 @@ export interface MachineState {
   readonly leader: EpochLeader;
   /** Time stamp of the last entry, in milliseconds since the Unix epoch. It never decreases. */
   readonly timeMs: number;
+  /** List of members. */
   readonly directory: Directory;
 }
 
@@ -68,7 +69,7 @@ export interface AppliedEntry {
   readonly isMembership: boolean;
 }
 
-const nothing: AppliedEntry = {
+const noEffect: AppliedEntry = {
   tag: undefined,
   result: undefined,
   delta: undefined,
@@ -92,13 +93,14 @@ export class Machine {
   readonly #hash: RollingHash;
   readonly commands: CommandBytes = new CommandBytes();
   #state: MachineState;
+  /** Lookup table from each data node to the shards that it holds. */
   #holdings: Holdings;
   #prepared: Prepared | undefined;
 
-  constructor(state: MachineState, h: TextHash) {
+  constructor(state: MachineState, hashText: TextHash) {
     this.#state = state;
     this.#holdings = Holdings.of(state.cluster);
-    this.#hash = new RollingHash(state.hash, h);
+    this.#hash = new RollingHash(state.hash, hashText);
   }
 
   get state(): MachineState {
@@ -154,7 +156,7 @@ export class Machine {
     if (entry.kind === "membership") return this.#applyMembership(entry);
     if (entry.data.length === 0) {
       this.#advance(entry, {});
-      return nothing;
+      return noEffect;
     }
     const prepared = this.#prepared;
     this.#prepared = undefined;
@@ -172,7 +174,7 @@ export class Machine {
     const directory = applyMembershipEntry(this.#state.directory, entry.data);
     if (typeof directory === "string") throw notUnderstood(entry, directory);
     this.#advance(entry, { directory });
-    return { ...nothing, isMembership: true };
+    return { ...noEffect, isMembership: true };
   }
 
   #startEpoch(entry: Entry, envelope: Envelope): AppliedEntry {
@@ -182,7 +184,7 @@ export class Machine {
     assert(leader.epoch >= this.#state.leader.epoch, "epochs never go back");
     const timeMs = Math.max(this.#state.timeMs, envelope.timeMs);
     this.#advance(entry, { leader, timeMs });
-    return { ...nothing, tag: envelope.tag, isEpochStart: true };
+    return { ...noEffect, tag: envelope.tag, isEpochStart: true };
   }
 
   #applyCommand(entry: Entry, envelope: Envelope): AppliedEntry {
@@ -202,16 +204,19 @@ export class Machine {
   #adopt(entry: Entry, { applied, timeMs, tag }: Outcome): AppliedEntry {
     const before = this.#state.cluster;
     this.#holdings.follow(applied.changes);
-    const moved = applied.state !== before;
-    assert(moved === applied.changes.length > 0, "changes exist if and only if the state changed");
-    if (!moved) {
+    const isChanged = applied.state !== before;
+    assert(
+      isChanged === applied.changes.length > 0,
+      "changes exist if and only if the state changed",
+    );
+    if (!isChanged) {
       this.#advance(entry, { timeMs });
-      return { ...nothing, tag, result: applied.result };
+      return { ...noEffect, tag, result: applied.result };
     }
     const delta: StateDelta = { before, after: applied.state, changes: applied.changes };
     this.#hash.add(delta);
     this.#advance(entry, { timeMs, cluster: applied.state });
-    return { ...nothing, tag, result: applied.result, delta };
+    return { ...noEffect, tag, result: applied.result, delta };
   }
 
   /** Avoids object spread on the whole state, which would compute its hash. */
@@ -293,13 +298,13 @@ interface Segment {
  * the hash of the version at which it was created, even after later changes.
  */
 class RollingHash {
-  readonly #h: TextHash;
+  readonly #hashText: TextHash;
   #segment: Segment;
   #changesCount = 0;
   #sink: ItemSink = () => undefined;
 
-  constructor(hash: StateHash, h: TextHash) {
-    this.#h = h;
+  constructor(hash: StateHash, hashText: TextHash) {
+    this.#hashText = hashText;
     this.#segment = beginAt(hash);
   }
 
@@ -321,23 +326,23 @@ class RollingHash {
     const { deltas } = this.#segment;
     deltas.push(pastOf(delta, deltas.at(-1)));
     this.#changesCount += delta.changes.length;
-    if (this.#changesCount >= unhashedChangesMax) this.#fold();
+    if (this.#changesCount >= unhashedChangesMax) this.#hashPendingDeltas();
   }
 
   reader(): () => StateHash {
     const segment = this.#segment;
     const count = segment.deltas.length;
     return () => {
-      if (segment === this.#segment && count === segment.deltas.length) this.#fold();
+      if (segment === this.#segment && count === segment.deltas.length) this.#hashPendingDeltas();
       return this.#hashAt(segment, count);
     };
   }
 
-  #fold(): void {
+  #hashPendingDeltas(): void {
     const segment = this.#segment;
     if (segment.deltas.length === 0) return;
     const items = itemDelta(...segment.deltas);
-    const hash = updateHash(segment.hashBefore, items, this.#h);
+    const hash = updateHash(segment.hashBefore, items, this.#hashText);
     segment.hashAfter = hash;
     this.restart(hash);
     this.#sink(items);
@@ -346,7 +351,7 @@ class RollingHash {
   #hashAt({ hashBefore, deltas, hashAfter }: Segment, count: number): StateHash {
     if (count === 0) return hashBefore;
     if (count === deltas.length && hashAfter !== undefined) return hashAfter;
-    return updateHash(hashBefore, itemDelta(...deltas.slice(0, count)), this.#h);
+    return updateHash(hashBefore, itemDelta(...deltas.slice(0, count)), this.#hashText);
   }
 }
 
@@ -363,7 +368,7 @@ export class ClusterTime {
   readonly #clock: Pick<Clock, "wallMs" | "monotonicMs">;
   readonly #machine: { readonly state: Pick<Machine["state"], "timeMs"> };
   #stampedMs = 0;
-  #seenAtMs = 0;
+  #stampSeenAtMs = 0;
 
   constructor(
     clock: Pick<Clock, "wallMs" | "monotonicMs">,
@@ -378,7 +383,7 @@ export class ClusterTime {
     const { timeMs } = this.#machine.state;
     if (timeMs === this.#stampedMs) return;
     this.#stampedMs = timeMs;
-    this.#seenAtMs = this.#clock.monotonicMs();
+    this.#stampSeenAtMs = this.#clock.monotonicMs();
   }
 
   /** Milliseconds by which cluster time is ahead of the wall clock of this member. */
@@ -389,13 +394,13 @@ export class ClusterTime {
   /** Milliseconds since the Unix epoch. */
   nowMs(): number {
     this.update();
-    const sinceMs = this.#clock.monotonicMs() - this.#seenAtMs;
+    const sinceMs = this.#clock.monotonicMs() - this.#stampSeenAtMs;
     const passedMs = Math.floor((sinceMs * paceAheadPercent) / 100);
     return Math.max(this.#clock.wallMs(), this.#stampedMs + passedMs);
   }
 }
 
-type Lived = Pick<MachineState, "cluster" | "leader">;
+type MoveState = Pick<MachineState, "cluster" | "leader">;
 
 /**
  * Returns true if masters on the backend `home` (Raft or Kubernetes) may append an entry of this
@@ -407,7 +412,7 @@ type Lived = Pick<MachineState, "cluster" | "leader">;
  * be appended only on the backend of the last leader. After a move, the state machine ignores
  * commands from the old backend, except for the one that cancels the move.
  */
-export function mayWrite({ cluster, leader }: Lived, home: Home, kind: EnvelopeKind): boolean {
+export function mayWrite({ cluster, leader }: MoveState, home: Home, kind: EnvelopeKind): boolean {
   if (leader.epoch === 0) return kind === "epoch";
   return homeOf(leader) === home || (kind === "epoch" && homeOf(cluster) === home);
 }
@@ -416,7 +421,7 @@ export function mayWrite({ cluster, leader }: Lived, home: Home, kind: EnvelopeK
  * Backend to which the cluster has moved from `home`. Undefined if it has not moved or is not
  * initialized yet.
  */
-export function movedTo({ cluster }: Pick<Lived, "cluster">, home: Home): Home | undefined {
+export function movedTo({ cluster }: Pick<MoveState, "cluster">, home: Home): Home | undefined {
   const actual = homeOf(cluster);
   return cluster.clusterUuid === "" || actual === home ? undefined : actual;
 }
@@ -425,7 +430,7 @@ export function movedTo({ cluster }: Pick<Lived, "cluster">, home: Home): Home |
  * Like {@link movedTo}, but only once the new backend has a leader, so that the move cannot be
  * cancelled.
  */
-export function moveFinishedTo({ cluster, leader }: Lived, home: Home): Home | undefined {
+export function moveFinishedTo({ cluster, leader }: MoveState, home: Home): Home | undefined {
   const actual = movedTo({ cluster }, home);
   return homeOf(leader) === actual ? actual : undefined;
 }

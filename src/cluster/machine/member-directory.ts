@@ -30,7 +30,6 @@ export interface MemberRecord extends PeerAddress {
    * is also true, the spare is a former voter, and gets its vote back after it has caught up.
    */
   readonly spare?: boolean;
-  /** Absent if no zone is configured. */
   readonly zone?: string;
 }
 
@@ -90,7 +89,8 @@ export function foundingDirectory(founders: readonly PeerAddress[]): Directory {
 
 /**
  * Directory of a cluster that restarts from the data of one member. That member has a new ID and is
- * the only voter. The others keep their IDs and are learners until they have caught up with it.
+ * the only voter. The others keep their IDs and are learners until they have caught up with it. A
+ * member is removed instead if a learner was replacing it, or if it has the address of `self`.
  */
 export function revivedDirectory(
   former: Directory,
@@ -223,7 +223,6 @@ function changedRecord(
   return { ...known, ...set, ...details };
 }
 
-/** Clears `promotes`, `replaces` and `spare` of a learner that has become a voter. */
 function asVoter(record: MemberRecord): MemberRecord {
   const { memberId, promotes, replaces, spare = false } = record;
   if (!promotes && replaces === noMember && !spare) return record;

@@ -23,6 +23,7 @@ export class WatchHub {
   readonly #watchers = new Set<Watcher>();
   #state: ClusterState;
   #history: PastDelta[] = [];
+  /** Position in `#history` of the oldest delta that has not been dropped. */
   #historyStart = 0;
   #historyBytes = 0;
 
@@ -39,7 +40,7 @@ export class WatchHub {
     assert(delta.after.version === delta.before.version + 1, "a delta increases the version by 1");
     this.#state = delta.after;
     this.#history.push(pastOf(delta, this.#history.at(-1)));
-    this.#historyBytes += weightOf(delta);
+    this.#historyBytes += bytesOf(delta);
     this.#trim();
     for (const watcher of [...this.#watchers]) {
       // A sink may close other watches.
@@ -49,9 +50,7 @@ export class WatchHub {
     }
   }
 
-  /**
-   * Replaces the whole state. Watchers with an older version receive the new state as a snapshot.
-   */
+  /** Watchers with an older version receive the new state as a snapshot. */
   replace(state: ClusterState): void {
     this.#state = state;
     this.#history = [];
@@ -104,7 +103,7 @@ export class WatchHub {
     ) {
       const oldest = this.#history[this.#historyStart];
       assert(oldest !== undefined, "a history over its bound is not empty");
-      this.#historyBytes -= weightOf(oldest);
+      this.#historyBytes -= bytesOf(oldest);
       this.#historyStart += 1;
     }
     // Releases memory when more than half of the array is unused, so that the cost per version is
@@ -116,12 +115,12 @@ export class WatchHub {
   }
 }
 
-function weightOf(delta: PastDelta): number {
+function bytesOf(delta: PastDelta): number {
   let bytes = changeBytesEstimate;
   for (const change of delta.changes) {
     bytes += changeBytesEstimate;
-    if (change.kind === "index") bytes += weightOfIndex(change.before, change.after);
-    if (change.kind === "tombstone") bytes += weightOfIndex(undefined, change.before?.kept);
+    if (change.kind === "index") bytes += bytesOfIndex(change.before, change.after);
+    if (change.kind === "tombstone") bytes += bytesOfIndex(undefined, change.before?.kept);
     if (change.kind === "template") {
       bytes += (change.before?.body.length ?? 0) + (change.after?.body.length ?? 0);
     }
@@ -133,26 +132,26 @@ function weightOf(delta: PastDelta): number {
  * Estimates the bytes of an index change, most of which are often mappings. Mappings and aliases
  * count only if the change replaces them, because otherwise both versions share the same object.
  */
-function weightOfIndex(before: IndexRecord | undefined, after: IndexRecord | undefined): number {
+function bytesOfIndex(before: IndexRecord | undefined, after: IndexRecord | undefined): number {
   let bytes = (after?.shards.length ?? 0) * changeBytesEstimate;
   if (before?.mappings !== after?.mappings) {
-    bytes += weightOfMappings(before?.mappings) + weightOfMappings(after?.mappings);
+    bytes += bytesOfMappings(before?.mappings) + bytesOfMappings(after?.mappings);
   }
   if (before?.aliases !== after?.aliases) {
-    bytes += weightOfAliases(before?.aliases) + weightOfAliases(after?.aliases);
+    bytes += bytesOfAliases(before?.aliases) + bytesOfAliases(after?.aliases);
   }
   return bytes;
 }
 
-function weightOfMappings(mappings: IndexRecord["mappings"] = {}): number {
+function bytesOfMappings(mappings: IndexRecord["mappings"] = {}): number {
   if (typeof mappings === "string") return mappings.length;
   let bytes = 0;
   for (const { properties } of Object.values(mappings)) {
-    bytes += fieldBytesEstimate + weightOfMappings(properties);
+    bytes += fieldBytesEstimate + bytesOfMappings(properties);
   }
   return bytes;
 }
 
-function weightOfAliases(aliases: IndexRecord["aliases"] = {}): number {
+function bytesOfAliases(aliases: IndexRecord["aliases"] = {}): number {
   return Object.values(aliases).reduce((bytes, filter) => bytes + filter.length, 0);
 }

@@ -80,7 +80,7 @@ export interface OpenDeps {
    */
   readonly onQuarantine?: () => void;
   /**
-   * Called if other masters invite this member to form a cluster. The callback must reopen the
+   * Runs if other masters call (invite) this member to form a cluster. The callback must reopen the
    * member with these peers. If absent, the member stays in its cluster of one.
    */
   readonly onCalled?: (founders: readonly string[]) => void;
