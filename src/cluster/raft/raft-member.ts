@@ -2,6 +2,10 @@
  * Implements {@link ClusterMember} on Raft: the daemon starts and stops a master through this
  * class. It opens its parts in this order and closes them in reverse: directory lock, identity,
  * Raft port, cluster discovery, log, snapshots, state store, Raft core, driver.
+ *
+ * The formation is the record of the cluster's UUID and its founders (initial members). A suspicion
+ * is the reason why this member's data is not trusted: a running member then stops serving
+ * (quarantine), and a starting one takes a new identity and rejoins (healing).
  */
 import { StateBackups } from "../backup/state-backups.js";
 import { initialState } from "../../state/model.js";
@@ -190,9 +194,9 @@ export class RaftMember implements ClusterMember {
   }
 
   /**
-   * Finds the cluster, restores the applied state and starts Raft once `listening` has resolved. A
-   * member with damaged data first waits for the leader of its cluster, then joins with a new
-   * identity.
+   * Finds the cluster and restores the applied state, then starts Raft once the caller's
+   * `listening` promise has resolved. A member with damaged data first waits for the leader of its
+   * cluster, then joins with a new identity.
    *
    * @throws FatalError 79 if the data must not be used.
    */
@@ -217,8 +221,8 @@ export class RaftMember implements ClusterMember {
     await this.#openedDir.ledger?.close();
     this.#formation = undefined;
     this.#waitsBecause = distrustText(suspicion);
-    const taken = { identity: this.#identity, suspicion, nonce: this.#nonce };
-    await healDirectory(taken, this.#options, {
+    const damaged = { identity: this.#identity, suspicion, nonce: this.#nonce };
+    await healDirectory(damaged, this.#options, {
       ...{ ...this.#deps, transport: this.#transport, signal: this.#stopped.signal },
       onWait: (why) => {
         this.#waitsBecause = `${distrustText(suspicion)}; waiting for a leader: ${why}`;
@@ -276,6 +280,10 @@ export class RaftMember implements ClusterMember {
     });
   }
 
+  /**
+   * Opens the log and the state, or returns undefined after leaving an empty cluster of one because
+   * this member is now configured to join others.
+   */
   async #restore(formation: FormationRecord): Promise<RunningMember | undefined> {
     const running = await this.#open(formation, false);
     await this.#listening;
@@ -326,7 +334,7 @@ export class RaftMember implements ClusterMember {
     return this.#isRemoved ? removedText : this.#waitsBecause;
   }
 
-  /** Undefined until Raft runs, like {@link standing} and {@link status}. */
+  /** Undefined until Raft runs, as are the results of {@link standing} and {@link status}. */
   get running(): Pick<RunningMember, "replica" | "machine"> | undefined {
     return this.#running;
   }
@@ -527,7 +535,10 @@ export class RaftMember implements ClusterMember {
     };
   }
 
-  /** True if this member would leave its empty cluster of one when invited. */
+  /**
+   * True if this member would leave its empty cluster of one (`givesWay`) when other founders
+   * invite it (`onCalled`).
+   */
   get #canLeaveOwnCluster(): boolean {
     const state = this.#running?.machine.state;
     if (this.#options.peers.length > 0 || state === undefined) return false;

@@ -1,6 +1,7 @@
 /**
- * Builds the parts of a member for raft-member.ts, once its cluster is known. It opens the files,
- * restores the state, and connects the Raft core to storage, network and periodic checks.
+ * Builds the parts of a member for raft-member.ts, once its cluster is known (`formation`: the UUID
+ * and the initial members). It opens the files, restores the state, and connects the Raft core to
+ * storage, network and periodic checks.
  */
 import { defaultRaftConfig } from "../../raft/limits.js";
 import { RaftNode } from "../../raft/node.js";
@@ -89,7 +90,7 @@ interface Part {
   close(): void;
 }
 
-/** Parts in start order, to be closed in reverse. */
+/** Returns the parts that run timers, in start order, to be closed in reverse. */
 export function partsOf({
   replica,
   selfCheck,
@@ -108,6 +109,7 @@ export function partsOf({
   return [loop, selfCheck, leaderAdmin, memberFinder, addressUpdater];
 }
 
+/** Returns the operations that data-trust.ts needs to stop a member whose data is damaged. */
 export function quarantined({ replica, leaderAdmin }: RunningMember): QuarantinedMember {
   return {
     view: () => replica.view(),

@@ -1,6 +1,8 @@
 /**
  * Runs membership changes on the leader: requests that member-admin.ts forwards, and the automatic
- * changes that replacement.ts selects.
+ * changes that replacement.ts selects at each check of the members (once a second). The directory
+ * is the replicated list of members, and a spare is a standby learner that can replace a lost
+ * voter.
  */
 import type { Clock, TimerHandle } from "../../../base/clock.js";
 import { MasterError } from "../../../base/errors.js";
@@ -74,10 +76,10 @@ export class LeaderAdmin {
   readonly #watch = new MemberWatch();
   #timer: TimerHandle | undefined;
   #isBusy = false;
-  #next: Decision | undefined;
+  #lastDecision: Decision | undefined;
   #lastChange: { readonly what: string; readonly atMs: number } | undefined;
   /** Last reason why an automatic change failed, so that each is logged once. */
-  #lastObstacle = "";
+  #lastFailure = "";
 
   constructor(deps: LeaderAdminDeps) {
     this.#deps = deps;
@@ -138,23 +140,24 @@ export class LeaderAdmin {
       };
     });
     const isJoint = directory.membership.votersOutgoing.length > 0;
-    const automaticChanges = replica.leader().isSelf ? this.#automaticChanges() : [];
+    const automaticChanges = replica.leader().isSelf ? this.#describeAutomaticChanges() : [];
     const { removed } = directory;
     const waitsForUpgrade =
-      this.#next?.kind === "none" && this.#next.reason === mixedReleasesReason && !this.#isComplete;
+      this.#lastDecision?.kind === "none" &&
+      this.#lastDecision.reason === mixedReleasesReason &&
+      !this.#areAllVotersReachable;
     return {
       ...{ clusterUuid, epoch: view.term, members, isJoint, removed, automaticChanges },
       ...(waitsForUpgrade && { waitsForUpgrade }),
     };
   }
 
-  /** True if all voters are reachable. */
-  get #isComplete(): boolean {
+  get #areAllVotersReachable(): boolean {
     const { voters } = this.#deps.replica.directory.membership;
     return voters.every((voter) => this.#isReachable(voter));
   }
 
-  #automaticChanges(): string[] {
+  #describeAutomaticChanges(): string[] {
     const { clock } = this.#deps;
     const texts: string[] = [];
     if (this.#lastChange !== undefined) {
@@ -162,8 +165,9 @@ export class LeaderAdmin {
       const ago = timeText((clock.monotonicMs() - atMs) / memberCheckIntervalMs);
       texts.push(`Last automatic change, ${ago} ago: ${what}.`);
     }
-    if (this.#isComplete || this.#next?.kind !== "none") return texts;
-    const { reason = "the leader must check all members first", earliestInChecks } = this.#next;
+    if (this.#areAllVotersReachable || this.#lastDecision?.kind !== "none") return texts;
+    const { reason = "the leader must check all members first", earliestInChecks } =
+      this.#lastDecision;
     const next =
       earliestInChecks === undefined
         ? "No automatic change is possible now"
@@ -211,6 +215,7 @@ export class LeaderAdmin {
         const view = this.#planView(request.origin);
         const plan = planRejoin(view, newcomer, request, isOldRunning);
         if (plan.kind !== "change" || request.reason !== emptyDiskReason) return plan;
+        // A master with an empty disk must wait until its previous identity counts as lost.
         const { awayChecks = 0 } = this.#watch.members.get(request.memberId) ?? {};
         const absence = { awayChecks, lostAfterChecks: this.#lostAfterChecks() };
         const message = emptyDiskProblem(view, request, absence);
@@ -224,8 +229,8 @@ export class LeaderAdmin {
         return planRemove(this.#planView(request.origin), request.memberId);
       case "promote": {
         const { memberId } = request;
-        const fares = this.#progressOf(memberId);
-        return planPromote(this.#planView(request.origin), memberId, fares, promoteLagEntriesMax);
+        const status = this.#progressOf(memberId);
+        return planPromote(this.#planView(request.origin), memberId, status, promoteLagEntriesMax);
       }
     }
   }
@@ -238,6 +243,7 @@ export class LeaderAdmin {
         return plan.memberId;
       case "handOver":
         await this.#handOver(budget);
+        // This error makes member-admin.ts send the request to the new leader.
         throw new MasterError("not_leader", "leadership was transferred before the change");
       case "change": {
         const { logIndex, term } = this.#propose(plan);
@@ -280,7 +286,7 @@ export class LeaderAdmin {
     const isDone = (): boolean =>
       replica.settled.logIndex >= logIndex &&
       replica.settled.directory.membership.votersOutgoing.length === 0;
-    const inTime = await this.#until(() => isDone() || !leads(), budget);
+    const inTime = await this.#waitUntil(() => isDone() || !leads(), budget);
     if (isDone() && leads()) return;
     if (!inTime) throw new MasterError("deadline", "the change did not take effect in time");
     throw new MasterError("leader_lost", "the leader changed during the operation");
@@ -322,12 +328,12 @@ export class LeaderAdmin {
         "wrong_state",
         `leadership was not transferred: ${transfer.reason ?? ""}`,
       );
-    const patience = new Budget({ deadlineMs: clock.monotonicMs() + successorWaitMs }, clock);
+    const transferWait = new Budget({ deadlineMs: clock.monotonicMs() + successorWaitMs }, clock);
     const { leader: selfId } = replica.driver.softState;
-    const hasGone = (): boolean =>
+    const hasNewLeader = (): boolean =>
       replica.driver.softState.leader !== selfId && replica.driver.softState.leader !== noMember;
-    const inTime = await this.#until(hasGone, patience);
-    patience.close();
+    const inTime = await this.#waitUntil(hasNewLeader, transferWait);
+    transferWait.close();
     if (inTime) return;
     if (budget.isOver) throw new MasterError("deadline", "leadership was not transferred in time");
     const label = labelOf(replica.directory, target);
@@ -335,23 +341,24 @@ export class LeaderAdmin {
   }
 
   /**
-   * The reachable voter with the longest log. A voter with a nearly full disk would transfer
-   * leadership again, so it is selected only if every member with enough space lags too far.
+   * Selects the next leader: the reachable voter with the longest log. A voter with a nearly full
+   * disk would transfer leadership again, so it is selected only if every member with enough space
+   * lags too far.
    */
   successor(): MemberId | undefined {
     const { replica, disks } = this.#deps;
     const { voters } = replica.directory.membership;
     const { progress, lastLogIndex } = replica.view();
-    const able = progress.filter(
+    const candidates = progress.filter(
       (one) =>
         voters.includes(one.member) &&
         one.member !== replica.identity.memberId &&
         this.#isReachable(one.member),
     );
-    const fits = ({ member, match }: ProgressView): boolean =>
+    const isGood = ({ member, match }: ProgressView): boolean =>
       disks.diskOf(member).diskLow !== true && lastLogIndex - match <= successorLagEntriesMax;
-    able.sort((a, b) => Number(fits(b)) - Number(fits(a)) || b.match - a.match);
-    return able[0]?.member;
+    candidates.sort((a, b) => Number(isGood(b)) - Number(isGood(a)) || b.match - a.match);
+    return candidates[0]?.member;
   }
 
   /** Promotes learners that have caught up, and replaces lost members. */
@@ -359,7 +366,7 @@ export class LeaderAdmin {
     const { replica, clock, logger } = this.#deps;
     if (!replica.leader().isSelf) {
       this.#watch.forget();
-      this.#next = undefined;
+      this.#lastDecision = undefined;
       this.#lastChange = undefined;
       return;
     }
@@ -369,14 +376,14 @@ export class LeaderAdmin {
     this.#runAutomatically(plan)
       .then(
         () => {
-          this.#lastObstacle = "";
+          this.#lastFailure = "";
           if (plan.kind !== "change") return;
           this.#lastChange = { what: plan.what, atMs: clock.monotonicMs() };
         },
         (thrown: unknown) => {
           const { code, message } = MasterError.from(thrown);
-          if (message === this.#lastObstacle) return;
-          this.#lastObstacle = message;
+          if (message === this.#lastFailure) return;
+          this.#lastFailure = message;
           logger.warn(
             { event: "promotion-waits", code, reason: message },
             "cannot change the members automatically yet",
@@ -389,19 +396,19 @@ export class LeaderAdmin {
   }
 
   /** Promoting a new learner that has caught up takes priority over other automatic changes. */
-  #nextPlan(sight: ReplacementInput): Plan | undefined {
+  #nextPlan(input: ReplacementInput): Plan | undefined {
     const { members } = this.#deps.replica.directory;
     const joined = members.find(({ memberId }) => {
-      const { isJoining = false, steadyChecks = 0 } = sight.members.get(memberId) ?? {};
+      const { isJoining = false, steadyChecks = 0 } = input.members.get(memberId) ?? {};
       return isJoining && steadyChecks >= steadyChecksMin;
     });
-    if (joined !== undefined) return planPromotion(sight.view, joined);
-    this.#next = nextChange(sight);
-    if (this.#next.kind === "change") return this.#next.plan;
+    if (joined !== undefined) return planPromotion(input.view, joined);
+    this.#lastDecision = nextChange(input);
+    if (this.#lastDecision.kind === "change") return this.#lastDecision.plan;
     const { transport } = this.#deps;
-    return planZones(sight.view, (memberId) => {
-      const facts = transport.factsOf(memberId);
-      return facts && (facts.zone ?? "");
+    return planZones(input.view, (memberId) => {
+      const reported = transport.factsOf(memberId);
+      return reported && (reported.zone ?? "");
     });
   }
 
@@ -416,7 +423,7 @@ export class LeaderAdmin {
     const { voters } = membership;
     const lostAfterChecks = this.#lostAfterChecks();
     this.#watch.check(observed, { lastLogIndex, voters, lostAfterChecks });
-    const sights = [...this.#watch.members].map(
+    const withReports = [...this.#watch.members].map(
       ([memberId, counts]): [MemberId, ObservedMember] => {
         const isDiskLow = disks.diskOf(memberId).diskLow === true;
         const release = transport.factsOf(memberId)?.release;
@@ -428,7 +435,7 @@ export class LeaderAdmin {
       lostAfterChecks,
       isBusy: this.#isBusy,
       checksSinceChange: this.#watch.checksSinceChange,
-      members: new Map(sights),
+      members: new Map(withReports),
     };
   }
 
@@ -466,7 +473,7 @@ export class LeaderAdmin {
   }
 
   /** Checks `condition` whenever the members or the leader change, and returns false on timeout. */
-  async #until(condition: () => boolean, budget: Budget): Promise<boolean> {
+  async #waitUntil(condition: () => boolean, budget: Budget): Promise<boolean> {
     const waited = await budget.wait<true>((resolve) => {
       const check = (): void => {
         if (condition()) resolve(true);
@@ -497,8 +504,8 @@ export class LeaderAdmin {
   }
 
   /**
-   * Returns the number of entries that a member lacks, based on its last report until this leader
-   * knows its match index.
+   * Returns the number of entries that a member lacks, using its `reported` last position while
+   * this leader does not know its match index.
    */
   #lagOf(progress: ProgressView | undefined, reported = { lastLogIndex: 0 }): number {
     const { lastLogIndex } = this.#deps.replica.view();

@@ -1,6 +1,7 @@
 /**
  * Handles members whose address has changed. Each member searches for its disconnected peers, and
- * the leader records their new addresses in the log.
+ * the leader records their new addresses in the log. A probe is a call that returns the identity
+ * and the cluster (`formation`) of the process at an address.
  */
 import { isIP } from "node:net";
 
@@ -50,8 +51,7 @@ export interface MemberFinderDeps {
  */
 export class MemberFinder {
   readonly #deps: MemberFinderDeps;
-  /** IDs of the members that have responded at an address. */
-  readonly #memberIdsAt = new Map<string, readonly MemberId[]>();
+  readonly #respondersAt = new Map<string, readonly MemberId[]>();
   #timer: TimerHandle | undefined;
   #isClosed = false;
 
@@ -76,14 +76,14 @@ export class MemberFinder {
     const { members } = known();
     const others = members.filter(({ memberId }) => memberId !== selfId);
     const connected = others.flatMap(({ memberId }) => transport.connectedAt(memberId) ?? []);
-    if (connected.length < others.length) this.#memberIdsAt.clear();
+    if (connected.length < others.length) this.#respondersAt.clear();
     const connectedAddresses = new Set(connected.map(comparableAddress));
     const memberIds = new Set([selfId, ...members.map(({ memberId }) => memberId)]);
     const addresses = members.map((one) => one.address);
     for (const address of new Set([...peers, ...others.map((one) => one.address)])) {
       // The address of a removed member is probed again, because a process with an empty disk may
       // start there.
-      const isFound = this.#memberIdsAt.get(address)?.every((id) => memberIds.has(id)) === true;
+      const isFound = this.#respondersAt.get(address)?.every((id) => memberIds.has(id)) === true;
       if (isFound || connectedAddresses.has(comparableAddress(address))) continue;
       this.#probe(address, addresses).catch(this.#deps.onFatal);
     }
@@ -99,7 +99,7 @@ export class MemberFinder {
     for (const one of ofThisCluster) this.#onMember(one);
     // The address must be probed again if its name also resolves to a host outside this cluster.
     if (ofThisCluster.length === 0 || ofThisCluster.length < found.length) return;
-    this.#memberIdsAt.set(
+    this.#respondersAt.set(
       searched,
       ofThisCluster.map(({ answer }) => answer.memberId),
     );
@@ -128,12 +128,15 @@ interface AddressUpdaterDeps {
 
 /**
  * Records the new address of a member that has moved, while this member leads. A recorded address
- * that still works is kept.
+ * that still works is kept, unless it is a loopback address.
  */
 export class AddressUpdater {
   readonly #deps: AddressUpdaterDeps;
-  /** Result of `#comparisonOf` when the recorded address of a member was last confirmed. */
-  readonly #confirmed = new Map<MemberId, string>();
+  /**
+   * Last result of `#mismatchOf` that required no update, so that the same mismatch is not probed
+   * again.
+   */
+  readonly #harmless = new Map<MemberId, string>();
   #timer: TimerHandle | undefined;
   #isClosed = false;
 
@@ -159,26 +162,27 @@ export class AddressUpdater {
   async #check(): Promise<void> {
     const directory = this.#deps.led();
     if (directory === undefined) {
-      this.#confirmed.clear();
+      this.#harmless.clear();
       return;
     }
     for (const record of directory.members) {
       const { memberId } = record;
-      const compared = this.#comparisonOf(record);
-      if (compared === undefined || this.#confirmed.get(memberId) === compared) continue;
+      const mismatch = this.#mismatchOf(record);
+      if (mismatch === undefined || this.#harmless.get(memberId) === mismatch) continue;
       const peerAddress = await this.#newAddressOf(record);
       if (this.#isClosed) return;
-      if (peerAddress === undefined) this.#confirmed.set(memberId, compared);
+      if (peerAddress === undefined) this.#harmless.set(memberId, mismatch);
       // If the leader rejects this update because another change runs, the next check repeats it.
       else await this.#deps.change({ kind: "update", memberId, peerAddress, origin: "leader" });
     }
   }
 
   /**
-   * Returns the recorded, the connected and the reported address of a member as one text, or
-   * undefined if the member is disconnected or connected at its recorded address.
+   * Returns one text with three addresses of a member (in the log, of its connection, and reported
+   * by the member), or undefined if the member is disconnected or connected at its recorded
+   * address.
    */
-  #comparisonOf({ memberId, address }: MemberRecord): string | undefined {
+  #mismatchOf({ memberId, address }: MemberRecord): string | undefined {
     const { selfId, transport } = this.#deps;
     const reported = transport.factsOf(memberId)?.peerAddress ?? "";
     const reached = memberId === selfId ? reported : transport.connectedAt(memberId);
@@ -190,6 +194,7 @@ export class AddressUpdater {
   async #newAddressOf({ memberId, address }: MemberRecord): Promise<string | undefined> {
     const { peers, transport } = this.#deps;
     const reported = transport.factsOf(memberId)?.peerAddress ?? "";
+    // A recorded loopback address is replaced even if it works here: other hosts cannot use it.
     const isRecordedAsLoopback = isLoopback(address) && reported !== "" && !isLoopback(reported);
     const isAtRecordedAddress = await this.#isMemberAt(address, memberId);
     if (isAtRecordedAddress && !isRecordedAsLoopback) return undefined;

@@ -1,7 +1,8 @@
 /**
- * Implements {@link MemberAdmin} on every member: forwards operations to the leader
- * (leader-admin.ts), and retries them if the leader changes. A request describes the intended
- * result, so after a lost response the list of members shows whether it was executed.
+ * Implements {@link MemberAdmin} (list, add or remove members, and so on) on every member: forwards
+ * operations to the leader (leader-admin.ts), and retries them if the leader changes. A request
+ * describes the intended result, so after a lost response the list of members shows whether it was
+ * executed.
  */
 import type { Clock } from "../../../base/clock.js";
 import { MasterError, type ErrorCode } from "../../../base/errors.js";
@@ -38,18 +39,18 @@ const transientCodes: ReadonlySet<string> = new Set<ErrorCode>(["not_leader", "n
 export class RaftMemberAdmin implements MemberAdmin {
   readonly #clock: Clock;
   readonly #parts: () => AdminParts | undefined;
-  readonly #waitsBecause: () => string | undefined;
+  readonly #noClusterReason: () => string | undefined;
   readonly #budgets = new Set<Budget>();
   #stopped = false;
 
   constructor(
     clock: Clock,
     parts: () => AdminParts | undefined,
-    waitsBecause: () => string | undefined,
+    noClusterReason: () => string | undefined,
   ) {
     this.#clock = clock;
     this.#parts = parts;
-    this.#waitsBecause = waitsBecause;
+    this.#noClusterReason = noClusterReason;
   }
 
   async members(options: CallOptions): Promise<MembersView> {
@@ -124,17 +125,17 @@ export class RaftMemberAdmin implements MemberAdmin {
 
   /** Fails early, because a member without a cluster has no leader until an administrator acts. */
   #throwIfWithoutCluster(): void {
-    const why = this.#parts() === undefined ? this.#waitsBecause() : undefined;
+    const why = this.#parts() === undefined ? this.#noClusterReason() : undefined;
     if (why !== undefined) throw new MasterError("no_leader", why);
   }
 
-  /** The outcome is unknown if any leader may have received the operation. */
+  /** Reports an unknown outcome if a leader (`firstLeader`) may have executed the operation. */
   #timeoutError(firstLeader: MemberId, lastError: string): MasterError {
     if (firstLeader !== noMember) {
       return new MasterError("deadline", "the result is unknown: check the member list");
     }
     return this.#stopped
-      ? new MasterError("stopping", this.#waitsBecause() ?? stoppingText)
+      ? new MasterError("stopping", this.#noClusterReason() ?? stoppingText)
       : new MasterError("no_leader", `no leader responded in time${lastError}`);
   }
 

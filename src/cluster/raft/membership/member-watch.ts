@@ -1,6 +1,8 @@
 /**
- * Counts for how many of the leader's periodic checks each member has been absent or has kept up.
- * replacement.ts bases automatic membership changes on these counts.
+ * Counts for how many of the leader's periodic checks each member has been absent (`awayChecks`),
+ * has kept up with the log (`steadyChecks`), or has waited as a new learner for its promotion
+ * (`joiningChecks`). replacement.ts bases automatic membership changes on these counts, and treats
+ * a member as lost when its `awayChecks` reach `lostAfterChecks`.
  */
 import type { MemberId } from "../../../raft/types.js";
 import { promoteLagEntriesMax } from "../../limits.js";
@@ -24,7 +26,7 @@ export class MemberWatch {
   #members = new Map<MemberId, Counts>();
   /** Last log position of the leader at the previous check, or undefined before the first. */
   #lastLogIndex: number | undefined;
-  #voters: string | undefined;
+  #previousVoters: string | undefined;
   #checksSinceChange = 0;
 
   get checksSinceChange(): number {
@@ -48,8 +50,8 @@ export class MemberWatch {
     const previousLogIndex = this.#lastLogIndex ?? lastLogIndex;
     this.#lastLogIndex = lastLogIndex;
     const voters = cluster.voters.join();
-    const isChanged = voters !== this.#voters;
-    this.#voters = voters;
+    const isChanged = voters !== this.#previousVoters;
+    this.#previousVoters = voters;
     this.#checksSinceChange = isChanged ? 0 : this.#checksSinceChange + 1;
     const members = observed.map((one): [MemberId, Counts] => {
       const { isJoining } = one;
@@ -69,7 +71,7 @@ export class MemberWatch {
   forget(): void {
     this.#members.clear();
     this.#lastLogIndex = undefined;
-    this.#voters = undefined;
+    this.#previousVoters = undefined;
   }
 }
 

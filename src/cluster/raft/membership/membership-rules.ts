@@ -1,6 +1,10 @@
 /**
  * Pure functions that validate a membership operation and turn it into a Raft configuration change.
  * leader-admin.ts runs the resulting {@link Plan}.
+ *
+ * The directory is the replicated list of member records. A new member (newcomer) always starts as
+ * a learner, and its record says what follows: with `promotes` it becomes a voter once it has
+ * caught up, `replaces` names the member that is then removed, and a `spare` stays on standby.
  */
 import { counted } from "../../../base/counted.js";
 import type { ErrorCode } from "../../../base/errors.js";
@@ -47,7 +51,7 @@ export interface PlanView {
   /** ID of the leader, which makes the plan. */
   readonly selfId: MemberId;
   readonly clusterUuid: string;
-  /** Feature version of the cluster (default: 1). */
+  /** Feature version of the cluster, which enables newer kinds of log entries (default: 1). */
   readonly featureVersion?: number;
   /** Feature version that new members must support (default: `featureVersion`). */
   readonly requiredVersion?: number;
@@ -108,12 +112,12 @@ export function planReplace(
   const address = request.peerAddress;
   const refusal = refuseNewcomer(view, newcomer, { address, old });
   if (refusal !== undefined) return refusal;
-  const rival = view.directory.members.find((member) => member.replaces === old.memberId);
-  if (rival !== undefined) {
-    const message = `${labelOf(view.directory, rival.memberId)} already replaces ${old.nodeId}: remove it first`;
+  const earlier = view.directory.members.find((member) => member.replaces === old.memberId);
+  if (earlier !== undefined) {
+    const message = `${labelOf(view.directory, earlier.memberId)} already replaces ${old.nodeId}: remove it first`;
     return { kind: "refuse", code: "wrong_state", message };
   }
-  return placeInStead(view, old, recordFor(view, newcomer, address));
+  return planToReplace(view, old, recordFor(view, newcomer, address));
 }
 
 /**
@@ -152,8 +156,8 @@ export function planRejoin(
   // An earlier rejoin may have added a learner that is not promoted yet. If it has the same
   // address, the new identity replaces that learner.
   const earlier = directory.members.find((member) => member.replaces === memberId);
-  if (earlier === undefined) return placeInStead(view, old, add);
-  if (isSame(earlier.address, peerAddress)) return placeInStead(view, earlier, add);
+  if (earlier === undefined) return planToReplace(view, old, add);
+  if (isSame(earlier.address, peerAddress)) return planToReplace(view, earlier, add);
   const message = `${labelOf(directory, earlier.memberId)} at ${earlier.address} already replaces ${old.nodeId}`;
   return { kind: "refuse", code: "wrong_state", message };
 }
@@ -190,10 +194,9 @@ export function planPromote(
   return { kind: "change", change, memberId, what };
 }
 
-/** `found` is the member that responds at the new address. */
 export function planUpdate(
   view: PlanView,
-  found: Pick<ProbeAnswer, "memberId" | "nodeId">,
+  atNewAddress: Pick<ProbeAnswer, "memberId" | "nodeId">,
   request: Extract<MemberRequest, { kind: "update" }>,
 ): Plan {
   const { directory } = view;
@@ -202,8 +205,8 @@ export function planUpdate(
   if (record === undefined) return unknownMember(directory, memberId);
   if (record.address === address) return { kind: "done", memberId };
   const label = labelOf(directory, memberId);
-  if (found.memberId !== memberId) {
-    const who = `${found.nodeId} (id ${String(found.memberId)})`;
+  if (atNewAddress.memberId !== memberId) {
+    const who = `${atNewAddress.nodeId} (id ${String(atNewAddress.memberId)})`;
     const message = `the member at ${address} is ${who}, not ${label}`;
     return { kind: "refuse", code: "invalid_argument", message };
   }
@@ -292,13 +295,13 @@ export function quorumProblem(
   const isSame = voters.length === before.length && voters.every((id) => before.includes(id));
   if (isSame && votersOutgoing.length === 0) return undefined;
   const note = planned.what;
-  const problem = halfProblem(directory, voters, isReachable);
+  const problem = majorityProblem(directory, voters, isReachable);
   if (problem !== undefined) return `${note} leaves the voters ${problem}`;
-  const outgoing = halfProblem(directory, votersOutgoing, isReachable);
+  const outgoing = majorityProblem(directory, votersOutgoing, isReachable);
   return outgoing === undefined ? undefined : `${note} requires the current voters ${outgoing}`;
 }
 
-function halfProblem(
+function majorityProblem(
   directory: Directory,
   voters: readonly MemberId[],
   isReachable: (member: MemberId) => boolean,
@@ -308,11 +311,11 @@ function halfProblem(
   if (reachable.length >= needed) return undefined;
   const names = (members: readonly MemberId[]): string =>
     members.map((member) => labelOf(directory, member)).join(", ");
-  const isThere =
+  const status =
     reachable.length === 0
       ? "none is reachable"
       : `only ${names(reachable)} ${reachable.length === 1 ? "is" : "are"} reachable`;
-  return `${names(voters)}: ${String(needed)} of ${String(voters.length)} are required, ${isThere}`;
+  return `${names(voters)}: ${String(needed)} of ${String(voters.length)} are required, ${status}`;
 }
 
 export interface StateBefore {
@@ -395,12 +398,12 @@ export function subjectOf(
 /** A member that lacks the cluster's feature version would exit at the first entry that uses it. */
 function refuseOutdated(
   { featureVersion = 1, requiredVersion = featureVersion }: PlanView,
-  { nodeId, featureVersion: knows = 1 }: ProbeAnswer,
+  { nodeId, featureVersion: supported = 1 }: ProbeAnswer,
   address: string,
 ): Extract<Plan, { kind: "refuse" }> | undefined {
-  if (knows >= requiredVersion) return undefined;
+  if (supported >= requiredVersion) return undefined;
   const message =
-    `${nodeId} at ${address} supports feature versions up to ${String(knows)}, ` +
+    `${nodeId} at ${address} supports feature versions up to ${String(supported)}, ` +
     `but this cluster has ${String(requiredVersion)}: start it with the release of the other members`;
   return { kind: "refuse", code: "wrong_state", message };
 }
@@ -447,17 +450,17 @@ function refuseNewcomer(
       `the member at ${namesake.address} already has node ID ${nodeId}: give the new one another --node-id`,
     );
   }
-  const neighbour = others.find((member) => isSame(member.address, address));
-  if (neighbour !== undefined) {
+  const sameAddress = others.find((member) => isSame(member.address, address));
+  if (sameAddress !== undefined) {
     return refuse(
       "invalid_argument",
-      `${neighbour.nodeId} already has the address ${address}: replace that member`,
+      `${sameAddress.nodeId} already has the address ${address}: replace that member`,
     );
   }
-  const hidden = others.find((member) => isLoopback(member.address) && !isLoopback(address));
-  if (hidden !== undefined) {
-    const where = `${hidden.nodeId} is recorded at ${hidden.address}, which ${nodeId} cannot reach`;
-    const remedy = `\`quidditch-admin member update ${hidden.nodeId} HOST:PORT\``;
+  const local = others.find((member) => isLoopback(member.address) && !isLoopback(address));
+  if (local !== undefined) {
+    const where = `${local.nodeId} is recorded at ${local.address}, which ${nodeId} cannot reach`;
+    const remedy = `\`quidditch-admin member update ${local.nodeId} HOST:PORT\``;
     return refuse("wrong_state", `${where}: update its address first (${remedy})`);
   }
   if (others.length >= clusterMembersMax) {
@@ -474,10 +477,10 @@ function isSame(address: string, other: string): boolean {
 }
 
 /**
- * Plans to replace `old`. A voter stays until its replacement has caught up. A learner is replaced
+ * An `old` voter stays until its replacement has caught up. An `old` learner is replaced
  * immediately.
  */
-function placeInStead(
+function planToReplace(
   view: PlanView,
   old: MemberRecord,
   newcomer: Pick<MemberRecord, "memberId" | "nodeId" | "address" | "zone">,
@@ -505,6 +508,7 @@ function addLearner(view: PlanView, add: MemberRecord, what: string): Plan {
   return { kind: "change", change, memberId: add.memberId, what };
 }
 
+/** Encodes the changes of the member records, which the Raft change carries as its `context`. */
 export function noteFor(
   { origin = "leader" }: PlanView,
   what: string,
@@ -537,6 +541,6 @@ export function canStop(
 ): boolean {
   if ([...refusers].some((refuser) => recordOf(directory, refuser) === undefined)) return true;
   const staying = directory.membership.voters.filter((voter) => voter !== selfId);
-  const knows = (voter: MemberId): false | undefined => (refusers.has(voter) ? false : undefined);
-  return staying.length > 0 && voteResult(staying, [], knows) === "lost";
+  const voteOf = (voter: MemberId): false | undefined => (refusers.has(voter) ? false : undefined);
+  return staying.length > 0 && voteResult(staying, [], voteOf) === "lost";
 }

@@ -1,7 +1,7 @@
 /**
  * Decides on automatic membership changes: a spare (a standby learner) takes the vote of a lost
- * member, and members that return get their votes back. The leader calls {@link nextChange} at each
- * of its checks of the members, once a second.
+ * (long absent) member, and members that return get their votes back. The leader calls
+ * {@link nextChange} at each of its checks of the members, once a second.
  *
  * Rules 1 to 3 can prevent every change. Of rules 4 to 8, the first that applies decides:
  *
@@ -14,7 +14,7 @@
  * 4. Swap: a steady spare (one that has kept up long enough) takes the vote of a lost member.
  * 5. Shrink: without a steady spare, lost members lose their votes if the cluster then tolerates
  *    one more failure.
- * 6. Pass on: a steady spare inherits the right of a lost learner to become a voter.
+ * 6. Pass on: a steady spare inherits the right of a lost learner to become a voter (`promotes`).
  * 7. Grow: members that have lost their votes get them back once they are steady.
  * 8. Spread: a steady spare in a zone without voters takes a vote from a zone with several.
  *
@@ -54,7 +54,6 @@ export interface ObservedMember {
   /** Last log position that it has confirmed. */
   readonly match: number;
   readonly isDiskLow: boolean;
-  /** Software release of the member, or undefined if the member has not reported it. */
   readonly release: string | undefined;
 }
 
@@ -79,7 +78,7 @@ export type Decision =
   /** `reason` tells operators why nothing changes, and is absent if there is nothing to report. */
   | { readonly kind: "none"; readonly reason?: string; readonly earliestInChecks?: number };
 
-type Found = Extract<Decision, { kind: "change" }>;
+type Change = Extract<Decision, { kind: "change" }>;
 
 interface Member extends ObservedMember {
   readonly record: MemberRecord;
@@ -87,16 +86,16 @@ interface Member extends ObservedMember {
   readonly isVoter: boolean;
 }
 
-export function nextChange(sight: ReplacementInput): Decision {
-  const members = membersIn(sight);
-  const obstacle = obstacleTo(sight, members);
+export function nextChange(input: ReplacementInput): Decision {
+  const members = membersIn(input);
+  const obstacle = obstacleTo(input, members);
   if (obstacle !== undefined) return { kind: "none", reason: obstacle };
-  const rules = sight.lostAfterChecks === 0 ? [grow] : [swap, shrink, passOn, grow, spread];
+  const rules = input.lostAfterChecks === 0 ? [grow] : [swap, shrink, passOn, grow, spread];
   for (const rule of rules) {
-    const found = rule(sight, members);
-    if (found !== undefined) return withMajority(found, sight);
+    const found = rule(input, members);
+    if (found !== undefined) return withMajority(found, input);
   }
-  return { kind: "none", ...outlook(sight, members) };
+  return { kind: "none", ...explainAwayVoter(input, members) };
 }
 
 /** Members that can take a vote, the best one first. */
@@ -137,8 +136,8 @@ function lostOf({ lostAfterChecks }: ReplacementInput, members: readonly Member[
 }
 
 /** Rules 1 and 2. */
-function obstacleTo(sight: ReplacementInput, members: readonly Member[]): string | undefined {
-  const { view, isBusy, lostAfterChecks } = sight;
+function obstacleTo(input: ReplacementInput, members: readonly Member[]): string | undefined {
+  const { view, isBusy, lostAfterChecks } = input;
   const { featureVersion = 1, directory } = view;
   if (!isEnabled({ featureVersion }, "spares")) {
     return "lost masters are replaced only after you run `quidditch-admin upgrade finish`";
@@ -156,7 +155,7 @@ function obstacleTo(sight: ReplacementInput, members: readonly Member[]): string
 }
 
 /** Rule 3. */
-function withMajority(found: Found, { view, members }: ReplacementInput): Decision {
+function withMajority(found: Change, { view, members }: ReplacementInput): Decision {
   const { membership } = view.directory;
   const outcome = changeMembership(membership, found.plan.change);
   const halves = outcome.ok ? [membership.voters, outcome.membership.voters] : [[]];
@@ -168,9 +167,12 @@ function withMajority(found: Found, { view, members }: ReplacementInput): Decisi
   return { kind: "none", reason: `${found.plan.what} waits until most voters keep up` };
 }
 
-/** Rule 4. */
-function swap(sight: ReplacementInput, members: readonly Member[]): Found | undefined {
-  const [lost] = lostOf(sight, members).filter(({ isVoter }) => isVoter);
+/**
+ * Rule 4. Prefers a spare in the zone of the lost voter, then one in the zone with the fewest
+ * voters, then one with `promotes`.
+ */
+function swap(input: ReplacementInput, members: readonly Member[]): Change | undefined {
+  const [lost] = lostOf(input, members).filter(({ isVoter }) => isVoter);
   if (lost === undefined) return undefined;
   const votersIn = (zone: string | undefined): number =>
     members.filter((one) => one.isVoter && one !== lost && one.record.zone === zone).length;
@@ -179,9 +181,9 @@ function swap(sight: ReplacementInput, members: readonly Member[]): Found | unde
     votersIn(zone),
     promotes ? 0 : 1,
   ];
-  const [spare] = steadySpares(sight, members).sort((a, b) => compareRanks(rank(a), rank(b)));
+  const [spare] = steadySpares(input, members).sort((a, b) => compareRanks(rank(a), rank(b)));
   if (spare === undefined) return undefined;
-  return { kind: "change", rule: 4, plan: planSwap(sight.view, lost.record, spare.record) };
+  return { kind: "change", rule: 4, plan: planSwap(input.view, lost.record, spare.record) };
 }
 
 function compareRanks(a: readonly number[], b: readonly number[]): number {
@@ -193,38 +195,41 @@ function compareRanks(a: readonly number[], b: readonly number[]): number {
  * Rule 5. Demotes two voters if their number is odd, because demoting one would not lower the
  * quorum.
  */
-function shrink(sight: ReplacementInput, members: readonly Member[]): Found | undefined {
+function shrink(input: ReplacementInput, members: readonly Member[]): Change | undefined {
   const votersCount = members.filter(({ isVoter }) => isVoter).length;
   const count = votersCount % 2 === 0 ? 1 : 2;
-  const lost = lostOf(sight, members).filter(({ isVoter }) => isVoter);
+  const lost = lostOf(input, members).filter(({ isVoter }) => isVoter);
   if (lost.length < count || votersCount - count < automaticVotersMin) return undefined;
   const records = lost.slice(0, count).map(({ record }) => record);
-  return { kind: "change", rule: 5, plan: planDemotion(sight.view, records) };
+  return { kind: "change", rule: 5, plan: planDemotion(input.view, records) };
 }
 
 /**
  * Rule 6. The lost member may be a joining one: after `cluster revive` or a restore from a backup,
  * all former voters are joining.
  */
-function passOn(sight: ReplacementInput, members: readonly Member[]): Found | undefined {
-  const lost = lostOf(sight, members).find(
+function passOn(input: ReplacementInput, members: readonly Member[]): Change | undefined {
+  const lost = lostOf(input, members).find(
     ({ record, isVoter }) => !isVoter && record.promotes && record.replaces === noMember,
   );
-  const spare = steadySpares(sight, members).find(({ record }) => !record.promotes);
+  const spare = steadySpares(input, members).find(({ record }) => !record.promotes);
   if (lost === undefined || spare === undefined) return undefined;
-  return { kind: "change", rule: 6, plan: planPassOn(sight.view, lost.record, spare.record) };
+  return { kind: "change", rule: 6, plan: planPassOn(input.view, lost.record, spare.record) };
 }
 
-/** Rule 7. Avoids an even number of voters, which tolerates no additional failure. */
-function grow(sight: ReplacementInput, members: readonly Member[]): Found | undefined {
-  const steady = steadySpares(sight, members).filter(({ record }) => record.promotes);
+/**
+ * Rule 7. Avoids an even number of voters, which tolerates no additional failure, unless the
+ * operator has configured that number.
+ */
+function grow(input: ReplacementInput, members: readonly Member[]): Change | undefined {
+  const steady = steadySpares(input, members).filter(({ record }) => record.promotes);
   const votersCount = members.filter(({ isVoter }) => isVoter).length;
-  const intended = intendedVotersCount(sight.view.directory);
+  const intended = intendedVotersCount(input.view.directory);
   for (let count = steady.length; count > 0; count -= 1) {
     const total = votersCount + count;
     if (total % 2 === 0 && total !== intended) continue;
     const records = steady.slice(0, count).map(({ record }) => record);
-    return { kind: "change", rule: 7, plan: planReturn(sight.view, records) };
+    return { kind: "change", rule: 7, plan: planReturn(input.view, records) };
   }
   return undefined;
 }
@@ -239,17 +244,17 @@ function intendedVotersCount({ members, membership }: Directory): number {
 }
 
 /** Rule 8. The leader keeps its vote. */
-function spread(sight: ReplacementInput, members: readonly Member[]): Found | undefined {
-  const { lostAfterChecks, checksSinceChange, view } = sight;
+function spread(input: ReplacementInput, members: readonly Member[]): Change | undefined {
+  const { lostAfterChecks, checksSinceChange, view } = input;
   const voters = members.filter(({ isVoter }) => isVoter);
   if (checksSinceChange < lostAfterChecks || voters.some(({ isAway }) => isAway)) return undefined;
   const votersIn = (zone: string | undefined): number =>
     zone === undefined ? 0 : voters.filter(({ record }) => record.zone === zone).length;
-  const spare = steadySpares(sight, members).find(
+  const spare = steadySpares(input, members).find(
     ({ record: { zone }, steadyChecks }) =>
       zone !== undefined && votersIn(zone) === 0 && steadyChecks >= lostAfterChecks,
   );
-  const [giving] = voters
+  const [donor] = voters
     .filter(({ record, memberId }) => memberId !== view.selfId && votersIn(record.zone) > 1)
     .sort(
       (a, b) =>
@@ -257,16 +262,15 @@ function spread(sight: ReplacementInput, members: readonly Member[]): Found | un
         a.match - b.match ||
         b.memberId - a.memberId,
     );
-  if (spare === undefined || giving === undefined) return undefined;
-  return { kind: "change", rule: 8, plan: planSwap(view, giving.record, spare.record) };
+  if (spare === undefined || donor === undefined) return undefined;
+  return { kind: "change", rule: 8, plan: planSwap(view, donor.record, spare.record) };
 }
 
-/** Describes the member that is replaced next, or why none can be. */
-function outlook(
-  sight: ReplacementInput,
+function explainAwayVoter(
+  input: ReplacementInput,
   members: readonly Member[],
 ): { readonly reason?: string; readonly earliestInChecks?: number } {
-  const { lostAfterChecks, view } = sight;
+  const { lostAfterChecks, view } = input;
   const [away] = members
     .filter(({ isVoter, isAway }) => isVoter && isAway)
     .sort((a, b) => b.awayChecks - a.awayChecks || a.memberId - b.memberId);
@@ -277,7 +281,7 @@ function outlook(
     return { reason: `${label} does not respond, and ${off}` };
   }
   const spares = members.filter(({ record, isVoter }) => record.spare === true && !isVoter);
-  const ready = steadySpares(sight, members).length;
+  const ready = steadySpares(input, members).length;
   const found =
     spares.length === 0
       ? "there is no spare"

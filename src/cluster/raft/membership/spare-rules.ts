@@ -1,7 +1,9 @@
 /**
  * Plans the membership changes that involve spares (standby learners). replacement.ts decides when
- * the leader proposes them. A "suspended vote" belongs to a former voter that is now a spare with
- * `promotes`: that member becomes a voter again when it is back and has caught up.
+ * the leader proposes them. The leader checks the members once a second, and a member is lost once
+ * it has been absent for `lostAfterChecks` checks (0: never). A "suspended vote" belongs to a
+ * former voter that is now a spare with `promotes`: that member becomes a voter again when it is
+ * back and has caught up.
  */
 import { assert } from "../../../base/assert.js";
 import { counted } from "../../../base/counted.js";

@@ -1,7 +1,8 @@
 /**
- * Activates new feature versions, which enable new kinds of log entries. Members exchange the
- * newest version that they support when they connect. The leader checks all members before it
- * appends the command `cluster.upgrade`, because a member that does not support an entry must stop.
+ * Activates new feature versions, which enable new kinds of log entries. When members connect, each
+ * reports the newest version that it supports (`knows`, read with `factsOf`). The leader checks all
+ * members before it appends the command `cluster.upgrade`, because a member that does not support
+ * an entry must stop.
  */
 import { MasterError, type ErrorCode } from "../../../base/errors.js";
 import type { Logger } from "../../../base/log.js";
@@ -20,6 +21,7 @@ import { labelOf } from "./membership-rules.js";
 export interface UpgradesDeps {
   readonly replica: () => Replica;
   readonly transport: Pick<Transport, "factsOf">;
+  /** True while a membership change runs. */
   readonly isChanging: () => boolean;
   readonly logger: Logger;
 }
@@ -77,8 +79,8 @@ export class Upgrades {
   }
 
   /**
-   * Returns a rejection, or undefined if the upgrade is allowed. If it is allowed, this method
-   * raises {@link required}, because the caller appends the command next.
+   * Returns a rejection, or undefined if the leader may activate `featureVersion`. In the second
+   * case, this method raises {@link required}, because the caller appends the command next.
    */
   refuse(featureVersion: number): Extract<ForwardResult, { accepted: false }> | undefined {
     const rejection = (

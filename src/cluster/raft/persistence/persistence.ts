@@ -55,7 +55,7 @@ export class Persistence {
    * full disk, and infinite after `close`.
    */
   #nextTryMs = Number.NEGATIVE_INFINITY;
-  #taking: Promise<void> | undefined;
+  #snapshotJob: Promise<void> | undefined;
   #installed: { readonly state: MachineState; readonly mark: AppliedMark } | undefined;
 
   constructor(deps: PersistenceDeps, lastSnapshot: SnapshotSize, applied: readonly Entry[]) {
@@ -68,7 +68,7 @@ export class Persistence {
     }
     this.#writer = new StoreWriter(deps.store, {
       clock: deps.clock,
-      markOf: () => this.#mark(),
+      markOf: () => this.#appliedMark(),
       onError: deps.onError,
     });
     deps.machine.onItems((items) => {
@@ -84,10 +84,12 @@ export class Persistence {
 
   onBatchApplied(): void {
     const { policy } = this.#deps;
+    // A snapshot also waits until the log has grown by the size of the last snapshot, so that a
+    // large state is not rewritten for a few entries.
     const due =
       (this.#entriesSince >= policy.entriesCount || this.#bytesSince >= policy.logBytes) &&
       this.#bytesSince >= this.#lastSnapshot.bytes;
-    if (due || this.#isLastDamaged) this.#takeSoon();
+    if (due || this.#isLastDamaged) this.#startSnapshot();
   }
 
   /**
@@ -103,22 +105,22 @@ export class Persistence {
       );
       if (logIndex !== this.#lastSnapshot.logIndex) return;
       this.#isLastDamaged = true;
-      this.#takeSoon();
+      this.#startSnapshot();
     });
   }
 
-  #takeSoon(): void {
-    if (this.#taking !== undefined || this.#deps.clock.monotonicMs() < this.#nextTryMs) return;
-    this.#taking = this.#take()
+  #startSnapshot(): void {
+    if (this.#snapshotJob !== undefined || this.#deps.clock.monotonicMs() < this.#nextTryMs) return;
+    this.#snapshotJob = this.#takeSnapshot()
       .catch((thrown: unknown) => {
         this.#deps.onError(thrown);
       })
       .finally(() => {
-        this.#taking = undefined;
+        this.#snapshotJob = undefined;
       });
   }
 
-  /** A snapshot of the leader has replaced the state, but the log has not recorded it yet. */
+  /** Called when the leader's snapshot has replaced the state, before the log has recorded that. */
   onInstalled(state: MachineState): void {
     this.#entriesSince = 0;
     this.#bytesSince = 0;
@@ -149,17 +151,17 @@ export class Persistence {
    * Waits for a running snapshot and writes the remaining changes. No snapshot starts afterwards.
    */
   async close(): Promise<void> {
-    await this.#taking;
+    await this.#snapshotJob;
     this.#nextTryMs = Number.POSITIVE_INFINITY;
     await this.#writer.close();
   }
 
-  #mark(): AppliedMark {
+  #appliedMark(): AppliedMark {
     const state = this.#deps.machine.state;
     return markOf(state, metaOf(state, this.#deps.clusterUuid));
   }
 
-  async #take(): Promise<void> {
+  async #takeSnapshot(): Promise<void> {
     const { wal, log, clock } = this.#deps;
     const state = this.#deps.machine.state;
     const { logIndex, term, directory } = state;
@@ -233,8 +235,9 @@ export interface ItemStore {
 
 /**
  * Writes applied changes to the state store with a short delay. Each batch contains all items
- * changed since the last one, the applied position and the state hash. Batches are atomic and
- * written one at a time. A crash may lose the last batches; they are restored from the log.
+ * (key-value pairs) changed since the last one, and an {@link AppliedMark}: the applied position
+ * and the state hash. Batches are atomic and written one at a time. A crash may lose the last
+ * batches; they are restored from the log.
  */
 export class StoreWriter {
   readonly #store: ItemStore;
@@ -290,7 +293,7 @@ export class StoreWriter {
     });
   }
 
-  /** Writes all applied changes. With `sync`, resolves once they are durable. */
+  /** With `sync`, resolves once all applied changes are durable. */
   async flush(options: { readonly sync: boolean }): Promise<void> {
     this.#timer?.cancel();
     this.#timer = undefined;

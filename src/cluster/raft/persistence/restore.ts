@@ -1,7 +1,7 @@
 /**
- * Restores the applied state when a member starts: from the state store (LevelDB) if it is intact,
- * else from the newest valid snapshot, else from the empty state. Later log entries are applied
- * again once they are committed.
+ * Restores the applied state (the state machine) when a member starts: from the state store
+ * (LevelDB) if it is intact, else from the newest valid snapshot, else from the empty state. Later
+ * log entries are applied again once they are committed.
  */
 import { on } from "node:events";
 import { Worker } from "node:worker_threads";
@@ -75,7 +75,7 @@ export class Stores {
     this.#log = log;
   }
 
-  /** Position and size of the newest snapshot. Valid after {@link load}. */
+  /** Valid after {@link load}. */
   get newestSnapshot(): { logIndex: number; bytes: number } {
     return this.#newest;
   }
@@ -84,24 +84,27 @@ export class Stores {
    * Reads the state store and the newest valid snapshot. Damaged files are skipped with a warning.
    */
   async load(): Promise<SavedStates> {
-    const doubts: string[] = [];
-    const stored = await this.#loadStore(doubts);
-    const snapshot = await this.#loadSnapshot(doubts, stored?.logIndex ?? 0);
+    const problems: string[] = [];
+    const stored = await this.#loadStore(problems);
+    const snapshot = await this.#loadSnapshot(problems, stored?.logIndex ?? 0);
     if (snapshot !== undefined) {
       this.#newest = { logIndex: snapshot.logIndex, bytes: snapshot.bytes };
     }
-    for (const reason of doubts) {
+    for (const reason of problems) {
       this.#log.warn({ event: "state-rebuild", reason }, "rebuilding a part of the state");
     }
     const witnesses: LogWitness[] = [];
     if (stored !== undefined) {
       witnesses.push({ source: "the state store", logIndex: stored.logIndex });
     }
-    const lacking = doubts.join("; ") || `there is no snapshot in ${this.snapshots.directory}`;
+    const lacking = problems.join("; ") || `there is no snapshot in ${this.snapshots.directory}`;
     return { stored, snapshot, lacking, witnesses };
   }
 
-  /** Rewrites the store if it does not hold `state`, so that later changes can be added. */
+  /**
+   * Rewrites the store unless `state` was loaded from it (`stored`), because later writes contain
+   * only changes to `state`.
+   */
   async align(
     state: MachineState,
     meta: MachineMeta,
@@ -117,30 +120,33 @@ export class Stores {
     return this.store.close();
   }
 
-  async #loadStore(doubts: string[]): Promise<MachineState | undefined> {
+  async #loadStore(problems: string[]): Promise<MachineState | undefined> {
     const { founders, pause } = this.#reader;
-    let gathered: CollectedState | undefined;
+    let collected: CollectedState | undefined;
     const loaded = await this.store.load(async (items) => {
-      gathered = await collectState(items, pause);
-      return gathered.hash;
+      collected = await collectState(items, pause);
+      return collected.hash;
     });
     if (loaded.kind === "rebuild") {
-      doubts.push(`state store: ${loaded.reason}`);
+      problems.push(`state store: ${loaded.reason}`);
       return undefined;
     }
-    if (gathered === undefined || loaded.applied.logIndex === 0) return undefined;
+    if (collected === undefined || loaded.applied.logIndex === 0) return undefined;
     const meta = decodeMeta(loaded.applied.meta, founders);
     if (meta === undefined) {
-      doubts.push("state store: this release cannot read its metadata");
+      problems.push("state store: this release cannot read its metadata");
       return undefined;
     }
-    const state = buildMachineState(loaded.applied, meta, gathered);
+    const state = buildMachineState(loaded.applied, meta, collected);
     if (typeof state !== "string") return state;
-    doubts.push(`state store: ${state}`);
+    problems.push(`state store: ${state}`);
     return undefined;
   }
 
-  async #loadSnapshot(doubts: string[], storedLogIndex: number): Promise<SavedStates["snapshot"]> {
+  async #loadSnapshot(
+    problems: string[],
+    storedLogIndex: number,
+  ): Promise<SavedStates["snapshot"]> {
     for (const file of this.snapshots.list()) {
       try {
         if (file.logIndex > storedLogIndex) {
@@ -148,7 +154,7 @@ export class Stores {
         }
         return await checkSnapshot(this.snapshots, file, this.#reader.founders);
       } catch (thrown) {
-        doubts.push(`snapshot ${file.id}: ${String(thrown)}`);
+        problems.push(`snapshot ${file.id}: ${String(thrown)}`);
       }
     }
     return undefined;
@@ -202,8 +208,8 @@ export function restoreMachine(from: {
   if (snapshot.logIndex < floorLogIndex) {
     throw nothingToRestore(floorLogIndex, saved.lacking);
   }
-  const usable = saved.stored !== undefined && saved.stored.logIndex >= snapshot.logIndex;
-  const machine = (usable ? saved.stored : saved.snapshot?.state) ?? empty;
+  const useStore = saved.stored !== undefined && saved.stored.logIndex >= snapshot.logIndex;
+  const machine = (useStore ? saved.stored : saved.snapshot?.state) ?? empty;
   const { membership } = machine.directory;
   const entries = recovered.entries.filter((entry) => entry.logIndex > snapshot.logIndex);
   const last = Math.max(lastLogIndex, snapshot.logIndex);
@@ -240,7 +246,7 @@ export type ReadingReply =
  */
 export class ThreadedReading implements ItemPass {
   readonly #path: string;
-  #end: Extract<ReadingReply, { kind: "read" }> | undefined;
+  #lastReply: Extract<ReadingReply, { kind: "read" }> | undefined;
   failure: unknown = undefined;
 
   constructor(path: string) {
@@ -248,11 +254,11 @@ export class ThreadedReading implements ItemPass {
   }
 
   get record(): AppliedRecord {
-    return this.#complete.record;
+    return this.#summary.record;
   }
 
   get hash(): string {
-    return this.#complete.hash;
+    return this.#summary.hash;
   }
 
   async *pages(): AsyncGenerator<readonly KeyValuePair[], undefined> {
@@ -264,7 +270,7 @@ export class ThreadedReading implements ItemPass {
       for await (const [reply] of replies) {
         if (reply.kind === "failed") throw new Error(reply.reason);
         if (reply.kind === "read") {
-          this.#end = reply;
+          this.#lastReply = reply;
           return undefined;
         }
         yield pairsOf(reply.texts);
@@ -279,8 +285,8 @@ export class ThreadedReading implements ItemPass {
     }
   }
 
-  get #complete(): Extract<ReadingReply, { kind: "read" }> {
-    return assertDefined(this.#end, "all pages were read");
+  get #summary(): Extract<ReadingReply, { kind: "read" }> {
+    return assertDefined(this.#lastReply, "all pages were read");
   }
 }
 

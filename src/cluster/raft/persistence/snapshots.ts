@@ -77,11 +77,11 @@ export async function readSnapshot(
   const name = snapshotId(id);
   const { meta, chunks } = await openBody(snapshots, name, founders);
   const size = { bytes: 0 };
-  const gathered = await collectState(
+  const collected = await collectState(
     { pages: () => itemPages(counted(chunks, size), (why) => unreadable(name, why)) },
     pause,
   );
-  const state = buildMachineState(id, meta, gathered);
+  const state = buildMachineState(id, meta, collected);
   if (typeof state === "string") throw unreadable(name, state);
   snapshots.confirmUsable(name);
   const { logIndex, term } = id;
@@ -165,8 +165,8 @@ export function openSnapshotFile(
   onDamaged: (damage: MasterError) => void,
 ): AsyncIterable<Uint8Array> | undefined {
   const name = snapshotId(id);
-  const isHeld = snapshots.list().some((file) => file.id === name);
-  return isHeld ? piecesOf(snapshots, name, onDamaged) : undefined;
+  const exists = snapshots.list().some((file) => file.id === name);
+  return exists ? piecesOf(snapshots, name, onDamaged) : undefined;
 }
 
 async function* piecesOf(
@@ -246,8 +246,8 @@ export class SnapshotReceiver {
     const state = await receiveSnapshot(snapshots, snapshot, { ...this.#deps, pieces });
     // The Raft core takes the membership from the leader's message, and the state machine takes it
     // from the snapshot file, so both must be equal.
-    const offered = textOf(snapshot.membership);
-    if (offered !== textOf(state.directory.membership)) {
+    const offered = membershipText(snapshot.membership);
+    if (offered !== membershipText(state.directory.membership)) {
       throw new MasterError(
         "corrupt",
         "the offered membership differs from the one in the snapshot",
@@ -257,7 +257,7 @@ export class SnapshotReceiver {
   }
 }
 
-function textOf(membership: Membership): string {
+function membershipText(membership: Membership): string {
   const { voters, votersOutgoing, learners, learnersNext, autoLeave } = membership;
   return JSON.stringify([voters, votersOutgoing, learners, learnersNext, autoLeave]);
 }

@@ -1,11 +1,11 @@
 /**
  * Detects members that run on an old copy of their disk.
  *
- * Each member counts the starts of its data directory and gives each start a random nonce. It sends
- * the count and the recent nonces to its peers, which remember its last start. A member that
- * connects with a lower count than the remembered one, or with another nonce for the remembered
- * start, may have lost votes and acknowledged entries. It is always rejected, because it must not
- * use its ID again.
+ * Each member counts the starts (boots) of its data directory and gives each start a random nonce.
+ * It sends the count and the recent nonces to its peers, which remember its last start. A member
+ * that connects with a lower count than the remembered one, or with another nonce for the
+ * remembered start, may have lost votes and acknowledged entries. It is always rejected, because it
+ * must not use its ID again.
  *
  * A delayed connection from an earlier process of a peer is rejected too, but that does not affect
  * the peer's current process. Peers that do not count their starts send the count 0, and are
@@ -150,11 +150,11 @@ export class BootLedger {
   }
 }
 
-/** True if `boot` belongs to an older copy of the directory than the start `known`. */
 function isOldCopy(boot: PeerBoot, known: KnownBoot): boolean {
   if (boot.count < known.count) return true;
-  const then = boot.nonces[boot.count - known.count];
-  return then !== undefined && then !== known.nonce;
+  // `boot.nonces` has one nonce per start, newest first.
+  const nonceOfKnownStart = boot.nonces[boot.count - known.count];
+  return nonceOfKnownStart !== undefined && nonceOfKnownStart !== known.nonce;
 }
 
 function readBoots(

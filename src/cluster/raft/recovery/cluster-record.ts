@@ -1,7 +1,7 @@
 /**
  * Reads and writes the cluster record (`FormationRecord`): the UUID and the initial members of the
  * cluster that a data directory belongs to. A starting member checks its configuration against this
- * record and against the applied list of members.
+ * record and against the applied list of members (`Directory`).
  */
 import { exitCode, FatalError } from "../../../base/errors.js";
 import { areSameAddresses } from "../../../base/host-port.js";
@@ -15,7 +15,6 @@ import type { MemberOptions } from "../member-options.js";
 export const addMembersHint: string =
   "start others with --join and add them (`quidditch-admin member add`)";
 
-/** Returns undefined if the directory has no cluster yet. */
 export function recordedCluster(disk: Disk, dataDir: string): FormationRecord | undefined {
   const recorded = readFormation(disk, dataDir);
   if (recorded === undefined) return undefined;
@@ -37,11 +36,13 @@ export function recordCluster(
   writeFormation(disk, dataDir, { clusterUuid, hints, members, featureVersion, logCreated });
 }
 
-/** @throws FatalError 79 if the directory belongs to another cluster than the configured one. */
-export function refuseOtherCluster(wanted: string | undefined, actual: string): void {
-  if (wanted === undefined || wanted === actual) return;
+/**
+ * @throws FatalError 79 if the data directory belongs to a cluster other than the configured one.
+ */
+export function refuseOtherCluster(configured: string | undefined, actual: string): void {
+  if (configured === undefined || configured === actual) return;
   const text =
-    `this data directory belongs to cluster ${actual}, but ${wanted} is configured: ` +
+    `this data directory belongs to cluster ${actual}, but ${configured} is configured: ` +
     "correct cluster_uuid, or set another data_dir";
   throw new FatalError(exitCode.dataRefused, text);
 }
@@ -80,8 +81,8 @@ export function compareWithDirectory(
       staying.includes(other.memberId) &&
       staying.includes(memberId),
   );
-  const mayShare = recordOf(directory, memberId)?.replaces === namesake?.memberId;
-  if (namesake !== undefined && !mayShare && namesake.replaces !== memberId) {
+  const replacesNamesake = recordOf(directory, memberId)?.replaces === namesake?.memberId;
+  if (namesake !== undefined && !replacesNamesake && namesake.replaces !== memberId) {
     const text =
       `the member at ${namesake.address} already has node ID ${nodeId}, and the data directory ` +
       `${dataDir} belongs to ${recordedId}: set another data directory, or the node ID that ` +

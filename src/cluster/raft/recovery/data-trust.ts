@@ -1,8 +1,8 @@
 /**
  * Decides if a member may use its data directory, at the start and while it runs. Data is damaged
  * if the log may have lost acknowledged entries or votes, or if the directory is an old copy. A
- * member with damaged data must not communicate under its ID; healing.ts describes how it returns.
- * Without peers, such a member cannot recover, so the start fails.
+ * member with damaged data must not communicate under its ID; it returns with a new identity
+ * (healing.ts). Without peers, such a member cannot recover, so the start fails.
  */
 import {
   finishIdentityReplacement,
@@ -66,24 +66,24 @@ export function openDataDirectory(
   const { dataDir } = options;
   const { disk } = deps;
   finishIdentityReplacement(disk, dataDir);
-  const identity = readIdentity(disk, dataDir) ?? format(options, deps);
+  const identity = readIdentity(disk, dataDir) ?? createIdentity(options, deps);
   const marked = readSuspicion(disk, dataDir);
   if (marked !== undefined) {
-    if (othersOf(options, identity, disk).length === 0) throw nobodyToHealFrom(dataDir, marked);
+    if (otherAddresses(options, identity, disk).length === 0) throw noPeersError(dataDir, marked);
     return { identity, boot: { count: 0, nonces: [nonce] }, ledger: undefined, suspicion: marked };
   }
-  const counting = { disk, onError: deps.onFatal };
+  const ledgerDeps = { disk, onError: deps.onFatal };
   try {
-    const ledger = BootLedger.open(dataDir, nonce, counting);
+    const ledger = BootLedger.open(dataDir, nonce, ledgerDeps);
     return { identity, boot: ledger.own, ledger, suspicion: undefined };
   } catch (thrown) {
     if (!isDamage(thrown)) throw thrown;
     const detail = thrown.message;
-    if (othersOf(options, identity, disk).length === 0) {
+    if (otherAddresses(options, identity, disk).length === 0) {
       const text =
         "reset the data directory's damaged start counter to 1, because no other member depends on it";
       deps.logger.warn({ event: "boots-damaged", detail }, text);
-      const ledger = BootLedger.beginAnew(dataDir, nonce, counting);
+      const ledger = BootLedger.beginAnew(dataDir, nonce, ledgerDeps);
       return { identity, boot: ledger.own, ledger, suspicion: undefined };
     }
     const suspicion: Suspicion = { reason: "boots-damaged", detail };
@@ -102,7 +102,7 @@ export function markSuspectTail(
   { options, disk }: { readonly options: MemberOptions; readonly disk: Disk },
 ): Suspicion | undefined {
   const isSuspect = thrown instanceof FatalError && thrown.details["decision"] === "suspect";
-  if (!isSuspect || othersOf(options, identity, disk).length === 0) return undefined;
+  if (!isSuspect || otherAddresses(options, identity, disk).length === 0) return undefined;
   const suspicion: Suspicion = { reason: "suspect-tail", detail: thrown.message };
   writeSuspicion(disk, options.dataDir, suspicion);
   return suspicion;
@@ -117,21 +117,21 @@ export function markSuspectTail(
  * @throws MasterError `stopping` if the process stops meanwhile.
  */
 export async function healDirectory(
-  taken: { readonly identity: Identity; readonly suspicion: Suspicion; readonly nonce: number },
+  damaged: { readonly identity: Identity; readonly suspicion: Suspicion; readonly nonce: number },
   options: MemberOptions,
   deps: DataDirectoryDeps & Pick<HealingDeps, "transport" | "signal" | "onWait">,
 ): Promise<void> {
-  const { identity, suspicion, nonce } = taken;
+  const { identity, suspicion, nonce } = damaged;
   const { dataDir, nodeId, peerAddress } = options;
   const { disk, clock, logger } = deps;
   const clusterUuid = readFormation(disk, dataDir)?.clusterUuid ?? identity.replaces?.clusterUuid;
-  if (clusterUuid === undefined) throw nobodyToHealFrom(dataDir, suspicion);
-  const memberId = memberOf(identity, disk, dataDir);
+  if (clusterUuid === undefined) throw noPeersError(dataDir, suspicion);
+  const memberId = knownIdOf(identity, disk, dataDir);
   const old = {
     memberId,
     clusterUuid,
     suspicion,
-    addresses: othersOf(options, identity, disk),
+    addresses: otherAddresses(options, identity, disk),
   };
   const members = await announceCluster({ identity, options }, deps, () =>
     awaitLeader(old, { ...deps, log: logger }),
@@ -139,18 +139,18 @@ export async function healDirectory(
   if (deps.signal.aborted) throw new MasterError("stopping", "stopped while waiting to rejoin");
   const { reason } = suspicion;
   const addresses = members.filter((address) => address !== peerAddress);
-  refuseAnswering({ memberId, nonce, peerAddress, dataDir }, await probeAll(addresses, deps));
+  throwIfRunsElsewhere({ memberId, nonce, peerAddress, dataDir }, await probeAll(addresses, deps));
   const replaces = { memberId, reason, clusterUuid, addresses };
   const nowMs = clock.wallMs();
-  const reborn = { memberId: deps.newId(), nodeId, createdMs: nowMs, replaces };
-  const place = replaceIdentity(disk, dataDir, { reason, nowMs, identity: reborn });
+  const newIdentity = { memberId: deps.newId(), nodeId, createdMs: nowMs, replaces };
+  const place = replaceIdentity(disk, dataDir, { reason, nowMs, identity: newIdentity });
   logger.warn(
-    { event: "reborn", memberId: reborn.memberId, replaces: identity.memberId, place, reason },
+    { event: "reborn", memberId: newIdentity.memberId, replaces: identity.memberId, place, reason },
     "moved damaged data aside; rejoining with a new member ID",
   );
 }
 
-function format(
+function createIdentity(
   options: MemberOptions,
   { disk, clock, logger, newId }: DataDirectoryDeps,
 ): Identity {
@@ -165,15 +165,16 @@ function format(
 }
 
 /** ID under which the cluster knows this member: the old one until the new one has joined. */
-function memberOf(identity: Identity, disk: Disk, dataDir: string): MemberId {
-  const isIn = readFormation(disk, dataDir) !== undefined;
-  return isIn ? identity.memberId : (identity.replaces?.memberId ?? identity.memberId);
+function knownIdOf(identity: Identity, disk: Disk, dataDir: string): MemberId {
+  const hasJoined = readFormation(disk, dataDir) !== undefined;
+  return hasJoined ? identity.memberId : (identity.replaces?.memberId ?? identity.memberId);
 }
 
 /**
- * Possible addresses of the other members. The log and the state are not read: they may be damaged.
+ * Possible addresses of the other members, from the cluster record (`formation`), the previous
+ * identity and `peers`. The log and the state are not read: they may be damaged.
  */
-function othersOf(options: MemberOptions, identity: Identity, disk: Disk): readonly string[] {
+function otherAddresses(options: MemberOptions, identity: Identity, disk: Disk): readonly string[] {
   const formation = readFormation(disk, options.dataDir);
   if (formation === undefined && identity.replaces === undefined) return [];
   const known = formation?.hints ?? formation?.members.map((member) => member.address) ?? [];
@@ -189,15 +190,14 @@ function othersOf(options: MemberOptions, identity: Identity, disk: Disk): reado
   return sortedStrings(all);
 }
 
-function nobodyToHealFrom(dataDir: string, { reason, detail }: Suspicion): FatalError {
+function noPeersError(dataDir: string, { reason, detail }: Suspicion): FatalError {
   const text =
     `the data in ${dataDir} is not trusted (${reason}: ${detail}), and no other member is known ` +
     "to recover from. Nothing was changed: list the other members in peers, or restore an undamaged copy";
   return new FatalError(exitCode.dataRefused, text, { directory: dataDir });
 }
 
-/** The process that uses the data directory. */
-interface Holder {
+interface OwnProcess {
   readonly memberId: MemberId;
   /** Random per process. */
   readonly nonce: number;
@@ -213,27 +213,26 @@ interface Holder {
  * @throws FatalError 79 if the member runs elsewhere.
  */
 export async function refuseCopy(
-  holder: Holder,
+  self: OwnProcess,
   members: readonly PeerAddress[],
   transport: Pick<Transport, "probe">,
 ): Promise<void> {
-  const { memberId, nonce, peerAddress } = holder;
+  const { memberId, nonce, peerAddress } = self;
   const recorded = members.find((member) => member.memberId === memberId)?.address;
   if (recorded === undefined || isSame(recorded, peerAddress)) return;
-  const first = await probeAll([recorded], { transport });
-  if (first.some(({ answer }) => answer?.nonce === nonce)) return;
+  const atRecorded = await probeAll([recorded], { transport });
+  if (atRecorded.some(({ answer }) => answer?.nonce === nonce)) return;
   // The other members may know a newer address than the copy does.
   const others = members.filter((member) => member.memberId !== memberId);
   const answers = await probeAll(addressesOf(others), { transport });
   const known = answers.flatMap(({ answer }) => answer?.members ?? []);
   const newer = known.filter((member) => member.memberId === memberId);
   const atNewer = await probeAll(addressesOf(newer), { transport });
-  refuseAnswering(holder, [...first, ...answers, ...atNewer]);
+  throwIfRunsElsewhere(self, [...atRecorded, ...answers, ...atNewer]);
 }
 
-/** @throws FatalError 79 if another process with this member ID has responded. */
-function refuseAnswering(
-  { memberId, nonce, peerAddress, dataDir }: Holder,
+function throwIfRunsElsewhere(
+  { memberId, nonce, peerAddress, dataDir }: OwnProcess,
   probed: readonly ProbedAddress[],
 ): void {
   for (const { address, answer } of probed) {

@@ -17,7 +17,10 @@ import {
 } from "../../limits.js";
 import type { MemberOptions } from "../member-options.js";
 
-/** Remembers which cluster last probed this member, while this member has none. */
+/**
+ * Remembers the cluster that has recently probed this member, unless `clusterUuid` configures a
+ * different one.
+ */
 export class ExistingCluster {
   readonly #clock: Clock;
   readonly #clusterUuid: string | undefined;
@@ -40,7 +43,6 @@ export class ExistingCluster {
   }
 }
 
-/** Delays the creation of a cluster until the founders have been the same for a while. */
 export class FoundingDelay {
   readonly #clock: Clock;
   #agreed: { readonly founders: string; readonly sinceMs: number } | undefined;
@@ -85,7 +87,7 @@ export async function announceCluster<T>(
   { disk, clock, transport }: AnnouncementDeps,
   work: () => Promise<T>,
 ): Promise<T> {
-  const cluster = recordedMembers(member, disk);
+  const cluster = clusterToAnnounce(member, disk);
   if (cluster === undefined) return work();
   const { peerAddress } = member.options;
   const others = cluster.addresses.filter((address) => address !== peerAddress);
@@ -105,7 +107,7 @@ export async function announceCluster<T>(
 }
 
 /** Ignores a cluster of one, because its member may leave it to join others. */
-function recordedMembers(
+function clusterToAnnounce(
   { identity: { replaces }, options }: StartingMember,
   disk: Disk,
 ): KnownCluster | undefined {
@@ -114,7 +116,7 @@ function recordedMembers(
   const clusterUuid = record?.clusterUuid ?? replaces?.clusterUuid;
   const founders = record?.members.map(({ address }) => address);
   const recorded = record?.hints ?? founders ?? replaces?.addresses ?? [];
-  const isOfOne = founders?.length === 1 && recorded.length === 1;
-  if (clusterUuid === undefined || isOfOne) return undefined;
+  const isClusterOfOne = founders?.length === 1 && recorded.length === 1;
+  if (clusterUuid === undefined || isClusterOfOne) return undefined;
   return { clusterUuid, addresses: [...new Set([peerAddress, ...recorded, ...peers])] };
 }

@@ -8,8 +8,8 @@
  *
  * If the cluster does not include this member, the start fails, because the member may have lost
  * its disk. The member waits to be added instead if --join is set, or if that cluster never had a
- * second member. A peer that is alone in an empty cluster counts as having no cluster, and is
- * invited to found the new one (single-member-cluster.ts).
+ * second member. A peer that is alone in an empty cluster (`givesWay`) counts as having no cluster,
+ * and is invited to found the new one (single-member-cluster.ts).
  */
 import { pause } from "../../../host/pause.js";
 import { assertDefined } from "../../../base/assert.js";
@@ -52,7 +52,7 @@ export type FormationStep =
       readonly invites?: readonly string[];
       /** True to wait until the cluster adds this member. */
       readonly joins?: boolean;
-      /** Existing member record that this member must request to replace. */
+      /** Member that this one must request to replace: its previous identity or a placeholder. */
       readonly keptPlace?: PreviousIdentity;
       /**
        * Existing cluster to which this member requests admission if it is a spare (standby
@@ -60,7 +60,9 @@ export type FormationStep =
        */
       readonly cluster?: KnownCluster;
     }
+  /** Create a new cluster. */
   | ({ readonly kind: "found" } & Founding)
+  /** Join the cluster that `formation` (its UUID and founders) describes. */
   | { readonly kind: "adopt"; readonly formation: FormationRecord }
   | { readonly kind: "refuse"; readonly exit: ExitCode; readonly text: string };
 
@@ -143,14 +145,14 @@ function decideForProbingCluster(
  * of them must belong to the same cluster.
  */
 function decideBetween(verdicts: readonly PeerVerdict[], self: FormingMember): FormationStep {
-  const own = verdicts.findLast(({ step }) => step.kind === "adopt");
-  const clusterUuid = (own ?? verdicts[0])?.formation.clusterUuid ?? "";
+  const adopted = verdicts.findLast(({ step }) => step.kind === "adopt");
+  const clusterUuid = (adopted ?? verdicts[0])?.formation.clusterUuid ?? "";
   const foreign = verdicts.find(({ formation }) => formation.clusterUuid !== clusterUuid);
   if (foreign?.step.kind === "refuse") return foreign.step;
-  if (foreign !== undefined && (self.joining || own !== undefined)) {
+  if (foreign !== undefined && (self.joining || adopted !== undefined)) {
     return severalClusters(verdicts);
   }
-  if (own !== undefined) return own.step;
+  if (adopted !== undefined) return adopted.step;
   const offered = verdicts.find(({ step }) => step.kind === "wait" && step.keptPlace !== undefined);
   const waiting = verdicts.find(({ step }) => step.kind === "wait");
   return assertDefined(offered ?? waiting ?? verdicts[0], "a member of a cluster answered").step;
@@ -244,7 +246,10 @@ function decideForForeignCluster(
   return { kind: "refuse", exit: exitCode.dataRefused, text };
 }
 
-/** Finds the placeholder that a cluster restored from a backup keeps for this member. */
+/**
+ * A cluster restored from a backup lists each former member as a placeholder, which a member with
+ * the same node ID replaces.
+ */
 function findPlaceholder(
   { formation, members }: ProbeAnswer & { readonly formation: FormationRecord },
   { nodeId }: MemberWithAddresses,
@@ -338,7 +343,7 @@ function decideFounding(probed: readonly ProbedAddress[], self: FormingMember): 
   for (const { address, answer } of probed) {
     if (answer === undefined) continue;
     if (answer.nonce === self.nonce) foundSelf = true;
-    const why = disagreement(address, answer, self);
+    const why = reasonNotToFoundWith(address, answer, self);
     if (why !== undefined) return { kind: "wait", why };
     members.push({ memberId: answer.memberId, nodeId: answer.nodeId, address });
   }
@@ -346,7 +351,7 @@ function decideFounding(probed: readonly ProbedAddress[], self: FormingMember): 
     const text = `peers (${sortedStrings(self.peers).join(",")}) does not include this member: add its own address`;
     return { kind: "refuse", exit: exitCode.config, text };
   }
-  const duplicate = findCopy(probed) ?? findDuplicate(members);
+  const duplicate = findCopiedDirectory(probed) ?? findDuplicate(members);
   if (duplicate !== undefined) {
     return { kind: "refuse", exit: exitCode.config, text: duplicate };
   }
@@ -366,8 +371,7 @@ function commonFeatureVersion(probed: readonly ProbedAddress[]): number {
   return Math.min(...probed.map(({ answer }) => answer?.featureVersion ?? 1));
 }
 
-/** Reason why a peer cannot found a cluster with this member, or undefined if it can. */
-function disagreement(
+function reasonNotToFoundWith(
   address: string,
   answer: ProbeAnswer,
   self: FormingMember,
@@ -395,7 +399,7 @@ function inviteLoneMembers(alone: readonly ProbedAddress[]): FormationStep {
   return { kind: "wait", why, invites: alone.map(({ address }) => address) };
 }
 
-function findCopy(probed: readonly ProbedAddress[]): string | undefined {
+function findCopiedDirectory(probed: readonly ProbedAddress[]): string | undefined {
   for (const [i, { address, answer }] of probed.entries()) {
     const twin = probed.slice(0, i).find((other) => other.answer?.memberId === answer?.memberId);
     if (answer === undefined || twin?.answer === undefined) continue;
@@ -437,8 +441,6 @@ export interface FormationDeps {
 }
 
 /**
- * Probes until the cluster is known.
- *
  * @throws FatalError 79 if this member must not join or found a cluster, 78 if the configured peers
  *   are wrong.
  * @throws MasterError `stopping` if the signal is aborted.
@@ -539,20 +541,20 @@ export async function findCluster(
   const known = replaces?.addresses ?? existing?.addresses ?? [];
   const peers = [...new Set([...known, ...options.peers])];
   const clusterUuid = replaces?.clusterUuid ?? options.clusterUuid;
-  const found = new AbortController();
+  const finished = new AbortController();
   const requests: Promise<void>[] = [];
-  let last: { readonly place: string; readonly stop: AbortController } | undefined;
+  let lastRequest: { readonly place: string; readonly stop: AbortController } | undefined;
   /**
    * Starts a request for admission. `place` names the goal: to replace a certain member, or to
    * become a spare. An earlier request with another goal is cancelled, because the member that it
    * would replace may no longer exist.
    */
   const request = (place: string, send: (deps: AdmissionDeps) => Promise<void>): void => {
-    if (last?.place === place) return;
-    last?.stop.abort();
+    if (lastRequest?.place === place) return;
+    lastRequest?.stop.abort();
     const stop = new AbortController();
-    last = { place, stop };
-    const signal = AbortSignal.any([deps.signal, found.signal, stop.signal]);
+    lastRequest = { place, stop };
+    const signal = AbortSignal.any([deps.signal, finished.signal, stop.signal]);
     requests.push(send({ transport, clock, log, signal }));
   };
   const rejoin = (place: PreviousIdentity): void => {
@@ -583,7 +585,7 @@ export async function findCluster(
     recordCluster(deps.disk, dataDir, formation, isFounder ? undefined : peers);
     return formation;
   } finally {
-    found.abort();
+    finished.abort();
     await Promise.all(requests);
   }
 }

@@ -128,9 +128,9 @@ export interface RejoiningMember {
 export async function requestRejoin(self: RejoiningMember, deps: HealingDeps): Promise<void> {
   const { memberId: formerId, reason } = self.replaces;
   const { memberId: newMemberId, nodeId } = self;
-  const joining = { ...self.replaces, memberId: newMemberId };
+  const applicant = { ...self.replaces, memberId: newMemberId };
   const kind = "rejoin";
-  await requestAdmission(joining, deps, ({ members }, probed) => {
+  await requestAdmission(applicant, deps, ({ members }, probed) => {
     const former = members.find(({ memberId }) => memberId === formerId)?.address;
     const peerAddress = ownAddress(self, former, probed);
     const origin = `${nodeId} itself (${reason})`;

@@ -76,13 +76,15 @@ export interface RevivalDeps {
   readonly signal: AbortSignal;
 }
 
-/** The data from which a cluster restarts. */
 interface RestartSource {
   readonly clusterUuid: string;
   readonly directory: Directory;
   /** True for a backup, which is older than the data of any member. */
   readonly isBackup?: boolean;
-  /** True if the state has data nodes, which a test copy of a backup never has. */
+  /**
+   * True if the state lists data nodes, which it never does if a backup is restored as a test copy
+   * (a separate cluster).
+   */
   readonly hasNodes?: boolean;
 }
 
@@ -209,7 +211,9 @@ function storedInRaft(state: Unhashed): Unhashed {
   };
 }
 
-/** Adopts newer primaries from the data nodes: they hold documents that no other copy has. */
+/**
+ * Adopts newer primaries from the data nodes: such primaries hold documents that no other copy has.
+ */
 async function reconcileWithDataNodes(
   state: Unhashed,
   { compareWithDataNodes, onWait, signal }: RevivalDeps,
@@ -217,8 +221,8 @@ async function reconcileWithDataNodes(
   if (compareWithDataNodes === undefined) return state;
   const leader = { clusterUuid: state.cluster.clusterUuid, epoch: state.term };
   const { cluster, epoch } = await compareWithDataNodes(state.cluster, leader, { onWait, signal });
-  // If the data nodes know a higher epoch, the log position rises by the same amount, because
-  // members that followed that leader may also have more log entries.
+  // If the data nodes know a higher epoch (Raft term), the log position rises as much as the term,
+  // because members that followed the leader of that epoch may also have more log entries.
   return { ...state, cluster, term: epoch, logIndex: state.logIndex + epoch - state.term };
 }
 
@@ -234,6 +238,7 @@ function ownAddress(former: Directory, formerId: MemberId, options: MemberOption
  * log line shows that the data existed.
  */
 export function reportOverwritten(own: MachineState, next: MachineState, logger: Logger): void {
+  // Only a restart of the cluster makes the log position jump this far (see `skipAhead`).
   if (own.logIndex === 0 || next.logIndex - own.logIndex < revivalGapCount / 2) return;
   const { logIndex, term, cluster } = own;
   logger.warn(
@@ -265,7 +270,7 @@ async function awaitRestartAllowed(
 ): Promise<boolean> {
   const addresses = new Set([...former.directory.members.map((one) => one.address), ...peers]);
   addresses.delete(peerAddress);
-  let silentSinceMs = clock.monotonicMs();
+  let unblockedSinceMs = clock.monotonicMs();
   let loggedAtMs = -healingReminderMs;
   logger.info({ event: "revival-planned", why: waitingText }, "looking for the other members");
   for (;;) {
@@ -279,9 +284,9 @@ async function awaitRestartAllowed(
     if (step.kind === "rejoin") return false;
     // A backup that was restored as a test copy has no other members.
     const hasOthers = former.isBackup !== true || addresses.size > 0 || former.hasNodes === true;
-    const isSilent = !hasOthers || nowMs - silentSinceMs >= revivalPatienceMs;
-    if (step.kind === "begin" && isSilent) return true;
-    if (step.kind === "wait") silentSinceMs = nowMs;
+    const hasWaited = !hasOthers || nowMs - unblockedSinceMs >= revivalPatienceMs;
+    if (step.kind === "begin" && hasWaited) return true;
+    if (step.kind === "wait") unblockedSinceMs = nowMs;
     onWait(step.kind === "wait" ? step.why : waitingText);
     if (step.kind === "wait" && nowMs - loggedAtMs >= healingReminderMs) {
       loggedAtMs = nowMs;

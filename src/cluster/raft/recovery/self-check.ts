@@ -100,7 +100,6 @@ export class SelfCheck {
     this.#compareAt(report.hashLogIndex);
   }
 
-  /** Returns an empty object if the member has not reported its disk status. */
   diskOf(member: MemberId): Partial<MemberDisk> {
     const { disk, view } = this.#deps;
     if (member !== view().memberId) return this.#disks.get(member) ?? {};
@@ -128,6 +127,7 @@ export class SelfCheck {
       .filter(({ member }) => member !== memberId)
       .map(({ member, match }) => {
         const entriesCount = Math.max(0, lastLogIndex - match);
+        // The lag in seconds is the age of the newest sample whose entries the member has.
         const caughtUp = this.#lagSamples.findLast((sample) => sample.lastLogIndex <= match);
         const sinceMs = caughtUp?.atMs ?? this.#lagSamples[0]?.atMs ?? nowMs;
         const seconds = entriesCount === 0 ? 0 : (nowMs - sinceMs) / 1000;
@@ -282,8 +282,8 @@ interface PositionHash {
 class OwnHash implements PositionHash {
   readonly logIndex: number;
   /**
-   * Number of records that the entry at `logIndex` changed. They stay in memory until the hash is
-   * computed.
+   * Number of state records (such as indices or shards) that the entry at `logIndex` changed. These
+   * records stay in memory until the hash is computed.
    */
   readonly changesCount: number;
   #read: (() => string) | undefined;
@@ -321,7 +321,7 @@ export class StateHashes {
     this.#self = self;
   }
 
-  /** Records the hash at `logIndex`. Positions that a snapshot has skipped are never compared. */
+  /** Positions that a snapshot has skipped are never compared. */
   onApplied(logIndex: number, source: HashSource): void {
     assert(logIndex >= this.#last.logIndex, "the applied log position never decreases");
     const at = new OwnHash(logIndex, source);

@@ -1,9 +1,9 @@
 /**
  * Lets a member leave a cluster of one to form a cluster with others. The member must have founded
  * the cluster only because no peers were configured, and the cluster must never have stored
- * anything. The member leaves when it restarts with peers, or when it is invited by masters that
- * have it in their `peers`. It moves all data aside, takes a new ID and continues like a member
- * with an empty directory.
+ * anything. The member leaves when it restarts with peers, or when it is invited (`onCalled`) by
+ * founders: masters that form a new cluster and have this member in their `peers`. It moves all
+ * data aside, takes a new ID and continues like a member with an empty directory.
  *
  * The member checks its whole log at startup, before it serves requests. An invitation only
  * triggers a restart, so the member keeps its cluster if it has acknowledged a write in the
@@ -66,9 +66,9 @@ export function seeksOthers({ join, peers }: Pick<MemberOptions, "join" | "peers
 export interface FounderInvitationsDeps {
   readonly probe: Transport["probe"];
   readonly logger: Logger;
-  /** True if this member can leave its cluster now. */
+  /** True if this member can leave its cluster now, to accept an invitation. */
   readonly givesWay: () => boolean;
-  /** Restarts the member with these peers. */
+  /** Accepts the invitation by restarting the member with `founders` as its peers. */
   readonly follow: (founders: readonly string[]) => void;
   readonly onFatal: (error: unknown) => void;
 }

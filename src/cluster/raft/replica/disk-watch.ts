@@ -29,7 +29,7 @@ export interface DiskWatchDeps {
   readonly view: () => RaftView;
   readonly handOver: (to: MemberId) => void;
   /**
-   * Called when this member starts to reject log entries, so that its watchers reconnect to another
+   * Called when this member starts to drop log entries, so that its watchers reconnect to another
    * member.
    */
   readonly onFallingBehind: () => void;
@@ -56,9 +56,9 @@ export class DiskWatch {
   #level: DiskLevel = "room";
   #freeBytes: number | undefined;
   #refusal: string | undefined;
-  #drops = false;
+  #isDropping = false;
   #droppedCount = 0;
-  #isUnknown = false;
+  #isSpaceUnknown = false;
 
   constructor(deps: DiskWatchDeps) {
     this.#deps = deps;
@@ -88,18 +88,18 @@ export class DiskWatch {
     return this.#refusal;
   }
 
-  /** True if this member rejects log entries, so that its state will soon be too old for reads. */
+  /** True if this member drops log entries, so that its state will soon be too old for reads. */
   get fallsBehind(): boolean {
-    return this.#drops;
+    return this.#isDropping;
   }
 
   check(): void {
     const { disk, directory, lowBytes } = this.#deps;
     try {
       this.#freeBytes = disk.freeBytes(directory);
-      this.#isUnknown = false;
+      this.#isSpaceUnknown = false;
     } catch (thrown) {
-      this.#onUnknown(thrown);
+      this.#onSpaceUnknown(thrown);
       return;
     }
     const before = this.#level;
@@ -116,7 +116,7 @@ export class DiskWatch {
   onLeaderChange(): void {
     if (this.#freeBytes === undefined) return;
     const view = this.#deps.view();
-    if (view.role === "leader") this.#drops = false;
+    if (view.role === "leader") this.#isDropping = false;
     if (view.role === "leader" && hasQuorumWithSpace(this.#disksOf(view))) {
       // Writes were rejected only because this member dropped log entries as a follower.
       this.#refusal = undefined;
@@ -125,10 +125,11 @@ export class DiskWatch {
     this.#act();
   }
 
+  /** If the lost peer had enough space, the quorum may now need this member to accept entries. */
   onPeerLost(member: MemberId): void {
     if (this.#reports.get(member)?.diskLow !== false || this.#freeBytes === undefined) return;
     this.#reports.delete(member);
-    if (this.#drops) this.#act();
+    if (this.#isDropping) this.#act();
   }
 
   onReport(member: MemberId, { diskLow, diskCritical }: DiskReport): void {
@@ -137,7 +138,7 @@ export class DiskWatch {
 
   /** True if the message must be dropped because it would fill the disk. */
   drops(message: Message): boolean {
-    if (!this.#drops) return false;
+    if (!this.#isDropping) return false;
     const fills = message.kind === "append" && message.entries.length > 0;
     if (!fills && message.kind !== "snapshot") return false;
     this.#droppedCount += 1;
@@ -147,13 +148,13 @@ export class DiskWatch {
   #act(): void {
     const view = this.#deps.view();
     const disks = this.#disksOf(view);
-    const dropped = this.#drops;
-    this.#drops = view.role !== "leader" && dropsEntries(disks);
-    if (this.#drops && !dropped) this.#deps.onFallingBehind();
+    const wasDropping = this.#isDropping;
+    this.#isDropping = view.role !== "leader" && dropsEntries(disks);
+    if (this.#isDropping && !wasDropping) this.#deps.onFallingBehind();
     const action: LeaderAction =
       view.role === "leader"
         ? selectLeaderAction(disks, view.progress, view.lastLogIndex)
-        : { kind: this.#drops ? "refuse" : "go" };
+        : { kind: this.#isDropping ? "refuse" : "go" };
     const wasRefusing = this.#refusal !== undefined;
     this.#refusal = action.kind === "refuse" ? this.#describe(disks) : undefined;
     if (!wasRefusing && this.#refusal !== undefined) {
@@ -228,16 +229,19 @@ export class DiskWatch {
     }
   }
 
-  #onUnknown(thrown: unknown): void {
-    if (this.#isUnknown) return;
-    this.#isUnknown = true;
+  #onSpaceUnknown(thrown: unknown): void {
+    if (this.#isSpaceUnknown) return;
+    this.#isSpaceUnknown = true;
     const { directory, logger } = this.#deps;
     const fields = { event: "disk-unknown", directory, reason: String(thrown) };
     logger.warn(fields, "cannot determine the free disk space of the data directory");
   }
 }
 
-/** "room" means enough free space. A "critical" disk also counts as low. */
+/**
+ * "room" means enough free space. A "critical" disk also counts as low, and a follower with such a
+ * disk drops log entries even if the quorum needs it.
+ */
 type DiskLevel = "room" | "low" | "critical";
 
 /** Has hysteresis: a disk leaves the level "low" only well above `lowBytes`. */
@@ -257,7 +261,7 @@ export interface DisksView {
   readonly level: DiskLevel;
   readonly membership: Pick<Membership, "voters" | "votersOutgoing">;
   readonly lowPeers: ReadonlySet<MemberId>;
-  /** Other members that accept no log entries. */
+  /** Other members whose disk is critical, so that they drop all log entries. */
   readonly criticalPeers: ReadonlySet<MemberId>;
   /** Connected members that report enough space. */
   readonly peersWithSpace: ReadonlySet<MemberId>;
@@ -305,7 +309,7 @@ export function selectLeaderAction(
     : { kind: "handOver", to: successor.member };
 }
 
-/** True if the reachable voters are a quorum, but not without those that accept no log entries. */
+/** True if the reachable voters are a quorum, but not without those whose disk is critical. */
 function needsFullDisks(
   { self, membership, criticalPeers }: DisksView,
   progress: readonly ProgressView[],
@@ -313,10 +317,10 @@ function needsFullDisks(
   const { voters, votersOutgoing } = membership;
   const reachable = new Set(progress.filter((one) => one.recentActive).map((one) => one.member));
   const isReachable = (voter: MemberId): boolean => voter === self || reachable.has(voter);
-  const takes = (voter: MemberId): boolean => isReachable(voter) && !criticalPeers.has(voter);
+  const accepts = (voter: MemberId): boolean => isReachable(voter) && !criticalPeers.has(voter);
   return (
     voteResult(voters, votersOutgoing, isReachable) === "won" &&
-    voteResult(voters, votersOutgoing, takes) !== "won"
+    voteResult(voters, votersOutgoing, accepts) !== "won"
   );
 }
 

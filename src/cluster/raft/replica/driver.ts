@@ -27,7 +27,7 @@ import type { AppliedEntry, Machine, MachineState } from "../../machine/machine.
 export interface DriverLog {
   /** Writes a batch atomically. Returns before the batch is on disk. */
   append(batch: {
-    /** The `mark` of the {@link Ready}. */
+    /** Sequence number (`mark`) of the {@link Ready}. */
     readonly seq: number;
     readonly hardState: HardState;
     readonly entries: readonly Entry[];
@@ -96,9 +96,11 @@ interface PendingBatch {
   readonly membershipLogIndex: number;
 }
 
-/** Maximum number of batches that one iteration of the event loop handles. */
 const readysPerIterationMax = 16;
-/** Number of changed records after which the remaining entries wait for the next iteration. */
+/**
+ * Number of changed state records (such as indices or shards) after which the remaining entries
+ * wait for the next iteration.
+ */
 const changesPerIterationCount = 100;
 /** With at least this many uncommitted entries, new proposals are batched. */
 const combineEntriesMin = 8;
@@ -143,8 +145,7 @@ export class Driver {
    * Undefined if the next response must be sent even if it is identical.
    */
   #lastAppendResponse: AppendResponseMessage | undefined;
-  /** State of the Raft core at the previous tick, for the check of invariants. */
-  #lastView: RaftView | undefined;
+  #viewAtLastTick: RaftView | undefined;
   #tickTimer: TimerHandle | undefined;
   #combineTimer: TimerHandle | undefined;
   #lastTickMs: number;
@@ -178,7 +179,6 @@ export class Driver {
     return this.#deps.machine.state.logIndex;
   }
 
-  /** Number of messages from peers that were dropped because the inbox was full. */
   get droppedMessages(): number {
     return this.#droppedMessages;
   }
@@ -205,7 +205,7 @@ export class Driver {
     });
   }
 
-  /** Queues messages from a peer. If the inbox is full, drops them: Raft tolerates the loss. */
+  /** Drops messages if the inbox is full: Raft tolerates the loss. */
   onMessages(messages: readonly Message[]): void {
     for (const message of messages) {
       if (!this.#inbox.push(message)) this.#droppedMessages += 1;
@@ -270,9 +270,9 @@ export class Driver {
   }
 
   /**
-   * Installs an offered snapshot. Its data must have been fetched and verified. If there is a new
-   * leader by now, the snapshot counts as sent by that leader: it contains only committed entries,
-   * so it is valid in every later term.
+   * The data of the offered snapshot must have been fetched and verified. If there is a new leader
+   * by now, the snapshot counts as sent by that leader: it contains only committed entries, so it
+   * is valid in every later term.
    */
   installSnapshot(message: SnapshotMessage, state: MachineState): void {
     assert(message.snapshot.logIndex === state.logIndex, "the data matches the offered snapshot");
@@ -309,8 +309,8 @@ export class Driver {
   /** Runs once per tick. Tests run this check after every step, which is too slow here. */
   #checkInvariants(): void {
     const view = this.#deps.node.inspect();
-    checkStep(this.#lastView ?? view, view);
-    this.#lastView = view;
+    checkStep(this.#viewAtLastTick ?? view, view);
+    this.#viewAtLastTick = view;
   }
 
   #runOnce(): void {
@@ -385,8 +385,8 @@ export class Driver {
   #expediteChanges({ entries, committed }: Ready): void {
     const isChange = ({ kind }: Entry): boolean => kind === "membership";
     this.#expedite(entries.findLast(isChange));
-    // If this batch ends with an entry of an earlier leader and more batches follow, one of them
-    // may contain a membership change. So the commit of that entry is sent without delay too.
+    // If the committed entries end with one of an earlier leader, a following batch may contain a
+    // membership change. So the commit of this last entry is sent without delay too.
     const last = committed.at(-1);
     const hasMore =
       last !== undefined && last.term < this.#softState.term && this.#deps.node.hasReady();
@@ -399,7 +399,7 @@ export class Driver {
     for (const { member } of progress) this.notifyOnCommit(member, entry.logIndex);
   }
 
-  /** Replaces the state. The core counts the snapshot as applied when its batch is durable. */
+  /** The core counts the snapshot as applied when its batch is durable. */
   #install(snapshot: SnapshotMeta): void {
     const state = this.#snapshotState;
     assert(state?.logIndex === snapshot.logIndex, "the data of the snapshot is available");
@@ -508,8 +508,8 @@ export class Driver {
   }
 
   /**
-   * Runs `action`. If it throws, stops the driver and returns undefined, because a batch that was
-   * handled in part cannot be repeated.
+   * If `action` throws, stops the driver and returns undefined, because a batch that was handled in
+   * part cannot be repeated.
    */
   #stopOnError<T>(action: () => T): T | undefined {
     try {
@@ -543,16 +543,18 @@ type WriteStage = "log" | "commit" | "apply";
 
 export type OnWriteStage = (stage: WriteStage, seconds: number) => void;
 
-const pauseMs = 20;
+const sampleGapMs = 20;
 
-/** Samples the duration of one write at a time, at least `pauseMs` apart, to keep the cost low. */
+/**
+ * Samples the duration of one write at a time, at least `sampleGapMs` apart, to keep the cost low.
+ */
 export class WriteTimer {
   readonly #clock: Pick<Clock, "monotonicMs">;
   readonly #onStage: OnWriteStage;
   #stage: WriteStage | undefined;
   #mark = 0;
   #logIndex = 0;
-  #sinceMs = -pauseMs;
+  #sinceMs = -sampleGapMs;
 
   constructor(clock: Pick<Clock, "monotonicMs">, onStage: OnWriteStage) {
     this.#clock = clock;
@@ -563,7 +565,7 @@ export class WriteTimer {
   onLogged(mark: number, logIndex: number): void {
     if (this.#stage !== undefined) return;
     const nowMs = this.#clock.monotonicMs();
-    if (nowMs - this.#sinceMs < pauseMs) return;
+    if (nowMs - this.#sinceMs < sampleGapMs) return;
     this.#stage = "log";
     this.#mark = mark;
     this.#logIndex = logIndex;
@@ -637,7 +639,7 @@ export class CommitNotices {
    * that is an append.
    */
   filter(messages: readonly Message[]): readonly Message[] {
-    const going: Message[] = [];
+    const outgoing: Message[] = [];
     for (const message of messages) {
       const isAppend = message.kind === "append";
       const isAwaited = isAppend && this.#isAwaited(message);
@@ -647,11 +649,11 @@ export class CommitNotices {
       }
       const held = this.#held.get(message.to);
       this.#held.delete(message.to);
-      if (held !== undefined && !isAppend) going.push(held);
-      going.push(message);
+      if (held !== undefined && !isAppend) outgoing.push(held);
+      outgoing.push(message);
     }
     if (this.#held.size > 0) this.#arm();
-    return going;
+    return outgoing;
   }
 
   close(): void {

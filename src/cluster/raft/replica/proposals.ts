@@ -112,6 +112,7 @@ export class Proposals {
     return this.#calls.size;
   }
 
+  /** With `options.epoch`, the call fails unless this member is the leader in that epoch. */
   async propose(command: Uint8Array, options: ProposeOptions): Promise<Proposed> {
     if (this.#calls.size >= waitingProposalsMax) {
       throw new MasterError("overloaded", "too many proposals are waiting; try again later");
@@ -374,7 +375,7 @@ export class LeaderRoute {
       : this.append(request);
   }
 
-  /** Appends a proposal to the log. Returns before it is committed. */
+  /** Returns before the proposal is committed. */
   append(proposal: TaggedProposal): ForwardResult {
     const { driver, disk, machine, newUuid, time } = this.#deps;
     const { tag, origin } = proposal;
@@ -419,13 +420,13 @@ export class LeaderRoute {
     const refused =
       command.kind === "cluster.upgrade" ? refuseUpgrade(command.featureVersion) : undefined;
     if (refused !== undefined) return refused;
-    const early = featureGateProblem(machine.state.cluster, command);
-    return early === undefined ? undefined : { accepted: false, ...early };
+    const tooNew = featureGateProblem(machine.state.cluster, command);
+    return tooNew === undefined ? undefined : { accepted: false, ...tooNew };
   }
 
   /**
-   * Returns the members on which a client may wait for this command: the member that proposed it
-   * or, for the start of a shard, all members.
+   * Returns the members whose clients may wait for this command: the member that proposed it or,
+   * for the start of a shard, all members.
    */
   #waitingMembers(command: Command, { member }: ProposalTag): readonly MemberId[] {
     if (command.kind !== "shard.started") return [member];

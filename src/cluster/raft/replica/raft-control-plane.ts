@@ -1,6 +1,6 @@
 /**
- * Implements {@link ControlPlane} on Raft. If a call arrives before the member has found its
- * cluster, the call waits for that until its deadline.
+ * Implements {@link ControlPlane} (writes, reads and watches of the cluster state) on Raft. If a
+ * call arrives before the member has found its cluster, the call waits for that until its deadline.
  */
 import type { Clock } from "../../../base/clock.js";
 import { MasterError } from "../../../base/errors.js";
@@ -68,7 +68,7 @@ export class RaftControlPlane implements ControlPlane {
     this.reads = new Reads(timer);
   }
 
-  /** Starts to process the waiting calls. */
+  /** Called once the member has its cluster, to start processing the waiting calls. */
   join(joined: Joined): void {
     this.#joined = joined;
     const { route, driver, identity } = joined.replica;
@@ -133,7 +133,7 @@ export class RaftControlPlane implements ControlPlane {
     try {
       return await this.proposals.propose(bytes, options);
     } catch (thrown) {
-      // The call may have ended because this member started to reject log entries.
+      // The call may have ended because this member started to drop log entries (nearly full disk).
       if (thrown instanceof MasterError && thrown.code === "no_leader") {
         this.#throwIfBehind();
         const text = `${this.#noClusterReason()}; nothing was proposed`;
@@ -184,6 +184,7 @@ export class RaftControlPlane implements ControlPlane {
     return this.#hub.subscribe(fromVersion, sink);
   }
 
+  /** Sets the function with which the leader adds details to a command before appending it. */
   completeCommands(complete: (command: Command) => Command): Subscription {
     this.#complete = complete;
     return {
@@ -217,7 +218,7 @@ export class RaftControlPlane implements ControlPlane {
   }
 
   /**
-   * @throws MasterError `falling_behind` if this member rejects log entries because its disk is
+   * @throws MasterError `falling_behind` if this member drops log entries because its disk is
    * nearly full. Its applied state is then out of date.
    */
   #throwIfBehind(): void {

@@ -41,11 +41,11 @@ export class Reads {
   readonly #budgets = new Set<Budget>();
   #retryTimer: TimerHandle | undefined;
   /** Monotonic time at which the last round started. */
-  #startedMs = Number.NEGATIVE_INFINITY;
+  #roundStartMs = Number.NEGATIVE_INFINITY;
   #pauseTimer: TimerHandle | undefined;
   #stopped = false;
   #waitingCount = 0;
-  #queued: Batch = new Set();
+  #nextRound: Batch = new Set();
   readonly #rounds = new Map<number, Round>();
   /**
    * Confirmed reads, keyed by the log position that must be applied before they continue. No batch
@@ -92,12 +92,12 @@ export class Reads {
     if (this.#stopped) budget.expire();
     this.#budgets.add(budget);
     const answer = await budget.wait<true>((resolve) => {
-      const giveUp = this.request(() => {
+      const cancel = this.request(() => {
         resolve(true);
       });
       this.#driver?.wake();
       this.#armRetry();
-      return giveUp;
+      return cancel;
     });
     this.#budgets.delete(budget);
     budget.close();
@@ -119,7 +119,7 @@ export class Reads {
    */
   request(onSafe: () => void): () => void {
     const waiter: Waiter = { onSafe, batch: undefined };
-    enter(this.#queued, waiter);
+    enter(this.#nextRound, waiter);
     this.#waitingCount += 1;
     return () => {
       this.#leave(waiter);
@@ -127,9 +127,10 @@ export class Reads {
   }
 
   startRound(): void {
-    if (this.#driver === undefined || this.#queued.size === 0) return;
+    if (this.#driver === undefined || this.#nextRound.size === 0) return;
     if (this.#rounds.size >= readRoundsMax) return;
-    const leftMs = this.#startedMs + readRoundPauseMs - this.#clock.monotonicMs();
+    // While a round has no response, the next one waits briefly, to collect more reads.
+    const leftMs = this.#roundStartMs + readRoundPauseMs - this.#clock.monotonicMs();
     if (this.#rounds.size > 0 && leftMs > 0) {
       this.#armPause(leftMs);
       return;
@@ -137,18 +138,18 @@ export class Reads {
     const requestId = this.#nextId;
     this.#nextId += 1;
     if (!this.#driver.requestReadIndex(requestId)) return;
-    this.#startedMs = this.#clock.monotonicMs();
-    this.#rounds.set(requestId, { askedMs: this.#startedMs, waiters: this.#queued });
-    this.#queued = new Set();
+    this.#roundStartMs = this.#clock.monotonicMs();
+    this.#rounds.set(requestId, { askedMs: this.#roundStartMs, waiters: this.#nextRound });
+    this.#nextRound = new Set();
   }
 
   onReadState(answer: ReadState): void {
     const round = this.#rounds.get(answer.requestId);
     if (round === undefined) return;
     this.#rounds.delete(answer.requestId);
-    if (this.#queued.size > 0) this.#driver?.wake();
+    if (this.#nextRound.size > 0) this.#driver?.wake();
     if (answer.logIndex <= (this.#driver?.appliedLogIndex ?? 0)) {
-      this.#answer(round.waiters);
+      this.#release(round.waiters);
       return;
     }
     const batch = this.#waitingApply.get(answer.logIndex) ?? new Set();
@@ -160,7 +161,7 @@ export class Reads {
     for (const [awaited, batch] of this.#waitingApply) {
       if (awaited > logIndex) continue;
       this.#waitingApply.delete(awaited);
-      this.#answer(batch);
+      this.#release(batch);
     }
   }
 
@@ -192,7 +193,7 @@ export class Reads {
     });
   }
 
-  #answer(batch: Batch): void {
+  #release(batch: Batch): void {
     for (const waiter of batch) {
       this.#leave(waiter);
       waiter.onSafe();

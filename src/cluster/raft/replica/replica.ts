@@ -63,7 +63,10 @@ export interface ReplicaEvents {
   onFatal(error: unknown): void;
 }
 
-/** The members as of a log position. They are "settled" once the log has durably recorded them. */
+/**
+ * The list of members (the directory) as of a log position. The members are "settled" once the log
+ * has durably recorded them.
+ */
 export interface SettledDirectory {
   readonly logIndex: number;
   readonly directory: Directory;
@@ -105,7 +108,6 @@ export class Replica implements DriverEvents {
   readonly #progressListeners = new Set<() => void>();
   readonly #entryListeners = new Set<(entry: Entry) => void>();
   #settled: SettledDirectory;
-  /** Member lists that are applied but not durably recorded yet. */
   #unsettled: SettledDirectory[] = [];
   #ledSinceMs = 0;
   #lastView:
@@ -188,6 +190,9 @@ export class Replica implements DriverEvents {
     return { ...unknownLeader, epoch, movedTo: home };
   }
 
+  /**
+   * Reports `isSelf` only once this member has applied the first entry of its epoch (Raft term).
+   */
   leader(): LeaderView {
     const { leader: memberId, term } = this.driver.softState;
     const known = this.#deps.machine.state.leader;
@@ -201,9 +206,9 @@ export class Replica implements DriverEvents {
       const isSelf = this.driver.softState.role === "leader";
       return { epoch: term, nodeId, grpcAddress, electedAtMs, isSelf };
     }
-    const facts = this.#deps.transport.factsOf(memberId);
-    const nodeId = facts?.nodeId ?? this.roster.nodeIdOf(memberId);
-    const grpcAddress = facts?.grpcAddress ?? "";
+    const reported = this.#deps.transport.factsOf(memberId);
+    const nodeId = reported?.nodeId ?? this.roster.nodeIdOf(memberId);
+    const grpcAddress = reported?.grpcAddress ?? "";
     return { epoch: term, nodeId, grpcAddress, electedAtMs: 0, isSelf: false };
   }
 
@@ -225,7 +230,6 @@ export class Replica implements DriverEvents {
     return view;
   }
 
-  /** The newest list of members that the log has durably recorded. */
   get settled(): SettledDirectory {
     return this.#settled;
   }
@@ -457,6 +461,7 @@ export class Failover {
     this.#timer = this.#clock.after(delayMs, () => {
       if (!this.#host.isLeaderless()) return;
       const sinceGrantMs = this.#clock.monotonicMs() - this.#host.lastGrantMs();
+      // After a recent vote for another member, a campaign would compete with that member.
       if (sinceGrantMs >= failoverRetryMs) this.#host.campaign();
       if (attempt >= failoverAttemptsMax) return;
       const retryMs = failoverRetryMs + this.#random.below(failoverSpreadMs + 1);
