@@ -27,7 +27,7 @@ const configFlag: FlagHelp = {
     "$HOME/.quidditch or the current directory)",
 };
 
-/** Text that the help shows as the default if that is an empty list, by flag. */
+/** By flag name: the text that the help shows instead of an empty default list. */
 const emptyTexts: ReadonlyMap<string, string> = new Map([
   ["peers", "none: a cluster of one"],
   ["http-cors-origins", "none"],
@@ -36,14 +36,14 @@ const emptyTexts: ReadonlyMap<string, string> = new Map([
 const settingFlags: readonly FlagHelp[] = topics
   .flatMap(({ settings }) => settings)
   .flatMap((setting) => {
-    const { flag, flagValue = "", parse } = setting;
+    const { flag, flagValue = "", parse, without: defaultDescription } = setting;
     if (flag === undefined) return [];
     const help = parse.allowed.startsWith("one of ")
       ? `${setting.help}, ${parse.allowed}`
       : setting.help;
-    const given = flagValue === "" ? "" : (defaultText(setting) ?? setting.without ?? "");
-    const value = given === "[]" ? (emptyTexts.get(flag) ?? "") : given;
-    const text = value === "" ? help : `${help} (${value})`;
+    const rawDefault = flagValue === "" ? "" : (defaultText(setting) ?? defaultDescription ?? "");
+    const shownDefault = rawDefault === "[]" ? (emptyTexts.get(flag) ?? "") : rawDefault;
+    const text = shownDefault === "" ? help : `${help} (${shownDefault})`;
     return [{ name: flag, value: flagValue, text: text.replaceAll("`", "") }];
   });
 

@@ -1,6 +1,6 @@
 /**
- * Reads a YAML or JSON configuration file into raw values with line numbers, and expands `${VAR}`.
- * settings.ts validates the values.
+ * Reads a YAML or JSON configuration file into raw values with line numbers, and expands `${VAR}`,
+ * `${VAR-default}` and `${VAR:-default}`. settings.ts validates the values.
  */
 import { LineCounter, isAlias, isMap, isScalar, isSeq, parseDocument } from "yaml";
 import type { Document, Pair, YAMLMap } from "yaml";
@@ -47,7 +47,7 @@ class FileReader {
   readonly #lines = new LineCounter();
   readonly #document: Document.Parsed;
   readonly #keys: KeyTable;
-  readonly #groups: ReadonlySet<string>;
+  readonly #sectionKeys: ReadonlySet<string>;
   readonly #env: Environment;
   readonly #values = new Map<string, RawValue>();
   readonly #problems: Problem[] = [];
@@ -60,13 +60,13 @@ class FileReader {
     this.#keys = keys;
     this.#env = env;
     const all = [...keys.known, ...keys.withoutEffect.keys()];
-    this.#groups = new Set(all.filter((key) => key.includes(".")).map((key) => parentOf(key)));
+    this.#sectionKeys = new Set(all.filter((key) => key.includes(".")).map((key) => parentOf(key)));
   }
 
   read(): FileContent {
     for (const error of this.#document.errors) {
       const message = error.message.replace(/\s+/g, " ");
-      this.#problem(error.pos[0], `not valid YAML: ${message}${this.#hint(error.pos[0])}`);
+      this.#problem(error.pos[0], `not valid YAML: ${message}${this.#syntaxHint(error.pos[0])}`);
     }
     if (this.#problems.length === 0) this.#readMap(this.#document.contents, "");
     return { values: this.#values, problems: this.#problems, warnings: this.#warnings };
@@ -77,7 +77,7 @@ class FileReader {
     if (node === null || (isScalar(node) && node.value === null)) return;
     if (!isMap(node)) {
       const subject = prefix === "" ? "the file" : prefix.slice(0, -1);
-      const hint = this.#hint(offsetOf(node));
+      const hint = this.#syntaxHint(offsetOf(node));
       this.#problem(offsetOf(node), `${subject} must contain keys with values${hint}`);
       return;
     }
@@ -85,7 +85,7 @@ class FileReader {
   }
 
   /** Suggests YAML syntax for a line such as `key=value` or `key:value`. */
-  #hint(offset: number): string {
+  #syntaxHint(offset: number): string {
     const start = this.#text.lastIndexOf("\n", offset - 1) + 1;
     const looksLikePair = /^\s*[\w.-]+\s*(=|:(?=\S))/.test(this.#text.slice(start));
     return looksLikePair ? "; write `key: value`, with a colon and a space" : "";
@@ -135,9 +135,10 @@ class FileReader {
       if (raw !== undefined) this.#values.set(key, raw);
     } else if (reason !== undefined) {
       this.#warn("config-key-without-effect", offset, `${written} has no effect: ${reason}`);
-    } else if (this.#groups.has(key)) {
+    } else if (this.#sectionKeys.has(key)) {
       this.#readMap(pair.value, `${key}.`);
     } else if (!hasAnchor(pair.value)) {
+      // An unknown key with a YAML anchor gets no warning, because it defines a value for reuse.
       const text = `${written} is not a known key and is ignored${this.#suggestion(key)}`;
       this.#warn("config-key-unknown", offset, text);
     }

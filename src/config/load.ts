@@ -1,6 +1,7 @@
 /**
- * Loads the configuration of a master from the command line, environment variables and a file.
- * process.ts passes in all inputs, so that tests need no disk.
+ * Loads the configuration of a master from the command line, environment variables and a file,
+ * among which a `Picker` chooses the value of each setting. process.ts passes in all inputs, so
+ * that tests need no disk.
  */
 import { exitCode, FatalError } from "../base/errors.js";
 import { hostPortText, isLoopback } from "../base/host-port.js";
@@ -43,7 +44,7 @@ export interface ConfigSources {
   readonly hostname: string;
 }
 
-const machineFolder = "/etc/quidditch";
+const systemFolder = "/etc/quidditch";
 const loopback = "127.0.0.1";
 const healthTimeoutMsDefault = 3000;
 const diskLowBytesDefault: number = 256 * 1024 ** 2;
@@ -95,13 +96,14 @@ export function loadConfig(sources: ConfigSources): Invocation {
 }
 
 function pickConfig(picker: Picker, hostname: string): MasterConfig {
+  // The log format is only validated and listed, because it has a single valid value.
   picker.pick(settings.logFormat);
   const bindAddr = picker.pick(settings.bindAddr);
   const raftPort = picker.pick(settings.raftPort);
   const tls = pickTls(picker);
   const join = picker.pick(settings.join);
   const walSegmentSizeBytes = picker.pick(raftSettings.walSegmentSizeBytes);
-  const diskLowBytes = Math.max(
+  const diskLowBytesFallback = Math.max(
     diskLowBytesDefault,
     walSegmentSizeBytes * limits.diskLowSegmentsCountMin,
   );
@@ -119,7 +121,7 @@ function pickConfig(picker: Picker, hostname: string): MasterConfig {
     httpCorsOrigins: picker.pick(httpSettings.corsOrigins),
     coordinationUrl: picker.pick(httpSettings.coordinationUrl, undefined),
     dataDir: picker.pick(settings.dataDir),
-    diskLowBytes: picker.pick(settings.diskLowBytes, diskLowBytes),
+    diskLowBytes: picker.pick(settings.diskLowBytes, diskLowBytesFallback),
     peers: picker.pick(peersSetting(raftPort)),
     join: join !== false,
     joinsAsSpare: join === "spare",
@@ -292,12 +294,9 @@ interface FoundFile {
   readonly text: string;
 }
 
-/**
- * Returns the file in `--config`, which must exist, or the first one in the default directories.
- */
 function findFile(sources: ConfigSources, explicit: string | undefined): FoundFile | undefined {
   if (explicit !== undefined) {
-    const path = namedFile(explicit, sources.env);
+    const path = expandHome(explicit, sources.env);
     if (!/\.(ya?ml|json)$/i.test(explicit)) {
       throw badFile(explicit, "its name must end in .yaml, .yml or .json");
     }
@@ -306,16 +305,16 @@ function findFile(sources: ConfigSources, explicit: string | undefined): FoundFi
     return { path, text };
   }
   const home = sources.env["HOME"];
-  if (!sources.mayEnter(machineFolder)) {
+  if (!sources.mayEnter(systemFolder)) {
     const text =
       "permission denied, so a configuration file in this directory would be ignored. Give this user " +
       "access, or use --config";
-    throw badFile(machineFolder, text);
+    throw badFile(systemFolder, text);
   }
   // Skips `~/.quidditch` and the working directory if they are inaccessible, because they can
   // belong to another user.
   const userFolders = [...(home ? [`${home}/.quidditch`] : []), "."].filter(sources.mayEnter);
-  for (const folder of [machineFolder, ...userFolders]) {
+  for (const folder of [systemFolder, ...userFolders]) {
     for (const extension of ["yaml", "yml", "json"]) {
       const path = `${folder}/master.${extension}`;
       const text = readText(sources, path);
@@ -326,7 +325,7 @@ function findFile(sources: ConfigSources, explicit: string | undefined): FoundFi
 }
 
 /** Replaces `~`, which shells do not replace in `--config=~/master.yml`. */
-function namedFile(explicit: string, env: Environment): string {
+function expandHome(explicit: string, env: Environment): string {
   const parsed = path({ kind: "scalar", value: explicit, origin: "--config" }, env);
   if (parsed.ok) return parsed.value;
   throw new FatalError(exitCode.config, parsed.problems.map(problemText).join("\n"));
@@ -400,15 +399,15 @@ const variablesWithoutEffect: readonly (readonly [string, string])[] = [
   ["BOOTSTRAP_CLUSTER", formsAutomatically],
 ];
 
-const all = topics.flatMap((topic) => [...topic.settings, ...(topic.ofOnePort ?? [])]);
+const allSettings = topics.flatMap((topic) => [...topic.settings, ...(topic.ofOnePort ?? [])]);
 
 const keyTable: KeyTable = {
-  known: new Set(all.flatMap((setting) => setting.keys)),
+  known: new Set(allSettings.flatMap((setting) => setting.keys)),
   withoutEffect: new Map(keysWithoutEffect),
 };
 
 const knownVariables: ReadonlySet<string> = new Set([
-  ...all.flatMap((setting) => setting.env),
+  ...allSettings.flatMap((setting) => setting.env),
   "QUIDDITCH_NODE",
   // Set by the systemd unit.
   "QUIDDITCH_PEERS_REQUIRED",

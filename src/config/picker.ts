@@ -1,7 +1,7 @@
 /**
  * Chooses the value of each setting for load.ts, and collects problems and warnings. The priority
- * is: flag, `QUIDDITCH_*` variable, variable without this prefix (for existing compose files),
- * configuration file, default.
+ * is: flag, `QUIDDITCH_*` variable, variable without this prefix (for existing Docker Compose
+ * files), configuration file, default.
  */
 import { isDeepStrictEqual } from "node:util";
 
@@ -31,6 +31,7 @@ import { hostPortText, isLoopback } from "../base/host-port.js";
 export class Picker {
   readonly problems: Problem[];
   readonly warnings: ConfigWarning[] = [];
+  /** The chosen value and the origin of each valid setting that was picked so far. */
   readonly effective: EffectiveSetting[] = [];
   readonly #flags: FlagValues;
   readonly #env: Environment;
@@ -128,9 +129,12 @@ export class Picker {
   }
 }
 
-/** Combines the TLS settings of each port with the general ones, and reports missing files. */
+/**
+ * Combines the TLS settings of each port (`own`) with the general ones (`common`), and reports
+ * missing files.
+ */
 export function pickTls(picker: Picker): MasterConfig["tls"] {
-  const all: ListenerTls = {
+  const defaults: ListenerTls = {
     mode: picker.pick(common.mode),
     caFile: picker.pick(common.caFile, undefined),
     certFile: picker.pick(common.certFile, undefined),
@@ -138,12 +142,12 @@ export function pickTls(picker: Picker): MasterConfig["tls"] {
     revokedFile: picker.pick(common.revokedFile, undefined),
   };
   const picked = {
-    raft: pickListener("raft", all, picker),
-    grpc: pickListener("grpc", all, picker),
-    http: pickListener("http", all, picker),
+    raft: pickListener("raft", defaults, picker),
+    grpc: pickListener("grpc", defaults, picker),
+    http: pickListener("http", defaults, picker),
   };
   const isTlsOff = Object.values(picked).every((listener) => listener.mode === "off");
-  if (isTlsOff && all.certFile !== undefined) {
+  if (isTlsOff && defaults.certFile !== undefined) {
     const text =
       "the certificate is not used, because tls.mode is off. Set it to optional or required";
     const origin = picker.originOf(common.certFile);
@@ -154,28 +158,28 @@ export function pickTls(picker: Picker): MasterConfig["tls"] {
 
 function pickListener(
   name: keyof MasterConfig["tls"],
-  all: ListenerTls,
+  defaults: ListenerTls,
   picker: Picker,
 ): ListenerTls {
-  const settings = own[name];
+  const ofPort = own[name];
   // Calls the picker only if the port has its own value, so that values inherited from `tls.*` do
   // not appear in `picker.effective`.
   const pick = <T, F>(setting: Setting<T>, fallback: F): T | F =>
     picker.originOf(setting) === "default" ? fallback : picker.pick(setting, fallback);
   const keyOf = (file: "caFile" | "certFile" | "keyFile" | "revokedFile"): string =>
-    labelOf(picker.originOf(settings[file]) === "default" ? common[file] : settings[file]);
+    labelOf(picker.originOf(ofPort[file]) === "default" ? common[file] : ofPort[file]);
   const picked = {
-    mode: pick(settings.mode, all.mode),
-    caFile: pick(settings.caFile, all.caFile),
-    certFile: pick(settings.certFile, all.certFile),
-    keyFile: pick(settings.keyFile, all.keyFile),
-    revokedFile: pick(settings.revokedFile, all.revokedFile),
+    mode: pick(ofPort.mode, defaults.mode),
+    caFile: pick(ofPort.caFile, defaults.caFile),
+    certFile: pick(ofPort.certFile, defaults.certFile),
+    keyFile: pick(ofPort.keyFile, defaults.keyFile),
+    revokedFile: pick(ofPort.revokedFile, defaults.revokedFile),
   };
   if (picked.mode === "off") return picked;
   for (const file of ["caFile", "certFile", "keyFile"] as const) {
     if (picked[file] !== undefined || picker.isWrong(common[file])) continue;
     const [key = ""] = common[file].keys;
-    const from = picker.originOf(settings.mode);
+    const from = picker.originOf(ofPort.mode);
     const origin = from === "default" ? picker.originOf(common.mode) : from;
     const text = `${key} is missing, but is needed because tls.${name}.mode is "${picked.mode}"`;
     if (!picker.problems.some((problem) => problem.key === key)) {
@@ -216,7 +220,6 @@ const rolesDefault: Readonly<Record<TlsMode, readonly AccessRole[]>> = {
   required: ["reader"],
 };
 
-/** Adds a problem if roles are configured while TLS is off, where every caller is an admin. */
 export function pickPlainTextRoles(
   picker: Picker,
   { grpc }: MasterConfig["tls"],

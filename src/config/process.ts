@@ -35,7 +35,7 @@ export function localMasterConfig(): { readonly dataDir: string; readonly nodeId
   return { dataDir: "", nodeId: hostname() };
 }
 
-/** Returns possible paths of the local socket of a master on this machine. */
+/** Returns the possible absolute paths of the admin socket of a master on this machine. */
 export function localSockets(): readonly string[] {
   const paths = localSocketPaths(localMasterConfig().dataDir, runtimeDirectory());
   return paths.filter((candidate) => candidate.startsWith("/"));
@@ -62,7 +62,7 @@ function mayEnter(folder: string): boolean {
 
 const socketName = "admin.sock";
 
-const serviceDirectory = "/run/quidditch";
+const systemdDirectory = "/run/quidditch";
 
 export function localSocketOf(dataDir: string, runtimeDirectory: string | undefined): string {
   return join(runtimeDirectory ?? dataDir, socketName);
@@ -73,6 +73,6 @@ function localSocketPaths(
   dataDir: string,
   runtimeDirectory: string | undefined,
 ): readonly string[] {
-  const directories = [runtimeDirectory ?? serviceDirectory, serviceDirectory, dataDir];
+  const directories = [runtimeDirectory ?? systemdDirectory, systemdDirectory, dataDir];
   return [...new Set(directories.map((directory) => join(directory, socketName)))];
 }

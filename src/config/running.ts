@@ -1,6 +1,6 @@
 /**
- * The configuration of a running master. After a reload, some settings change at once. The others
- * need a restart.
+ * The configuration of a running master. After a reload, the settings with `isReloaded` change at
+ * once. The others need a restart.
  */
 import { assert } from "../base/assert.js";
 import type { ConfigWarning, Invocation, MasterConfig } from "./model.js";
@@ -25,13 +25,13 @@ export class RunningConfig {
   readonly #load: () => Invocation;
   #config: MasterConfig;
   #warnings: readonly ConfigWarning[];
-  readonly #values: Map<string, string>;
+  readonly #activeValues: Map<string, string>;
 
   constructor(started: ServeInvocation, load: () => Invocation) {
     this.#load = load;
     this.#config = started.config;
     this.#warnings = started.warnings;
-    this.#values = new Map(started.settings.map(({ key, value }) => [key, value]));
+    this.#activeValues = new Map(started.settings.map(({ key, value }) => [key, value]));
   }
 
   get config(): MasterConfig {
@@ -42,18 +42,20 @@ export class RunningConfig {
   reload(): Reloaded {
     const next = this.#load();
     assert(next.kind === "serve", "a reload parses the same command line as the start");
-    const differing = next.settings.filter(({ key, value }) => this.#values.get(key) !== value);
+    const differing = next.settings.filter(
+      ({ key, value }) => this.#activeValues.get(key) !== value,
+    );
     const present = new Set(next.settings.map(({ key }) => key));
-    const gone = [...this.#values.keys()].filter((key) => !present.has(key));
+    const removedKeys = [...this.#activeValues.keys()].filter((key) => !present.has(key));
     const changed = differing.filter(({ key }) => reloadableKeys.has(key));
     const known = new Set(this.#warnings.map(({ origin, text }) => `${origin} ${text}`));
     const warnings = next.warnings.filter(({ origin, text }) => !known.has(`${origin} ${text}`));
-    for (const { key, value } of changed) this.#values.set(key, value);
+    for (const { key, value } of changed) this.#activeValues.set(key, value);
     this.#applyReloadable(next.config);
     this.#warnings = next.warnings;
     return {
       changed: changed.map(({ key, value }) => `${key}: ${value}`),
-      needRestart: [...differing.map(({ key }) => key), ...gone].filter(
+      needRestart: [...differing.map(({ key }) => key), ...removedKeys].filter(
         (key) => !reloadableKeys.has(key),
       ),
       warnings,

@@ -5,8 +5,8 @@
 import type { Parser } from "./values.js";
 
 /**
- * If several of `keys` are set, the first one in the list is used, and likewise for `env`. Messages
- * use the first key as the name.
+ * If several of `keys` (names in the configuration file) are set, the first one in the list is
+ * used, and likewise for `env` (environment variables). Messages use the first key as the name.
  */
 export interface Setting<T> {
   readonly keys: readonly string[];
@@ -54,9 +54,9 @@ export function defaultText(setting: AnySetting): string | undefined {
 export function textOf<T>(setting: Omit<Setting<T>, "show">, value: T | undefined): string {
   if (value === undefined) return "";
   const { show } = setting as Setting<T>;
-  return show?.(value) ?? wordText(String(value));
+  return show?.(value) ?? quotedIfNeeded(String(value));
 }
 
-function wordText(text: string): string {
+function quotedIfNeeded(text: string): string {
   return /^[\w./-]+$/.test(text) ? text : JSON.stringify(text);
 }

@@ -1,4 +1,7 @@
-/** The settings of a master: their keys, variables, flags, defaults and help texts. */
+/**
+ * The settings of a master: their keys, variables, flags, defaults and help texts. The default is
+ * either a fixed `fallback`, or is computed elsewhere and described by the text in `without`.
+ */
 import type { AccessRole } from "../base/access-role.js";
 import { hostPortText } from "../base/host-port.js";
 import * as limits from "./limits.js";

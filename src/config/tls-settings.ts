@@ -16,7 +16,7 @@ const mode = scalar("one of off, optional, required", (text) =>
   modes.find((one) => one === text.toLowerCase()),
 );
 
-function settingsBelow(group: string): TlsSettings {
+function settingsWithPrefix(group: string): TlsSettings {
   const named = (name: string): Pick<Setting<unknown>, "keys" | "env"> => ({
     keys: [`${group}.${name}`],
     env: [`QUIDDITCH_${group}_${name}`.toUpperCase().replaceAll(".", "_")],
@@ -45,9 +45,9 @@ function settingsBelow(group: string): TlsSettings {
   };
 }
 
-export const common: TlsSettings = settingsBelow("tls");
+export const common: TlsSettings = settingsWithPrefix("tls");
 export const own: Readonly<Record<keyof MasterConfig["tls"], TlsSettings>> = {
-  raft: settingsBelow("tls.raft"),
-  grpc: settingsBelow("tls.grpc"),
-  http: settingsBelow("tls.http"),
+  raft: settingsWithPrefix("tls.raft"),
+  grpc: settingsWithPrefix("tls.grpc"),
+  http: settingsWithPrefix("tls.http"),
 };

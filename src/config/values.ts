@@ -31,12 +31,13 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 /** `env` supplies the home directory for paths. */
 export interface Parser<T> {
   (raw: RawValue, env?: Environment): Parsed<T>;
+  /** Description of the valid values for messages and help, such as "true or false". */
   readonly allowed: string;
 }
 
 /**
- * Creates a parser for a single value. It trims the value, because variables from files with
- * Windows line ends contain a carriage return.
+ * The returned parser trims the value, because variables from files with Windows line ends contain
+ * a carriage return.
  *
  * @param convert Returns undefined for an invalid value.
  * @param form Describes the syntax, for messages.
@@ -425,20 +426,22 @@ function redacted(text: string): string {
 }
 
 /** Roles that callers without TLS can get: never admin, because any caller can connect that way. */
-const allowed: readonly AccessRole[] = accessRoles.filter((role) => role !== "admin");
+const plainTextRoles: readonly AccessRole[] = accessRoles.filter((role) => role !== "admin");
 const none = "none";
 
 /** Accepts the same forms as {@link listOf}, and `none` for an empty list. */
 export const plainTextRoleList: Parser<readonly AccessRole[]> = Object.assign(readRoles, {
-  allowed: `a list of ${allowed.join(", ")}; or ${none}`,
+  allowed: `a list of ${plainTextRoles.join(", ")}; or ${none}`,
 });
 
 function readRoles(raw: RawValue): Parsed<readonly AccessRole[]> {
   const words = wordsOf(raw).filter(({ text }) => text !== none);
-  const roles = allowed.filter((role) => words.some(({ text }) => text === role));
+  const roles = plainTextRoles.filter((role) => words.some(({ text }) => text === role));
   const problems = words.flatMap(({ text, origin }): Problem[] => {
-    if (allowed.some((role) => role === text)) return [];
-    return [{ origin, text: `${quoted(text)} is not one of ${[...allowed, none].join(", ")}` }];
+    if (plainTextRoles.some((role) => role === text)) return [];
+    return [
+      { origin, text: `${quoted(text)} is not one of ${[...plainTextRoles, none].join(", ")}` },
+    ];
   });
   return problems.length > 0 ? { ok: false, problems } : { ok: true, value: roles };
 }

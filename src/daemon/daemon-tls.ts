@@ -1,6 +1,7 @@
 /**
  * Loads the certificates of a master, and sets up TLS for its Raft, gRPC and HTTP ports and for its
- * connections to other members and data nodes.
+ * connections to other members and data nodes. For each port (listener), a gate accepts incoming
+ * connections, and a dialer opens outgoing ones.
  */
 import { Gauge, type Registry } from "prom-client";
 
@@ -31,10 +32,9 @@ export class DaemonTls {
   readonly #deps: FilesDeps;
   /** Certificate files by their paths, so that ports with the same files share an entry. */
   readonly #files = new Map<string, CertificateFiles>();
-  readonly #filesOf = new Map<Listener, CertificateFiles>();
-  /** Accepts connections from other masters. */
+  readonly #filesByPort = new Map<Listener, CertificateFiles>();
   #raftGate: TlsGate | undefined;
-  readonly #securityOf = new Map<Listener, ConnectionSecurity>();
+  readonly #securityByPort = new Map<Listener, ConnectionSecurity>();
   readonly #distrusted: DistrustedPeers;
   onRefused: FilesDeps["onRefused"];
 
@@ -53,7 +53,7 @@ export class DaemonTls {
 
   /** Returns the TLS setup of a port, or undefined if the port uses plain text. */
   of(listener: Listener): ConnectionSecurity | undefined {
-    return this.#securityOf.get(listener);
+    return this.#securityByPort.get(listener);
   }
 
   /**
@@ -61,9 +61,9 @@ export class DaemonTls {
    * certificate of the Raft port, because the leader may already require TLS during a rollout.
    */
   toLeader(): OutgoingSecurity | undefined {
-    const own = this.of("grpc");
-    const files = this.#filesOf.get("raft");
-    if (own !== undefined || files === undefined) return own;
+    const grpcSecurity = this.of("grpc");
+    const files = this.#filesByPort.get("raft");
+    if (grpcSecurity !== undefined || files === undefined) return grpcSecurity;
     const { clusterName: cluster } = this.#config;
     const expected = { cluster, roles: ["master"] } as const;
     const onPlain = (): void => undefined;
@@ -77,7 +77,7 @@ export class DaemonTls {
    * has none. A node that requires TLS does not respond to calls in plain text.
    */
   toNode(name: string | undefined): OutgoingSecurity | undefined {
-    const files = this.#filesOf.get("grpc");
+    const files = this.#filesByPort.get("grpc");
     if (name === undefined || files === undefined) return undefined;
     const expected = { cluster: this.#config.clusterName, roles: ["node"], name } as const;
     const { clock } = this.#deps;
@@ -97,7 +97,7 @@ export class DaemonTls {
 
   /** Problems with the certificates of this master, including new files that were not accepted. */
   findings(): Finding[] {
-    const memberFiles = [this.#filesOf.get("raft"), this.#filesOf.get("grpc")];
+    const memberFiles = [this.#filesByPort.get("raft"), this.#filesByPort.get("grpc")];
     const findings = [...this.#files.values()].flatMap((files) =>
       certificateFindings(files, memberFiles.includes(files) ? "members" : "http"),
     );
@@ -140,7 +140,7 @@ export class DaemonTls {
     const { mode, ...paths } = this.#config.tls[listener];
     if (mode === "off") return;
     const files = await this.#open(pathsOf(paths), listener);
-    this.#filesOf.set(listener, files);
+    this.#filesByPort.set(listener, files);
     const { clock, log } = this.#deps;
     const isRequired = mode === "required";
     const expected = { cluster, roles: ["master"] } as const;
@@ -160,6 +160,9 @@ export class DaemonTls {
       },
       () => files.material,
     );
+    // TLS clients without a certificate are refused on the Raft port, and elsewhere get either no
+    // role unless they send a token (mode `required`) or the roles of plain-text callers (mode
+    // `optional`).
     const uncertified = isRequired ? "nobody" : "plain";
     const gate: GateOptions = {
       listener,
@@ -168,7 +171,7 @@ export class DaemonTls {
       expected: isRaft ? expected : { cluster, roles },
       protocol: listener === "http" ? "http/1.1" : "h2",
     };
-    this.#securityOf.set(listener, {
+    this.#securityByPort.set(listener, {
       credentials: dialer.credentials,
       connect: (address) => dialer.connect(address),
       gate: (serve) => {

@@ -27,6 +27,7 @@ import type { OpenDeps } from "../cluster/raft/member-options.js";
 import type { ProcessLogger } from "../host/logger.js";
 import type { ServerDeps } from "../api/deps.js";
 
+/** The settings and observations of the environment from which `chooseMode` decides. */
 export interface ModeFacts {
   readonly asked: ControlPlaneMode;
   /**
@@ -35,11 +36,13 @@ export interface ModeFacts {
    */
   readonly askedAt: string;
   readonly dataDir: string;
+  /** True if `dataDir` belongs to a Raft cluster, which is not checked if `asked` is `raft`. */
   readonly holdsCluster: boolean;
   readonly peersCount: number;
   readonly join: boolean;
   /** True if KUBERNETES_SERVICE_HOST is set. */
   readonly isPod: boolean;
+  /** Path of the CA or token file for the Kubernetes API, if that file does not exist. */
   readonly missingFile: string | undefined;
   /** Warning if the permissions of the token file expose the Kubernetes token to other users. */
   readonly exposure?: string | undefined;
@@ -90,21 +93,21 @@ function chooseAutomatically(facts: ModeFacts): ModeChoice {
 
 function onKubernetes(facts: ModeFacts, why: string): ModeChoice {
   const { isPod, missingFile, exposure, kubernetesKeys, logProblem } = facts;
-  const raft = ". To use the disks of the masters, set control_plane_mode: raft";
+  const raftHint = ". To use the disks of the masters, set control_plane_mode: raft";
   if (!isPod && !kubernetesKeys.includes("kubernetes_server")) {
     const remedy = "set kubernetes_server, kubernetes_ca_file and kubernetes_token_file";
     return refused(
-      `the mode is kubernetes, because ${why}, but this is not a pod: ${remedy}${raft}`,
+      `the mode is kubernetes, because ${why}, but this is not a pod: ${remedy}${raftHint}`,
     );
   }
   if (missingFile !== undefined) {
     const podRemedy = "give the pod a serviceAccountName, and automountServiceAccountToken: true";
     const remedy = isPod ? podRemedy : "correct kubernetes_ca_file or kubernetes_token_file";
     return refused(
-      `${missingFile} is missing, which is needed for the Kubernetes API: ${remedy}${raft}`,
+      `${missingFile} is missing, which is needed for the Kubernetes API: ${remedy}${raftHint}`,
     );
   }
-  if (logProblem !== undefined) return refused(`${logProblem}${raft}`);
+  if (logProblem !== undefined) return refused(`${logProblem}${raftHint}`);
   // Earlier releases accepted a token file with unsafe permissions, so this is only a warning.
   const warning = exposure && `kubernetes_token_file: ${exposure}`;
   return { mode: "kubernetes", why, ...(warning !== undefined && { warning }) };
@@ -114,7 +117,6 @@ function refused(why: string): ModeChoice {
   return { mode: "refused", why };
 }
 
-/** The default namespace of kubectl. */
 const namespaceDefault = "default";
 
 export interface KubernetesLocation {
@@ -142,9 +144,9 @@ export async function detectMode(
   const facts = factsOf(config, settings, pod);
   const first = chooseMode(facts);
   if (first.mode !== "kubernetes") return first;
-  const place = placeOf(config, pod);
-  const kube = new KubeClient(place.access, systemClock);
-  const logProblem = await accessProblem(kube, place);
+  const location = placeOf(config, pod);
+  const kube = new KubeClient(location.access, systemClock);
+  const logProblem = await findLogProblem(kube, location);
   kube.close();
   return chooseMode({ ...facts, logProblem });
 }
@@ -165,16 +167,12 @@ export function refuseUnnamedPeers({ config, settings, configFile }: ServeInvoca
   throw new FatalError(exitCode.config, text);
 }
 
-/**
- * Returns the reason why the master cannot use the Kubernetes API. Returns undefined if it can, and
- * also if the API does not respond, because the member then waits for the API.
- */
-async function accessProblem(
+async function findLogProblem(
   kube: KubeApi,
-  place: KubernetesLocation,
+  location: KubernetesLocation,
 ): Promise<string | undefined> {
   try {
-    await checkAccess(kube, place);
+    await checkAccess(kube, location);
   } catch (thrown) {
     if (thrown instanceof FatalError) return thrown.message;
     if (!(thrown instanceof MasterError)) throw thrown;
@@ -192,12 +190,13 @@ type PlaceSettings = Pick<MasterConfig, "kubernetes" | "clusterName">;
 export function placeOf(config: PlaceSettings, { service, folder }: Pod): KubernetesLocation {
   const { kubernetes: settings, clusterName } = config;
   const isPod = service.host !== "";
-  const own = isPod && settings.server === undefined ? podAccess({ ...service, folder }) : noAccess;
+  const defaults =
+    isPod && settings.server === undefined ? podAccess({ ...service, folder }) : noAccess;
   return {
     access: {
-      server: settings.server ?? own.server,
-      caFile: settings.caFile ?? own.caFile,
-      tokenFile: settings.tokenFile ?? own.tokenFile,
+      server: settings.server ?? defaults.server,
+      caFile: settings.caFile ?? defaults.caFile,
+      tokenFile: settings.tokenFile ?? defaults.tokenFile,
     },
     cluster: clusterObjectName(clusterName),
     namespace: settings.namespace ?? (isPod ? podNamespace(folder) : namespaceDefault),
@@ -230,10 +229,10 @@ function factsOf(config: MasterConfig, settings: readonly EffectiveSetting[], po
   };
 }
 
-/** Returns a warning if other users can access the token file, which matters only outside a pod. */
+/** The permissions of the token file matter only outside a pod. */
 function tokenExposure(path: string): string | undefined {
-  const facts = path === "" ? undefined : statSync(path, { throwIfNoEntry: false });
-  return facts && exposureOf(path, { mode: facts.mode, secret: "token" });
+  const stats = path === "" ? undefined : statSync(path, { throwIfNoEntry: false });
+  return stats && exposureOf(path, { mode: stats.mode, secret: "token" });
 }
 
 function belongsToRaftCluster(dataDir: string): boolean {

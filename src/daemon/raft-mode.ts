@@ -44,9 +44,9 @@ export async function openRaftMember(
   const { config } = running;
   const member = await RaftMember.open(memberOptions(running, deps), {
     ...openDeps(deps),
-    ...(config.fromKubernetes && { takeOver: takeOverHere(config, deps) }),
+    ...(config.fromKubernetes && { takeOver: takeoverOf(config, deps) }),
   });
-  const move = openMove(member, config, deps);
+  const move = createMoveToKubernetes(member, config, deps);
   const status = (): RaftStatus => statusOf(member);
   let watchdog: WalWatchdog | undefined;
   return {
@@ -55,8 +55,8 @@ export async function openRaftMember(
     electionTimeoutMs: running.config.raft.electionTimeoutMs,
     figures: { memberStatus: status, raftStatus: status },
     takePart: (listening) => {
-      const joining = takePart(member, listening);
-      watchdog = startWatchdog(member, running, deps);
+      const joining = joinCluster(member, listening);
+      watchdog = startWalWatchdog(member, running, deps);
       move.start();
       return joining;
     },
@@ -67,13 +67,17 @@ export async function openRaftMember(
   };
 }
 
-function takePart(member: RaftMember, listening: Promise<unknown>): JoinProgress {
+/**
+ * A member without a cluster UUID is `ready` at once, and any other when it has rejoined its
+ * cluster or has left its empty cluster of one for other masters.
+ */
+function joinCluster(member: RaftMember, listening: Promise<unknown>): JoinProgress {
   const joined = member.join(listening);
   const restored = Promise.race([joined, member.leftOwnCluster]);
   return { ready: member.clusterUuid === "" ? Promise.resolve() : restored, joined };
 }
 
-function startWatchdog(
+function startWalWatchdog(
   member: RaftMember,
   { config }: RunningConfig,
   deps: RaftModeDeps,
@@ -131,6 +135,7 @@ function memberOptions(
     electionTimeoutTicks: Math.ceil(raft.electionTimeoutMs / raft.heartbeatIntervalMs),
     appendEntriesCountMax: raft.appendEntriesCountMax,
     walSegmentBytes: raft.walSegmentSizeBytes,
+    // These are getters, because a reload of the configuration can change the values.
     get diskLowBytes() {
       return running.config.diskLowBytes;
     },
@@ -178,7 +183,11 @@ const noStatus: RaftStatus = {
   care: undefined,
 };
 
-function openMove(member: RaftMember, config: MasterConfig, deps: ModeDeps): MoveToKubernetes {
+function createMoveToKubernetes(
+  member: RaftMember,
+  config: MasterConfig,
+  deps: ModeDeps,
+): MoveToKubernetes {
   return new MoveToKubernetes({
     side: raftSideOf(member),
     openLog: () => openLog(config, deps),
@@ -188,7 +197,7 @@ function openMove(member: RaftMember, config: MasterConfig, deps: ModeDeps): Mov
   });
 }
 
-function takeOverHere(config: MasterConfig, deps: ModeDeps): NonNullable<OpenDeps["takeOver"]> {
+function takeoverOf(config: MasterConfig, deps: ModeDeps): NonNullable<OpenDeps["takeOver"]> {
   const grpcAddress = hostPortText({ host: deps.advertiseHost, port: config.grpcPort });
   return (self, waiting) => {
     const log = openLogOrExit(config, deps);

@@ -147,8 +147,8 @@ async function chosenMode(invocation: ServeInvocation, log: ProcessLogger): Prom
 type Mode = "raft" | "kubernetes";
 
 /**
- * Holds the running daemon. Code that stops the daemon must first remove it from this object, so
- * that it is stopped only once.
+ * Code that stops the daemon must first remove it from this object, so that it is stopped only
+ * once.
  */
 interface Started {
   daemon?: Daemon;
@@ -169,7 +169,7 @@ async function run(
   },
 ): Promise<void> {
   const { mode, running, tls, audit, log, notifier, fail } = deps;
-  const onCalled = (founders: readonly string[]): void => {
+  const onInvited = (founders: readonly string[]): void => {
     const { daemon } = started;
     if (daemon === undefined) return;
     delete started.daemon;
@@ -181,7 +181,7 @@ async function run(
       .then(() => run(founders, started, deps))
       .catch(fail);
   };
-  const daemon = await startDaemon(running, log, { mode, tls, audit, peers, onCalled });
+  const daemon = await startDaemon(running, log, { mode, tls, audit, peers, onCalled: onInvited });
   started.daemon = daemon;
   await daemon.ready;
   await notifier.ready();
@@ -283,6 +283,7 @@ async function startDaemon(
   const web = { host, port: httpPort, security: tls.of("http"), openness, coordinationUrl };
   const http = createHttpServer(web, deps);
   Object.assign(servers, { grpc, http });
+  // Makes the leader of a new cluster record the name and UUID in the cluster state.
   nameCluster(controlPlane, {
     ...{ clusterName: config.clusterName, log, clock, clusterUuid: () => member.clusterUuid },
     featureVersion: () => member.foundingFeatureVersion,
@@ -424,7 +425,8 @@ function startController(
 }
 
 /**
- * Transfers the leadership, rejects new calls, finishes running ones, and writes remaining data.
+ * Stops background tasks (`endCare`), transfers the leadership (`handOver`), rejects new calls,
+ * finishes running ones, and writes remaining data.
  */
 async function stopDaemon(daemon: Daemon): Promise<void> {
   const { opened, grpc, http, controller, kubectl, monitor } = daemon;

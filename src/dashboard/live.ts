@@ -20,21 +20,21 @@ export interface Live<T> {
 
 const notLoaded = { value: undefined, failure: undefined, atMs: 0 };
 
-/** Follows the overview. A new value of `attempt` restarts it, for example with another token. */
+/** A new value of `attempt` restarts the polling, for example with another token. */
 export function useOverview(attempt: number): Live<Overview> {
   const [live, setLive] = useState<Live<Overview>>(notLoaded);
   useEffect(() => {
     const aborter = new AbortController();
     const { signal } = aborter;
     const follow = async (): Promise<void> => {
-      let tag = "";
+      let lastTag = "";
       while (!signal.aborted) {
         try {
           const value = await fetchJson<Overview>(
-            `overview?after=${encodeURIComponent(tag)}`,
+            `overview?after=${encodeURIComponent(lastTag)}`,
             signal,
           );
-          ({ tag } = value);
+          ({ tag: lastTag } = value);
           setLive({ value, failure: undefined, atMs: Date.now() });
         } catch (thrown) {
           if (isAborted(signal)) return;
@@ -139,9 +139,7 @@ export function keepToken(token: string): void {
   sessionStorage.setItem(tokenKey, token);
 }
 
-/**
- * True if a token is stored. If the login form is shown anyway, the master has rejected the token.
- */
+/** If this is true and the login form is shown anyway, the master has rejected the token. */
 export function hasToken(): boolean {
   return sessionStorage.getItem(tokenKey) !== null;
 }

@@ -1,7 +1,8 @@
 /**
  * Assigns copies to data nodes while this member leads. The allocator places unassigned copies,
  * requests a balanced placement from the planner (placement/balancer/), and proposes the moves that
- * lead to it.
+ * lead to it. It reads the cluster state through `view`, whose queue `pending` holds the shards
+ * with unassigned copies.
  */
 import { type ClusterView, shardKey } from "../placement/view/cluster-view.js";
 import { DesiredMoves, type PlanBasis } from "../placement/placing/moves.js";
@@ -51,7 +52,7 @@ export class Allocator {
   #missingSinceMs: number | undefined;
   #wakeAtMs: number;
   #recheckAtMs: number;
-  #waitingSinceMs: number | undefined;
+  #awaitsReportsSinceMs: number | undefined;
   #planRequest: PlanRequest | undefined;
   #topologyNo = -1;
   #runningPlan: PlanHandle | undefined;
@@ -99,7 +100,7 @@ export class Allocator {
   }
 
   run(nowMs: number): void {
-    if (!this.#feeder.isLoaded) {
+    if (!this.#feeder.hasSentState) {
       this.#feeder.sendSome();
       this.#session.wake();
     }
@@ -116,11 +117,11 @@ export class Allocator {
     if (!this.#isDue && !view.pending.hasReady && nowMs < this.#wakeAtMs) return;
     this.#isDue = false;
     const inputs = { leaderStats: leaderStats(nowMs), newId, moves: this.moves };
-    const plan = nextDecisions(view, inputs);
-    this.#wakeAtMs = plan.nextWakeMs ?? Infinity;
-    this.#isDue = plan.more;
-    if (plan.batches.length + plan.noPlace.length > 0) this.#propose(plan);
-    else if (plan.more) this.#session.wake();
+    const decisions = nextDecisions(view, inputs);
+    this.#wakeAtMs = decisions.nextWakeMs ?? Infinity;
+    this.#isDue = decisions.more;
+    if (decisions.batches.length + decisions.noPlace.length > 0) this.#propose(decisions);
+    else if (decisions.more) this.#session.wake();
   }
 
   close(): void {
@@ -162,13 +163,13 @@ export class Allocator {
 
   /**
    * Starts the requested plan when it is due: an urgent request waits only for a minimum time since
-   * the previous plan. Others wait until no copy is being placed, created or moved, but at most for
-   * `planUnsettledMs`. Others also wait briefly after the creation of an index, whose copies are
-   * already spread evenly when they are placed.
+   * the previous plan. Other requests wait until no copy is being placed, created or moved, but at
+   * most for `planUnsettledMs`. They also wait briefly after the creation of an index, whose copies
+   * are already spread evenly when they are placed.
    */
   #startPlan(nowMs: number): void {
     if (this.#isStuck(nowMs)) this.#requestPlan(true, nowMs);
-    if (this.#planRequest === undefined || !this.#feeder.isLoaded) return;
+    if (this.#planRequest === undefined || !this.#feeder.hasSentState) return;
     const { sinceMs, isUrgent } = this.#planRequest;
     const shouldWait = nowMs < this.#rebalancePausedUntilMs || !this.isSettled;
     if (!isUrgent && shouldWait && nowMs < sinceMs + limits.planUnsettledMs) return;
@@ -183,7 +184,7 @@ export class Allocator {
     const workload = this.#session.workloads.current(nowMs)?.summary;
     const massLossNodeIds = this.#session.view.lostNodes.massLossNodes(nowMs);
     this.#runningPlan = this.#planner.request({ nowMs, workload, massLossNodeIds }, (result) => {
-      this.#adopt(result, basis);
+      this.#adoptPlan(result, basis);
     });
   }
 
@@ -195,7 +196,7 @@ export class Allocator {
     return nowMs >= this.#plannedAtMs + waitMs;
   }
 
-  #adopt(result: PlanResult, basis: PlanBasis): void {
+  #adoptPlan(result: PlanResult, basis: PlanBasis): void {
     const { epoch, signal, log, wake } = this.#session;
     if (signal.aborted) return;
     const { planNo, isFinal, moves, imbalanceBefore, imbalanceAfter } = result;
@@ -225,21 +226,21 @@ export class Allocator {
    */
   #awaitsFirstReports(nowMs: number): boolean {
     if (!this.#session.readiness.awaitsReports) {
-      this.#waitingSinceMs = undefined;
+      this.#awaitsReportsSinceMs = undefined;
       return false;
     }
-    this.#waitingSinceMs ??= nowMs;
-    return nowMs - this.#waitingSinceMs < limits.firstReportWaitMs;
+    this.#awaitsReportsSinceMs ??= nowMs;
+    return nowMs - this.#awaitsReportsSinceMs < limits.firstReportWaitMs;
   }
 
-  #propose(plan: Pick<Plan, "batches" | "noPlace">): void {
+  #propose(decisions: Pick<Plan, "batches" | "noPlace">): void {
     this.#proposing = true;
     const settle = (): void => {
       this.#proposing = false;
       this.#session.wake();
     };
-    const proposals = plan.batches.map((batch) => this.#proposeBatch(batch));
-    Promise.all([...proposals, this.#proposeNoPlace(plan)]).then(settle, settle);
+    const proposals = decisions.batches.map((batch) => this.#proposeBatch(batch));
+    Promise.all([...proposals, this.#proposeNoPlace(decisions)]).then(settle, settle);
   }
 
   async #proposeNoPlace({ noPlace: items }: Pick<Plan, "noPlace">): Promise<void> {
@@ -250,11 +251,11 @@ export class Allocator {
       this.#retryLater(items);
       return;
     }
-    const refused = items.filter(({ hasPlace }) => !hasPlace);
-    const [first] = refused;
+    const unassignable = items.filter(({ hasPlace }) => !hasPlace);
+    const [first] = unassignable;
     if (first === undefined) return;
     const { indexName: index, shard } = first;
-    const fields = { event: "no-place", count: refused.length, index, shard };
+    const fields = { event: "no-place", count: unassignable.length, index, shard };
     log.warn(
       fields,
       "new shards cannot be assigned to any data node; to see why: quidditch-admin shard explain",
@@ -311,7 +312,8 @@ type FeederSession = Pick<
 
 /**
  * Sends the cluster state to the planner in parts, then the changes of each version. Before each
- * plan request, it also sends the readiness, rejections and statistics of the data nodes.
+ * plan request, it also sends the readiness and statistics (figures) of the data nodes, and their
+ * refusals: shards that a node must not get for now.
  */
 class PlanFeeder {
   readonly #session: FeederSession;
@@ -320,7 +322,7 @@ class PlanFeeder {
   /** Changes that arrived before the whole state was sent. */
   #queuedDeltas: QueuedDelta[] = [];
   readonly #ready = new Set<string>();
-  /** Keys of the shards that each node has rejected, as last sent to the planner. */
+  /** Keys of the refused shards by node ID, as last sent to the planner. */
   readonly #refused = new Map<string, Set<string>>();
 
   constructor(session: FeederSession, port: PlannerPort) {
@@ -329,12 +331,12 @@ class PlanFeeder {
     this.#unsentState = feedOfState(session.view.state, session.clock.monotonicMs());
   }
 
-  get isLoaded(): boolean {
+  get hasSentState(): boolean {
     return this.#unsentState === undefined;
   }
 
   noteDelta(delta: StateDelta, nowMs: number): void {
-    if (this.isLoaded) {
+    if (this.hasSentState) {
       this.#plannerPort.feed(feedOfDelta(delta, nowMs));
       return;
     }
@@ -368,7 +370,7 @@ class PlanFeeder {
    */
   sendWorkloads(): void {
     const { workloads, view } = this.#session;
-    if (!this.isLoaded || !workloads.hasChanges) return;
+    if (!this.hasSentState || !workloads.hasChanges) return;
     const items: FeedItem[] = [];
     for (const key of workloads.takeChanges()) {
       const ref = refOf(view, key);
@@ -467,8 +469,9 @@ interface PendingCreation {
 }
 
 /**
- * Chooses the nodes for the copies of a new index, and adds them to its `index.create` command.
- * Copies in earlier commands that are not applied yet count as assigned.
+ * Chooses the nodes for the copies of a new index, and adds them to its `index.create` command (in
+ * `complete`) before the command is proposed. Copies in earlier commands that are not applied yet
+ * count as assigned.
  */
 export class NewIndexPlacer {
   readonly #session: Session;
@@ -495,7 +498,6 @@ export class NewIndexPlacer {
     return { ...command, places };
   }
 
-  /** Forgets the pending placements of an index as soon as the state contains the index. */
   note(change: Change): void {
     if (change.kind === "index") this.#pendingCreations.delete(change.name);
   }

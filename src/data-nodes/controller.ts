@@ -30,7 +30,7 @@ export interface NodeAddress {
 }
 
 export interface ControllerStats {
-  /** 0 if this member does not lead. */
+  /** Number of the current leadership, or 0 if this member does not lead. */
   readonly epoch: number;
   readonly session: SessionStats | undefined;
 }
@@ -42,7 +42,7 @@ export interface LeaderQueries {
   view(): ClusterView | undefined;
   /** Moves of copies that the planner has chosen, and that have not started yet. */
   moves(): UpcomingMoves | undefined;
-  /** Figures of a node, or undefined if it is not a registered data node. */
+  /** Liveness, disk usage and load of a node, or undefined if it is not a registered data node. */
   nodeFigures(nodeId: string): NodeFigures | undefined;
   /** Bytes that a recovery has copied so far, or undefined if the node has not reported any. */
   recoveredBytes(nodeId: string, copy: RecoveringCopy): number | undefined;
@@ -51,6 +51,7 @@ export interface LeaderQueries {
    * does not respond.
    */
   shownShards(nodeId: string, key: string): readonly NodeReportedCopy[] | undefined;
+  /** Number of data nodes by software version. */
   versionCounts(): ReadonlyMap<string, number>;
 }
 
@@ -108,9 +109,11 @@ export function createController(options: ControllerOptions, deps: ControllerDep
   };
 }
 
-/** Scans the state in parts, then runs the session of one leadership. */
+/**
+ * Covers one leadership: scans the cluster state in parts while `#missed` buffers its changes, then
+ * runs the session.
+ */
 class LeaderTerm {
-  /** Undefined during the scan. */
   session: LeaderSession | undefined;
   readonly #epoch: number;
   readonly #options: ControllerOptions;
@@ -171,7 +174,7 @@ async function mayRegister(
   if (isSame) return true;
   const atOldAddress = await probeAt(deps, addressOf(known), tlsNameOf(known));
   if (atOldAddress?.nodeId !== nodeId) return true;
-  // The old address may also lead to the new process.
+  // The registration is still allowed if both addresses lead to the same process.
   const atNewAddress = await probeAt(deps, hostPortText(address), address.tls && nodeId);
   return atNewAddress !== undefined && isSameProcess(atOldAddress, atNewAddress);
 }
@@ -199,8 +202,8 @@ async function probeAt(
 }
 
 /**
- * Returns true if both answers come from one process. The older data nodes, written in Go, report
- * no process UUID, so they count as one process if both answers list the same shards.
+ * The older data nodes, written in Go, report no process UUID, so they count as one process if both
+ * answers list the same shards.
  */
 function isSameProcess(one: NodeAnswer, other: NodeAnswer): boolean {
   if (one.nodeId !== other.nodeId || one.processUuid !== other.processUuid) return false;

@@ -29,8 +29,8 @@ export interface CallLimits {
 export interface DataNodeClient {
   /**
    * Requests the statistics of the node, and optionally its shards. If `leader` is given, a node
-   * with the capability `fencing` stores its epoch, and from then on rejects the orders of earlier
-   * leaders.
+   * with the capability `fencing` stores that leader's epoch (term), and from then on rejects the
+   * orders of earlier leaders.
    */
   getNodeStats(
     options: {
@@ -55,8 +55,8 @@ export type OrderOutcome =
   /** The node has accepted the order. It reports when the copy is complete. */
   | { readonly kind: "recovering" }
   /**
-   * The copy needs another node. If `lasting` is true, this node does not get the shard again until
-   * it restarts.
+   * The node cannot carry out the order, so the copy needs another node. If `lasting` is true, this
+   * node does not get the shard again until it restarts.
    */
   | { readonly kind: "refused"; readonly detail: string; readonly lasting: boolean }
   /** The result is unclear or temporary. The order can be repeated. */
@@ -94,7 +94,7 @@ export async function executeOrder(call: OrderCall): Promise<OrderOutcome> {
     case "timeout":
       return { kind: "retry", detail: detailOf(failure) };
     case "unimplemented":
-      // A node that does not implement updates has no use for their content: roles and peers.
+      // An update only carries roles and peers, which a node without this method does not use.
       if (call.order.kind === "update") return { kind: "done" };
       return { kind: "refused", detail: detailOf(failure), lasting: true };
     case "answered":

@@ -30,7 +30,7 @@ const clock = new SharedTimer(systemClock);
 /** If a host name resolves to several addresses, each gets the full connect timeout. */
 const connectOptions = { lookup: sharedLookup, autoSelectFamilyAttemptTimeout: connectMsMax };
 
-/** Implements `ControllerDeps.dialDataNode`. Without `security`, the client uses plain text. */
+/** Without `security`, the client uses plain text. */
 export function createDataNodeClient(
   address: string,
   security?: OutgoingSecurity,
@@ -68,6 +68,7 @@ type Methods = {
   >;
 };
 
+/** Each node needs a separate reader, which reuses parts of the previous report of that node. */
 function methodsOfOneNode(): Methods {
   const { service } = wire.DataService;
   const reader = new NodeAnswerReader();

@@ -1,6 +1,8 @@
 /**
- * Converts between the types of data-node.ts and the protobuf messages of the gRPC service
- * DataService. The transport is a separate interface, so that simulations use the same messages.
+ * Converts between the leader's types for data nodes (data-node.ts: orders to create, update or
+ * delete a copy, and reports of statistics and shards) and the protobuf messages of the gRPC
+ * service DataService. The transport is a separate interface, so that simulations use the same
+ * messages.
  */
 import { status } from "@grpc/grpc-js";
 
@@ -38,7 +40,6 @@ import type { CallFailure, CallLimits, CallResult, DataNodeClient } from "./data
 import { limits as bounds } from "./limits.js";
 import { ProtoBytes } from "../net/protocol/proto-bytes.js";
 
-/** Methods of DataService that a leader calls. */
 export interface DataNodeExchanges {
   readonly GetNodeStats: {
     readonly request: GetNodeStatsRequest;
@@ -104,7 +105,10 @@ export function failureOf(code: status, message: string): CallFailure {
   return { kind: wasNeverSent ? "timeout" : kindOf(code), code, message };
 }
 
-/** Beginnings of error messages for calls that never reached a node. */
+/**
+ * Beginnings of error messages for calls that never reached a node, and that count as timeouts
+ * because they do not show that the node's process has ended.
+ */
 const unsentErrorPrefixes: readonly string[] = [
   "Name resolution failed",
   "Channel closed before call started",
@@ -246,7 +250,6 @@ export function answerWith(stats: StatsMessage, shards: readonly ReportedShard[]
   };
 }
 
-/** Returns the reported workloads of copies, omitting those with impossible figures. */
 function workloadsOf({ load }: StatsMessage): readonly ReportedWorkload[] | undefined {
   const isSane = (msPerSec: number): boolean =>
     msPerSec >= 0 && msPerSec <= bounds.workloadMsPerSecMax;
@@ -275,7 +278,6 @@ function problemsOf({
   }));
 }
 
-/** Returns the reported disk usage, or undefined if it is missing or impossible. */
 function diskOf(stats: StatsMessage): DiskFigures | undefined {
   const { disk_total_bytes: totalBytes, disk_used_bytes: usedBytes } = stats;
   if (totalBytes === undefined || usedBytes === undefined) return undefined;
@@ -371,7 +373,7 @@ export class NodeAnswerReader {
   }
 }
 
-/** A tag is the number of a field times eight, plus its wire type. */
+/** Each tag in this file is the number of a protobuf field times eight, plus its wire type. */
 const shardsTag = 74;
 const problemsTag = 858;
 const loadTag = 866;
@@ -488,6 +490,7 @@ function readLoad(fields: ProtoBytes): CopyLoad__Output {
   return copy;
 }
 
+/** Reads one field into `shard`, and reuses an equal string of `guess` to avoid an allocation. */
 function readShard(
   shard: Mutable<ReportedShard>,
   tag: number,

@@ -74,7 +74,10 @@ export interface NodeAnswer {
   readonly connectionProblems?: readonly NodeConnectionProblem[] | undefined;
   /** Empty unless the probe requested shards. */
   readonly shards: readonly ReportedShard[];
-  /** Undefined unless the probe requested the load, and the node measures it. */
+  /**
+   * Undefined unless the probe requested workloads (search and write time of each copy), and the
+   * node measures them.
+   */
   readonly workloads?: readonly ReportedWorkload[] | undefined;
 }
 
@@ -113,7 +116,7 @@ export interface CreateOrder extends OrderBase {
   readonly shardVersion: number;
 }
 
-/** Changes the role, primary term and peers of a copy. */
+/** Changes the role, primary term and peers (the other copies of the shard) of a copy. */
 export interface UpdateOrder extends OrderBase {
   readonly kind: "update";
   readonly primary: boolean;

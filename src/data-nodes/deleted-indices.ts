@@ -30,7 +30,7 @@ interface Freed {
  * Returns the reason to purge another index, or undefined if the bytes and copies in `freed` are
  * enough.
  */
-type Need = (freed: Freed) => string | undefined;
+type PurgeReason = (freed: Freed) => string | undefined;
 
 interface RestorableIndex {
   /** Monotonic time of the deletion, so that a jump of the wall clock purges nothing. */
@@ -62,7 +62,7 @@ class PurgeBatch {
 
 export class DeletedIndices {
   readonly #deps: DeletedIndicesDeps;
-  readonly #stuck: StuckCopies;
+  readonly #unplaceableCopies: StuckCopies;
   /** By index UUID, oldest first. */
   readonly #restorable = new Map<string, RestorableIndex>();
   readonly #uuidsByName = new Map<string, Set<string>>();
@@ -74,7 +74,7 @@ export class DeletedIndices {
 
   constructor(deps: DeletedIndicesDeps) {
     this.#deps = deps;
-    this.#stuck = new StuckCopies(deps);
+    this.#unplaceableCopies = new StuckCopies(deps);
     const kept = [...deps.view.state.tombstones.values()].filter((one) => one.kept !== undefined);
     kept.sort((a, b) => a.deletedAtMs - b.deletedAtMs);
     // Uses the earlier time, because `controlPlane.nowMs()` can be too late if the clock of an
@@ -83,6 +83,7 @@ export class DeletedIndices {
     for (const one of kept) this.note(one.indexUuid, one, Math.max(0, timeMs - one.deletedAtMs));
   }
 
+  /** Tracks the changed tombstone of an index, which is restorable while `kept` is set. */
   note(uuid: string, tombstone: Tombstone | undefined, ageMs = 0): void {
     const known = this.#restorable.get(uuid);
     if (known === undefined && tombstone?.kept !== undefined) {
@@ -191,6 +192,10 @@ export class DeletedIndices {
     return purges;
   }
 
+  /**
+   * Adds the deleted indices of nodes that lack disk space or shard slots, or else enough deleted
+   * indices of one node to make space for a copy that no node accepts.
+   */
   #addForSpace(nowMs: number, purges: PurgeBatch): void {
     const { view, trackers } = this.#deps;
     const holders = [...trackers.values()].filter(
@@ -199,11 +204,12 @@ export class DeletedIndices {
     for (const node of holders)
       this.#addFromNode(node, (freed) => this.#shortageOf(node, freed), purges);
     if (purges.reasons.size > 0) return;
-    for (const copy of this.#stuck.next(nowMs)) {
+    for (const copy of this.#unplaceableCopies.next(nowMs)) {
       for (const node of holders) {
         if (!acceptsAfterFreeing(copy, node, node.disk?.usedBytes ?? 0)) continue;
-        const all = this.#addFromNode(node, () => "", new PurgeBatch());
-        if (!acceptsAfterFreeing(copy, node, all.bytes)) continue;
+        // A dry run with a separate batch shows whether purging all indices there would be enough.
+        const freedAtMost = this.#addFromNode(node, () => "", new PurgeBatch());
+        if (!acceptsAfterFreeing(copy, node, freedAtMost.bytes)) continue;
         const why = `a copy of ${copy.key} needs the space on ${node.nodeId}`;
         this.#addFromNode(
           node,
@@ -219,7 +225,7 @@ export class DeletedIndices {
    * Adds the deleted indices of a node to `purges` while `need` returns a reason. Files that the
    * node is already deleting count as freed.
    */
-  #addFromNode({ nodeId, held }: NodeTracker, need: Need, purges: PurgeBatch): Freed {
+  #addFromNode({ nodeId, held }: NodeTracker, need: PurgeReason, purges: PurgeBatch): Freed {
     const { view } = this.#deps;
     const freed = { bytes: 0, count: 0 };
     if (held === undefined || need(freed) === undefined) return freed;

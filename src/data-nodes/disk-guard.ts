@@ -1,6 +1,6 @@
 /**
  * Makes indices read-only before a disk is full. An index with a copy on a disk above the flood
- * stage gets a block. The block is removed when all disks of the index are below the high
+ * stage gets a write block. The block is removed when all disks of the index are below the high
  * watermark. As in OpenSearch, the leader sets and removes the block even if an operator has set or
  * removed the block manually.
  */
@@ -75,8 +75,8 @@ export class DiskGuard {
   }
 
   /**
-   * Proposes to set or remove the block of an index, or returns false if the limit for proposals is
-   * reached.
+   * Proposes to set or remove the block of an index, and returns false only if too many proposals
+   * are pending.
    */
   #propose(
     name: string,

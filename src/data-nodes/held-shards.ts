@@ -31,9 +31,10 @@ export interface Report {
 }
 
 export interface ReportChanges {
-  /** Keys of shards that were added, removed or changed. */
   readonly changed: readonly string[];
-  /** Keys of shards of which only the size or the number of documents has changed. */
+  /**
+   * Keys of shards that are not in `changed`, because only their size or document count differs.
+   */
   readonly resized: readonly string[];
   /** All reported copies that are still initializing, whether or not they have changed. */
   readonly incomplete: readonly ReportedShard[];
@@ -116,6 +117,7 @@ export class HeldShards implements HeldView {
     }
     if (last === undefined) this.#first = undefined;
     else last.next = undefined;
+    // All reported copies are stored by now, so any surplus copies were not in the report.
     if (shards.length < this.#count) this.#dropUnreported(changed);
     return { changed, resized, incomplete };
   }

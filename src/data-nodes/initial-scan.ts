@@ -1,6 +1,7 @@
 /**
- * Builds the data that a new leader needs to manage the data nodes. It scans the cluster state in
- * parts, because a large state would delay heartbeats and writes for seconds.
+ * Builds the data that a new leader needs to manage the data nodes, mainly the view: the cluster
+ * state with lookup tables for placement. It scans the cluster state in parts, because a large
+ * state would delay heartbeats and writes for seconds.
  */
 import { ClusterView } from "../placement/view/cluster-view.js";
 import { assert } from "../base/assert.js";

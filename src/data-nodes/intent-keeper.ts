@@ -1,7 +1,7 @@
 /**
  * Maintains intents: requests of operators for a node, such as a drain or a restart. The leader
- * records the copies and bytes on the node at the start, so that progress can be shown, and removes
- * expired intents. The placement rules decide how intents affect copies.
+ * records the copies and bytes on the node when an intent begins, so that progress can be shown,
+ * and removes expired intents. The placement rules decide how intents affect copies.
  */
 import type { NodeIntent } from "../state/model.js";
 import type { Command } from "../state/commands.js";
@@ -60,6 +60,7 @@ export class IntentKeeper {
     if (this.#expiries.get(key)?.expiresAtMs === expiresAtMs) return;
     this.#expiries.delete(key);
     if (expiresAtMs === 0) return;
+    // The wait never exceeds the full duration of the intent, even if `timeMs` is too early.
     const dueAtMs = nowMs + Math.min(expiresAtMs - timeMs, expiresAtMs - sinceMs);
     this.#expiries.set(key, { expiresAtMs, dueAtMs });
     this.#nextDueAtMs = Math.min(this.#nextDueAtMs, dueAtMs);

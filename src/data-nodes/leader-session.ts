@@ -2,7 +2,9 @@
  * Creates and runs the components that manage the data nodes during one leadership: the prober
  * (liveness and reports), the allocator (choice of nodes), the order driver (requests to create,
  * update and delete copies) and periodic checks. The controller starts one session for each epoch,
- * a number that increases with each new leader.
+ * a number that increases with each new leader. The components share the view (the cluster state
+ * with lookup tables) and a tracker for each data node, whose `held` lists the shards that the node
+ * has reported.
  */
 import { shardKey, type ClusterView } from "../placement/view/cluster-view.js";
 import type {
@@ -52,14 +54,14 @@ export class LeaderSession {
   readonly #deps: ControllerDeps;
   readonly #abort = new AbortController();
   readonly #session: Session;
-  readonly #events: ShardEvents;
-  readonly #driver: OrderDriver;
+  readonly #shardEvents: ShardEvents;
+  readonly #orderDriver: OrderDriver;
   readonly #prober: Prober;
   readonly #allocator: Allocator;
-  readonly #judge: NodeStatusProposer;
+  readonly #statusProposer: NodeStatusProposer;
   readonly #checks: NodeChecks;
   readonly #roster: NodeRoster;
-  readonly #creationPlaces: NewIndexPlacer;
+  readonly #newIndexPlacer: NewIndexPlacer;
   #watch: Subscription | undefined;
   #commandHook: Subscription | undefined;
   #tick: TimerHandle | undefined;
@@ -68,29 +70,34 @@ export class LeaderSession {
   /** Monotonic time at which a change of indices last caused an iteration. */
   #indexIterationAtMs = -Infinity;
   #indexTimer: TimerHandle | undefined;
-  readonly #onReplaced: () => void;
+  readonly #onStateReplaced: () => void;
 
   constructor(
     begin: { readonly epoch: number; readonly scanned: ScannedState },
     options: ControllerOptions,
     deps: ControllerDeps,
-    onReplaced: () => void,
+    onStateReplaced: () => void,
   ) {
     const { epoch, scanned } = begin;
     this.#deps = deps;
-    this.#onReplaced = onReplaced;
+    this.#onStateReplaced = onStateReplaced;
     this.#session = this.#makeSession(epoch, scanned, options);
-    this.#events = new ShardEvents({
+    this.#shardEvents = new ShardEvents({
       proposer: this.#session.proposer,
       epoch,
       onLost: () => {
         this.#recheckOpenShardsLater();
       },
     });
-    this.#driver = new OrderDriver(this.#session, this.#events, scanned.maybeOrdered, options);
-    this.#creationPlaces = new NewIndexPlacer(this.#session);
+    this.#orderDriver = new OrderDriver(
+      this.#session,
+      this.#shardEvents,
+      scanned.maybeOrdered,
+      options,
+    );
+    this.#newIndexPlacer = new NewIndexPlacer(this.#session);
     this.#allocator = new Allocator(this.#session, deps.startPlanner());
-    this.#judge = new NodeStatusProposer(this.#session);
+    this.#statusProposer = new NodeStatusProposer(this.#session);
     const hasStuckMoves = (): boolean => this.#allocator.moves.isStuck;
     this.#checks = new NodeChecks({ ...this.#session, hasStuckMoves }, (nowMs) => {
       this.#allocator.noteChange(nowMs);
@@ -106,7 +113,7 @@ export class LeaderSession {
         this.#onDelta(delta);
       },
       onSnapshot: () => {
-        this.#restart();
+        this.#closeAfterSnapshot();
       },
       onEnd: () => undefined,
     };
@@ -118,7 +125,7 @@ export class LeaderSession {
     }
     this.#watch = watch;
     this.#commandHook = controlPlane.completeCommands?.((command) =>
-      this.#creationPlaces.complete(command),
+      this.#newIndexPlacer.complete(command),
     );
     this.#scheduleTick();
     wake();
@@ -184,8 +191,8 @@ export class LeaderSession {
     return {
       nodesCount: trackers.size,
       reachableNodesCount: reachable.length,
-      ordersRunningCount: this.#driver.running,
-      ordersQueuedCount: this.#driver.queued,
+      ordersRunningCount: this.#orderDriver.running,
+      ordersQueuedCount: this.#orderDriver.queued,
       shardsUnassignedCount: view.unassigned.size,
       relocationsCount: view.relocations,
     };
@@ -205,7 +212,6 @@ export class LeaderSession {
     return this.#session.trackers.get(nodeId)?.lastSeenWallMs;
   }
 
-  /** Yields the figures of the primaries of each index, except those that no node has reported. */
   *shardFigures(names?: Iterable<string>): Generator<readonly ShardFigures[], undefined> {
     const { trackers, view } = this.#session;
     const { indices } = view.state;
@@ -233,7 +239,7 @@ export class LeaderSession {
     this.#indexTimer?.cancel();
     this.#watch?.close();
     this.#commandHook?.close();
-    this.#driver.close();
+    this.#orderDriver.close();
     this.#prober.close();
     this.#allocator.close();
     for (const tracker of this.#session.trackers.values()) tracker.client.close();
@@ -290,10 +296,10 @@ export class LeaderSession {
     };
   }
 
-  #restart(): void {
+  #closeAfterSnapshot(): void {
     if (this.#abort.signal.aborted) return;
     this.close();
-    this.#onReplaced();
+    this.#onStateReplaced();
   }
 
   #schedule(): void {
@@ -344,8 +350,8 @@ export class LeaderSession {
 
   #iterate(): void {
     const nowMs = this.#session.clock.monotonicMs();
-    this.#driver.run();
-    this.#events.flush();
+    this.#orderDriver.run();
+    this.#shardEvents.flush();
     this.#processChanged(nowMs);
     this.#prober.run(nowMs);
     this.#allocator.run(nowMs);
@@ -361,13 +367,13 @@ export class LeaderSession {
   }
 
   #onTick(nowMs: number): void {
-    this.#prober.tick(nowMs, this.#judge.tick(nowMs));
+    this.#prober.tick(nowMs, this.#statusProposer.tick(nowMs));
     for (const tracker of this.#session.trackers.values()) {
       if (tracker.refusals.size > 0) this.#expireRefusals(tracker, nowMs);
     }
     this.#checks.tick(nowMs);
     if (this.#session.workloads.isPlanDue(nowMs)) this.#allocator.noteChange(nowMs);
-    this.#driver.tick(nowMs);
+    this.#orderDriver.tick(nowMs);
     this.#session.wake();
   }
 
@@ -399,6 +405,7 @@ export class LeaderSession {
     agenda.changed.clear();
   }
 
+  /** Makes the order driver check the open shards again: those with unfinished work on a node. */
   #recheckOpenShards(): void {
     for (const tracker of this.#session.trackers.values()) tracker.markOpen();
     this.#session.wake();
@@ -419,8 +426,8 @@ export class LeaderSession {
     const wasSettled = this.#allocator.isSettled;
     view.apply(delta, nowMs);
     for (const change of delta.changes) {
-      this.#creationPlaces.note(change);
-      this.#driver.note(change, delta.after.version);
+      this.#newIndexPlacer.note(change);
+      this.#orderDriver.note(change, delta.after.version);
       this.#roster.note(change, delta.after.version);
       this.#checks.noteChange(change);
       this.#session.workloads.noteChange(change);

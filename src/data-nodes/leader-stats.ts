@@ -1,6 +1,7 @@
 /**
- * Provides the statistics that data nodes report (disk usage, load and shard sizes) to the
- * placement code, and detects changes that are large enough for a new plan.
+ * Provides the statistics that data nodes report (disk usage, shard sizes, and heat, which is CPU
+ * usage and request rates) to the placement code, and detects changes that are large enough for the
+ * planner to search for a better placement.
  */
 import { type ClusterView, shardKey } from "../placement/view/cluster-view.js";
 import type { DiskFigures, LeaderStats, NodeHeat } from "../placement/view/leader-stats.js";

@@ -55,7 +55,10 @@ export class LeadershipFence {
     this.#confirmWithRetries();
   }
 
-  /** Returns true if a quorum confirms this leader in time, as irreversible orders require. */
+  /**
+   * Returns true if a quorum confirms this leader within `confirmBudgetMs`, which callers must
+   * check before an irreversible order.
+   */
   async confirmNow(): Promise<boolean> {
     const { controlPlane, clock, epoch, signal } = this.#deps;
     const options = { deadlineMs: clock.monotonicMs() + limits.confirmBudgetMs, signal };

@@ -1,7 +1,8 @@
 /**
- * Limits and intervals for the leader's management of data nodes. For probes, reports and orders,
- * see data-node.ts. An iteration is one run of all components in leader-session.ts, and a plan is a
- * search of the planner (placement/balancer/) for a better placement of the copies.
+ * Limits and intervals for the leader's management of data nodes. A probe checks that a node is
+ * alive and can request a report of the node's shards, and an order creates, updates or deletes a
+ * copy. An iteration is one run of all components in leader-session.ts, and a plan is a search of
+ * the planner (placement/balancer/) for a better placement of the copies.
  */
 import { assert } from "../base/assert.js";
 
@@ -50,6 +51,7 @@ export const limits = {
   gapsSpanMs: 1_800_000,
   /** A node counts as lost earlier than `lostAfterMs` only after this many unanswered probes. */
   probesBeforeLossCount: 2,
+  /** Time between probes after a connection was refused or closed. */
   refusedRetryMs: 500,
   /**
    * If the leader's own tick is at least this late, the delay does not count as silence of the
@@ -91,7 +93,9 @@ export const limits = {
   workloadLastsMs: 3_600_000,
   /** Interval of plans while workloads affect placement. */
   workloadPlanIntervalMs: 30_000,
-  /** Time constant of the exponential decay of the count of new shards' copies that a node got. */
+  /**
+   * Time constant with which the count of new copies that each node has recently received decays.
+   */
   newCopyFadeMs: 3_600_000,
   /**
    * Minimum changes that affect a plan: disk usage in percent of the disk, and CPU usage in
@@ -154,7 +158,6 @@ export const limits = {
   /** Maximum number of restorable deleted indices, and of their shards. */
   keptIndicesCountMax: 5_000,
   keptShardsCountMax: 500_000,
-  /** Maximum number of indices and of shards in one purge command. */
   purgeIndicesCountMax: 100,
   purgeShardsCountMax: 1_000,
   /** Time for data nodes to report the space that a purge has freed. */
@@ -169,6 +172,7 @@ export const limits = {
    */
   brokenRetryMs: 1_000,
   brokenSpanMs: 600_000,
+  /** Deadline and retry delay for the confirmation of the leadership by a quorum. */
   confirmBudgetMs: 5_000,
   confirmRetryMs: 200,
   /** Time without state changes before the leader records that new shards have no data node. */
@@ -201,7 +205,7 @@ export const limits = {
    * as it does during a garbage collection.
    */
   iterationDelayMsMax: 300,
-  /** Delay before probes check `mayWait` again, and the maximum wait. */
+  /** Delay before postponed work checks `mayWait` again, and the maximum wait for probes. */
   probesDelayMs: 20,
   probesDelayMsMax: 500,
   /** Minimum time between groups of probes. With 1,000 nodes, each group has about 10. */

@@ -54,10 +54,7 @@ export interface Verdict {
   readonly reason: string;
 }
 
-/**
- * Returns the initial value for a new leader or a new registration. A node that is already offline
- * does not get extra time.
- */
+/** Returns the initial value for a new leader or a new registration. */
 export function initialLiveness(nowMs: number, status: NodeStatus): Liveness {
   const atMs = status === "offline" ? -Infinity : nowMs;
   return {
@@ -109,6 +106,10 @@ export function discountPause(liveness: Liveness, stalledMs: number, nowMs: numb
   };
 }
 
+/**
+ * Returns the silence after which a node is suspect (`unhealthy`) and lost (`offline`), where a
+ * node without `peerRecovery` gets more time because its copies cannot be rebuilt elsewhere.
+ */
 export function silenceLimits(
   liveness: Liveness,
   node: { readonly peerRecovery: boolean },
@@ -164,10 +165,6 @@ export function isSurelyHealthy(liveness: Liveness, nowMs: number): boolean {
   );
 }
 
-/**
- * True if the status or its reason has changed, except for the reason of a node that stays
- * `offline`.
- */
 export function isNewVerdict(
   known: { readonly status: NodeStatus; readonly statusReason: string },
   verdict: Verdict,
@@ -213,13 +210,13 @@ export function newGapHistory(nowMs: number): GapHistory {
 export function noteGap(history: GapHistory, gapMs: number, nowMs: number): GapHistory {
   // A gap so long that the node counted as lost was an outage, so it is recorded as the gap for
   // which `usualLimits` returns the default limits.
-  const isAbsence = gapMs >= usualLimits(history, nowMs).lostAfterMs;
-  const pauseMs = isAbsence ? limits.lostAfterMs / limits.silencePerGapFactor : gapMs;
+  const wasOutage = gapMs >= usualLimits(history, nowMs).lostAfterMs;
+  const recordedMs = wasOutage ? limits.lostAfterMs / limits.silencePerGapFactor : gapMs;
   const rotated = rotateSpans(history, nowMs);
   return {
     ...rotated,
     gapsCount: rotated.gapsCount + 1,
-    longestMs: Math.max(rotated.longestMs, pauseMs),
+    longestMs: Math.max(rotated.longestMs, recordedMs),
   };
 }
 

@@ -33,7 +33,6 @@ export class NodeChecks {
   readonly #deleted: DeletedIndices;
   readonly #expiry: SettingsExpiry;
   readonly #versions: VersionWatch;
-  /** Called if statistics have changed enough to affect a plan. */
   readonly #onStatsChanged: (nowMs: number) => void;
   #versionsDirty = true;
   #runAtMs: number;
@@ -49,6 +48,10 @@ export class NodeChecks {
     this.#runAtMs = session.clock.monotonicMs();
   }
 
+  /**
+   * Stores a node's statistics, and queues them for the planner if the disk usage or the heat (CPU
+   * usage and request rates) differs enough from `plannedFigures`, the values last queued or sent.
+   */
   noteStats(tracker: NodeTracker, stats: ReportedStats): void {
     const nowMs = this.#session.clock.monotonicMs();
     tracker.applyStats(stats, nowMs);
@@ -170,12 +173,12 @@ export class NodeStatusProposer {
       if (lateMs >= limits.lateMs) {
         tracker.liveness = discountPause(tracker.liveness, lateMs, nowMs);
       }
-      this.#judge(tracker, nowMs);
+      this.#proposeStatus(tracker, nowMs);
     }
     return lateMs;
   }
 
-  #judge(tracker: NodeTracker, nowMs: number): void {
+  #proposeStatus(tracker: NodeTracker, nowMs: number): void {
     const { status: knownStatus, statusReason } = tracker.record;
     const isKnownHealthy = knownStatus === "healthy" && statusReason === "";
     if (isKnownHealthy && isSurelyHealthy(tracker.liveness, nowMs)) return;
@@ -211,7 +214,6 @@ export function countVersions(trackers: Iterable<NodeTracker>): Map<string, numb
   return counts;
 }
 
-/** Logs when data nodes have different versions, once per change. */
 export class VersionWatch {
   readonly #log: Logger;
   #loggedText = "";

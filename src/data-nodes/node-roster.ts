@@ -1,7 +1,7 @@
 /**
- * Keeps a {@link NodeTracker} for each data node in the state, and marks the shards that the
- * leader must check on each node after a change of the state. shard-marks.ts explains why other
- * shards need no check.
+ * Keeps a {@link NodeTracker} (liveness, reported shards and running requests) for each data node
+ * in the state, and marks the shards that the leader must check on each node after a change of the
+ * state. shard-marks.ts explains why other shards need no check.
  */
 import { shardKey } from "../placement/view/cluster-view.js";
 import { ownValue } from "../base/own-value.js";
@@ -35,8 +35,8 @@ export class NodeRoster {
   }
 
   /**
-   * Updates the trackers and their marks after a change was applied to the view. `version` is that
-   * of the cluster state with the change.
+   * Updates the trackers and their marks after a change was applied to the view (the leader's
+   * indexed cluster state). `version` is that of the cluster state with the change.
    */
   note(change: Change, version: number): void {
     switch (change.kind) {
@@ -78,9 +78,9 @@ export class NodeRoster {
 
   /**
    * Marks the shards of a deleted index on each node that `tombstone` lists. `tombstone` and
-   * `other` are the versions of one tombstone before and after a change, in either order. Skips a
-   * node if both versions list the same shards for it, and agree on whether the index can be
-   * restored.
+   * `other` are the versions of the deleted index's record before and after a change, in either
+   * order. Skips a node if both versions list the same shards for it, and agree on whether the
+   * index can be restored.
    */
   #markHolders(tombstone: Tombstone | undefined, other: Tombstone | undefined): void {
     if (tombstone === undefined) return;
@@ -140,8 +140,8 @@ export class NodeRoster {
       return;
     }
     if (tracker?.record.incarnation !== after.incarnation) {
-      const fresh = this.#track(after);
-      if (isNewProcess(before, after)) fresh.registeredAtVersion = version;
+      const newTracker = this.#track(after);
+      if (isNewProcess(before, after)) newTracker.registeredAtVersion = version;
       if (before !== undefined && addressOf(before) !== addressOf(after)) this.#notifyPeers(nodeId);
       return;
     }
@@ -187,10 +187,7 @@ export class NodeRoster {
   }
 }
 
-/**
- * Returns true if a new process of the node has registered. A process without a UUID registers
- * only at its start, so it always counts as new.
- */
+/** A process without a UUID registers only at its start, so it always counts as new. */
 function isNewProcess(before: NodeRecord | undefined, after: NodeRecord): boolean {
   if (before === undefined || before.status === "offline") return true;
   return after.processUuid === "" || after.processUuid !== before.processUuid;

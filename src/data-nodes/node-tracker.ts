@@ -1,6 +1,7 @@
 /**
- * The leader's in-memory data about each data node: liveness, last report, running orders (see
- * data-node.ts), and the shards that are marked for a check (see shard-marks.ts).
+ * The leader's in-memory data about each data node: liveness, the last report of its shards,
+ * running orders (to create, update or delete a copy), and the shards that are marked for a
+ * comparison with the cluster state (see shard-marks.ts).
  */
 import { type ClusterView, shardKey } from "../placement/view/cluster-view.js";
 import type {
@@ -50,6 +51,7 @@ export class NodeTracker {
   record: NodeRecord;
   readonly client: DataNodeClient;
   liveness: Liveness;
+  /** Shards on the node according to its last report, which arrived at `heldAtMs`. */
   held: HeldShards | undefined;
   heldAtMs: number = -Infinity;
   /** Newest leader epoch that the node had accepted at its last report. */
@@ -57,15 +59,11 @@ export class NodeTracker {
   /** CPU usage and request rates in the last answer, or undefined if the node reports none. */
   lastHeat: NodeHeat | undefined;
   lastSeenWallMs: number | undefined;
-  /**
-   * Monotonic time of the last heartbeat. Initially, the time at which this leader started to wait
-   * for one.
-   */
+  /** Until the first heartbeat, the time at which this leader started to wait for one. */
   heartbeatAtMs: number;
   hasSentHeartbeat = false;
   #heartbeatGapMs = Infinity;
   connectionProblems: readonly NodeConnectionProblem[] = [];
-  /** Disk usage in the last answer, or undefined if it is unknown. */
   disk: DiskFigures | undefined;
   readonly #heat = new MeanNodeLoad();
   plannedFigures: PlannedFigures = { disk: undefined, heat: undefined, stage: undefined };
@@ -73,26 +71,24 @@ export class NodeTracker {
   probing = false;
   wantsReport = true;
   nextProbeAtMs: number;
+  /** Time at which the last probe was sent. */
   askedAtMs: number = -Infinity;
   /** Earliest time at which a probe requests the workloads (search and write time) again. */
   workloadsAtMs: number = -Infinity;
   readonly recovering: Set<string> = new Set<string>();
   readonly growth: RecoveryGrowth = new RecoveryGrowth();
+  /** Time of the next report request for `recovering` shards, and the growing delay after it. */
   pollAtMs: number = Infinity;
   pollDelayMs: number = limits.pollMaxMs;
 
   readonly marks: ShardMarks = new ShardMarks();
-  /** True if all shards, not only the marked ones, must be checked after the next report. */
   #isReviewRequested = false;
   /**
    * Shards whose orders ended since a pending report was requested, or undefined if none is
    * pending.
    */
   #endedSinceRequest: Set<string> | undefined;
-  /**
-   * Time at which the last order ended. A shard count that was requested before this time is
-   * outdated.
-   */
+  /** A shard count that was requested before the last order ended is outdated. */
   orderEndedAtMs: number = -Infinity;
   /**
    * True if the state lists exactly the dangling shards of the last report: shards that the state
@@ -117,7 +113,7 @@ export class NodeTracker {
   registeredAtVersion = -1;
   /**
    * Shards that the node's current process was ordered to delete. Without the capability
-   * `peer_recovery`, it keeps their files.
+   * `peer_recovery`, the node keeps their files.
    */
   readonly deleted: Set<string> = new Set<string>();
 
@@ -182,6 +178,7 @@ export class NodeTracker {
     this.#agenda.changed.add(this);
   }
 
+  /** Marks the open shards: those with unfinished work, whose check can have a new result. */
   markOpen(): void {
     this.marks.markOpen();
     this.#agenda.marked.add(this);
@@ -216,7 +213,6 @@ export class NodeTracker {
     this.requestReport(nowMs);
   }
 
-  /** Minimum time between reports, which is longer for nodes with many shards. */
   get #reportGapMs(): number {
     const minMs = ((this.held?.count ?? 0) * 1_000) / limits.polledShardsPerSecCount;
     return Math.max(limits.reportGapMs, minMs);
@@ -266,7 +262,6 @@ export class NodeTracker {
     if (isSoon) this.#delayProbe(heartbeatDueMs);
   }
 
-  /** Delays the next probe of a reachable node, at most until two intervals after the last one. */
   #delayProbe(untilMs: number): void {
     if (!this.liveness.reachable || this.wantsReport) return;
     const latestMs = this.askedAtMs + 2 * limits.probeIntervalMs;
@@ -282,9 +277,6 @@ export class NodeTracker {
     this.requestReport(nowMs);
   }
 
-  /**
-   * Stores reported statistics, but keeps the previous disk usage or mean load if `stats` lacks it.
-   */
   applyStats(stats: ReportedStats, nowMs: number): void {
     // Keeps the old objects if the values are equal, because thousands of responses per second
     // would cause much garbage.
@@ -368,8 +360,8 @@ function isSameDisk(one: DiskFigures | undefined, other: DiskFigures | undefined
 }
 
 /**
- * Mean load over some minutes, so that copies do not move after each short peak. Unknown for the
- * first minute, so that a new leader does not start with such moves.
+ * Mean heat (CPU usage and request rates) over some minutes, so that copies do not move after each
+ * short peak. Unknown for the first minute, so that a new leader does not start with such moves.
  */
 export class MeanNodeLoad {
   #mean: { -readonly [K in keyof NodeHeat]: NodeHeat[K] } | undefined;

@@ -40,7 +40,7 @@ export class OrderDriver {
   readonly #events: ShardEvents;
   readonly #contexts: NodeContexts;
   readonly #sender: OrderSender;
-  readonly #firstStarts: NewShardStartGate;
+  readonly #startGate: NewShardStartGate;
 
   constructor(
     session: Session,
@@ -56,7 +56,7 @@ export class OrderDriver {
     const onReady = (items: readonly ShardStartedItem[]): void => {
       for (const item of items) events.started(item);
     };
-    this.#firstStarts = new NewShardStartGate({ view, clock, onReady, onLate, wake });
+    this.#startGate = new NewShardStartGate({ view, clock, onReady, onLate, wake });
   }
 
   get running(): number {
@@ -68,13 +68,13 @@ export class OrderDriver {
   }
 
   close(): void {
-    this.#firstStarts.close();
+    this.#startGate.close();
     this.#sender.close();
   }
 
   note(change: Change, version: number): void {
     this.#contexts.note(change, version);
-    this.#firstStarts.note(change);
+    this.#startGate.note(change);
   }
 
   tick(nowMs: number): void {
@@ -85,7 +85,7 @@ export class OrderDriver {
     }
   }
 
-  /** Reconciles marked shards, up to a limit. The next iteration continues. */
+  /** Reconciles a limited number of marked shards, and schedules another run for the rest. */
   run(): void {
     this.#sender.markOverflow();
     const { agenda, trackers } = this.#session;
@@ -116,6 +116,10 @@ export class OrderDriver {
     return this.#overlooked(tracker, this.#contexts.of(tracker, held), keys);
   }
 
+  /**
+   * Checks up to `countMax` shards of the node, whose last report is `held`, and returns the number
+   * of checked shards.
+   */
   #checkNode(tracker: NodeTracker, held: HeldShards, countMax: number): number {
     const { marks, nodeId } = tracker;
     const { view, epoch } = this.#session;
@@ -126,15 +130,15 @@ export class OrderDriver {
     if (marks.hasDue) return keys.length;
     const hasCheckedAll = marks.takeWhole();
     const reviewedCount = this.#review(tracker, context, countMax - keys.length);
-    // Until the node has accepted this epoch, a late order of an earlier leader can recreate a
-    // shard.
-    const isFinal = !hasCapability(tracker.record, "fencing") || tracker.heldEpoch >= epoch;
+    // Deletions are not recorded until a node with `fencing` has accepted this leader's epoch,
+    // because a late order of an earlier leader could recreate a shard.
+    const mayRecord = !hasCapability(tracker.record, "fencing") || tracker.heldEpoch >= epoch;
     // A node without `peer_recovery` reveals that files are gone only in its first report after a
     // start.
     if (hasCheckedAll || hasCapability(tracker.record, "peer_recovery")) {
-      cleaned.tombstones.push(...this.#finishedTombstones(tracker, context, isFinal));
+      cleaned.tombstones.push(...this.#finishedTombstones(tracker, context, mayRecord));
     }
-    if (isFinal) this.#events.cleaned(nodeId, cleaned);
+    if (mayRecord) this.#events.cleaned(nodeId, cleaned);
     this.#syncDangling(tracker, context);
     return keys.length + reviewedCount;
   }
@@ -178,7 +182,7 @@ export class OrderDriver {
     if (reconciled.stale === true) tracker.requestReport(nowMs);
     const reporter = processOf(tracker);
     if (reconciled.started !== undefined)
-      this.#firstStarts.started(key, { ...reconciled.started, ...reporter });
+      this.#startGate.started(key, { ...reconciled.started, ...reporter });
     if (reconciled.failed !== undefined) this.#events.failed({ ...reconciled.failed, ...reporter });
     const place = this.#session.view.place(key);
     for (const allocationId of reconciled.cleaned ?? []) {
@@ -219,8 +223,11 @@ export class OrderDriver {
     return keys.filter((key) => !isRight(key));
   }
 
-  /** Returns the deleted indices of which this node has no files any more. */
-  #finishedTombstones(tracker: NodeTracker, context: NodeContext, isFinal: boolean): string[] {
+  /**
+   * Returns the UUIDs of the deleted indices (tombstones in the state) whose files are gone from
+   * this node.
+   */
+  #finishedTombstones(tracker: NodeTracker, context: NodeContext, mayRecord: boolean): string[] {
     const finished: string[] = [];
     const { view } = this.#session;
     const { deleted, deleting } = view.load(tracker.nodeId);
@@ -237,13 +244,13 @@ export class OrderDriver {
       if (keys.some((key) => tracker.inFlight.has(key))) continue;
       if (!isTombstoneDone(context, tombstone)) continue;
       const since = this.#contexts.deletedSince(indexUuid);
-      if (isFinal && keys.every((key) => context.held.isSince(since, key))) {
+      if (mayRecord && keys.every((key) => context.held.isSince(since, key))) {
         finished.push(indexUuid);
         continue;
       }
       // Checks these shards again after the next report, which can confirm the deletion.
       tracker.marks.keepOpen(keys);
-      if (isFinal) tracker.requestReport(this.#session.clock.monotonicMs());
+      if (mayRecord) tracker.requestReport(this.#session.clock.monotonicMs());
     }
     return finished;
   }

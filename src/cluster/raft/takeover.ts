@@ -2,8 +2,9 @@
  * Takes over a cluster that moves from the Kubernetes API to Raft. Before the move, this member
  * builds a local copy (log, state store and state machine), which applies the entries of the
  * Kubernetes log like a Raft follower. So only the last entries are missing when the cluster moves,
- * and this member can lead immediately. The record of its cluster (recovery/cluster-record.ts) is
- * written last. If that record is missing, the next start deletes the copy and builds a new one.
+ * and this member can lead immediately. The cluster record (`formation`, see
+ * recovery/cluster-record.ts) is written last. If that record is missing, the next start deletes
+ * the copy and builds a new one.
  */
 import { assert, assertDefined } from "../../base/assert.js";
 import { exitCode, FatalError, MasterError } from "../../base/errors.js";
@@ -57,6 +58,7 @@ export async function takeOverCluster(
   markTakeoverStarted(disk, dataDir);
   const copy = new FollowingCopy(self, options, deps);
   try {
+    // `takeOver` passes the Kubernetes log to `copy`, and resolves when the cluster has moved.
     const { state, sinceMs } = await deps.takeOver(self, { onWait, signal, copy });
     const takenMs = clock.monotonicMs();
     const copied = await copy.finish(state);
@@ -84,11 +86,11 @@ export async function takeOverCluster(
  *   --from-kubernetes.
  */
 export function readOwnCluster(
-  { arrives = false }: Identity,
+  { arrives: hasStartedTakeover = false }: Identity,
   { dataDir }: MemberOptions,
   { disk, takeOver, logger }: Pick<OpenDeps, "disk" | "takeOver" | "logger">,
 ): FormationRecord | undefined {
-  if (arrives && !isFormed(disk, dataDir)) {
+  if (hasStartedTakeover && !isFormed(disk, dataDir)) {
     if (takeOver !== undefined) return undefined;
     const text =
       `${dataDir} belongs to a master that may have taken over a cluster from the Kubernetes API: ` +
@@ -96,7 +98,7 @@ export function readOwnCluster(
     throw new FatalError(exitCode.dataRefused, text, { directory: dataDir });
   }
   const formation = recordedCluster(disk, dataDir);
-  if (takeOver !== undefined && formation !== undefined && !arrives) {
+  if (takeOver !== undefined && formation !== undefined && !hasStartedTakeover) {
     const { clusterUuid } = formation;
     logger.warn(
       { event: "config-key-without-effect", clusterUuid },
@@ -190,17 +192,17 @@ class FollowingCopy implements FollowedCluster {
   }
 
   /**
-   * Makes this member the only voter. Masters from before the move to Kubernetes may still run, so
-   * their IDs are marked as removed and no member communicates with them.
+   * Masters from before the move to Kubernetes may still run, so their IDs are marked as removed
+   * and no member communicates with them.
    */
   #asOnlyVoter(state: MachineState): MachineState {
     const { members, removed } = state.directory;
     const former = [...removed, ...members.map((one) => one.memberId)];
-    const gone = sortedNumbers(new Set(former.filter((id) => id !== this.#self.memberId)));
+    const removedIds = sortedNumbers(new Set(former.filter((id) => id !== this.#self.memberId)));
     return {
       ...state,
       term: Math.max(state.term, state.leader.epoch),
-      directory: { ...foundingDirectory([this.#self]), removed: gone },
+      directory: { ...foundingDirectory([this.#self]), removed: removedIds },
     };
   }
 
@@ -223,9 +225,9 @@ class FollowingCopy implements FollowedCluster {
     );
     this.#entries = [];
     const commit = prevLogIndex + entries.length;
-    const stop = running.replica.onEntry(({ logIndex }) => {
+    const unsubscribe = running.replica.onEntry(({ logIndex }) => {
       if (logIndex !== commit) return;
-      stop();
+      unsubscribe();
       // The next append is deferred, because the Raft driver reports an applied entry while it is
       // still processing the batch that contains the entry.
       this.#deps.soon(() => {
