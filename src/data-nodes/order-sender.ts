@@ -1,6 +1,8 @@
 /**
- * Sends orders (create, update or delete a copy) to data nodes for the order driver, and retries
- * failed ones. Only one order per shard and node runs at a time.
+ * Sends orders (create, update or delete a copy) to data nodes for order-driver.ts, and retries
+ * failed ones. Only one order per shard and node runs at a time. A `tracker` contains the leader's
+ * data about one node, such as its reported shards (`held`), with shards identified by a `key`
+ * (index name and number).
  */
 import { hasCapability, type ShardRecord } from "../state/model.js";
 import type { Order, OrderAuthority } from "./data-node.js";
@@ -28,8 +30,8 @@ export interface OrderSenderDeps {
 }
 
 /**
- * Queues and sends orders, and first recomputes from the current state those that have waited.
- * Before a deletion, a quorum must confirm this leader.
+ * Queues and sends orders, and recomputes an order from the current state if it has waited. A
+ * quorum must confirm this leader before each deletion, and before any order after `fence.doubt`.
  */
 export class OrderSender {
   readonly #session: Session;
@@ -67,8 +69,8 @@ export class OrderSender {
   }
 
   /**
-   * Marks shards whose orders did not fit into the queue for another check by the order driver, as
-   * many as the queue has space for now.
+   * Makes the order driver check shards again whose orders did not fit into the queue, but only as
+   * many as fit now.
    */
   markOverflow(): void {
     let { room } = this.#queue;
@@ -227,7 +229,6 @@ export class OrderSender {
   }
 }
 
-/** Returns true if the node accepted the same recovery before, but does not report it. */
 function isAcceptedButUnreported({ begun, held }: NodeTracker, { key, order }: SentOrder): boolean {
   const { allocationId } = order;
   if (begun.get(key) !== allocationId) return false;
@@ -314,6 +315,7 @@ export class OrderQueue {
         if (task === undefined) continue;
         this.#queued -= 1;
         started = true;
+        // Moves the node to the end of the map, so that the other nodes go first next time.
         this.#nodeQueues.delete(nodeId);
         this.#nodeQueues.set(nodeId, nodeQueue);
         this.#start(nodeId, nodeQueue, task);
@@ -343,14 +345,14 @@ export class NodeContexts {
   /** Allocation IDs of copies that this or an earlier leader may have ordered a node to create. */
   readonly #maybeOrdered: Set<string>;
   /**
-   * By index UUID, the state version at which this leader first saw the deletion of the index. A
-   * report that was requested earlier cannot confirm that the files are gone.
+   * By index UUID, the state version at which this leader first saw the tombstone (the record of a
+   * deleted index). A report that was requested earlier cannot confirm that the files are gone.
    */
   readonly #deletionVersions = new Map<string, number>();
 
-  constructor(session: Pick<Session, "view" | "clock">, begun: Set<string>) {
+  constructor(session: Pick<Session, "view" | "clock">, maybeOrdered: Set<string>) {
     this.#session = session;
-    this.#maybeOrdered = begun;
+    this.#maybeOrdered = maybeOrdered;
     const { state } = session.view;
     for (const uuid of state.tombstones.keys()) this.#deletionVersions.set(uuid, state.version);
   }
@@ -395,6 +397,10 @@ export class NodeContexts {
     };
   }
 
+  /**
+   * True if the node has copies of deleted indices, and these plus its assigned copies exceed
+   * `maxShards`.
+   */
   #isFullOfDeleted({ nodeId, record, held }: NodeTracker): boolean {
     const { maxShards } = record.attributes;
     const { view } = this.#session;
@@ -425,10 +431,10 @@ export class NodeContexts {
     for (const copy of before?.copies ?? []) {
       if (copy.state !== "INITIALIZING") continue;
       const { allocationId } = copy;
-      const isStill = after?.copies.some(
+      const isStillInitializing = after?.copies.some(
         (other) => other.state === "INITIALIZING" && other.allocationId === allocationId,
       );
-      if (isStill !== true) this.#maybeOrdered.delete(allocationId);
+      if (isStillInitializing !== true) this.#maybeOrdered.delete(allocationId);
     }
   }
 }

@@ -14,7 +14,10 @@ import type { NodeTracker } from "./node-tracker.js";
 import type { Session } from "./session.js";
 import { TimeQueue } from "../placement/view/time-queue.js";
 
-/** Probes each node on a separate schedule, which the tracker of the node may delay. */
+/**
+ * Probes each node on a separate schedule, which is stored in the node's `tracker`: the leader's
+ * data about that node, including its last reported shards (`held`).
+ */
 export class Prober {
   readonly #session: Session;
   readonly #checks: Pick<NodeChecks, "noteStats" | "noteReport">;
@@ -25,7 +28,7 @@ export class Prober {
   #inFlight = 0;
   #reportsInFlight = 0;
   #rotateAtMs: number;
-  #rotatedId = "";
+  #lastRotatedId = "";
   /** Recent maximum of the leader's event loop delay, which decays with each tick. */
   #lateMs = 0;
 
@@ -38,14 +41,14 @@ export class Prober {
   }
 
   /**
-   * Adjusts the timing of probes and rotates the full reports, and must be called regularly.
-   * `lateMs` is the time by which this call is overdue.
+   * Adjusts the timing of probes and requests the routine full reports, and must be called
+   * regularly. `lateMs` is the time by which this call is overdue.
    */
   tick(nowMs: number, lateMs: number): void {
     // Responses may wait unread in a busy leader, so this value extends the deadlines of probes.
     this.#lateMs = Math.max(lateMs, 0.9 * this.#lateMs);
     this.#times.pollGapMs = this.#pollGapMs();
-    this.#rotate(nowMs);
+    this.#rotateReports(nowMs);
   }
 
   note(tracker: NodeTracker): void {
@@ -63,7 +66,7 @@ export class Prober {
       this.#setTimer(nowMs, nowMs + limits.probesDelayMs);
       return;
     }
-    const untilMs = this.#startBudget(clock.monotonicMs());
+    const untilMs = this.#startTimeBudget(clock.monotonicMs());
     for (let started = 0; this.#inFlight < limits.probesInFlightCountMax; started += 1) {
       const isBudgetUsed =
         started >= limits.probesPerIterationCountMax || clock.monotonicMs() > untilMs;
@@ -86,7 +89,7 @@ export class Prober {
    * Returns the monotonic time until which this iteration may send probes. A late leader gets more
    * time, so that it can catch up.
    */
-  #startBudget(nowMs: number): number {
+  #startTimeBudget(nowMs: number): number {
     const sinceMs = nowMs - this.#ranAtMs;
     this.#ranAtMs = nowMs;
     return nowMs + Math.max(limits.probesPerIterationMs, sinceMs / limits.probesTimeShare);
@@ -109,16 +112,16 @@ export class Prober {
   }
 
   /**
-   * Requests a full report from one node after the other, because the shard count in ordinary
-   * probes can be right although the node has the wrong shards.
+   * Requests a routine full report from the next node in rotation, because the shard count in
+   * ordinary probes can be right although the node has the wrong shards.
    */
-  #rotate(nowMs: number): void {
+  #rotateReports(nowMs: number): void {
     if (nowMs < this.#rotateAtMs) return;
     this.#rotateAtMs = nowMs + limits.rotationMs;
     const ids = [...this.#session.trackers.keys()].sort();
-    const nextId = ids.find((id) => id > this.#rotatedId) ?? ids[0];
+    const nextId = ids.find((id) => id > this.#lastRotatedId) ?? ids[0];
     if (nextId === undefined) return;
-    this.#rotatedId = nextId;
+    this.#lastRotatedId = nextId;
     this.#session.trackers.get(nextId)?.requestReview(nowMs);
   }
 
@@ -167,6 +170,7 @@ export class Prober {
     tracker.askedAtMs = clock.monotonicMs();
     this.#observe(tracker, { kind: "asked" }, tracker.askedAtMs);
     const { clusterUuid } = view.state;
+    // With the epoch (the number of this leadership), the node can reject earlier leaders.
     const leader = includeShards ? { clusterUuid, epoch: this.#session.epoch } : undefined;
     const includeWorkloads = tracker.askedAtMs >= tracker.workloadsAtMs;
     const request = { includeShards, includeWorkloads, leader };
@@ -263,7 +267,7 @@ export class Prober {
     return this.#session.trackers.get(tracker.nodeId) === tracker;
   }
 
-  /** Returns the reason why the answer is not from this node, or an empty text. */
+  /** Returns the reason why the answer is from another node, process or cluster, or "". */
   #mismatchOf(tracker: NodeTracker, answer: NodeAnswer): string {
     if (answer.nodeId !== tracker.nodeId)
       return `wrong_node: node [${answer.nodeId}] answers at this address`;
@@ -375,17 +379,17 @@ export class ProbeTimes {
   #isDue(tracker: NodeTracker, nowMs: number, hasReportSlot: boolean): boolean {
     const { nodeId } = tracker;
     if (nowMs >= tracker.pollAtMs && nowMs >= tracker.heldAtMs + this.pollGapMs) {
-      poll(tracker, nowMs);
+      pollRecoveries(tracker, nowMs);
     }
     if (nowMs < tracker.nextProbeAtMs) {
       const pollAtMs = tracker.pollAtMs > nowMs ? tracker.pollAtMs : nowMs + limits.tickMs;
       this.#schedule(nodeId, Math.min(tracker.nextProbeAtMs, pollAtMs));
       return false;
     }
-    const shortProbeAtMs = tracker.askedAtMs + limits.probeIntervalMs;
-    if (!mayReport(tracker) || hasReportSlot || nowMs >= shortProbeAtMs) return true;
+    const probeWithoutReportAtMs = tracker.askedAtMs + limits.probeIntervalMs;
+    if (!mayReport(tracker) || hasReportSlot || nowMs >= probeWithoutReportAtMs) return true;
     this.#waiting.add(nodeId);
-    this.#schedule(nodeId, shortProbeAtMs);
+    this.#schedule(nodeId, probeWithoutReportAtMs);
     return false;
   }
 
@@ -407,7 +411,7 @@ export function mayReport({
   return wantsReport && liveness.unansweredCount === 0;
 }
 
-function poll(tracker: NodeTracker, nowMs: number): void {
+function pollRecoveries(tracker: NodeTracker, nowMs: number): void {
   tracker.requestReport(nowMs);
   tracker.pollAtMs = nowMs + tracker.pollDelayMs;
   tracker.pollDelayMs = Math.min(tracker.pollDelayMs * 2, limits.pollMaxMs);

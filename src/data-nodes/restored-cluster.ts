@@ -51,7 +51,7 @@ import type { Logger } from "../base/log.js";
 import type { DataNodeClient } from "./data-node-calls.js";
 import { addressOf, tlsNameOf } from "../state/node-attributes.js";
 
-/** Reports by node ID. Missing nodes did not answer. */
+/** A node that did not answer has no entry. */
 export type ReportsByNode = ReadonlyMap<string, readonly ReportedShard[]>;
 
 /**
@@ -72,8 +72,8 @@ interface NodeCopy extends ReportedShard {
 }
 
 /**
- * Returns the corrected state. `isComplete` is true if all expected nodes have answered, and
- * `nowMs` is only for display. Yields the number of checked shards, so that other work can run.
+ * `isComplete` is true if all expected nodes have answered, and `nowMs` is only for display. The
+ * generator yields the number of checked shards, so that other work can run.
  */
 export function* reconcileRestoredState(
   cluster: ClusterState,
@@ -100,18 +100,18 @@ export function* reconcileRestoredState(
   }
   const now = { version: cluster.version, nowMs, isComplete };
   const count = { changed: 0, undecided: 0 };
-  const settle = (index: IndexRecord, before: ShardRecord): ShardRecord => {
+  const correctShard = (index: IndexRecord, before: ShardRecord): ShardRecord => {
     const shard = withoutDeletionsByName(before, hasPeerRecovery);
     const copies = held.get(keyOf(index.uuid, shard.number)) ?? [];
     if (isAsRecorded(shard, copies) || isPrimaryKnownByName(shard, hasPeerRecovery)) return shard;
-    const settled = settledShard(shard, copies, now);
-    count.changed += settled === shard ? 0 : 1;
-    count.undecided += settled.inSync.includes(lostAllocation) ? 1 : 0;
-    return settled;
+    const corrected = correctedShard(shard, copies, now);
+    count.changed += corrected === shard ? 0 : 1;
+    count.undecided += corrected.inSync.includes(lostAllocation) ? 1 : 0;
+    return corrected;
   };
   let { indices } = cluster;
   for (const [name, index] of cluster.indices.entries()) {
-    const shards = index.shards.map((shard) => settle(index, shard));
+    const shards = index.shards.map((shard) => correctShard(index, shard));
     const isSame = shards.every((shard, at) => shard === index.shards[at]);
     if (!isSame) indices = indices.set(name, { ...index, shards });
     yield shards.length;
@@ -152,7 +152,7 @@ function isAsRecorded(shard: ShardRecord, held: readonly NodeCopy[]): boolean {
   return allCopiesExist && isCurrent && held.every((one) => one.primaryTerm <= shard.primaryTerm);
 }
 
-/** Returns true if the primary is or was on a node that cannot send its copy to other nodes. */
+/** Returns true if the primary is or was on a node without `peer_recovery`. */
 function isPrimaryKnownByName(
   shard: ShardRecord,
   hasPeerRecovery: (nodeId: string) => boolean,
@@ -161,7 +161,7 @@ function isPrimaryKnownByName(
   return primary !== undefined && primary.nodeId !== "" && !hasPeerRecovery(primary.nodeId);
 }
 
-function settledShard(
+function correctedShard(
   shard: ShardRecord,
   held: readonly NodeCopy[],
   {
@@ -174,7 +174,7 @@ function settledShard(
   const term = Math.max(shard.primaryTerm, ...terms);
   const newest = held.find((one) => one.isPrimary && one.primaryTerm === term && isUsable(one));
   const former = primaryOf(shard);
-  // A new shard stays new only if no node can have documents of it.
+  // A shard that never started keeps its record only if no node can have documents of it.
   if (!shard.everStarted && held.length === 0 && isComplete) return shard;
   // If no copy knows a higher term, the shard waits for the primary that the state names.
   const awaitedCopy = term > shard.primaryTerm ? undefined : lastInSyncCopy(shard);
@@ -231,9 +231,9 @@ function supersededBy(
   surplus: readonly NodeCopy[],
 ): readonly SupersededCopy[] {
   const known = shard.superseded.filter((old) => !used.has(old.allocationId));
-  const isKnown = new Set(known.map((old) => old.allocationId));
+  const knownIds = new Set(known.map((old) => old.allocationId));
   const more = surplus
-    .filter(({ allocationId }) => allocationId !== "" && !isKnown.has(allocationId))
+    .filter(({ allocationId }) => allocationId !== "" && !knownIds.has(allocationId))
     .map(({ nodeId, allocationId }) => ({ nodeId, allocationId }));
   return [...known, ...more].slice(0, stateLimits.supersededPerShardCountMax);
 }
@@ -272,6 +272,10 @@ function withoutDeletionsByName(
   return superseded.length === shard.superseded.length ? shard : { ...shard, superseded };
 }
 
+/**
+ * Drops nodes without `peer_recovery` from a tombstone (the record of a deleted index), and returns
+ * undefined if that leaves no node with files of the index.
+ */
 function withoutHoldersByName(
   tombstone: Tombstone,
   hasPeerRecovery: (nodeId: string) => boolean,
@@ -311,7 +315,7 @@ export class PendingRegistrations {
   }
 }
 
-interface SettleDeps {
+interface ReconcileDeps {
   readonly clock: Clock;
   readonly log: Logger;
   readonly arrivals: Pick<PendingRegistrations, "all">;
@@ -323,7 +327,7 @@ interface WaitOptions {
   readonly signal: AbortSignal;
 }
 
-interface SettledCluster {
+interface CorrectedCluster {
   readonly cluster: ClusterState;
   /**
    * Epoch with which the cluster continues, at least as high as that of every node that answered.
@@ -347,8 +351,8 @@ export async function reconcileRestoredCluster(
   cluster: ClusterState,
   leader: Leadership,
   { onWait, signal }: WaitOptions,
-  { clock, log, dialDataNode, arrivals }: SettleDeps,
-): Promise<SettledCluster> {
+  { clock, log, dialDataNode, arrivals }: ReconcileDeps,
+): Promise<CorrectedCluster> {
   const reports = new Map<string, readonly ReportedShard[]>();
   const endMs = clock.monotonicMs() + limits.restoreWaitMsMax;
   let silent: readonly string[] = [];
@@ -382,8 +386,8 @@ export async function reconcileRestoredCluster(
     nowMs: Math.round(clock.wallMs()),
     isComplete: silent.length === 0,
   });
-  const settled = await runInSlices(steps, clock);
-  const { changedCount, undecidedCount } = settled;
+  const corrected = await runInSlices(steps, clock);
+  const { changedCount, undecidedCount } = corrected;
   log.warn(
     {
       event: "stock-taken",
@@ -394,7 +398,7 @@ export async function reconcileRestoredCluster(
     },
     "compared the cluster state with the shards on the data nodes",
   );
-  return { cluster: settled.cluster, epoch };
+  return { cluster: corrected.cluster, epoch };
 }
 
 /** Runs the steps between other work, so that the process still answers. */
@@ -458,7 +462,7 @@ async function answerOf(
   return clusterUuid === "" || clusterUuid === leader.clusterUuid ? answer.value : undefined;
 }
 
-/** Returns true while the node does not know which of its copies are usable. */
+/** Returns true while the node opens primaries, and so does not know which copies are usable. */
 function isOpening({ shards }: NodeAnswer): boolean {
   return shards.some((one) => one.isPrimary && one.phase === "initializing");
 }

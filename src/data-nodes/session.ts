@@ -1,6 +1,7 @@
 /**
- * The data and functions that the components of a `LeaderSession` share, and the options and
- * dependencies of the controller.
+ * The data and functions that the components of a `LeaderSession` (the management of data nodes by
+ * one leader) share, and the options and dependencies of the controller, which starts these
+ * sessions.
  */
 import type { ClusterView } from "../placement/view/cluster-view.js";
 import type { LeaderStats } from "../placement/view/leader-stats.js";
@@ -31,18 +32,25 @@ export interface Session {
   readonly onLateReplicas: (count: number) => void;
   readonly newId: () => string;
   readonly mayWait: ControllerDeps["mayWait"];
+  /** The cluster state with lookup tables, such as the copies on each node. */
   readonly view: ClusterView;
+  /** The leader's data about each data node (liveness, reported shards), by node ID. */
   readonly trackers: Map<string, NodeTracker>;
+  /** Nodes with work for the next iteration. */
   readonly agenda: NodeAgenda<NodeTracker>;
   readonly readiness: Readiness;
   readonly sizes: ShardSizes;
   readonly workloads: WorkloadTracker;
-  /** Changed statistics that the planner does not have yet. */
+  /** Changed statistics that the planner (the search for a better placement) lacks so far. */
   readonly figures: ChangedStats;
   readonly leaderStats: (nowMs: number) => LeaderStats;
+  /** Stops calls that change copies on data nodes while another leader may exist. */
   readonly fence: LeadershipFence;
   readonly proposer: Proposer;
-  /** Schedules an iteration of the {@link LeaderSession}. Several calls lead to one iteration. */
+  /**
+   * Schedules an iteration: one run of all components of the {@link LeaderSession}. Several calls
+   * lead to one iteration.
+   */
   readonly wake: () => void;
 }
 
@@ -79,7 +87,7 @@ export interface ControllerDeps {
     tlsName?: string,
     onDisconnect?: () => void,
   ) => DataNodeClient;
-  /** Starts a planner for one session. The session closes it. */
+  /** The session closes the returned planner. */
   readonly startPlanner: () => PlannerPort;
   /** Returns true if work should be postponed briefly, for example during a garbage collection. */
   readonly mayWait?: () => boolean;

@@ -10,11 +10,11 @@ export type SettingsExpiryDeps = Pick<
 export class SettingsExpiry {
   readonly #deps: SettingsExpiryDeps;
   /**
-   * Maps each wall-clock expiry to a monotonic time, so that a jump of the wall clock does not
-   * expire a setting early.
+   * Maps each wall-clock expiry to a monotonic time, which must also have passed, so that a jump of
+   * the wall clock does not expire a setting early.
    */
   #dueMs = new Map<number, number>();
-  #isProposed = false;
+  #isProposalPending = false;
 
   constructor(deps: SettingsExpiryDeps) {
     this.#deps = deps;
@@ -23,16 +23,16 @@ export class SettingsExpiry {
 
   noteSettings(): void {
     const { view, clock, controlPlane } = this.#deps;
-    const timeMs = controlPlane.nowMs();
+    const wallNowMs = controlPlane.nowMs();
     const times = Object.values(view.state.settingsHistory.expiries).map(({ atMs }) => atMs);
     const nowMs = clock.monotonicMs();
     this.#dueMs = new Map(
-      times.map((atMs) => [atMs, this.#dueMs.get(atMs) ?? nowMs + atMs - timeMs]),
+      times.map((atMs) => [atMs, this.#dueMs.get(atMs) ?? nowMs + atMs - wallNowMs]),
     );
   }
 
   run(nowMs: number): void {
-    if (this.#isProposed || this.#dueMs.size === 0) return;
+    if (this.#isProposalPending || this.#dueMs.size === 0) return;
     const { view, controlPlane, proposer, log } = this.#deps;
     const { settingsHistory } = view.state;
     const untilMs = nextExpiryMs(settingsHistory);
@@ -40,9 +40,9 @@ export class SettingsExpiry {
     const due = Object.entries(settingsHistory.expiries).filter(([, one]) => one.atMs === untilMs);
     const keys = due.map(([key]) => key).join(" ");
     log.info({ event: "cluster-settings-expired", keys }, "cluster settings have expired");
-    this.#isProposed = true;
+    this.#isProposalPending = true;
     const settle = (): void => {
-      this.#isProposed = false;
+      this.#isProposalPending = false;
     };
     proposer.propose({ kind: "cluster.expireSettings", untilMs }).then(settle, settle);
   }

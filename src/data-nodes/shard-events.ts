@@ -25,7 +25,8 @@ export interface ShardEventsDeps {
   readonly proposer: Proposer;
   readonly epoch: number;
   /**
-   * Called if events may be lost. All open shards (see shard-marks.ts) must then be checked again.
+   * Called if events may be lost. All shards with unfinished work (open shards in shard-marks.ts)
+   * must then be checked again.
    */
   readonly onLost: () => void;
 }
@@ -40,7 +41,7 @@ export class ShardEvents {
   readonly #started = new Map<string, ShardStartedItem>();
   readonly #failed = new Map<string, ShardFailedItem>();
   readonly #cleaned = new Map<string, Map<string, CleanedItem>>();
-  readonly #proposed = new Set<string>();
+  readonly #proposedKeys = new Set<string>();
   #pendingStartCommandsCount = 0;
 
   constructor(deps: ShardEventsDeps) {
@@ -49,12 +50,12 @@ export class ShardEvents {
 
   started(item: ShardStartedItem): void {
     const key = `started/${item.allocationId}`;
-    if (!this.#proposed.has(key)) this.#started.set(key, item);
+    if (!this.#proposedKeys.has(key)) this.#started.set(key, item);
   }
 
   failed(item: ShardFailedItem): void {
     const key = `failed/${item.allocationId}`;
-    if (!this.#proposed.has(key)) this.#failed.set(key, item);
+    if (!this.#proposedKeys.has(key)) this.#failed.set(key, item);
   }
 
   cleaned(nodeId: string, { superseded, tombstones }: CleanedItems): void {
@@ -62,7 +63,7 @@ export class ShardEvents {
     for (const item of [...superseded, ...tombstones]) {
       const id = typeof item === "string" ? item : item.allocationId;
       const key = `cleaned/${nodeId}/${id}`;
-      if (!this.#proposed.has(key)) known.set(key, item);
+      if (!this.#proposedKeys.has(key)) known.set(key, item);
     }
     if (known.size > 0) this.#cleaned.set(nodeId, known);
   }
@@ -113,9 +114,9 @@ export class ShardEvents {
     command: Parameters<Proposer["propose"]>[0],
     onSettled?: () => void,
   ): void {
-    for (const key of keys) this.#proposed.add(key);
+    for (const key of keys) this.#proposedKeys.add(key);
     const settle = (applied: boolean): void => {
-      for (const key of keys) this.#proposed.delete(key);
+      for (const key of keys) this.#proposedKeys.delete(key);
       onSettled?.();
       if (!applied) this.#deps.onLost();
     };
@@ -146,13 +147,14 @@ function isSameShard(a: ShardRef | undefined, b: ShardRef | undefined): boolean 
   return a?.indexUuid === b?.indexUuid && a?.shard === b?.shard;
 }
 
-interface FirstStartsDeps {
+interface StartGateDeps {
   readonly view: ClusterView;
   readonly clock: Clock;
   /** Receives the events that must be in one log entry, the primary first. */
   readonly onReady: (items: readonly ShardStartedItem[]) => void;
+  /** Receives the number of empty replicas that did not start together with their primary. */
   readonly onLate: (count: number) => void;
-  /** Schedules an iteration, which proposes the events. */
+  /** Schedules an iteration of the leader's work, which proposes the events. */
   readonly wake: () => void;
 }
 
@@ -168,10 +170,10 @@ interface PendingStart {
  * event may arrive more than once.
  */
 export class NewShardStartGate {
-  readonly #deps: FirstStartsDeps;
+  readonly #deps: StartGateDeps;
   readonly #waiting = new Map<string, PendingStart>();
 
-  constructor(deps: FirstStartsDeps) {
+  constructor(deps: StartGateDeps) {
     this.#deps = deps;
   }
 
@@ -195,7 +197,7 @@ export class NewShardStartGate {
   /** Ends the wait for replicas that are lost, and must be called for each change of the state. */
   note(change: Change): void {
     if (change.kind === "shard") {
-      const lateCount = countLate(change.before, change.after);
+      const lateCount = lateReplicaCount(change.before, change.after);
       if (lateCount > 0) this.#deps.onLate(lateCount);
     }
     if (this.#waiting.size === 0) return;
@@ -227,9 +229,9 @@ export class NewShardStartGate {
     }
     waiting.timer ??= this.#deps.clock.after(limits.emptyReplicaWaitMs, () => {
       waiting.timer = undefined;
-      const now = this.#deps.view.place(key)?.shard;
-      if (now === undefined) return;
-      this.#release(key, now);
+      const current = this.#deps.view.place(key)?.shard;
+      if (current === undefined) return;
+      this.#release(key, current);
       this.#deps.wake();
     });
   }
@@ -254,7 +256,7 @@ function emptyReplicas({ everStarted, copies }: ShardRecord): readonly ShardCopy
   return copies.filter(({ role, state }) => role === "replica" && state === "INITIALIZING");
 }
 
-function countLate(before: ShardRecord | undefined, after: ShardRecord | undefined): number {
+function lateReplicaCount(before: ShardRecord | undefined, after: ShardRecord | undefined): number {
   if (before === undefined || before.everStarted || after?.everStarted !== true) return 0;
   const isActiveNow = ({ allocationId }: ShardCopy): boolean => after.inSync.includes(allocationId);
   return emptyReplicas(before).filter((replica) => !isActiveNow(replica)).length;

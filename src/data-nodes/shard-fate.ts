@@ -1,6 +1,8 @@
 /**
  * Decides for shard-reconciler.ts whether a data node keeps or deletes a shard that it reports.
- * Shards that the state does not explain are dangling: they are neither deleted nor used.
+ * Shards that the state does not explain are dangling: they are neither deleted nor used. A node
+ * without the capability `peer_recovery` reports an empty index UUID and allocation ID, so its
+ * shards can only be matched by index name and number.
  */
 import { shardKey, type IndexAndShard } from "../placement/view/cluster-view.js";
 import { ownValue } from "../base/own-value.js";
@@ -26,7 +28,10 @@ export interface NodeContext {
   readonly state: ClusterState;
   readonly node: NodeRecord;
   readonly held: HeldView;
-  /** Returns the deleted indices with this name that this node may have files of. */
+  /**
+   * Returns the tombstones (records of deleted indices) with this index name whose files may be on
+   * this node.
+   */
   readonly tombstonesOf: (indexName: string) => readonly Tombstone[];
   /**
    * Returns true if this or an earlier leader may have ordered the node to create this copy.
@@ -77,8 +82,8 @@ export function shardDispositionOf(context: NodeContext, entry: ReportedShard): 
     );
     if (old !== undefined) return supersededFate(context, { index, shard }, old);
     if (wasCancelled(context, entry, shard)) {
-      const late = { nodeId: node.nodeId, allocationId: entry.allocationId };
-      return supersededFate(context, { index, shard }, late);
+      const cancelled = { nodeId: node.nodeId, allocationId: entry.allocationId };
+      return supersededFate(context, { index, shard }, cancelled);
     }
   }
   if (mayBeForeign(node, entry)) return { kind: "dangling" };
@@ -122,7 +127,10 @@ export function isTombstoneDone(context: NodeContext, tombstone: Tombstone): boo
   );
 }
 
-/** Returns true if a shard has the name of the copy, but existed before the copy was ordered. */
+/**
+ * Returns true if the reported shard matches the copy only by name, and existed before the order to
+ * create the copy.
+ */
 function predatesOrder(
   context: NodeContext,
   entry: ReportedShard,
@@ -166,9 +174,10 @@ function isFormerPrimary({ node }: NodeContext, entry: ReportedShard, shard: Sha
 }
 
 /**
- * Returns true if the history shows that the copy was assigned to this node and then cancelled. An
- * order to create it can arrive after it was removed from `superseded`. As a dangling shard, it
- * would keep all copies of its index away from the node.
+ * Returns true if the shard's history (`state.moves`, read newest first) shows that the copy was
+ * assigned to this node and then cancelled. A late order can create the copy after the state has
+ * removed it from `superseded`. As a dangling shard, the copy would keep all copies of its index
+ * away from the node.
  *
  * Returns false if a stale primary was forced on the node since the assignment. Its files may then
  * have the only copy of some documents.

@@ -1,6 +1,7 @@
 /**
- * Records which shards of a data node the order driver must check with `reconcileShard`. A shard is
- * _due_ if it was marked for a check. It is _open_ if its result can change without a mark.
+ * Records which shards of a data node order-driver.ts must check with `reconcileShard`, which
+ * compares the cluster state with the node's report and returns the necessary actions. A shard is
+ * _due_ if it was marked for a check. It is _open_ if that result can change without a mark.
  *
  * Invariant: for a shard that is neither due nor open, `reconcileShard` returns nothing, and its
  * dangling copies (those that the state does not explain) are exactly those recorded here. This
@@ -69,14 +70,12 @@ export class ShardMarks {
     this.#isReviewDue = true;
   }
 
-  /**
-   * Returns up to `countMax` shards that need a check. `all` is called only if all shards are due.
-   */
-  take(countMax: number, all: () => Iterable<string>): string[] {
+  /** Removes and returns up to `countMax` due shards. */
+  take(countMax: number, allKeys: () => Iterable<string>): string[] {
     if (this.#isAllDue) {
       this.#isAllDue = false;
       this.#isFullCheckRunning = true;
-      for (const key of all()) this.#due.add(key);
+      for (const key of allKeys()) this.#due.add(key);
     }
     const taken: string[] = [];
     for (const key of this.#due) {
@@ -87,25 +86,22 @@ export class ShardMarks {
     return taken;
   }
 
-  /**
-   * Returns true at the first call after the check of all shards, which {@link markAll} requested,
-   * has ended.
-   */
+  /** Returns true once after {@link markAll}, when all shards have been checked. */
   takeWhole(): boolean {
     const isFinished = this.#isFullCheckRunning && !this.hasDue;
     if (isFinished) this.#isFullCheckRunning = false;
     return isFinished;
   }
 
-  takeUnreviewed(countMax: number, all: () => Iterable<string>): string[] {
+  takeUnreviewed(countMax: number, allKeys: () => Iterable<string>): string[] {
     if (this.#isReviewDue) {
       this.#isReviewDue = false;
-      this.#unreviewed = [...new Set(all())];
+      this.#unreviewed = [...new Set(allKeys())];
     }
     return this.#unreviewed.splice(0, countMax);
   }
 
-  /** Returns true if the dangling copies have changed. */
+  /** Records the result of a check, and returns true if the dangling copies have changed. */
   note(key: string, { isOpen, dangling }: ShardCheckResult): boolean {
     if (isOpen) this.#open.add(key);
     else this.#open.delete(key);

@@ -3,7 +3,9 @@
  * returns the necessary changes of the state and orders (to create, update or delete a copy). It
  * has no side effects: the order driver acts on the result. Only an INITIALIZING copy gets a create
  * order. A missing started copy is reported as missing, and never created again. A shard is deleted
- * only if the state lists it as replaced, cancelled or deleted; see shard-fate.ts.
+ * only if the state lists it as replaced, cancelled or deleted; see shard-fate.ts. Below, a `copy`
+ * is from the cluster state, and an `entry` is from the node's report (`held`). A node without the
+ * capability `peer_recovery` knows shards only by index name and number, and cannot copy them.
  */
 import { findShardByKey, shardKey, type IndexAndShard } from "../placement/view/cluster-view.js";
 import {
@@ -145,6 +147,7 @@ function reconcileInitializing(
   const { index, shard } = place;
   const ref = { indexName: index.name, indexUuid: index.uuid, shard: shard.number };
   const { allocationId } = copy;
+  // The source "stale" means that an operator has chosen outdated files on this node.
   if (copy.source === "stale" && !hasCapability(context.node, "peer_recovery")) {
     const detail = "the node cannot open the files of another copy";
     return { failed: { ...ref, allocationId, reason: "allocation_failed", detail } };
@@ -227,7 +230,7 @@ function createIfPossible(
       ? peerOf(context.state, shard, primary)
       : undefined;
   if (copy.source === "peer" && from === undefined) return {};
-  // The node would reject the copy until the leader has purged deleted indices.
+  // The node is at its shard limit until the leader has purged deleted indices.
   if (context.isFullOfDeleted()) return { stale: true };
   const order: CreateOrder = {
     kind: "create",
@@ -287,6 +290,7 @@ function isAssigned(copy: ShardCopy): boolean {
   return copy.state !== "UNASSIGNED";
 }
 
+/** True if an unassigned copy was last on this node, and `entries` contains it or is empty. */
 function isWaitingHere(
   context: NodeContext,
   copy: ShardCopy,

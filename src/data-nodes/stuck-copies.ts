@@ -12,27 +12,34 @@ import { limits } from "./limits.js";
 import type { Session } from "./session.js";
 
 export interface StuckCopiesDeps extends Pick<Session, "view" | "leaderStats"> {
-  /** True if the planner found no target for a copy that must leave its node. */
+  /**
+   * True if the planner (the search for a better placement) found no target for a copy that must
+   * leave its node.
+   */
   readonly hasStuckMoves: () => boolean;
 }
 
 export class StuckCopies {
   readonly #deps: StuckCopiesDeps;
-  #keys: Iterator<string, undefined> | undefined;
+  #remainingShardKeys: Iterator<string, undefined> | undefined;
 
   constructor(deps: StuckCopiesDeps) {
     this.#deps = deps;
   }
 
+  /**
+   * Yields each stuck copy together with its shard and the cluster data that the placement rules
+   * need (a `CopyQuestion`).
+   */
   *next(nowMs: number): Generator<CopyQuestion, undefined> {
     const { view } = this.#deps;
     const leaderStats = this.#deps.leaderStats(nowMs);
     const loads = new Loads(view, leaderStats);
-    this.#keys ??= this.#allKeys();
+    this.#remainingShardKeys ??= this.#allKeys();
     for (let checksCount = 0; checksCount < limits.stuckChecksCountMax; checksCount += 1) {
-      const { value: key } = this.#keys.next();
+      const { value: key } = this.#remainingShardKeys.next();
       if (key === undefined) {
-        this.#keys = undefined;
+        this.#remainingShardKeys = undefined;
         break;
       }
       const place = view.place(key);
@@ -42,6 +49,7 @@ export class StuckCopies {
       };
       const question = place.shard.copies.map(questionOf).find(needsNode);
       if (question === undefined) continue;
+      // `bestOf` searches all data nodes for a target, so each node counts as one check.
       checksCount += view.dataNodes.length;
       const found = bestOf(question);
       if (found.kind === "none" && found.decision.verdict === "no") yield question;

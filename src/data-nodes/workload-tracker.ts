@@ -48,6 +48,7 @@ export class WorkloadTracker {
   readonly #time: Pick<ControlPlane, "nowMs">;
   readonly #nodes = new Map<string, NodeEntries>();
   #nodeIds: readonly string[] | undefined;
+  /** Number of copies of new shards that each node got recently, which decays over time. */
   readonly #newCopies = new Map<string, number>();
   /** Keys of shards whose workloads the planner does not have yet. */
   readonly #changed = new Set<string>();
@@ -71,8 +72,8 @@ export class WorkloadTracker {
   }
 
   /**
-   * Returns the workloads, but only if a node reached `busyMsPerSecMin` within about
-   * `workloadLastsMs`.
+   * Returns the workloads, but only while the cluster is busy: a node has reached `busyMsPerSecMin`
+   * within about the last `workloadLastsMs`.
    */
   current(nowMs: number): Workloads | undefined {
     if (!this.#isBusy) return undefined;
@@ -113,15 +114,21 @@ export class WorkloadTracker {
     return keys;
   }
 
-  /** Returns the time until the next request for a node's workloads, with jitter. */
+  /**
+   * Returns the time until the next request for a node's workloads, with a jitter from the
+   * fractional parts of the multiples of an irrational number.
+   */
   nextIntervalMs(): number {
     this.#intervalsCount += 1;
     const minMs = (this.#entriesCount * 1_000) / limits.workloadsPerSecCountMax;
-    const spread = (this.#intervalsCount * Math.SQRT2) % 1;
-    return Math.max(limits.workloadIntervalMs, minMs) * (1 + spread);
+    const jitter = (this.#intervalsCount * Math.SQRT2) % 1;
+    return Math.max(limits.workloadIntervalMs, minMs) * (1 + jitter);
   }
 
-  /** Must be called regularly. Returns true if a plan should consider the current workloads. */
+  /**
+   * Must be called regularly. Returns true if it is time for the planner to search for a better
+   * placement with the current workloads.
+   */
   isPlanDue(nowMs: number): boolean {
     if (!this.#isBusy || nowMs < this.#plannedAtMs + limits.workloadPlanIntervalMs) return false;
     const decay = Math.exp((this.#plannedAtMs - nowMs) / limits.newCopyFadeMs);
@@ -164,7 +171,10 @@ export class WorkloadTracker {
     this.#busyUntilMs = nowMs + limits.workloadLastsMs;
   }
 
-  /** Updates the entries, and must be called for each change after the view has applied it. */
+  /**
+   * Updates the entries, and must be called for each change of the cluster state after the view
+   * (the state with lookup tables) has applied it.
+   */
   noteChange(change: Change): void {
     if (change.kind === "node" && change.after === undefined) {
       this.#forgetNode(change.nodeId);
@@ -271,9 +281,7 @@ export class WorkloadTracker {
     if (node !== undefined) this.#set(node, key, entry);
   }
 
-  /**
-   * Sets or removes an entry. Entries must change only here, because this also updates the sums.
-   */
+  /** Entries must change only here, because this method also updates the sums. */
   #set(node: NodeEntries, key: string, entry: Entry | undefined): void {
     const { entries } = node;
     const [before, after] = [totalOf(entries.get(key)), totalOf(entry)];

@@ -36,7 +36,7 @@ export function createDeferred<T>(): Deferred<T> {
   return { promise, resolve };
 }
 
-/** The real time. Its timers do not keep the process alive: the listener of the node does. */
+/** The timers of this clock do not keep the process alive: the node's listening socket does. */
 export const nodeClock: Clock = {
   wallMs: () => Date.now(),
   monotonicMs: () => performance.now(),

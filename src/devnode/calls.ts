@@ -77,7 +77,7 @@ export interface MasterCalls {
   readonly ReportShardFailed: Exchange<ReportShardFailedRequest, ReportShardFailedResponse__Output>;
 }
 
-/** A connection to one master. Opens when it is needed, and again after a failure. */
+/** Connects to one master when a call needs it, and again after a failure. */
 export interface MasterLink {
   call<M extends keyof MasterCalls>(
     method: M,

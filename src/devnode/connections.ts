@@ -108,7 +108,6 @@ export class GrpcMasterLink implements MasterLink {
   }
 }
 
-/** Keeps one connection open for each address. */
 export class GrpcPeerLinks implements PeerLinks {
   readonly #callerId: string;
   readonly #security: OutgoingSecurity | undefined;
@@ -156,15 +155,16 @@ export class GrpcPeerLinks implements PeerLinks {
       yield* stream as AsyncIterable<RecoverChunk__Output>;
       this.#problems.resolve(address);
     } catch (thrown) {
-      const isSilent = signal.aborted && signal.reason instanceof CallError;
-      const cause: unknown = isSilent ? signal.reason : thrown;
+      // replica.ts aborts a silent stream with a `CallError`, which describes the real failure.
+      const isTimedOut = signal.aborted && signal.reason instanceof CallError;
+      const cause: unknown = isTimedOut ? signal.reason : thrown;
       throw recordFailure(cause, this.#targetAt(address), this.#problems);
     } finally {
       signal.removeEventListener("abort", cancel);
     }
   }
 
-  /** Closes all connections. Later calls open new ones. */
+  /** Later calls open new connections. */
   close(): void {
     for (const connection of this.#connections.values()) connection.close();
     this.#connections.clear();
@@ -207,7 +207,7 @@ export interface NodeLinks {
   readonly problems: ConnectionProblems;
   /**
    * Receives true if the masters accept plain text, and false if they require TLS. A node with TLS
-   * follows the same rule.
+   * then applies this rule to its own server and its calls to other data nodes.
    */
   readonly onPlainTextRule: (acceptsPlainText: boolean) => void;
 }

@@ -62,15 +62,13 @@ export class DiskSpace {
     this.mustFit(this.#extraBytes(record), `${record.indexName}:${record.shard}`);
   }
 
-  /**
-   * @throws DiskFullError if the free space is less than `bytes`. The message begins with `what`.
-   */
-  mustFit(bytes: number, what: string): void {
+  /** @throws DiskFullError if the free space is less than `bytes`. */
+  mustFit(bytes: number, messagePrefix: string): void {
     const { totalBytes } = this;
     if (totalBytes === 0) return;
     const { usedBytes } = this;
     if (usedBytes + bytes <= totalBytes) return;
-    const text = `${what}: no space left on device: ${bytes} bytes do not fit, `;
+    const text = `${messagePrefix}: no space left on device: ${bytes} bytes do not fit, `;
     throw new DiskFullError(`${text}${usedBytes} of ${totalBytes} are used`);
   }
 

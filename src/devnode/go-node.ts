@@ -1,6 +1,6 @@
 /**
- * Imitates the existing data node, which is written in Go, for `--mode go`. Its defects are
- * included:
+ * Imitates the existing data node, which is written in Go, for `quidditch-devnode --mode go`. Its
+ * defects are included:
  *
  * - The files of a deleted shard stay, and the shard exists again after a restart.
  * - A shard that was deleted cannot be created again in the same process.

@@ -52,7 +52,7 @@ export class Masters<Link extends MasterLink = MasterLink> {
     try {
       return await link.call(method, request, limits);
     } catch (error) {
-      // Masters can differ in the permissions that they grant.
+      // After PERMISSION_DENIED, another master may still grant the permission.
       const isFinal = isRejection(error) && statusOf(error) !== status.PERMISSION_DENIED;
       if (!isFinal && link === this.current) this.selectNext();
       throw error;
@@ -74,14 +74,14 @@ export class Masters<Link extends MasterLink = MasterLink> {
   /**
    * Repeats a call until a master accepts or rejects it.
    *
-   * @throws the rejection, or the last error after the deadline.
+   * @throws the rejection, or the last error when the total time `budgetMs` has passed.
    */
   async callUntilDecided<M extends keyof MasterCalls>(
     method: M,
     request: MasterCalls[M]["request"],
-    persistence: Persistence,
+    retryLimits: Persistence,
   ): Promise<MasterCalls[M]["response"]> {
-    const { budgetMs, signal } = persistence;
+    const { budgetMs, signal } = retryLimits;
     const endMs = this.#clock.monotonicMs() + budgetMs;
     for (;;) {
       const leftMs = endMs - this.#clock.monotonicMs();

@@ -86,7 +86,7 @@ export async function keepMembership(deps: MembershipDeps, signal: AbortSignal):
       logged.add(why);
       const isWrongAddress = error instanceof ConnectionError && error.isWrongAddress;
       wrongAddressesCount = isWrongAddress ? wrongAddressesCount + 1 : 0;
-      // Each failure selects the next master, so this number of failures covers all addresses.
+      // Each failure selects the next master, so `count` failures in a row cover all addresses.
       if (!wasRegistered && wrongAddressesCount >= deps.masters.count) {
         throw new FatalError(exitCode.config, why, {}, error);
       }
@@ -133,7 +133,7 @@ async function heartbeatUntilLost(deps: MembershipDeps, signal: AbortSignal): Pr
       deps.onPlainTextRule?.(answer.accepts_plain_text === true);
       if (!answer.acknowledged) return;
     } catch (error) {
-      // There is no leader now, but the registration is still valid.
+      // FAILED_PRECONDITION only means that there is no leader, so the registration stays valid.
       if (statusOf(error) !== status.FAILED_PRECONDITION) return;
     }
   }

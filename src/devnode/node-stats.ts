@@ -1,6 +1,7 @@
 /**
  * Creates the statistics that the reference data node (quidditch-devnode) reports: documents,
- * sizes, rates and load. Tests can override some values through FaultService.
+ * sizes, rates and load. Tests can override some values, or hide copies, through FaultService
+ * (`gate`).
  */
 import { statfs } from "node:fs/promises";
 import { availableParallelism, freemem, totalmem } from "node:os";
@@ -81,6 +82,7 @@ export class StatsCollector {
     return durable;
   }
 
+  /** Returns the busiest copies, with their search and write time in milliseconds per second. */
   load(): LoadReport {
     const nowMs = this.#deps.clock.monotonicMs();
     const loads = this.#visibleCopies().flatMap((copy) => {
@@ -162,7 +164,6 @@ export class StatsCollector {
     };
   }
 
-  /** Response to GetShardStats, and the entry of a shard in GetNodeStats. */
   shardStats(copy: ShardCopy): ShardStats {
     const { record } = this.#requireVisible(copy);
     const times = this.#times.get(copy);
@@ -242,8 +243,8 @@ function stateOf(
 }
 
 /**
- * Measures events per second. The weight of an event decays exponentially, so the meter needs no
- * timer and stores only one number. All times must be monotonic.
+ * The weight of an event decays exponentially, so the meter needs no timer and stores only one
+ * number. All times must be monotonic.
  */
 export class RateMeter {
   #weight = 0;
@@ -305,7 +306,6 @@ export interface HostLoad {
   readonly diskUsedBytes: number;
 }
 
-/** Returns a function that measures CPU, memory, and the disk that contains `directory`. */
 export function hostLoadOf(directory: string): () => Promise<HostLoad> {
   let beforeMs = performance.now();
   let before = process.cpuUsage();

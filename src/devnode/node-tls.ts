@@ -14,7 +14,10 @@ import { nodeClock } from "./async.js";
 
 export interface NodeSecurity {
   readonly masters: OutgoingSecurity;
-  /** Omitted if the server and calls to other nodes use plain text. */
+  /**
+   * TLS for the node's own server and its calls to other data nodes, omitted if they use plain
+   * text.
+   */
   readonly own?: OwnSecurity;
 }
 
@@ -25,8 +28,9 @@ export interface OwnSecurity {
 }
 
 /**
- * Decides whether a node with TLS also accepts plain text, and connects in plain text to nodes that
- * have no TLS. Data nodes need this to copy shards while they switch to TLS one at a time.
+ * Stores the masters' decision whether a node with TLS also accepts plain text, and connects in
+ * plain text to nodes that have no TLS. Data nodes need this to copy shards while they switch to
+ * TLS one at a time.
  */
 export class PlainTextRule {
   readonly #connections = new Set<Duplex>();
@@ -87,7 +91,7 @@ export async function openNodeSecurity(
     clock,
   };
   const peers = new Dialer(options, () => files.material);
-  const gate: GateOptions = {
+  const gateOptions: GateOptions = {
     listener: "data node",
     get isRequired() {
       return !plainText.isAllowed;
@@ -98,7 +102,7 @@ export async function openNodeSecurity(
   };
   const server: IncomingSecurity = {
     gate: (serve) =>
-      new TlsGate(gate, files, {
+      new TlsGate(gateOptions, files, {
         clock,
         log,
         serve: (connection) => {

@@ -42,8 +42,8 @@ export class Reports {
   }
 
   /**
-   * Reports that a primary cannot reach a replica. Resolves when the replica is removed from the
-   * in-sync set. The primary must not acknowledge writes that the replica lacks before that.
+   * Resolves when the masters have removed an unreachable replica from the in-sync set. The primary
+   * must not acknowledge writes that the replica lacks before that.
    */
   async replicaFailed(copy: ShardCopy, term: number, replica: Peer, detail: string): Promise<void> {
     const request: ReportShardFailedRequest = {

@@ -36,7 +36,7 @@ import {
 } from "./limits.js";
 import type { DevNodeOptions } from "./options.js";
 
-/** The result has the methods of a grpc-js server that a data node uses. */
+/** Despite its type, the result has only those methods of a grpc-js server that a node uses. */
 export function createNodeServer(logger: Logger): Server {
   const server = new NativeServer({
     clock: nodeClock,
@@ -100,6 +100,7 @@ export async function openPort(
   }
 }
 
+/** Lets tests delay or reject a call before its handler runs (faults.ts). */
 interface Gate {
   pass(): Promise<void>;
 }

@@ -37,8 +37,8 @@ interface Failure {
 }
 
 /**
- * Chooses the exit code for an error. A full or broken disk and a missing permission do not count
- * as bugs, because any file operation can meet them.
+ * A full or broken disk and a missing permission do not count as bugs, because any file operation
+ * can meet them.
  */
 export function failureOf(thrown: unknown): Failure {
   if (thrown instanceof FatalError) {

@@ -29,8 +29,7 @@ const standardError = 2;
 export class LogThread {
   readonly #counters = new Int32Array(new SharedArrayBuffer(3 * Int32Array.BYTES_PER_ELEMENT));
   readonly #worker: Worker;
-  /** Number of characters sent to the thread. */
-  #sentLength = 0;
+  #sentChars = 0;
 
   /** @param onRecovered Called with the number of lost lines once writing works again. */
   constructor(onRecovered: (droppedCount: number) => void, fileDescriptor: number = standardError) {
@@ -47,12 +46,12 @@ export class LogThread {
 
   /** Urgent lines are sent even if the queue is full. */
   write(line: string, isUrgent: boolean): void {
-    const waiting = (this.#sentLength - Atomics.load(this.#counters, logCounter.taken)) | 0;
+    const waiting = (this.#sentChars - Atomics.load(this.#counters, logCounter.taken)) | 0;
     if (waiting + line.length > logQueueLengthMax && !isUrgent) {
       Atomics.add(this.#counters, logCounter.dropped, 1);
       return;
     }
-    this.#sentLength = (this.#sentLength + line.length) | 0;
+    this.#sentChars = (this.#sentChars + line.length) | 0;
     this.#worker.postMessage(line);
   }
 
@@ -65,7 +64,7 @@ export class LogThread {
     const endMs = performance.now() + logFlushMs;
     for (;;) {
       const taken = Atomics.load(this.#counters, logCounter.taken);
-      if (taken === this.#sentLength) return true;
+      if (taken === this.#sentChars) return true;
       const leftMs = endMs - performance.now();
       if (leftMs <= 0) return false;
       Atomics.wait(this.#counters, logCounter.taken, taken, leftMs);

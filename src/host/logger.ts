@@ -10,7 +10,7 @@ import type { Clock, TimerHandle } from "../base/clock.js";
 export interface ProcessLogger extends Logger {
   fatal(fields: LogFields, text: string): void;
   setLevel(level: LogLevel): void;
-  /** Waits until the lines are written. See {@link LogThread.flush}. */
+  /** Waits until the lines are written. Returns false if that takes too long. */
   flush(): boolean;
   readonly droppedCount: number;
 }

@@ -13,7 +13,7 @@ export function threadProgram(name: string, besideUrl: string): ThreadProgram {
   if (besideUrl.endsWith(".js")) {
     return { url: new URL(`./${name}.js`, besideUrl), options: {} };
   }
-  const resolveSources = [
+  const resolveJsImportsToTs = [
     'import { registerHooks } from "node:module";',
     "registerHooks({ resolve(name, context, next) {",
     "  try { return next(name, context); } catch (error) {",
@@ -21,7 +21,7 @@ export function threadProgram(name: string, besideUrl: string): ThreadProgram {
     '    return next(name.replace(/\\.js$/, ".ts"), context);',
     "  } } });",
   ].join("\n");
-  const hook = `data:text/javascript,${encodeURIComponent(resolveSources)}`;
+  const hook = `data:text/javascript,${encodeURIComponent(resolveJsImportsToTs)}`;
   const url = new URL(`./${name}.ts`, besideUrl);
   return { url, options: { execArgv: ["--import", hook] } };
 }

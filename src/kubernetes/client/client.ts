@@ -37,8 +37,7 @@ import type {
 import { isJsonObject } from "../../base/canonical-json.js";
 import { parseJson } from "../../base/exact-number.js";
 
-/** Accept headers for responses with metadata only. */
-const metadataTypes = {
+const metadataOnlyAccept = {
   object: "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1",
   list: "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1",
 } as const;
@@ -71,7 +70,7 @@ export class KubeClient implements KubeApi {
     const { body, timeoutMs, metadataOf, isUrgent } = options;
     const agent = isUrgent === true ? this.#urgentAgent : this.#agent;
     const outgoing = this.#request(method, path, agent);
-    if (metadataOf !== undefined) outgoing.setHeader("accept", metadataTypes[metadataOf]);
+    if (metadataOf !== undefined) outgoing.setHeader("accept", metadataOnlyAccept[metadataOf]);
     const response = await new Promise<KubeResponse>((resolve, reject) => {
       const fail = (why: string): void => {
         timer.cancel();
@@ -113,6 +112,7 @@ export class KubeClient implements KubeApi {
     });
     this.#watches.add(stream);
     try {
+      // Without an agent (`false`), the watch gets a separate connection outside the pools.
       stream.open(this.#request("GET", watchQuery(path, resourceVersion), false));
     } catch (thrown) {
       const { message } = MasterError.from(thrown);
@@ -133,7 +133,7 @@ export class KubeClient implements KubeApi {
 
   #request(method: KubeMethod, path: string, agent: Agent | PlainAgent | false): ClientRequest {
     const { ca, token } = this.#credentials.current();
-    const isAuthorized = token !== undefined && this.#isSecure;
+    const sendsToken = token !== undefined && this.#isSecure;
     const options: RequestOptions = {
       ...this.#address,
       method,
@@ -142,7 +142,7 @@ export class KubeClient implements KubeApi {
       headers: {
         accept: "application/json",
         "user-agent": "quidditch-master",
-        ...(isAuthorized && { authorization: `Bearer ${token}` }),
+        ...(sendsToken && { authorization: `Bearer ${token}` }),
       },
     };
     if (!this.#isSecure) return plainRequest(options);
@@ -219,8 +219,7 @@ class WatchStream {
   readonly #sink: KubeWatchSink;
   #outgoing: ClientRequest | undefined;
   #idleTimer: TimerHandle | undefined;
-  /** Start of a line that is not complete yet. */
-  #rest = "";
+  #incompleteLine = "";
   #hasEnded = false;
 
   constructor(clock: Clock, sink: KubeWatchSink) {
@@ -269,13 +268,13 @@ class WatchStream {
   }
 
   #onText(part: string): void {
-    const lines = (this.#rest + part).split("\n");
-    this.#rest = lines.pop() ?? "";
+    const lines = (this.#incompleteLine + part).split("\n");
+    this.#incompleteLine = lines.pop() ?? "";
     for (const line of lines) {
       if (this.#hasEnded) return;
       if (line !== "") this.#onLine(line);
     }
-    if (this.#rest.length > eventCharsMax) this.end("an event is too large");
+    if (this.#incompleteLine.length > eventCharsMax) this.end("an event is too large");
   }
 
   #onLine(line: string): void {
