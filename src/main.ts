@@ -24,15 +24,15 @@ async function main(): Promise<void> {
   }
   switch (invocation.kind) {
     case "help":
-      say(`${invocation.text}\n`);
+      writeStdout(`${invocation.text}\n`);
       return;
     case "version":
-      say(`quidditch-master ${programVersion()} (node ${process.version})\n`);
+      writeStdout(`quidditch-master ${programVersion()} (node ${process.version})\n`);
       return;
     case "health": {
       const { probeHealth } = await import("./daemon/health-probe.js");
       const problem = await probeHealth(invocation.target);
-      say(`${problem ?? "ready"}\n`);
+      writeStdout(`${problem ?? "ready"}\n`);
       process.exit(problem === undefined ? exitCode.clean : 1);
       return;
     }
@@ -46,16 +46,13 @@ async function main(): Promise<void> {
   }
 }
 
-/**
- * Prints the effective settings in the format of a configuration file, then any problems. Returns
- * the exit status.
- */
+/** Prints the effective settings in the format of a configuration file, then any problems. */
 async function check(checked: Checked): Promise<number> {
   const { config, settings, warnings, configFile, mistakes } = checked;
   const lines = settings.map(({ key, value, origin }) => {
     return `${`${key}: ${value}`.padEnd(44)} # ${origin}\n`;
   });
-  say(`# configuration file: ${configFile ?? "none"}\n${lines.join("")}`);
+  writeStdout(`# configuration file: ${configFile ?? "none"}\n${lines.join("")}`);
   const { checkTlsFiles } = await import("./daemon/daemon-tls.js");
   const files = await checkTlsFiles(config, systemClock.wallMs());
   for (const { origin, text } of warnings) complain(`warning: ${origin}: ${text}`);
@@ -69,7 +66,7 @@ async function check(checked: Checked): Promise<number> {
   const { mode, why, warning } = await detectMode(checked);
   if (mode !== "refused") {
     if (warning !== undefined) complain(`warning: ${warning}`);
-    say(`# control plane: ${mode}, because ${why}\n`);
+    writeStdout(`# control plane: ${mode}, because ${why}\n`);
     return exitCode.clean;
   }
   complain(why);
@@ -77,8 +74,8 @@ async function check(checked: Checked): Promise<number> {
 }
 type Checked = Extract<Invocation, { kind: "check" }>;
 
-/** Writes to stdout. Does not throw if stdout is closed, so that the exit status stays correct. */
-function say(text: string): void {
+/** Does not throw if stdout is closed, so that the exit status stays correct. */
+function writeStdout(text: string): void {
   new LineWriter(descriptorTarget(1)).write(text);
 }
 

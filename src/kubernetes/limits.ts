@@ -32,13 +32,11 @@ export const bytesPerSecond = 1_000_000;
 export const burstBytesMax: number = 64_000_000;
 /**
  * Part of `burstBytesMax` that is reserved for log writes: a snapshot may use it only if the ring
- * is full, or during a move.
+ * is full, or during a move between Raft and this log.
  */
 export const logReservedBytes: number = 8_000_000;
 
-/** Above this number, new proposals are rejected. */
 export const waitingProposalsMax = 20_000;
-/** Above this number, new reads are rejected. */
 export const waitingReadsMax = 50_000;
 export const requestTimeoutMs = 2000;
 export const retryMs = 100;
@@ -73,7 +71,7 @@ export const deferMs = 1000;
 export const yieldMs = 12;
 export const yieldWindowMs = 250;
 
-/** Interval between renewals of the Lease, and between checks by the other masters. */
+/** Interval at which the leader renews the Lease that elects it, and others read that Lease. */
 export const leaseRetryMs = 1000;
 /** Time after its last renewal at which the leader stops leading. */
 export const leaseRenewMs = 7500;
@@ -153,7 +151,6 @@ export const retryAfterDefaultMs = 1000;
  * Upper limit for `Retry-After`: Kubernetes sends at most 32 s, but a faulty proxy may send days.
  */
 export const retryAfterMaxMs = 60_000;
-/** Maximum size of a response from the API server. */
 export const answerBytesMax: number = 128 * 1024 * 1024;
 /** Maximum length of a watch event, well above etcd's limit of 1.5 MiB for an object. */
 export const eventCharsMax: number = 8 * 1024 * 1024;

@@ -14,7 +14,6 @@ export function parseRetryAfter(header: string | undefined, nowMs: number): numb
   const text = header?.trim() ?? "";
   const isDate = text.endsWith(" GMT");
   const delayMs = isDate ? Date.parse(text) - nowMs : /^\d+$/.test(text) ? 1000 * Number(text) : 0;
-  // An invalid date is NaN.
   return delayMs > 0 ? Math.min(delayMs, retryAfterMaxMs) : 0;
 }
 
@@ -26,7 +25,7 @@ export function retryAfterMsOf(thrown: unknown): number {
 /**
  * Enforces `Retry-After` separately for each request (method and object). Until that time has
  * passed, a repeated request is not sent: it gets the previous response again, with the remaining
- * time in `retryAfterMs`. Callers decide when they try again. Other requests are not delayed.
+ * time in `retryAfterMs`. Callers decide when they try again.
  */
 export class RetryAfterApi implements KubeApi {
   readonly #kube: KubeApi;
@@ -46,7 +45,7 @@ export class RetryAfterApi implements KubeApi {
       return { ...rejection.answer, retryAfterMs: rejection.retryAfterMs };
     }
     const answer = await this.#kube.call(method, path, options);
-    const retryAfterMs = allowedRetryAfterMs(answer.status, answer.retryAfterMs);
+    const retryAfterMs = effectiveRetryAfterMs(answer.status, answer.retryAfterMs);
     if (retryAfterMs > 0) this.#calls.add(request, answer, retryAfterMs);
     return { ...answer, retryAfterMs };
   }
@@ -60,7 +59,7 @@ export class RetryAfterApi implements KubeApi {
         sink.onObject(object, isDeleted);
       },
       onEnd: (why, givenMs = 0) => {
-        const retryAfterMs = typeof why === "number" ? allowedRetryAfterMs(why, givenMs) : 0;
+        const retryAfterMs = typeof why === "number" ? effectiveRetryAfterMs(why, givenMs) : 0;
         if (typeof why === "number" && retryAfterMs > 0) {
           this.#watches.add(collection, why, retryAfterMs);
         }
@@ -119,7 +118,8 @@ function rejectWatch({ answer, retryAfterMs }: Rejection<number>, sink: KubeWatc
   };
 }
 
-function allowedRetryAfterMs(status: number, givenMs: number): number {
+/** Only the statuses 429 and 5xx cause a wait, and 429 does so even without `Retry-After`. */
+function effectiveRetryAfterMs(status: number, givenMs: number): number {
   if (status === 429) return givenMs > 0 ? givenMs : retryAfterDefaultMs;
   return status >= 500 ? givenMs : 0;
 }

@@ -49,7 +49,7 @@ export interface KubeCallOptions {
 }
 
 export interface KubeWatchSink {
-  /** An object was created, changed or deleted. Events arrive in the order of resource versions. */
+  /** Events arrive in the order of resource versions. */
   onObject(object: KubeBody, isDeleted: boolean): void;
   /**
    * Called once when the watch ends, with the HTTP status of an error (410 = the caller must list

@@ -47,6 +47,7 @@ const reviewsPath = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews";
  */
 export async function checkAccess(kube: KubeApi, place: ObjectPlace): Promise<void> {
   const { namespace } = place;
+  // Detects a rejected token and missing CRDs, and leaves a 403 to the permission check below.
   for (const resource of ["quidditchlogs", "quidditchsnapshots", "quidditchmasters"] as const) {
     const path = `${customPath(namespace, resource)}?limit=1`;
     const answer = await kube.call("GET", path, { timeoutMs, metadataOf: "list" });
@@ -60,7 +61,7 @@ export async function checkAccess(kube: KubeApi, place: ObjectPlace): Promise<vo
   if (missing.length > 0) throw notAllowed(missing, namespace);
 }
 
-/** If the server gives no answer about a permission, it counts as granted. */
+/** A permission counts as granted unless the server explicitly denies it. */
 async function isAllowed(
   kube: KubeApi,
   { namespace, cluster }: ObjectPlace,

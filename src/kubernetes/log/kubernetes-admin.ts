@@ -1,5 +1,6 @@
 /**
- * Implements the member and upgrade operations of the admin API in Kubernetes mode. Any number of
+ * Implements the member and upgrade operations of the admin API in Kubernetes mode, where the
+ * replicated log is stored in the Kubernetes API and a Lease selects the leader. Any number of
  * masters can start and stop, so none is added, promoted or removed. Leadership can be transferred,
  * and the feature version upgraded.
  */
@@ -61,6 +62,7 @@ export class KubernetesAdmin implements MemberAdmin, UpgradeAdmin {
     const { memberId } = operation;
     const all = await masters.refresh();
     const leader = controlPlane.leader();
+    // `memberId` is 0 if the caller has not chosen a successor.
     const successor =
       memberId === 0
         ? mostUpToDate(all.filter((one) => !isLeader(one, leader)))
@@ -125,6 +127,7 @@ export class KubernetesAdmin implements MemberAdmin, UpgradeAdmin {
   }
 }
 
+/** Describes a master in the format of a Raft member, with constants for what only Raft has. */
 function memberView(master: ListedMaster, leads: boolean, highestPosition: number): MemberView {
   const { memberId, nodeId, grpcAddress, position, silentMs } = master;
   return {

@@ -1,7 +1,8 @@
 /**
  * Implements {@link ControlPlane} on the Kubernetes API. The state machine is the same as in Raft
  * mode, and its log is a ring of objects, in which each position holds one batch of entries
- * (log-ring.ts). An epoch is the equivalent of a Raft term (leader-election.ts).
+ * (log-ring.ts). A Kubernetes Lease selects the leader, whose first entry starts an epoch, the
+ * equivalent of a Raft term (leader-election.ts).
  */
 import type { Clock } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
@@ -125,7 +126,7 @@ export class KubernetesControlPlane implements ControlPlane {
       ...{ machine, lease: this.lease, memberId: self.memberId, clock },
       leaseDurationMs: options.times.durationMs,
       isFollowing: () => this.#hasStarted && this.follower.damage === undefined,
-      claim: () => this.#claim(),
+      claim: () => this.#proposeEpochEntry(),
     });
     this.#otherWriters = new OtherWriters(clock, () => {
       const leader = this.leader();
@@ -136,7 +137,7 @@ export class KubernetesControlPlane implements ControlPlane {
       place: () => this.follower,
       leads: () => this.leader().isSelf,
       onSaved: (floor) => {
-        this.#clean(floor);
+        this.#emptyLargeObjects(floor);
       },
     });
     this.#cleaner = new RingCleaner({
@@ -153,7 +154,7 @@ export class KubernetesControlPlane implements ControlPlane {
       isOwnEpoch: (epoch) => this.#election.isOwn(epoch),
       mayClaim: () => this.lease.isMine,
       awaitSpace: (position) => this.#snapshotKeeper.awaitSpace(position),
-      payloadOf: (draft) => this.#completed.payloadOf(draft),
+      payloadOf: (proposal) => this.#completed.payloadOf(proposal),
     });
   }
 
@@ -226,7 +227,7 @@ export class KubernetesControlPlane implements ControlPlane {
   async read(consistency: Consistency, options: CallOptions): Promise<ReadView> {
     if (consistency === "local") return this.local();
     if (this.#isStopped) throw stoppingError();
-    const isNewest = await this.#isNewest(options);
+    const isNewest = await this.#confirmNewest(options);
     if (this.#hasStopped()) throw stoppingError();
     const view = { ...this.local(), stale: !isNewest };
     if (view.leader.movedTo !== undefined) throw movedError(view.leader.movedTo);
@@ -260,11 +261,14 @@ export class KubernetesControlPlane implements ControlPlane {
   async confirmLeadership(epoch: number, options: CallOptions): Promise<boolean> {
     const leads = (): boolean => this.#election.leads(epoch);
     // If there is a later leader, the read applies its first entry, and the second check fails.
-    return leads() && (await this.#isNewest(options)) && leads();
+    return leads() && (await this.#confirmNewest(options)) && leads();
   }
 
-  /** Returns true if a read of the log that started after this call has finished in time. */
-  async #isNewest(options: CallOptions): Promise<boolean> {
+  /**
+   * Reads the log to its end with a read that starts after this call, and returns true if that read
+   * finishes in time.
+   */
+  async #confirmNewest(options: CallOptions): Promise<boolean> {
     if (this.#reads.size >= waitingReadsMax) {
       throw new MasterError("overloaded", "too many reads are waiting; try again later");
     }
@@ -290,10 +294,10 @@ export class KubernetesControlPlane implements ControlPlane {
     return this.#isStopped;
   }
 
-  #claim(): Promise<Proposed> {
+  #proposeEpochEntry(): Promise<Proposed> {
     const deadlineMs = this.#deps.clock.monotonicMs() + this.#options.times.durationMs;
-    const draft = { kind: "epoch", payload: new Uint8Array(), epoch: undefined } as const;
-    return this.writer.propose(draft, { origin: "lease", deadlineMs });
+    const proposal = { kind: "epoch", payload: new Uint8Array(), epoch: undefined } as const;
+    return this.writer.propose(proposal, { origin: "lease", deadlineMs });
   }
 
   #sink(): ConstructorParameters<typeof LogFollower>[1] {
@@ -337,7 +341,7 @@ export class KubernetesControlPlane implements ControlPlane {
    * Empties large log objects up to position `floor`, which a snapshot covers. After a failure, the
    * remaining objects are emptied after the next snapshot.
    */
-  #clean(floor: number): void {
+  #emptyLargeObjects(floor: number): void {
     this.#cleaner.clean(floor).catch((thrown: unknown) => {
       const { code, message } = MasterError.from(thrown);
       if (code === "internal") this.#deps.onFatal(thrown);
@@ -411,18 +415,15 @@ class CompletedCommands {
     };
   }
 
-  /**
-   * Returns the payload to write, which includes the details if this member leads. The payload of a
-   * proposal stays the same within an epoch.
-   */
-  payloadOf(draft: LogProposal): Uint8Array {
-    if (this.#complete === undefined || draft.kind !== "command") return draft.payload;
+  /** Returns the payload to write, which includes the details if this member leads. */
+  payloadOf(proposal: LogProposal): Uint8Array {
+    if (this.#complete === undefined || proposal.kind !== "command") return proposal.payload;
     const { epoch, isSelf } = this.#leader();
-    if (!isSelf) return draft.payload;
-    const cached = this.#completed.get(draft);
+    if (!isSelf) return proposal.payload;
+    const cached = this.#completed.get(proposal);
     if (cached?.epoch === epoch) return cached.payload;
-    const payload = this.#completedPayload(draft.payload, this.#complete);
-    this.#completed.set(draft, { epoch, payload });
+    const payload = this.#completedPayload(proposal.payload, this.#complete);
+    this.#completed.set(proposal, { epoch, payload });
     return payload;
   }
 

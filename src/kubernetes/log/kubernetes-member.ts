@@ -1,8 +1,8 @@
 /**
  * A master in Kubernetes mode, where the replicated log is stored in the Kubernetes API instead of
  * Raft. It has no data directory and no vote. When it starts, it checks its permissions, reads the
- * log and joins the election. When it stops, it hands over the Lease and removes its entry from the
- * list of masters.
+ * log and joins the election. When it stops, it hands over the Lease, which selects the leader, and
+ * removes its entry from the list of masters.
  */
 import type {
   BackupAdmin,
@@ -123,7 +123,8 @@ export class KubernetesMember implements ClusterMember {
   }
 
   /**
-   * The first leader chooses the UUID. On other masters, it is empty until they read it in the log.
+   * The first leader chooses the UUID. Other masters return "" until they have read the UUID in the
+   * log.
    */
   get clusterUuid(): string {
     const { clusterUuid } = this.#plane.local().state;
@@ -131,7 +132,7 @@ export class KubernetesMember implements ClusterMember {
     return this.#plane.leader().isSelf ? (this.#options.clusterUuid ?? this.#newUuid) : "";
   }
 
-  /** Newest feature version that all current masters support. */
+  /** Feature version for a new cluster: the newest one that all current masters support. */
   get foundingFeatureVersion(): number {
     const known = this.#masters.known.map((one) => one.featureVersionMax);
     return Math.min(this.#featureVersion, ...known);

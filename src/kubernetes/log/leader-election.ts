@@ -1,6 +1,7 @@
 /**
- * Elects the leader in Kubernetes mode. A Lease selects a master, and an entry in the log confirms
- * it. This entry starts an epoch, the equivalent of a Raft term.
+ * Elects the leader in Kubernetes mode, where the replicated log is stored in the Kubernetes API. A
+ * Lease selects a master, and an entry in the log confirms it. This entry starts an epoch, the
+ * equivalent of a Raft term.
  */
 import type { Clock, TimerHandle } from "../../base/clock.js";
 import { type Machine, mayWrite, movedTo } from "../../cluster/machine/machine.js";
@@ -27,6 +28,7 @@ export interface LeaderElectionDeps {
    * false, the member cannot lead and does not know the leader.
    */
   readonly isFollowing: () => boolean;
+  /** Proposes the entry that starts a new epoch with this member as the leader. */
   readonly claim: () => Promise<unknown>;
 }
 
@@ -41,8 +43,7 @@ export class LeaderElection {
   /** Epoch in which this process leads, or 0. */
   #ownEpoch = 0;
   #isClaiming = false;
-  /** Monotonic time at which this member last saw a new epoch start. */
-  #seenMs = Number.NEGATIVE_INFINITY;
+  #epochSeenMs = Number.NEGATIVE_INFINITY;
   #lastLeader: LeaderView;
 
   constructor(deps: LeaderElectionDeps) {
@@ -56,12 +57,12 @@ export class LeaderElection {
     // If this process has not renewed the Lease in time, it never leads in this epoch again, even
     // if no other master has led in the meantime.
     if (!lease.isMine || !isFollowing()) this.#ownEpoch = 0;
-    const home = movedTo(machine.state, "kubernetes");
-    if (home !== undefined) return { ...unknownLeader, epoch, movedTo: home };
+    const newBackend = movedTo(machine.state, "kubernetes");
+    if (newBackend !== undefined) return { ...unknownLeader, epoch, movedTo: newBackend };
     const isSelf = epoch !== 0 && epoch === this.#ownEpoch;
-    const isThere = lease.isHeld || clock.monotonicMs() - this.#seenMs < leaseDurationMs;
-    const isOther = !this.isOwn(epoch) && isThere && isFollowing();
-    if (isSelf || isOther) return { epoch, nodeId, grpcAddress, electedAtMs, isSelf };
+    const isAlive = lease.isHeld || clock.monotonicMs() - this.#epochSeenMs < leaseDurationMs;
+    const isOtherLeading = !this.isOwn(epoch) && isAlive && isFollowing();
+    if (isSelf || isOtherLeading) return { epoch, nodeId, grpcAddress, electedAtMs, isSelf };
     return { ...unknownLeader, epoch };
   }
 
@@ -85,16 +86,17 @@ export class LeaderElection {
   }
 
   /**
-   * Called after the first entry of a leader was applied, or the state was replaced. `isNews` is
+   * Called after the first entry of a leader was applied, or the state was replaced. `isLive` is
    * false for a snapshot, and for old entries that a member reads at startup.
    */
-  onEpoch(isNews: boolean): void {
+  onEpoch(isLive: boolean): void {
     const { epoch } = this.#deps.machine.state.leader;
-    if (isNews) this.#seenMs = this.#deps.clock.monotonicMs();
+    if (isLive) this.#epochSeenMs = this.#deps.clock.monotonicMs();
     this.#ownEpoch = this.isOwn(epoch) ? epoch : 0;
     this.announce();
   }
 
+  /** Reports a changed leader, and starts an epoch if this member has the Lease but no epoch. */
   onLease(): void {
     this.announce();
     const { lease, machine, isFollowing, claim } = this.#deps;
@@ -138,6 +140,7 @@ interface LeaseDeps {
   readonly kube: KubeApi;
   readonly clock: Clock;
   readonly position: () => number;
+  /** Returns false while this member must not take or renew the Lease, because of log damage. */
   readonly mayHold: () => boolean;
   /** Called after each attempt to read or renew the Lease. */
   readonly onLook: () => void;
@@ -205,12 +208,13 @@ export class Lease {
     const options = { timeoutMs: this.#timeoutMs, isUrgent: true } as const;
     const answer = await this.#deps.kube.call("GET", path, options);
     if (answer.status === 404) this.#version = "";
-    else if (answer.status === 200) this.#see(answer);
+    else if (answer.status === 200) this.#record(answer);
     else throw failure(answer);
   }
 
+  /** Renews or tries to acquire the Lease, and repeats that until {@link stop} is called. */
   start(): void {
-    this.#check()
+    this.#renewOrAcquire()
       .then(
         () => {
           this.#trouble = undefined;
@@ -270,13 +274,13 @@ export class Lease {
     return this.#deps.clock.monotonicMs() - thenMs;
   }
 
-  async #check(): Promise<void> {
+  async #renewOrAcquire(): Promise<void> {
     const mayHold = this.#deps.mayHold();
     if (this.isMine && mayHold && (await this.#renew())) return;
     await this.read();
     const { holderIdentity = "" } = this.#spec;
-    const isOthers = holderIdentity !== "" && holderIdentity !== this.#options.identity;
-    if (this.#isStopped || !mayHold || (this.#version !== "" && isOthers && !this.#isExpired))
+    const isTaken = holderIdentity !== "" && holderIdentity !== this.#options.identity;
+    if (this.#isStopped || !mayHold || (this.#version !== "" && isTaken && !this.#isExpired))
       return;
     await this.#renew();
   }
@@ -295,7 +299,7 @@ export class Lease {
   async #write(spec: LeaseSpec): Promise<boolean> {
     const { kube, clock, position } = this.#deps;
     const { name, identity } = this.#options;
-    const askedMs = clock.monotonicMs();
+    const sentMs = clock.monotonicMs();
     const isNew = this.#version === "";
     const known = Math.max(position(), this.#knownPosition);
     const body = {
@@ -314,13 +318,13 @@ export class Lease {
       : await kube.call("PUT", `${this.#path}/${name}`, options);
     if (answer.status === 409) return false;
     if (answer.status !== 200 && answer.status !== 201) throw failure(answer);
-    this.#see(answer);
+    this.#record(answer);
     // Use the time of sending, the earliest moment at which the server can have renewed the Lease.
-    if (spec.holderIdentity === identity) this.#renewedMs = askedMs;
+    if (spec.holderIdentity === identity) this.#renewedMs = sentMs;
     return true;
   }
 
-  #see({ body: { metadata, spec } }: KubeResponse): void {
+  #record({ body: { metadata, spec } }: KubeResponse): void {
     const version = metadata?.resourceVersion ?? "";
     if (version !== this.#version) this.#changedMs = this.#deps.clock.monotonicMs();
     this.#version = version;

@@ -1,6 +1,6 @@
 /**
  * Reads the log on the Kubernetes API, applies it on this member, and detects damage. The log is a
- * ring of objects, and each position holds one batch of entries (log-ring.ts). Masters in
+ * ring of objects (slots), and each position holds one batch of entries (log-ring.ts). Masters in
  * Kubernetes mode use this file, and so do Raft members while a cluster moves between Raft and
  * Kubernetes.
  */
@@ -67,24 +67,23 @@ export class LogFollower {
   /** Known `resourceVersion` of each object, by its number in the ring. */
   readonly #versions = new Map<number, string>();
   #position = 0;
-  /** Encoded batch of the last applied position. */
-  #lastData = "";
+  #lastAppliedBatch = "";
   #base = 0;
   /**
    * True if the object of the last applied position was checked for damage since the last failed
    * request, end of a watch, or restored snapshot.
    */
-  #isEndKnown = false;
+  #isEndChecked = false;
   #damage: Damage | undefined;
   #trouble: { readonly text: string; readonly sinceMs: number } | undefined;
   /** Position of the last snapshot that was unusable, or 0. */
-  #triedPosition = 0;
+  #unusablePosition = 0;
   /** Monotonic time at which the wait for a missing snapshot began. */
   #missingSinceMs: number | undefined;
   #isStopped = false;
   #timer: TimerHandle | undefined;
-  #heardMs = 0;
-  #checkedMs = 0;
+  #lastProgressMs = 0;
+  #lastPollMs = 0;
   #isWatching = false;
   readonly #watchBackoff = new Backoff({ minMs: retryMs, maxMs: slowRetryMs });
   readonly #readBackoff = new Backoff({ minMs: retryMs, maxMs: slowRetryMs });
@@ -113,7 +112,7 @@ export class LogFollower {
     return this.#damage;
   }
 
-  /** Reason why the last request failed, or undefined after a successful one. */
+  /** Reason why the last request failed or a snapshot is awaited, or undefined if all is well. */
   get trouble(): string | undefined {
     return this.#missingSinceMs === undefined ? this.#trouble?.text : missingText;
   }
@@ -127,17 +126,21 @@ export class LogFollower {
   /** `resourceVersion` of the object that holds an applied position, or undefined if unknown. */
   versionOf(position: number): string | undefined {
     const { ring } = this.#deps;
-    const isThere = position <= this.#position && position > this.#position - ring.size;
-    return isThere ? this.#versions.get(ring.placeOf(position)) : undefined;
+    const isInRing = position <= this.#position && position > this.#position - ring.size;
+    return isInRing ? this.#versions.get(ring.placeOf(position)) : undefined;
   }
 
   /** Target of the next write, or undefined if the log must be read first. */
   nextPlace(): NextPlace | undefined {
-    if (!this.#isEndKnown || !this.#isNextKnown()) return undefined;
+    if (!this.#isEndChecked || !this.#isNextKnown()) return undefined;
     const position = this.#position + 1;
     return { position, over: this.#versions.get(this.#deps.ring.placeOf(position)) };
   }
 
+  /**
+   * True if the object for the next position has a known `resourceVersion`, or if the log has not
+   * used that object yet.
+   */
   #isNextKnown(): boolean {
     const { ring } = this.#deps;
     const position = this.#position + 1;
@@ -145,7 +148,7 @@ export class LogFollower {
   }
 
   start(): void {
-    this.#follow();
+    this.#scheduleWatch();
     this.#syncRegularly();
   }
 
@@ -174,9 +177,9 @@ export class LogFollower {
     return this.#nextSync;
   }
 
-  onWritten(slot: Slot, envelopes: readonly Uint8Array[]): void {
+  onWritten(slot: Slot, entries: readonly Uint8Array[]): void {
     // The watch may have reported it first.
-    if (slot.position > this.#position) this.#apply(slot, envelopes);
+    if (slot.position > this.#position) this.#apply(slot, entries);
   }
 
   /** Reports damage if the log ends before `position`, which other masters had already reached. */
@@ -185,14 +188,14 @@ export class LogFollower {
   }
 
   onUnknownResult(): void {
-    this.#isEndKnown = false;
+    this.#isEndChecked = false;
   }
 
   onRejected(
     position: number,
     { kind, why }: Extract<WriteResult, { readonly why: string }>,
   ): void {
-    this.#note(`the Kubernetes API rejected a write to the log: ${why}`);
+    this.#noteTrouble(`the Kubernetes API rejected a write to the log: ${why}`);
     // A missing object counts as damage, except in the write of the log's first position: until
     // then, there is no log that could have been deleted.
     const before = Math.max(position - this.#deps.ring.size, 1);
@@ -206,19 +209,19 @@ export class LogFollower {
     this.#position = restored.position;
     this.#base = restored.base;
     this.#versions.clear();
-    this.#isEndKnown = false;
+    this.#isEndChecked = false;
     this.#damage = undefined;
     this.#missingSinceMs = undefined;
-    this.#heardMs = clock.monotonicMs();
+    this.#lastProgressMs = clock.monotonicMs();
     this.#sink.onRestored(restored);
   }
 
-  #follow(delayMs = 0, from?: string): void {
+  #scheduleWatch(delayMs = 0, from?: string): void {
     this.#deps.clock.after(delayMs, () => {
       if (this.#isStopped) return;
       this.#openWatch(from).catch((thrown: unknown) => {
         this.#onFailure(thrown);
-        this.#follow(this.#watchBackoff.nextMs(retryAfterMsOf(thrown)));
+        this.#scheduleWatch(this.#watchBackoff.nextMs(retryAfterMsOf(thrown)));
       });
     });
   }
@@ -238,13 +241,13 @@ export class LogFollower {
         if (position > this.#base) this.#fail(damage.deleted(position));
       },
       onEnd: (why, retryAfterMs) => {
-        this.#isEndKnown = false;
+        this.#isEndChecked = false;
         this.#isWatching = false;
         if (clock.monotonicMs() - openedMs > idleReadMs) this.#watchBackoff.reset();
         // Resume from the same `resourceVersion` only after a 429. Otherwise, the server may no
         // longer have it.
         const next = why === 429 ? from : undefined;
-        this.#follow(this.#watchBackoff.nextMs(retryAfterMs), next);
+        this.#scheduleWatch(this.#watchBackoff.nextMs(retryAfterMs), next);
       },
     });
     // The watch does not report earlier writes.
@@ -254,7 +257,7 @@ export class LogFollower {
   #onSlot(slot: Slot): void {
     if (this.#damage !== undefined) return;
     try {
-      if (this.#learn(slot) === "ahead") this.#syncSoon();
+      if (this.#applyIfNext(slot) === "ahead") this.#syncSoon();
     } catch (thrown) {
       this.#deps.onFatal(thrown);
     }
@@ -269,9 +272,9 @@ export class LogFollower {
     this.#timer = clock.after(slowRetryMs, () => {
       const isPolling = !this.#isWatching && this.#damage === undefined;
       const nowMs = clock.monotonicMs();
-      const idleMs = nowMs - Math.max(this.#heardMs, this.#checkedMs);
+      const idleMs = nowMs - Math.max(this.#lastProgressMs, this.#lastPollMs);
       if (idleMs >= (isPolling ? slowRetryMs : idleReadMs)) {
-        this.#checkedMs = nowMs;
+        this.#lastPollMs = nowMs;
         if (this.#damage === undefined) this.#syncSoon();
         else this.findSnapshot().catch(this.#onFailure);
       }
@@ -292,35 +295,39 @@ export class LogFollower {
   async findSnapshot(): Promise<void> {
     const { snapshots } = this.#deps;
     const newest = await snapshots.newest();
-    const isAnyGood = this.#damage === undefined || this.#damage.isOfSnapshot === true;
-    const reach = isAnyGood ? newest?.position : newest?.base;
+    const acceptsAny = this.#damage === undefined || this.#damage.isOfSnapshot === true;
+    const reach = acceptsAny ? newest?.position : newest?.base;
     if (newest === undefined || (reach ?? 0) <= this.#position) return;
-    if (newest.position <= this.#triedPosition) return;
+    if (newest.position <= this.#unusablePosition) return;
     const found = await snapshots.load(this.#position).catch((thrown: unknown) => {
-      if (MasterError.from(thrown).code === "corrupt") this.#triedPosition = newest.position;
+      if (MasterError.from(thrown).code === "corrupt") this.#unusablePosition = newest.position;
       throw thrown;
     });
     if (found !== undefined && found.position > this.#position) this.restore(found);
   }
 
+  /**
+   * Checks the last applied object for damage if necessary, tests whether the next position is
+   * free, and otherwise reads more and more positions in parallel until it finds a free one.
+   */
   async #catchUp(): Promise<void> {
     const countMax = Math.min(positionsFetchedMax, this.#deps.ring.size);
-    let count = 0;
+    let readCount = 0;
     while (!this.#isStopped && this.#damage === undefined) {
       try {
-        if (!this.#isEndKnown) await this.#compareEnd();
-        else if (count > 0 ? await this.#readOn(count) : await this.#isNextFree()) {
+        if (!this.#isEndChecked) await this.#checkEnd();
+        else if (readCount > 0 ? await this.#readAndApply(readCount) : await this.#isNextFree()) {
           this.#readBackoff.reset();
           return;
-        } else count = this.#isNextKnown() ? Math.min(countMax, count * 2 + 1) : countMax;
+        } else readCount = this.#isNextKnown() ? Math.min(countMax, readCount * 2 + 1) : countMax;
       } catch (thrown) {
         this.#onFailure(thrown);
-        await this.#pauseAtPosition(this.#readBackoff.nextMs(retryAfterMsOf(thrown)));
+        await this.#pauseBeforeRetry(this.#readBackoff.nextMs(retryAfterMsOf(thrown)));
       }
     }
   }
 
-  async #compareEnd(): Promise<void> {
+  async #checkEnd(): Promise<void> {
     const { ring } = this.#deps;
     const position = this.#position;
     if (position > this.#base) {
@@ -333,33 +340,30 @@ export class LogFollower {
         // A new `resourceVersion` alone is no damage: after a change of its encryption key,
         // Kubernetes rewrites all objects with the same content.
         const isRewritten = known !== undefined && known !== slot.resourceVersion;
-        const isChanged = isRewritten && slot.data !== "" && slot.data !== this.#lastData;
+        const isChanged = isRewritten && slot.data !== "" && slot.data !== this.#lastAppliedBatch;
         if (isChanged) this.#fail(damage.differs(position));
         this.#versions.set(place, slot.resourceVersion);
       }
     }
-    this.#isEndKnown = true;
+    this.#isEndChecked = true;
   }
 
-  /**
-   * Returns true if nothing was written after the last applied position. Reads only the
-   * `resourceVersion` of the next object.
-   */
+  /** Returns true if nothing was written after the last applied position. */
   async #isNextFree(): Promise<boolean> {
     const { ring } = this.#deps;
     const position = this.#position + 1;
     const known = this.#versions.get(ring.placeOf(position));
     const version = await ring.versionOf(position);
     this.#trouble = undefined;
-    if (version === undefined) this.#noteFree(position, undefined);
+    if (version === undefined) this.#checkUnwritten(position, undefined);
     return version === known;
   }
 
   /**
-   * Reads and applies the next `count` positions. Returns true if one of them was not written yet,
-   * which means that this member has caught up.
+   * Returns true if one of the next `count` positions was not written yet, which means that this
+   * member has caught up.
    */
-  async #readOn(count: number): Promise<boolean> {
+  async #readAndApply(count: number): Promise<boolean> {
     const { ring } = this.#deps;
     const first = this.#position + 1;
     const positions = Array.from({ length: count }, (_, at) => first + at);
@@ -369,9 +373,9 @@ export class LogFollower {
     for (const [at, slot] of slots.entries()) {
       const position = first + at;
       if (slot === undefined || slot.position < position) {
-        this.#noteFree(position, slot);
+        this.#checkUnwritten(position, slot);
         isFree = true;
-      } else if (!isFree && this.#damage === undefined && this.#learn(slot) === "ahead") {
+      } else if (!isFree && this.#damage === undefined && this.#applyIfNext(slot) === "ahead") {
         await this.#restoreNewest(position, slot);
         return false;
       }
@@ -380,10 +384,10 @@ export class LogFollower {
   }
 
   /**
-   * Handles a position that is not written yet. Its object must still contain the position from the
-   * previous pass through the ring, if the log had one: otherwise the log is damaged.
+   * The object of an unwritten position must still contain the position from the previous pass
+   * through the ring, if the log had one: otherwise the log is damaged.
    */
-  #noteFree(position: number, slot: Slot | undefined): void {
+  #checkUnwritten(position: number, slot: Slot | undefined): void {
     const { ring } = this.#deps;
     const before = position - ring.size;
     if (before > this.#base && slot === undefined) this.#fail(damage.deleted(before));
@@ -419,7 +423,7 @@ export class LogFollower {
     if (nowMs - this.#missingSinceMs >= rewriteSnapshotWaitMs)
       this.#fail(damage.noSnapshot(position));
     else {
-      this.#note(
+      this.#noteTrouble(
         `the log continues after position ${String(position)} with a snapshot that does not exist yet`,
       );
       await pause(this.#deps.clock, slowRetryMs);
@@ -427,33 +431,32 @@ export class LogFollower {
   }
 
   /**
-   * Applies the slot if it holds the next position. Returns "old" for a position that is already
-   * applied, and "ahead" for a slot that cannot be applied because it holds a later position or was
-   * emptied.
+   * Returns "old" for a position that is already applied, and "ahead" for a slot that cannot be
+   * applied because it holds a later position or was emptied.
    */
-  #learn(slot: Slot): "applied" | "old" | "ahead" {
+  #applyIfNext(slot: Slot): "applied" | "old" | "ahead" {
     const { ring } = this.#deps;
     if (slot.position <= this.#position) {
-      const isNewest = slot.position > this.#position - ring.size;
-      if (isNewest) this.#versions.set(ring.placeOf(slot.position), slot.resourceVersion);
+      const isInLastPass = slot.position > this.#position - ring.size;
+      if (isInLastPass) this.#versions.set(ring.placeOf(slot.position), slot.resourceVersion);
       return "old";
     }
     if (slot.position > this.#position + 1 || slot.data === "") return "ahead";
-    const envelopes = decodeBatch(slot.data);
-    if (envelopes === undefined) this.#fail(damage.unreadable(slot.position));
-    else this.#apply(slot, envelopes);
+    const entries = decodeBatch(slot.data);
+    if (entries === undefined) this.#fail(damage.unreadable(slot.position));
+    else this.#apply(slot, entries);
     return "applied";
   }
 
-  #apply(slot: Slot, envelopes: readonly Uint8Array[]): void {
+  #apply(slot: Slot, entries: readonly Uint8Array[]): void {
     const { machine, ring, clock } = this.#deps;
     assert(slot.position === this.#position + 1, "positions are applied in order");
     this.#position = slot.position;
-    this.#lastData = slot.data;
+    this.#lastAppliedBatch = slot.data;
     this.#versions.set(ring.placeOf(slot.position), slot.resourceVersion);
-    this.#heardMs = clock.monotonicMs();
+    this.#lastProgressMs = clock.monotonicMs();
     this.#readBackoff.reset();
-    for (const data of envelopes) {
+    for (const data of entries) {
       const { logIndex, term }: MachineState = machine.state;
       const entry = { logIndex: logIndex + 1, term, kind: "normal", data } as const;
       this.#sink.onEntry(machine.applyEntry(entry), data);
@@ -469,23 +472,23 @@ export class LogFollower {
 
   /** Failed requests are repeated. Other errors are bugs or unusable data. */
   readonly #onFailure = (thrown: unknown): void => {
-    this.#isEndKnown = false;
+    this.#isEndChecked = false;
     const { code, message } = MasterError.from(thrown);
-    if (code === "no_leader") this.#note(message);
+    if (code === "no_leader") this.#noteTrouble(message);
     else if (code !== "corrupt") this.#deps.onFatal(thrown);
     else if (this.#position > 0) this.#fail(damage.unusable(message));
     else this.#deps.onFatal(new FatalError(exitCode.dataRefused, message));
   };
 
-  #note(text: string): void {
+  #noteTrouble(text: string): void {
     this.#trouble = { text, sinceMs: this.#trouble?.sinceMs ?? this.#deps.clock.monotonicMs() };
   }
 
   /**
-   * Waits before a retry. Returns early if another position is applied, because the next read is
-   * then for a different object.
+   * Returns early if another position is applied, because the next read is then for a different
+   * object.
    */
-  async #pauseAtPosition(delayMs: number): Promise<void> {
+  async #pauseBeforeRetry(delayMs: number): Promise<void> {
     const { clock } = this.#deps;
     const position = this.#position;
     const endMs = clock.monotonicMs() + delayMs;

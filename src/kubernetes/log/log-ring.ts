@@ -1,6 +1,6 @@
 /**
- * The log on the Kubernetes API: a ring of objects. A position of this log holds one batch of
- * entries. Position p is stored in the object with number p mod size (its place), and replaces
+ * The log on the Kubernetes API: a ring of objects (slots). A position of this log holds one batch
+ * of entries. Position p is stored in the object with number p mod size (its place), and replaces
  * position p - size. Each write names the `resourceVersion` that the writer has read, so exactly
  * one of several writers gets a position, however late their requests arrive. No object is ever
  * deleted: a delayed old request could create it again.
@@ -143,9 +143,9 @@ export class LogRing {
     });
   }
 
-  async #read(path: string, kind: "object" | "list", isBrief = false): Promise<KubeResponse> {
-    const brief = isBrief ? { metadataOf: kind } : {};
-    const answer = await this.#kube.call("GET", path, { timeoutMs: this.#timeoutMs, ...brief });
+  async #read(path: string, kind: "object" | "list", metaOnly = false): Promise<KubeResponse> {
+    const reduction = metaOnly ? { metadataOf: kind } : {};
+    const answer = await this.#kube.call("GET", path, { timeoutMs: this.#timeoutMs, ...reduction });
     if (answer.status === 200 || (answer.status === 404 && kind === "object")) return answer;
     throw failure(answer);
   }
@@ -161,6 +161,7 @@ export class LogRing {
   }
 }
 
+/** Error for an unexpected response, with the code `no_leader`, which callers can retry. */
 export function failure({ status, body, retryAfterMs }: KubeResponse): MasterError {
   const text = `the Kubernetes API responded with ${String(status)}: ${body.message ?? ""}`;
   return new MasterError("no_leader", text, { status, retryAfterMs });
@@ -174,9 +175,9 @@ function slotOf({ metadata, spec }: KubeBody): Slot {
 const lengthBytes = 4;
 
 /** Joins the entries, each preceded by its length, and encodes them with gzip and base64. */
-export function encodeBatch(envelopes: readonly Uint8Array[]): string {
-  assert(envelopes.length > 0, "a batch is never empty");
-  const parts = envelopes.flatMap((bytes) => {
+export function encodeBatch(entries: readonly Uint8Array[]): string {
+  assert(entries.length > 0, "a batch is never empty");
+  const parts = entries.flatMap((bytes) => {
     const length = Buffer.allocUnsafe(lengthBytes);
     length.writeUInt32BE(bytes.length);
     return [length, bytes];
@@ -191,15 +192,15 @@ export function decodeBatch(text: string): readonly Uint8Array[] | undefined {
   } catch {
     return undefined;
   }
-  const envelopes: Uint8Array[] = [];
+  const entries: Uint8Array[] = [];
   for (let at = 0; at < bytes.length;) {
     if (at + lengthBytes > bytes.length) return undefined;
     const end = at + lengthBytes + bytes.readUInt32BE(at);
     if (end > bytes.length) return undefined;
-    envelopes.push(bytes.subarray(at + lengthBytes, end));
+    entries.push(bytes.subarray(at + lengthBytes, end));
     at = end;
   }
-  return envelopes.length === 0 ? undefined : envelopes;
+  return entries.length === 0 ? undefined : entries;
 }
 
 interface RingCleanerDeps {
@@ -215,16 +216,16 @@ interface Kept {
 }
 
 /**
- * Keeps the log small, because etcd is shared. Each object keeps its text until its place in the
- * ring is reused, so after days of large batches, the log could have gigabytes. The leader empties
- * the largest objects that are covered by a snapshot. An emptied object keeps its position, so that
- * no writer mistakes it for unused.
+ * Keeps the log small, because etcd is shared. Each object keeps its text (the encoded batch) until
+ * its place in the ring is reused, so after days of large batches, the log could have gigabytes.
+ * The leader empties the largest objects that are covered by a snapshot. An emptied object keeps
+ * its position, so that no writer mistakes it for unused.
  */
 export class RingCleaner {
   readonly #deps: RingCleanerDeps;
   /** Large objects that this process has seen, by place. */
   readonly #large = new Map<number, Kept>();
-  #textLength = 0;
+  #largeTextLength = 0;
 
   constructor(deps: RingCleanerDeps) {
     this.#deps = deps;
@@ -235,20 +236,17 @@ export class RingCleaner {
     this.#forget(place);
     if (textLength < emptiedTextLengthMin) return;
     this.#large.set(place, { position, textLength });
-    this.#textLength += textLength;
+    this.#largeTextLength += textLength;
   }
 
-  /**
-   * Empties the largest objects until the log is small enough. `floor` is the last position that a
-   * snapshot covers, so later objects stay unchanged.
-   */
+  /** `floor` is the last position that a snapshot covers, so later objects stay unchanged. */
   async clean(floor: number): Promise<void> {
     const { ring, versionOf, clock, leads } = this.#deps;
     const textMax = averageTextLengthMax * ring.size;
-    if (this.#textLength <= textMax) return;
+    if (this.#largeTextLength <= textMax) return;
     const covered = [...this.#large].filter(([, { position }]) => position <= floor);
     for (const [place, { position }] of covered.sort(byLength)) {
-      if (this.#textLength <= textMax / 2 || !leads()) return;
+      if (this.#largeTextLength <= textMax / 2 || !leads()) return;
       // Undefined if the object was reused or its version is unknown.
       const version = versionOf(position);
       const answer = version === undefined ? undefined : await ring.put(position, "", version);
@@ -260,7 +258,7 @@ export class RingCleaner {
   }
 
   #forget(place: number): void {
-    this.#textLength -= this.#large.get(place)?.textLength ?? 0;
+    this.#largeTextLength -= this.#large.get(place)?.textLength ?? 0;
     this.#large.delete(place);
   }
 }

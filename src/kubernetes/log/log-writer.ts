@@ -52,8 +52,9 @@ type Failure =
   | { readonly kind: "unknown"; readonly retryAfterMs: number };
 
 /**
- * An entry to write. If `epoch` is set, it is written only while this member leads in that epoch
- * (the equivalent of a Raft term).
+ * An entry to write: a command, or the first entry of a new leader (kind "epoch"). If `epoch` is
+ * set, the entry is written only while this member leads in that epoch (the equivalent of a Raft
+ * term).
  */
 export interface LogProposal {
   readonly kind: EnvelopeKind;
@@ -88,10 +89,14 @@ export interface WriterDeps {
   readonly limits: WriteLimits;
   readonly others: OtherWriters;
   readonly isOwnEpoch: (epoch: number) => boolean;
+  /** True while this member holds the Kubernetes Lease, which allows it to start an epoch. */
   readonly mayClaim: () => boolean;
+  /**
+   * Returns a promise to wait for if the position would overwrite entries that no snapshot covers.
+   */
   readonly awaitSpace: (position: number) => Promise<void> | undefined;
   /** Payload of a command, with the details that the leader adds. */
-  readonly payloadOf: (draft: LogProposal) => Uint8Array;
+  readonly payloadOf: (proposal: LogProposal) => Uint8Array;
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -132,10 +137,10 @@ export class LogWriter {
   }
 
   async propose(
-    draft: LogProposal,
+    proposal: LogProposal,
     options: CallOptions & { readonly origin: string },
   ): Promise<Proposed> {
-    this.#rejectIfImpossible(draft);
+    this.#rejectIfImpossible(proposal);
     const budget = new Budget(options, this.#deps.clock);
     this.#sequence += 1;
     const sequence = this.#sequence;
@@ -143,7 +148,7 @@ export class LogWriter {
       const outcome = await budget.wait<Proposed | MasterError>((settle) => {
         const { origin } = options;
         this.#waiting.set(sequence, {
-          ...draft,
+          ...proposal,
           sequence,
           origin,
           offeredAt: 0,
@@ -153,7 +158,7 @@ export class LogWriter {
         this.wake();
         return () => undefined;
       });
-      if (isExpired(outcome)) throw this.#expiry(this.#waiting.get(sequence));
+      if (isExpired(outcome)) throw this.#timeoutError(this.#waiting.get(sequence));
       if (outcome instanceof MasterError) throw outcome;
       return outcome;
     } finally {
@@ -180,13 +185,11 @@ export class LogWriter {
     this.#decided = position;
   }
 
-  /**
-   * A snapshot has replaced the state. Proposals that it may include end with an unknown outcome.
-   */
+  /** Proposals that the restored snapshot may include end with an unknown outcome. */
   onRestored(position: number): void {
     const text = "a snapshot was installed; the outcome is unknown";
-    const isHidden = (one: Waiting): boolean => one.offeredAt > this.#decided;
-    this.#settle(isHidden, () => new MasterError("leader_lost", text));
+    const mayBeIncluded = (one: Waiting): boolean => one.offeredAt > this.#decided;
+    this.#settle(mayBeIncluded, () => new MasterError("leader_lost", text));
     this.#decided = position;
     this.wake();
   }
@@ -222,15 +225,15 @@ export class LogWriter {
     // Proposals of the same iteration of the event loop share a batch.
     await Promise.resolve();
     for (;;) {
-      const mayWrite = this.#waiting.size > 0 && !this.#isStopped;
-      const obstacle = mayWrite ? this.#obstacle() : undefined;
+      const hasWork = this.#waiting.size > 0 && !this.#isStopped;
+      const obstacle = hasWork ? this.#obstacle() : undefined;
       if (obstacle !== undefined) {
         await obstacle;
         continue;
       }
       // There must be no `await` between the selection and the write: a call that ends in between
       // would report that nothing was proposed.
-      const place = mayWrite ? this.#deps.follower.nextPlace() : undefined;
+      const place = hasWork ? this.#deps.follower.nextPlace() : undefined;
       const batch = place === undefined ? [] : this.#nextBatch();
       if (place === undefined || batch.length === 0) {
         this.#isWriting = false;
@@ -279,7 +282,7 @@ export class LogWriter {
         this.#end(one, notLeader(one.epoch));
         continue;
       }
-      if (this.#isEarly(one)) continue;
+      if (this.#needsUpgrade(one)) continue;
       bytes += payloadOf(one).length;
       if (batch.length > 0 && (bytes > batchBytesMax || batch.length === batchEntriesMax)) break;
       batch.push(one);
@@ -292,22 +295,22 @@ export class LogWriter {
    * with an error. While the cluster is being formed, the proposal waits for the feature version
    * instead.
    */
-  #isEarly(one: Waiting): boolean {
+  #needsUpgrade(one: Waiting): boolean {
     if (one.kind !== "command") return false;
     const { state, commands } = this.#deps.machine;
     const command = commands.decode(one.payload);
-    const early = command && featureGateProblem(state.cluster, command);
-    if (early === undefined) return false;
-    if (early.code !== "no_leader") {
-      this.#end(one, new MasterError(early.code, early.message, early.details));
+    const problem = command && featureGateProblem(state.cluster, command);
+    if (problem === undefined) return false;
+    if (problem.code !== "no_leader") {
+      this.#end(one, new MasterError(problem.code, problem.message, problem.details));
     }
     return true;
   }
 
   async #write(batch: readonly Waiting[], { position, over }: NextPlace): Promise<void> {
     const { ring, follower, limits, others } = this.#deps;
-    const envelopes = batch.map((one) => this.#envelope(one));
-    const data = encodeBatch(envelopes);
+    const entries = batch.map((one) => this.#encodeEntry(one));
+    const data = encodeBatch(entries);
     assert(
       follower.position === position - 1,
       "a batch directly follows the last applied position",
@@ -323,10 +326,10 @@ export class LogWriter {
     if (answer.kind === "written") {
       this.#figures.writtenCount += 1;
       this.#backoff.reset();
-      follower.onWritten({ position, data, resourceVersion: answer.resourceVersion }, envelopes);
+      follower.onWritten({ position, data, resourceVersion: answer.resourceVersion }, entries);
       // This member sees this write before others, so it would also get the next position. A short
       // pause gives other active writers a chance.
-      if (others.wroteWithin(yieldWindowMs)) await pause(this.#deps.clock, this.#courtesyMs());
+      if (others.wroteWithin(yieldWindowMs)) await pause(this.#deps.clock, this.#yieldPauseMs());
       return;
     }
     // A rejected write did not take effect, but an earlier one without a response still may. A
@@ -369,7 +372,7 @@ export class LogWriter {
     if (this.#settle(hasLost, leftToLeader) > 0) others.leaveToLeader();
   }
 
-  #envelope(one: Waiting): Uint8Array {
+  #encodeEntry(one: Waiting): Uint8Array {
     const { kind, origin, sequence } = one;
     const { machine, self, nowMs, newUuid, payloadOf } = this.#deps;
     const timeMs = nowMs();
@@ -404,21 +407,21 @@ export class LogWriter {
     return selected.length;
   }
 
-  #expiry(waiting: Waiting | undefined): MasterError {
+  #timeoutError(waiting: Waiting | undefined): MasterError {
     const { follower } = this.#deps;
     const why = follower.trouble ?? "there is no leader, or the log did not respond";
-    const nothing = new MasterError("no_leader", `${why}; nothing was proposed`);
+    const notProposed = new MasterError("no_leader", `${why}; nothing was proposed`);
     // `waiting` is undefined if the deadline passed before the call started to wait.
-    return waiting === undefined ? nothing : this.#endedError(waiting, nothing);
+    return waiting === undefined ? notProposed : this.#endedError(waiting, notProposed);
   }
 
-  #endedError(one: Waiting, nothing: MasterError): MasterError {
-    if (!this.#mayTakeEffect(one)) return nothing;
+  #endedError(one: Waiting, ifNotWritten: MasterError): MasterError {
+    if (!this.#mayTakeEffect(one)) return ifNotWritten;
     const text = "the outcome was not known in time; read the state before you repeat the request";
     return new MasterError("leader_lost", text);
   }
 
-  #courtesyMs(): number {
+  #yieldPauseMs(): number {
     return yieldMs / 2 + this.#deps.random.below(yieldMs);
   }
 }
@@ -437,8 +440,8 @@ function leftToLeader(): MasterError {
 
 /**
  * Measures how busy other masters keep the log. Masters that write at the same time take positions
- * from each other, which slows the leader down. So on a busy log, a master that loses positions
- * rejects proposals, and their callers send them to the leader.
+ * from each other, which slows the leader down. So on a busy log, a master that has lost positions
+ * to others rejects proposals, and their callers send them to the leader.
  */
 export class OtherWriters {
   readonly #clock: Pick<Clock, "monotonicMs">;

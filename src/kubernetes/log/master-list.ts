@@ -1,6 +1,7 @@
 /**
- * The list of running masters in Kubernetes mode. Each master regularly renews an object with its
- * addresses and log position. Administrators see them with `kubectl get quidditchmasters`.
+ * The list of running masters in Kubernetes mode, where the replicated log is stored in the
+ * Kubernetes API. Each master regularly renews an object with its addresses and log position.
+ * Administrators see them with `kubectl get quidditchmasters`.
  */
 import type { Clock, TimerHandle } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
@@ -119,7 +120,7 @@ export class MasterList {
     });
   }
 
-  /** No other process writes the object of this master. */
+  /** Creates or updates the object of this master, which no other process writes. */
   async #renew(): Promise<void> {
     const { kube, nowMs, position } = this.#deps;
     const timeoutMs = this.#timeoutMs;

@@ -66,6 +66,7 @@ export class MoveToRaft implements MoveAdmin {
     return this.#deps.machine.state;
   }
 
+  /** True once the newest leader in the log is a Raft master. */
   get #isTakenOver(): boolean {
     return homeOf(this.#state.leader) === "raft";
   }

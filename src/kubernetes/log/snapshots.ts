@@ -49,6 +49,7 @@ export interface Restored extends SnapshotPlace {
 
 /**
  * Content of the pointer object, which names the newest snapshot. `data` is a {@link Head} as JSON.
+ * A chunk has only `position` and `data`, which is then a text from {@link textsOf}.
  */
 interface Named {
   readonly position: number;
@@ -103,19 +104,19 @@ export class Snapshots {
   }
 
   async newest(): Promise<SnapshotPlace | undefined> {
-    const named = (await this.#named())?.named;
+    const named = (await this.#readPointer())?.named;
     return named && { position: named.position, base: headOf(named).base ?? 0 };
   }
 
   /**
-   * Reads the newest snapshot if it is newer than position `than`.
+   * Reads the newest snapshot if it is newer than `afterPosition`.
    *
    * @throws MasterError `corrupt` if its content is invalid.
    */
-  async load(than: number): Promise<Restored | undefined> {
+  async load(afterPosition: number): Promise<Restored | undefined> {
     for (;;) {
-      const named = (await this.#named())?.named;
-      if (named === undefined || named.position <= than) return undefined;
+      const named = (await this.#readPointer())?.named;
+      if (named === undefined || named.position <= afterPosition) return undefined;
       const state = await this.#read(named);
       const { position } = named;
       if (state !== undefined) return { position, base: headOf(named).base ?? 0, state };
@@ -153,8 +154,8 @@ export class Snapshots {
       bytes += data.length;
     }
     const named = { position, chunks, writer, data: JSON.stringify(head) };
-    const newest = await this.#name(named);
-    await this.#sweep(newest);
+    const newest = await this.#updatePointer(named);
+    await this.#deleteOldChunks(newest);
     return { position: newest.position, bytes };
   }
 
@@ -172,9 +173,9 @@ export class Snapshots {
   /**
    * Updates the pointer object to this snapshot, unless a newer one exists. Returns the newest one.
    */
-  async #name(named: Named): Promise<Named> {
+  async #updatePointer(named: Named): Promise<Named> {
     for (;;) {
-      const before = await this.#named();
+      const before = await this.#readPointer();
       if (before !== undefined && before.named.position >= named.position) return before.named;
       const metadata = {
         name: this.#cluster,
@@ -187,7 +188,7 @@ export class Snapshots {
   }
 
   /** Deletes the chunks of older snapshots, including incomplete ones. */
-  async #sweep(newest: Named): Promise<void> {
+  async #deleteOldChunks(newest: Named): Promise<void> {
     for (let next = ""; ;) {
       const path = `${this.#path}?limit=500&continue=${encodeURIComponent(next)}`;
       const answer = await this.#deps.kube.call("GET", path, {
@@ -231,7 +232,6 @@ export class Snapshots {
     return state;
   }
 
-  /** Ends early if a chunk is missing. */
   async *#pages(
     named: Named,
     progress: { isWhole: boolean },
@@ -248,7 +248,9 @@ export class Snapshots {
     return undefined;
   }
 
-  async #named(): Promise<{ readonly named: Named; readonly resourceVersion: string } | undefined> {
+  async #readPointer(): Promise<
+    { readonly named: Named; readonly resourceVersion: string } | undefined
+  > {
     const answer = await this.#get(this.#cluster);
     if (answer.status === 404) return undefined;
     if (answer.status !== 200) throw failure(answer);
@@ -370,7 +372,9 @@ interface SnapshotKeeperDeps {
 /**
  * Decides when to write a snapshot, and which part of the ring may be overwritten. The leader
  * writes one when half of the ring is newer than the last snapshot, or when the log since then is
- * larger than both that snapshot and `logBytesMin`. If the ring is full, any member writes one.
+ * larger than both that snapshot and `logBytesMin`. If the ring is full, so that the next write
+ * would overwrite a position that no snapshot covers, a snapshot is urgent and any member writes
+ * one.
  */
 export class SnapshotKeeper {
   readonly #deps: SnapshotKeeperDeps;
@@ -380,7 +384,7 @@ export class SnapshotKeeper {
   #logBytes = 0;
   #snapshotBytes = 0;
   #saving: Promise<void> | undefined;
-  #notBeforeMs = Number.NEGATIVE_INFINITY;
+  #retryAtMs = Number.NEGATIVE_INFINITY;
   #nextCheckMs = Number.NEGATIVE_INFINITY;
   /** Delay after a failed snapshot while the ring is full. */
   readonly #urgentBackoff = new Backoff({ minMs: retryMs, maxMs: slowRetryMs });
@@ -396,7 +400,7 @@ export class SnapshotKeeper {
   onPosition(textLength: number): void {
     this.#logBytes += textLength;
     if (this.#saving !== undefined || !this.#isDue() || !this.#deps.leads()) return;
-    if (this.#deps.clock.monotonicMs() < this.#notBeforeMs) return;
+    if (this.#deps.clock.monotonicMs() < this.#retryAtMs) return;
     this.#save().catch(this.#onFailure);
   }
 
@@ -418,10 +422,10 @@ export class SnapshotKeeper {
    * caller should check again.
    */
   awaitSpace(position: number): Promise<void> | undefined {
-    return this.#hasRoom(position) ? undefined : this.#findRoom(position);
+    return this.#hasRoom(position) ? undefined : this.#freeSpace(position);
   }
 
-  async #findRoom(position: number): Promise<void> {
+  async #freeSpace(position: number): Promise<void> {
     let delayMs = retryMs;
     try {
       await this.#save();
@@ -491,7 +495,7 @@ export class SnapshotKeeper {
     const { clock, logger, onFatal } = this.#deps;
     const { code, message } = MasterError.from(thrown);
     if (code === "internal") onFatal(thrown);
-    this.#notBeforeMs = clock.monotonicMs() + Math.max(snapshotRetryMs, retryAfterMsOf(thrown));
+    this.#retryAtMs = clock.monotonicMs() + Math.max(snapshotRetryMs, retryAfterMsOf(thrown));
     logger.warn({ event: "snapshot-failed", code }, message);
   };
 }

@@ -41,8 +41,9 @@ export class WriteLimits {
   }
 
   /**
-   * Waits until a part of a snapshot may be written. An urgent snapshot, which log writes or a move
-   * of the cluster wait for, may also use the bytes that are reserved for the log.
+   * Waits until a part of a snapshot may be written. A snapshot that blocks log writes or a move
+   * between Raft and Kubernetes is urgent, and may also use the bytes that are reserved for the
+   * log.
    */
   async beforeSnapshotBytes(count: number, isUrgent: boolean): Promise<void> {
     for (;;) {

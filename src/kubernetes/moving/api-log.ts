@@ -61,6 +61,7 @@ export interface ApiLogDeps {
 export interface FoundLog extends ApiLogSummary {
   readonly logIndex: number;
   readonly position: number;
+  /** Content of the object for `position + 1`, or undefined if that object does not exist. */
   readonly next: Slot | undefined;
 }
 
@@ -137,6 +138,8 @@ export class ApiLog {
     if (isRead !== true) throw logUnusable(trouble);
     const next = await this.ring.get(position + 1);
     const claim = next === undefined || next.position <= position ? undefined : claimOf(next);
+    // The follower also reports a claim without a snapshot as damage, but that is only an
+    // unfinished copy.
     if (damage !== undefined && claim === undefined) {
       throw new MasterError("wrong_state", `the log on the Kubernetes API: ${damage.text}`);
     }
@@ -157,7 +160,7 @@ export class ApiLog {
     const first = position + 1 + laps * size;
     const logIndex = Math.max(state.logIndex, found.logIndex + 1);
     const copied: MachineState = { ...state, logIndex };
-    const claim = encodeBatch([this.#claim(state)]);
+    const claim = encodeBatch([this.#encodeClaim(state)]);
     const answer = await this.ring.put(first, claim, next?.resourceVersion);
     if (answer.kind === "taken") {
       throw new MasterError("version_conflict", "another process is writing to the log");
@@ -176,10 +179,7 @@ export class ApiLog {
     return all.filter((one) => one.position >= position).map(({ nodeId }) => nodeId);
   }
 
-  /**
-   * Encodes the claim: an entry that repeats the epoch and identity of the leader in this state.
-   */
-  #claim({ leader, timeMs }: MachineState): Uint8Array {
+  #encodeClaim({ leader, timeMs }: MachineState): Uint8Array {
     return encodeEnvelope({
       kind: "epoch",
       epoch: leader.epoch,

@@ -3,15 +3,15 @@
  * state of the members and on the log on the Kubernetes API, so that a new leader can continue. The
  * home of a cluster is the backend that stores its log, according to the cluster state.
  *
- *     home of the cluster | log on the API  | action of the leader
- *     --------------------+-----------------+----------------------------------------------------
- *     raft                | free, behind    | on request: copies state and entries, closes Raft
- *     kubernetes          | free, behind    | copies the last entries and continues the move
- *     kubernetes          | complete        | waits; the move can still be cancelled
- *     kubernetes          | ahead           | nothing: the cluster continues there
- *     raft                | complete, ahead | rejects the move
- *     any                 | outranked       | nothing: a later leader runs the move
- *     any                 | foreign         | rejects the move: another cluster uses the log
+ *     home       | log on the API  | step   | action of the leader
+ *     -----------+-----------------+--------+--------------------------------------------------
+ *     raft       | free, behind    | move   | on request: copies state and entries, closes Raft
+ *     kubernetes | free, behind    | finish | copies the last entries and continues the move
+ *     kubernetes | complete        | wait   | waits; the move can still be cancelled
+ *     kubernetes | ahead           | leave  | nothing: the cluster continues there
+ *     raft       | complete, ahead | refuse | rejects the move
+ *     any        | outranked       | pause  | nothing: a later leader runs the move
+ *     any        | foreign         | refuse | rejects the move: another cluster uses the log
  *
  * The cluster never accepts writes on both sides. An entry in the Raft log closes Raft for writes.
  * The leader copies this entry after its commit, and masters in Kubernetes mode cannot lead before
@@ -64,17 +64,17 @@ export interface ApiLogSummary extends Pick<MachineState, "cluster" | "leader"> 
 }
 
 export function logStatusOf(
-  mine: Pick<MachineState, "cluster">,
-  epoch: number,
+  raftState: Pick<MachineState, "cluster">,
+  raftEpoch: number,
   { cluster, leader, claimedEpoch }: ApiLogSummary,
 ): LogStatus {
-  const { clusterUuid, version } = mine.cluster;
-  const isOwn = cluster.clusterUuid === clusterUuid;
-  if (isOwn && (cluster.version > version || homeOf(leader) === "kubernetes")) return "ahead";
-  if (!isOwn && !holdsNothing(cluster)) return "foreign";
-  if (claimedEpoch > epoch) return "outranked";
-  if (!isOwn) return "free";
-  if (leader.epoch > epoch) return "outranked";
+  const { clusterUuid, version } = raftState.cluster;
+  const isSameUuid = cluster.clusterUuid === clusterUuid;
+  if (isSameUuid && (cluster.version > version || homeOf(leader) === "kubernetes")) return "ahead";
+  if (!isSameUuid && !holdsNothing(cluster)) return "foreign";
+  if (claimedEpoch > raftEpoch) return "outranked";
+  if (!isSameUuid) return "free";
+  if (leader.epoch > raftEpoch) return "outranked";
   const isComplete = cluster.version === version && homeOf(cluster) === "kubernetes";
   return isComplete && claimedEpoch === 0 ? "complete" : "behind";
 }

@@ -2,7 +2,8 @@
  * Moves a cluster from Raft members to the Kubernetes API, as described in move-steps.ts. The Raft
  * leader runs the move, and a new leader continues it. The state is copied while the cluster works
  * normally. Writes are interrupted only from the entry that closes the Raft log until a master in
- * Kubernetes mode has read that entry.
+ * Kubernetes mode has read that entry. That entry sets the home of the cluster, the backend that
+ * stores its log, to Kubernetes.
  */
 import { pause } from "../../host/pause.js";
 import type { Clock, TimerHandle } from "../../base/clock.js";
@@ -65,6 +66,7 @@ export class MoveToKubernetes implements MoveAdmin {
   #log: ApiLog | undefined;
   #isRequested = false;
   #isFinished = false;
+  /** True after `close`, and while `cancel` runs. */
   #isStopped = false;
   #progressText = "";
   /** Reason why a requested move did not start. The next call of `move` throws and clears it. */
@@ -258,21 +260,25 @@ export class MoveToKubernetes implements MoveAdmin {
     }
   }
 
+  /**
+   * Copies new entries, and returns true once a master in Kubernetes mode follows the copy and few
+   * entries remain, or false if this attempt must end.
+   */
   async #copyUntilReady(
     log: ApiLog,
     copy: LogCopy,
     { recording, goesOn }: { readonly recording: Recording; readonly goesOn: () => boolean },
   ): Promise<boolean> {
-    let isReady = false;
+    let hasReader = false;
     while (goesOn()) {
       const entries = recording.take();
       if (entries === undefined || !(await copy.write(entries, goesOn))) return false;
-      if (isReady && entries.length <= tailEntriesMax) return goesOn();
+      if (hasReader && entries.length <= tailEntriesMax) return goesOn();
       // Stop before the copy wraps around the ring of log objects (see api-log.ts). The next
       // attempt starts a new copy at a higher position.
       if (copy.length > log.ring.size / 2) return false;
-      isReady ||= (await log.followersOf(copy.first)).length > 0;
-      if (isReady) continue;
+      hasReader ||= (await log.followersOf(copy.first)).length > 0;
+      if (hasReader) continue;
       this.#report("the state is copied; waiting for masters in Kubernetes mode: start them now");
       await pause(this.#deps.clock, copyIntervalMs);
     }

@@ -106,6 +106,7 @@ export async function takeOver(self: TakeoverMember, deps: TakeoverDeps): Promis
   }
 }
 
+/** True if the cluster state names Raft as its home, the backend that is to store its log. */
 function isMoving({ cluster }: MachineState): boolean {
   return cluster.clusterUuid !== "" && homeOf(cluster) === "raft";
 }

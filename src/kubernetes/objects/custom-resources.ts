@@ -1,7 +1,8 @@
 /**
  * Manages QuidditchIndex, QuidditchNode and QuidditchCluster objects, which show the cluster in
  * `kubectl` and allow users to create, change and delete indices. Only the leader does this, both
- * in Raft mode and in Kubernetes mode.
+ * in Raft mode and in Kubernetes mode. A view is an object that the leader creates only for
+ * display, and views of indices exist only while the cluster has few enough indices.
  */
 import { WhileLeading } from "../../base/while-leading.js";
 import { MasterError } from "../../base/errors.js";
@@ -43,22 +44,23 @@ export function startCustomResources(given: CustomResourcesDeps): { readonly clo
 type Subject = "cluster" | `${"index" | "node"}/${string}`;
 
 /**
- * Reconciles the custom resources while this member leads. It watches the cluster state and the
- * objects, and handles each changed subject (an index, a node or the cluster) in turn. It stops
- * immediately when the leadership ends. The next leader completes unfinished work.
+ * Reconciles the custom resources while this member leads. It watches the cluster state and,
+ * through local caches (mirrors), the objects, and handles each changed subject (an index, a node
+ * or the cluster) in turn. It stops immediately when the leadership ends. The next leader completes
+ * unfinished work.
  */
 class ResourceController {
   readonly #deps: CustomResourcesDeps;
   readonly #abort = new AbortController();
   readonly #queue = new WorkQueue<Subject>();
-  readonly #claims: IndexClaims;
+  readonly #objectsByIndex: IndexClaims;
   readonly #mirrors: Readonly<Record<"index" | "node" | "cluster", ObjectMirror>>;
   readonly #indices: IndexReconciler;
   readonly #nodes: ViewReconciler;
   readonly #cluster: ViewReconciler;
   readonly #timers = new Map<Subject, TimerHandle>();
   readonly #failures = new Map<Subject, number>();
-  #subject: Subject = "cluster";
+  #currentSubject: Subject = "cluster";
   /**
    * After a status update, a subject waits until this monotonic time, so that it does not delay
    * others.
@@ -74,7 +76,7 @@ class ResourceController {
     const { controlPlane, clock, clusterName, log } = deps;
     const { signal } = this.#abort;
     const writer = new PacedWriter({ ...deps, signal });
-    this.#claims = new IndexClaims(clusterName);
+    this.#objectsByIndex = new IndexClaims(clusterName);
     this.#mirrors = {
       index: this.#mirrorOf("quidditchindices", (before, after) => {
         this.#onIndexObject(before, after);
@@ -88,7 +90,7 @@ class ResourceController {
       }),
     };
     const onStatusWritten = (): void => {
-      this.#throttledUntilMs.set(this.#subject, clock.monotonicMs() + limits.restMs);
+      this.#throttledUntilMs.set(this.#currentSubject, clock.monotonicMs() + limits.restMs);
     };
     const writerOf = (kind: string, plural: CustomResource, mirror: ObjectMirror): KindWriter =>
       new KindWriter(kind, customPath(deps.namespace, plural), {
@@ -108,7 +110,7 @@ class ResourceController {
       mirror: index,
       audit: deps.audit,
       writer: writerOf("QuidditchIndex", "quidditchindices", index),
-      claims: this.#claims,
+      claims: this.#objectsByIndex,
       areViewsShown: () => this.#areViewsShown,
       queue: (indexName) => {
         this.#add(`index/${indexName}`);
@@ -173,14 +175,14 @@ class ResourceController {
     const { state } = this.#deps.controlPlane.local();
     this.#updateShown(state.indices.size);
     if (this.#areViewsShown) for (const name of state.indices.keys()) this.#add(`index/${name}`);
-    for (const name of this.#claims.names()) this.#add(`index/${name}`);
+    for (const name of this.#objectsByIndex.names()) this.#add(`index/${name}`);
     for (const nodeId of state.nodes.keys()) this.#add(`node/${nodeId}`);
     this.#add("cluster");
   }
 
   #onIndexObject(before: KubeObject | undefined, after: KubeObject | undefined): void {
     const isUserChange = after !== undefined && hasPendingUserChange(after as IndexObject);
-    for (const name of this.#claims.note(before, after)) {
+    for (const name of this.#objectsByIndex.note(before, after)) {
       if (after === undefined && this.#areViewsShown) this.#indices.noteDeletion(name);
       this.#add(`index/${name}`, isUserChange);
     }
@@ -196,6 +198,7 @@ class ResourceController {
     if (wasShown !== this.#areViewsShown) this.#addAll();
   }
 
+  /** Retries the rejected index specs, because a change of the cluster may have made them valid. */
   #checkRejectedSoon(): void {
     const { rejected } = this.#indices;
     if (rejected.size === 0 || this.#rejectedCheck !== undefined) return;
@@ -293,7 +296,7 @@ class ResourceController {
 
   async #reconcile(subject: Subject): Promise<void> {
     if (this.#deferIfThrottled(subject)) return;
-    this.#subject = subject;
+    this.#currentSubject = subject;
     try {
       if (subject === "cluster") await this.#reconcileCluster();
       else if (subject.startsWith("node/"))
@@ -320,7 +323,7 @@ class ResourceController {
    */
   #deferIfThrottled(subject: Subject): boolean {
     const waitMs = (this.#throttledUntilMs.get(subject) ?? 0) - this.#deps.clock.monotonicMs();
-    const objects = subject.startsWith("index/") ? this.#claims.of(subject.slice(6)) : [];
+    const objects = subject.startsWith("index/") ? this.#objectsByIndex.of(subject.slice(6)) : [];
     if (waitMs > 0 && !objects.some(hasPendingUserChange)) {
       this.#retryLater(subject, waitMs);
       return true;
@@ -385,21 +388,20 @@ const outdatedCountMax = 1_000;
  */
 class WorkQueue<Key extends string> {
   readonly #userChanges = new Set<Key>();
-  /** Serial number of the newest entry for each key. */
-  readonly #serials = new Map<Key, number>();
+  readonly #newestSerials = new Map<Key, number>();
   #entries: Entry<Key>[] = [];
   #serial = 0;
 
   add(key: Key, isUserChange: boolean): void {
     if (isUserChange || this.#userChanges.has(key)) {
-      this.#serials.delete(key);
+      this.#newestSerials.delete(key);
       this.#userChanges.add(key);
       return;
     }
     this.#serial += 1;
-    this.#serials.set(key, this.#serial);
+    this.#newestSerials.set(key, this.#serial);
     this.#entries.push({ key, serial: this.#serial });
-    if (this.#entries.length > outdatedCountMax + 2 * this.#serials.size) {
+    if (this.#entries.length > outdatedCountMax + 2 * this.#newestSerials.size) {
       this.#entries = this.#entries.filter((entry) => this.#isValid(entry));
     }
   }
@@ -412,14 +414,14 @@ class WorkQueue<Key extends string> {
     }
     for (let entry = this.#entries.pop(); entry !== undefined; entry = this.#entries.pop()) {
       if (!this.#isValid(entry)) continue;
-      this.#serials.delete(entry.key);
+      this.#newestSerials.delete(entry.key);
       return entry.key;
     }
     return undefined;
   }
 
   #isValid({ key, serial }: Entry<Key>): boolean {
-    return this.#serials.get(key) === serial;
+    return this.#newestSerials.get(key) === serial;
   }
 }
 

@@ -86,17 +86,20 @@ export function isView(object: IndexObject): boolean {
   return object.metadata.labels?.[viewLabel] === "true" && !hasForeignSpec(object);
 }
 
-/** Finds the objects of an index by its name. There should be one, but users can create several. */
+/**
+ * Finds the objects of an index by the name of the index. There should be one, but users can create
+ * several.
+ */
 export class IndexClaims {
   readonly #clusterName: string;
-  readonly #claims = new Map<string, Map<string, IndexObject>>();
+  readonly #objectsByIndex = new Map<string, Map<string, IndexObject>>();
 
   constructor(clusterName: string) {
     this.#clusterName = clusterName;
   }
 
   names(): Iterable<string> {
-    return this.#claims.keys();
+    return this.#objectsByIndex.keys();
   }
 
   /** Records a change of an object, and returns the names of the affected indices. */
@@ -104,26 +107,26 @@ export class IndexClaims {
     const names = new Set<string>();
     if (before !== undefined) {
       const name = indexNameOf(before as IndexObject);
-      const others = this.#claims.get(name);
+      const others = this.#objectsByIndex.get(name);
       others?.delete(before.name);
-      if (others?.size === 0) this.#claims.delete(name);
+      if (others?.size === 0) this.#objectsByIndex.delete(name);
       names.add(name);
     }
     if (after !== undefined && this.#isOurs(after)) {
       const name = indexNameOf(after as IndexObject);
-      const all = this.#claims.get(name) ?? new Map<string, IndexObject>();
-      this.#claims.set(name, all.set(after.name, after as IndexObject));
+      const all = this.#objectsByIndex.get(name) ?? new Map<string, IndexObject>();
+      this.#objectsByIndex.set(name, all.set(after.name, after as IndexObject));
       names.add(name);
     }
     return [...names];
   }
 
   /**
-   * Returns the objects that describe an index. Only the first one is used. Objects of users come
-   * before views, and older ones before newer ones.
+   * Only the first of the returned objects controls the index. Objects of users come before views,
+   * and older ones before newer ones.
    */
   of(indexName: string): readonly IndexObject[] {
-    const objects = [...(this.#claims.get(indexName)?.values() ?? [])];
+    const objects = [...(this.#objectsByIndex.get(indexName)?.values() ?? [])];
     const rankOf = (object: IndexObject): string =>
       `${isView(object) ? 1 : 0} ${object.metadata.creationTimestamp ?? ""} ${object.name}`;
     return objects.sort((a, b) => compareStrings(rankOf(a), rankOf(b)));

@@ -64,6 +64,9 @@ export class IndexReconciler {
     this.#deps = deps;
   }
 
+  /**
+   * Names of the indices whose spec was refused, which the caller retries after cluster changes.
+   */
   get rejected(): ReadonlySet<string> {
     return this.#rejected;
   }
@@ -181,8 +184,8 @@ export class IndexReconciler {
   #missingMetadata({ metadata }: IndexObject): Fields | undefined {
     const { labels = {}, finalizers = [] } = metadata;
     const marks = { [clusterLabel]: this.#deps.clusterName };
-    const hasMarks = labels[clusterLabel] !== undefined && labels[viewLabel] === undefined;
-    if (hasMarks && finalizers.includes(indexFinalizer)) return undefined;
+    const hasLabels = labels[clusterLabel] !== undefined && labels[viewLabel] === undefined;
+    if (hasLabels && finalizers.includes(indexFinalizer)) return undefined;
     return {
       labels: { ...marks, ...(labels[viewLabel] === undefined ? {} : { [viewLabel]: null }) },
       finalizers: [...finalizers.filter((one) => one !== indexFinalizer), indexFinalizer],
@@ -271,14 +274,13 @@ export class IndexReconciler {
     await this.#deps.writer.patchStatus(object, { ...patch, version: state.version });
   }
 
-  /** Handles the deletion of an object, as described in index-object.ts. */
   async #reconcileDeletion(pair: IndexWithObject): Promise<void> {
     const { object, index, indexName } = pair;
     const { log, writer } = this.#deps;
     if (object.metadata.finalizers?.includes(indexFinalizer) !== true) return;
-    const isOwn =
+    const ownsIndex =
       index !== undefined && (object.status?.uuid === index.uuid || isBeingCreated(object));
-    if (!isOwn || object.spec.deletionPolicy === "Retain") {
+    if (!ownsIndex || object.spec.deletionPolicy === "Retain") {
       await this.#removeFinalizer(object);
       return;
     }
@@ -292,6 +294,8 @@ export class IndexReconciler {
       await writer.patchStatus(object, status);
       return;
     }
+    // The index is kept if the namespace or the CRD is being deleted, because uninstalling must not
+    // delete documents.
     const why = await writer.whyClosed(object.name, { shards: 1 });
     if (why !== undefined) {
       log.warn(

@@ -78,6 +78,7 @@ function changeOf(
 ): IndexChange | undefined {
   const { custom: stored } = index.settings;
   const given = spec.settings ?? {};
+  // Settings that the last applied spec had and this spec lacks are reset with an empty value.
   const removed = (status?.givenSettings ?? []).filter((name) => !Object.hasOwn(given, name));
   const named = {
     ...Object.fromEntries(removed.map((name) => [settingKey(name, stored), ""])),

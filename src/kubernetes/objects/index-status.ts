@@ -9,6 +9,10 @@ import { conditionsOf, type Finding } from "./kube-object.js";
 import type { IndexObject, IndexObjectState, IndexStatus, ListedCopy } from "./index-object.js";
 import { limits } from "./limits.js";
 
+/**
+ * Result of applying the spec, where "InForce" means that the index matches the spec, and
+ * "Elsewhere" means through another API than Kubernetes.
+ */
 export interface SpecResult {
   readonly reason: "InForce" | "Pending" | "Refused" | "ChangedElsewhere" | "DeletedElsewhere";
   readonly message: string;
@@ -43,6 +47,7 @@ export function indexStatusOf(object: IndexObject, sources: StatusSources): Inde
   };
 }
 
+/** Returns the UUID of the index of this object, and the setting names of the last applied spec. */
 function acceptedOf(
   { spec, status }: IndexObject,
   index: IndexRecord | undefined,

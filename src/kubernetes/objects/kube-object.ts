@@ -29,6 +29,7 @@ export const fieldManager = "quidditch-master";
 
 /** Names the cluster that owns an object, because two clusters may share a namespace. */
 export const clusterLabel = "quidditch.io/cluster";
+/** Marks a view: an object that the leader has created only to show a part of the cluster. */
 export const viewLabel = "quidditch.io/view";
 
 /** The schema in the API server guarantees the types of `spec` and `status`. */

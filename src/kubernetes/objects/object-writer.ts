@@ -34,8 +34,7 @@ export interface ObjectEvent {
 
 export class PacedWriter {
   readonly #deps: WriterDeps;
-  /** Times of the last writes, oldest first. */
-  readonly #sentAtMs: number[] = [];
+  readonly #recentWritesMs: number[] = [];
   #eventsCount = 0;
 
   constructor(deps: WriterDeps) {
@@ -53,7 +52,7 @@ export class PacedWriter {
       await pause(clock, waitMs);
     }
     if (signal.aborted) return undefined;
-    this.#sentAtMs.push(clock.monotonicMs());
+    this.#recentWritesMs.push(clock.monotonicMs());
     const query = `${path.includes("?") ? "&" : "?"}fieldManager=${fieldManager}`;
     return kube.call(method, path + query, { body, timeoutMs: limits.callTimeoutMs });
   }
@@ -94,9 +93,9 @@ export class PacedWriter {
     const { clock, signal } = this.#deps;
     if (signal.aborted) return 0;
     const nowMs = clock.monotonicMs();
-    while ((this.#sentAtMs[0] ?? nowMs) <= nowMs - 1000) this.#sentAtMs.shift();
-    const isFull = this.#sentAtMs.length >= limits.writesPerSecCount;
-    return isFull ? (this.#sentAtMs[0] ?? nowMs) + 1000 - nowMs : 0;
+    while ((this.#recentWritesMs[0] ?? nowMs) <= nowMs - 1000) this.#recentWritesMs.shift();
+    const isFull = this.#recentWritesMs.length >= limits.writesPerSecCount;
+    return isFull ? (this.#recentWritesMs[0] ?? nowMs) + 1000 - nowMs : 0;
   }
 }
 
@@ -194,8 +193,8 @@ export class KindWriter {
   }
 
   /**
-   * Tells the mirror which version to expect. 404 and 409 are ignored, because the watch will
-   * report the newer state.
+   * Passes the written version to the mirror (the local cache), which waits for its watch event.
+   * 404 and 409 are ignored, because the watch will report the newer state.
    *
    * @throws MasterError for all other errors.
    */

@@ -148,13 +148,13 @@ export class UnaryClient<Failure> implements ClientConnectionOwner, CallOwner {
   }
 
   #begin(call: ClientCall, deadlineMs: number): void {
-    const before = this.#current?.connection;
-    const heardCount = before?.heardCount;
+    const initial = this.#current?.connection;
+    const initialReads = initial?.heardCount;
     call.timer = this.#options.clock.after(deadlineMs, () => {
       const details = `no answer within ${String(Math.round(deadlineMs))} ms`;
       call.end({ code: grpcCodes.DEADLINE_EXCEEDED, details });
-      const now = this.#current?.connection;
-      const hasReceivedData = now?.heardCount !== (now === before ? heardCount : 0);
+      const current = this.#current?.connection;
+      const hasReceivedData = current?.heardCount !== (current === initial ? initialReads : 0);
       if (!hasReceivedData) this.#replaceSilentConnection();
     });
     this.#sendOrQueue(call);
@@ -198,9 +198,6 @@ export class UnaryClient<Failure> implements ClientConnectionOwner, CallOwner {
     call.stream = connection.request({ head, body: [prefixOf(message), message] }, call);
   }
 
-  /**
-   * Replaces the connection after a call without any response, unless it was opened only recently.
-   */
   #replaceSilentConnection(): void {
     if (this.#current === undefined) return;
     const { connection, dialledAtMs } = this.#current;
@@ -259,6 +256,7 @@ class ClientCall implements AnswerListener {
   timer: TimerHandle | undefined;
   connection: ClientConnection | undefined;
   stream: ClientStream | undefined;
+  /** True once the call has used its one retry. */
   hasGoneAgain = false;
   isOver = false;
   bagPosition = -1;
@@ -413,8 +411,8 @@ interface Cancellable extends BagMember {
 }
 
 /**
- * Thousands of calls share one signal. A separate listener for each would take more time than the
- * rest of a short call.
+ * Cancels the calls that share one signal, of which there can be thousands. A separate listener for
+ * each call would take more time than the rest of a short call.
  */
 class CancelGroup {
   readonly #signal: AbortSignal;

@@ -45,7 +45,7 @@ interface JoinableCall extends ServedCall {
 
 export class EqualCallFinder {
   #joinable: EqualCalls | undefined;
-  readonly #close = (): void => {
+  readonly #endJoining = (): void => {
     this.#joinable = undefined;
   };
 
@@ -57,7 +57,7 @@ export class EqualCallFinder {
   }
 
   begin(call: JoinableCall, body: Buffer): EqualCalls {
-    if (this.#joinable === undefined) process.nextTick(this.#close);
+    if (this.#joinable === undefined) process.nextTick(this.#endJoining);
     this.#joinable = new EqualCalls(call, body);
     return this.#joinable;
   }

@@ -1,6 +1,6 @@
 /**
  * One call on the gRPC server of server.ts: decodes its requests, enforces its deadline, and sends
- * its responses and status.
+ * its responses and status, with HTTP/2 headers (`head`) and trailers (`tail`).
  *
  * The handler of a unary call receives this object instead of one from grpc-js. Metadata and other
  * parts are only created when the handler reads them.
@@ -77,11 +77,11 @@ export class Call implements StreamListener, ServedCall {
   #metadata: Metadata | undefined;
   #timer: TimerHandle | undefined;
   #listeners: (() => void)[] | undefined;
-  #unreadBytes = 0;
+  #unreleasedWindowBytes = 0;
   #isPaused = false;
   #hasRequest = false;
-  #hasHead = false;
-  #hasStatus = false;
+  #hasSentHead = false;
+  #isDoneSending = false;
 
   constructor(
     stream: Http2Stream,
@@ -107,19 +107,17 @@ export class Call implements StreamListener, ServedCall {
         this.sendStatus({ code: grpcCodes.DEADLINE_EXCEEDED, details: "Deadline exceeded" });
       });
     }
-    if (!method.hasOneRequest && !this.#hasStatus) this.#begin();
+    if (!method.hasOneRequest && !this.#isDoneSending) this.#begin();
   }
 
   get metadata(): Metadata {
     return (this.#metadata ??= metadataOf(this.head));
   }
 
-  /** Computed from the headers, without creating a Metadata object. */
   get metadataBytes(): number {
     return metadataBytesOf(this.head);
   }
 
-  /** Reads one header, without creating a Metadata object. */
   field(name: string): string | undefined {
     return fieldOf(this.head, name);
   }
@@ -142,20 +140,20 @@ export class Call implements StreamListener, ServedCall {
   }
 
   sendMetadata(metadata: Metadata): void {
-    if (this.#hasHead || this.#hasStatus) return;
-    this.#hasHead = true;
+    if (this.#hasSentHead || this.#isDoneSending) return;
+    this.#hasSentHead = true;
     this.#stream.sendHeaders(headWith(metadata), false);
   }
 
   sendMessage(message: unknown, onSent: () => void): void {
-    if (this.#hasStatus) return;
+    if (this.#isDoneSending) return;
     const bytes = this.#encode(message);
     if (!Buffer.isBuffer(bytes)) {
       this.sendStatus(bytes);
       return;
     }
-    if (!this.#hasHead) {
-      this.#hasHead = true;
+    if (!this.#hasSentHead) {
+      this.#hasSentHead = true;
       this.#stream.sendHeaders(answerHead, false);
     }
     this.#stream.sendData(prefixOf(bytes), false);
@@ -163,15 +161,15 @@ export class Call implements StreamListener, ServedCall {
   }
 
   sendStatus(status: CallStatus): void {
-    if (this.#hasStatus) return;
-    this.#hasStatus = true;
-    this.#stream.sendHeaders(tailOf(status, !this.#hasHead), true);
+    if (this.#isDoneSending) return;
+    this.#isDoneSending = true;
+    this.#stream.sendHeaders(tailOf(status, !this.#hasSentHead), true);
   }
 
   /** A getter, so that the closure is only created for calls that reach a handler. */
   get respond(): ServedCall["respond"] {
     return (error, message, trailer) => {
-      if (!this.#hasStatus) this.end(this.outcomeOf({ error, message, trailer }));
+      if (!this.#isDoneSending) this.end(this.outcomeOf({ error, message, trailer }));
     };
   }
 
@@ -191,13 +189,13 @@ export class Call implements StreamListener, ServedCall {
   }
 
   end(outcome: Outcome): void {
-    if (this.#hasStatus) return;
+    if (this.#isDoneSending) return;
     if ("code" in outcome) {
       this.sendStatus(outcome);
       return;
     }
-    this.#hasStatus = true;
-    if (!this.#hasHead) {
+    this.#isDoneSending = true;
+    if (!this.#hasSentHead) {
       this.#stream.answer(outcome);
       return;
     }
@@ -207,14 +205,16 @@ export class Call implements StreamListener, ServedCall {
 
   resume(): void {
     this.#isPaused = false;
-    const bytes = this.#unreadBytes;
-    this.#unreadBytes = 0;
+    const bytes = this.#unreleasedWindowBytes;
+    this.#unreleasedWindowBytes = 0;
     if (bytes > 0) this.#stream.consumed(bytes);
   }
 
   onData(bytes: Buffer, isLast: boolean): void {
-    if (this.#hasStatus) return;
+    if (this.#isDoneSending) return;
     if (isLast && this.#reader === undefined && this.#method.isShared) {
+      // The whole request is in these bytes, so the call can join an identical one and share its
+      // response.
       this.#equalCalls = this.#server.gathering.join(this, bytes);
       if (this.#equalCalls !== undefined) return;
       this.#body = bytes;
@@ -225,7 +225,7 @@ export class Call implements StreamListener, ServedCall {
   #read(bytes: Buffer, isLast: boolean): void {
     try {
       this.#reader ??= this.#newReader();
-      this.#unreadBytes += bytes.length;
+      this.#unreleasedWindowBytes += bytes.length;
       for (const message of this.#reader.read(bytes)) this.#onMessage(message);
       if (!this.#method.hasOneRequest && !this.#isPaused) this.resume();
       if (isLast) this.#onHalfClose(this.#reader.isWithinMessage);
@@ -246,7 +246,7 @@ export class Call implements StreamListener, ServedCall {
   }
 
   onClosed(): void {
-    this.#hasStatus = true;
+    this.#isDoneSending = true;
     this.cancelled = true;
     this.#timer?.cancel();
     this.#equalCalls?.onCallOver();

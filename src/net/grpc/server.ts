@@ -47,6 +47,7 @@ export interface ArrivingCall {
 
 type Handler = (call: unknown, respond?: (error: unknown, message?: unknown) => void) => void;
 
+/** Flag on a method definition that lets identical unary calls share one run of the handler. */
 export interface SharedAnswers {
   readonly isShared?: boolean;
 }
@@ -160,7 +161,6 @@ export class NativeServer {
   }
 }
 
-/** Responds to a request that is not gRPC with status 415, after the request is complete. */
 function rejectNonGrpc(stream: Http2Stream, { method }: RequestHead): StreamListener {
   return {
     onData: (_bytes, isLast) => {

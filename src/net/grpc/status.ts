@@ -28,7 +28,7 @@ export function headWith(metadata: Metadata): Buffer {
   return headers.length === 0 ? answerHead : encodeHeaders([...head, ...headers]);
 }
 
-/** Encodes the trailers. `isTrailersOnly` must be true if no headers were sent. */
+/** `isTrailersOnly` must be true if no headers were sent. */
 export function tailOf(status: CallStatus, isTrailersOnly: boolean): Buffer {
   const { code, details, metadata } = status;
   const headers: Header[] = isTrailersOnly ? [...head] : [];
@@ -74,7 +74,7 @@ function percentEncode(text: string): string {
   return encoded.replace(/^ | $/g, "%20");
 }
 
-/** Status codes for HTTP statuses, as in the gRPC specification. All others are UNKNOWN. */
+/** Status codes for HTTP statuses, as in the gRPC specification. */
 const codesOfHttp: ReadonlyMap<number, number> = new Map([
   [400, grpcCodes.INTERNAL],
   [401, grpcCodes.UNAUTHENTICATED],
@@ -86,6 +86,7 @@ const codesOfHttp: ReadonlyMap<number, number> = new Map([
   [504, grpcCodes.UNAVAILABLE],
 ]);
 
+/** Statuses for the HTTP/2 error codes CANCEL, ENHANCE_YOUR_CALM and INADEQUATE_SECURITY. */
 const statusesOfReset: ReadonlyMap<number, CallStatus> = new Map([
   [8, { code: grpcCodes.CANCELLED, details: "Call cancelled" }],
   [

@@ -52,9 +52,9 @@ export interface AnswerListener {
   onBreach(failure: RequestFailure): void;
 }
 
-/** Callbacks for a new connection. `connect` of node:net accepts this object as options. */
+/** `connect` of node:net accepts this object as options. */
 export interface ConnectCallbacks {
-  /** Call it when data can be sent. */
+  /** The function that connects must call this when data can be sent. */
   readonly onOpen: () => void;
   /** All reads use one buffer; see `connect` of node:net. */
   readonly onread: { readonly buffer: Uint8Array; callback(bytesCount: number): boolean };
@@ -173,7 +173,6 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
     return this.#readsCount;
   }
 
-  /** {@link hasRoom} must be true. */
   request(message: HttpMessage, listener: AnswerListener): ClientStream {
     assert(this.hasRoom, "the connection must have capacity for another request");
     const { sender, output, counts } = this.#endpoint;
@@ -340,7 +339,6 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
     this.#endpoint.counts.add("reset");
   }
 
-  /** Enlarges the window when the server has used half of it. */
   #replenishWindow(stream: ClientStream): void {
     const missing = answerWindowBytes - stream.receiveWindow;
     if (missing * 2 < answerWindowBytes) return;

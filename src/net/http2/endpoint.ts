@@ -31,7 +31,7 @@ import { Output, Sender, type SendingStream } from "./sender.js";
 /** All methods may throw a ConnectionError. */
 export interface EndpointOwner<Stream extends SendingStream> {
   readonly streams: Pick<OpenStreams<Stream>, "get" | "all">;
-  /** A DATA frame. It is already counted in the window of the connection. */
+  /** The frame is already counted in the window of the connection. */
   onData(frame: Frame): void;
   onBlock(block: HeaderBlock): void;
   onReset(streamId: number, code: number): void;
@@ -41,6 +41,7 @@ export interface EndpointOwner<Stream extends SendingStream> {
   isIdle(streamId: number): boolean;
   /** Resets a stream on which the other side has violated the protocol. */
   reset(stream: Stream, code: ErrorCode): void;
+  /** Called if the other side does not read what is sent to it, so that the connection must end. */
   onUnread(error: ConnectionError): void;
 }
 
@@ -86,10 +87,7 @@ export class Endpoint<Stream extends SendingStream> {
     this.#reader.stop();
   }
 
-  /**
-   * Sends a control frame. Fails the connection if the other side provokes such frames but does not
-   * read them.
-   */
+  /** Fails the connection if the other side provokes control frames but does not read them. */
   control(frame: Buffer): void {
     const { output } = this;
     output.write(frame);
