@@ -162,7 +162,7 @@ export interface Frame {
   readonly end: number;
 }
 
-/** Reads 32 bits without the first one, which is reserved or a flag. */
+/** Reads 32 bits without the highest bit, which is reserved or a flag. */
 export function uint31(bytes: Buffer, at: number): number {
   return bytes.readUInt32BE(at) & 0x7fff_ffff;
 }
@@ -175,7 +175,7 @@ export class FrameReader {
   readonly #frame: { -readonly [K in keyof Frame]: Frame[K] };
   /**
    * An incomplete frame. The buffer has the size of a frame header until the header is complete,
-   * then that of the whole frame.
+   * and then the size of the whole frame.
    */
   #part: Buffer | undefined;
   #partBytes = 0;
@@ -186,7 +186,7 @@ export class FrameReader {
     this.#frame = { type: 0, flags: 0, streamId: 0, bytes: emptyBuffer, start: 0, end: 0 };
   }
 
-  /** Returns no more frames, not even from the current read. */
+  /** Stops the calls of `onFrame`, even for the remaining frames of the current read. */
   stop(): void {
     this.#stopped = true;
     this.#part = undefined;
@@ -249,6 +249,7 @@ function payloadLength(bytes: Buffer, at: number): number {
 
 export interface HeaderBlock {
   readonly streamId: number;
+  /** True if the block ends its stream (END_STREAM). */
   readonly isLast: boolean;
   readonly bytes: Buffer;
   readonly start: number;
@@ -266,6 +267,7 @@ export function withoutPadding(frame: Frame): { readonly start: number; readonly
   return { start: start + 1, end: end - padding };
 }
 
+/** Collects a header block that continues in CONTINUATION frames. */
 export class OpenHeaderBlock {
   readonly #streamId: number;
   readonly #isLast: boolean;
@@ -309,7 +311,7 @@ export class OpenHeaderBlock {
   }
 }
 
-/** Settings of the other side. A field is undefined if the SETTINGS frame omits that setting. */
+/** A field is undefined if the SETTINGS frame of the other side omits that setting. */
 export interface PeerSettings {
   readonly windowBytes: number | undefined;
   readonly frameBytesMax: number | undefined;
@@ -325,7 +327,7 @@ export function greeting(settings: readonly (readonly [number, number])[]): Buff
 }
 
 /**
- * Returns undefined if the frame confirms our settings.
+ * Returns undefined if the frame only acknowledges the settings of this side.
  *
  * @throws ConnectionError
  */

@@ -1,6 +1,7 @@
 /**
- * Decodes and checks the headers of requests and responses (RFC 9113, section 8). Connections often
- * repeat the same header block. It is decoded once, and the result is used again.
+ * Decodes and checks the headers of requests and responses (RFC 9113, section 8), which the code
+ * calls answers. Connections often repeat the same header block. It is decoded once, and the result
+ * is used again.
  */
 import { HeaderDecoder, type HeaderField, valueIn } from "./hpack.js";
 import { repeatedBlockBytesMax, repeatedBlocksCount } from "./limits.js";
@@ -40,7 +41,7 @@ export class RequestHeads {
     const known = this.#cache.find(bytes, start, end);
     if (known !== undefined) return known;
     const fields = this.#decoder.decode(bytes, start, end);
-    const head = fields === undefined ? "too-large" : this.#headOf(fields);
+    const head = fields === undefined ? "too-large" : this.#checkAndRemember(fields);
     if (typeof head === "object") this.#cache.keep(bytes, start, end, head);
     return head;
   }
@@ -55,7 +56,7 @@ export class RequestHeads {
     return fields?.every(isRegular) ?? false;
   }
 
-  #headOf(all: readonly HeaderField[]): RequestHead | HeadProblem {
+  #checkAndRemember(all: readonly HeaderField[]): RequestHead | HeadProblem {
     const head = this.#last === undefined ? undefined : headFromPrevious(this.#last, all);
     const checked = head ?? headOf(all);
     if (typeof checked === "object") this.#last = { all, head: checked };
@@ -70,8 +71,8 @@ function isRegular({ name, value, isLegal }: HeaderField): boolean {
 }
 
 /**
- * Derives the head from the previous one, and checks only the changed values. Clients usually
- * repeat all fields except `grpc-timeout`.
+ * Derives the head from the previous one and checks only the changed values, or returns undefined
+ * if a full check is needed. Clients usually repeat all fields except `grpc-timeout`.
  */
 function headFromPrevious(
   { all: known, head }: CheckedHead,
@@ -106,7 +107,6 @@ function headOf(all: readonly HeaderField[]): RequestHead | HeadProblem {
   return { method, path, fields, contentLength };
 }
 
-/** Returns NaN if the value is invalid. */
 function contentLengthOf(fields: readonly HeaderField[]): number | undefined {
   const text = valueIn(fields, "content-length");
   if (text === undefined) return undefined;
@@ -127,7 +127,7 @@ export class AnswerBlocks {
   readonly #cache = new BlockCache<AnswerBlock>(this.#decoder);
 
   /**
-   * Returns undefined if the block has too many fields.
+   * Returns undefined if the fields of the block are too many or too large.
    *
    * @throws ConnectionError if it cannot be decoded.
    */
@@ -151,16 +151,12 @@ interface CachedBlock<T> {
   readonly meaning: T;
 }
 
-/**
- * Caches decoded header blocks. An entry is valid only while the decoder's dynamic table is
- * unchanged.
- */
+/** A cached block is valid only while the decoder's dynamic table is unchanged. */
 class BlockCache<T> {
   readonly #decoder: HeaderDecoder;
   #blocks: CachedBlock<T>[] = [];
-  #at = 0;
-  /** State of the decoder for which `#blocks` are valid. */
-  #changesCount = 0;
+  #nextSlot = 0;
+  #validAtChangesCount = 0;
 
   constructor(decoder: HeaderDecoder) {
     this.#decoder = decoder;
@@ -168,10 +164,10 @@ class BlockCache<T> {
 
   find(bytes: Buffer, start: number, end: number): T | undefined {
     const { changesCount } = this.#decoder;
-    if (this.#changesCount !== changesCount) {
-      this.#changesCount = changesCount;
+    if (this.#validAtChangesCount !== changesCount) {
+      this.#validAtChangesCount = changesCount;
       if (this.#blocks.length > 0) this.#blocks = [];
-      this.#at = 0;
+      this.#nextSlot = 0;
     }
     for (const { bytes: known, meaning } of this.#blocks) {
       const { length } = known;
@@ -184,10 +180,10 @@ class BlockCache<T> {
 
   /** Stores the result of a block, unless the block has changed the table. */
   keep(bytes: Buffer, start: number, end: number, meaning: T): void {
-    if (this.#changesCount !== this.#decoder.changesCount) return;
+    if (this.#validAtChangesCount !== this.#decoder.changesCount) return;
     if (end - start > repeatedBlockBytesMax) return;
-    this.#blocks[this.#at] = { bytes: ownBytes(bytes.subarray(start, end)), meaning };
-    this.#at = (this.#at + 1) % repeatedBlocksCount;
+    this.#blocks[this.#nextSlot] = { bytes: ownBytes(bytes.subarray(start, end)), meaning };
+    this.#nextSlot = (this.#nextSlot + 1) % repeatedBlocksCount;
   }
 }
 /**

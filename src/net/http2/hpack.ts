@@ -80,7 +80,6 @@ export function valueIn(fields: readonly HeaderField[], name: string): string | 
   return undefined;
 }
 
-/** Bytes that the protocol adds to the size of each field. */
 const fieldOverheadBytes = 32;
 const legalName = /^:?[!#$%&'*+.^_`|~0-9a-z-]+$/;
 const illegalValue = /[\0\r\n]/;
@@ -119,6 +118,8 @@ export class HeaderDecoder {
     const fields: HeaderField[] = [];
     let listBytes = 0;
     while (this.#at < end) {
+      // The highest bits give the kind of entry: 1 for an indexed field, 01 for a literal that is
+      // added to the table, 001 for a table size update, and 000 for any other literal.
       const first = bytes[this.#at] ?? 0;
       if (first >= 0x20 && first < 0x40) {
         if (listBytes > 0) throw compressionError("a table size update follows a header field");
@@ -127,7 +128,7 @@ export class HeaderDecoder {
       }
       const field = this.#field(first);
       listBytes += sizeOf(field);
-      // The rest must be decoded too, to update the table.
+      // Fields beyond the limits are dropped, but must still be decoded to update the table.
       if (listBytes <= headerListBytesMax && fields.length < headersCountMax) fields.push(field);
       else listBytes = Infinity;
     }
@@ -182,9 +183,9 @@ export class HeaderDecoder {
     if (count > 0) this.#dynamicTable.splice(0, count);
   }
 
-  #integer(mask: number): number {
-    let value = this.#byte() & mask;
-    if (value < mask) return value;
+  #integer(prefixMask: number): number {
+    let value = this.#byte() & prefixMask;
+    if (value < prefixMask) return value;
     for (let factor = 1; factor <= 0x20_0000; factor *= 0x80) {
       const byte = this.#byte();
       value += (byte & 0x7f) * factor;
@@ -222,14 +223,14 @@ function compressionError(text: string): ConnectionError {
   return new ConnectionError(errorCode.compression, `header block: ${text}`);
 }
 
-/** The name is in lower case. Both are in Latin-1. */
+/** The name is in lower case. Name and value are in Latin-1. */
 export type Header = readonly [name: string, value: string];
 
 /** Must precede the first block of a connection. It sets the size of the dynamic table to 0. */
 export const dynamicTableSizeZero: Buffer = Buffer.from([0x20]);
 
-const literal = 0x00;
-const indexed = 0x80;
+const literalFieldBits = 0x00;
+const indexedFieldBits = 0x80;
 
 /**
  * Encodes a header block that never refers to others. So it can be encoded once and sent on all
@@ -240,24 +241,24 @@ export function encodeHeaders(headers: readonly Header[]): Buffer {
   for (const [name, value] of headers) {
     const whole = staticTable.findIndex((known) => known[0] === name && known[1] === value);
     if (whole >= 0) {
-      writeInteger(out, indexed, 0x7f, whole + 1);
+      writeInteger(out, indexedFieldBits, 0x7f, whole + 1);
       continue;
     }
     const index = staticTable.findIndex((known) => known[0] === name) + 1;
-    writeInteger(out, literal, 0x0f, index);
+    writeInteger(out, literalFieldBits, 0x0f, index);
     if (index === 0) writeText(out, name);
     writeText(out, value);
   }
   return Buffer.from(out);
 }
 
-function writeInteger(out: number[], first: number, mask: number, value: number): void {
-  if (value < mask) {
+function writeInteger(out: number[], first: number, prefixMask: number, value: number): void {
+  if (value < prefixMask) {
     out.push(first | value);
     return;
   }
-  out.push(first | mask);
-  let rest = value - mask;
+  out.push(first | prefixMask);
+  let rest = value - prefixMask;
   for (; rest >= 0x80; rest = Math.floor(rest / 0x80)) out.push((rest % 0x80) | 0x80);
   out.push(rest);
 }
@@ -284,13 +285,14 @@ const codeLengths: readonly number[] = [
   27, 26, 27, 24, 21, 21, 26, 26, 28, 27, 27, 27, 20, 24, 20, 21, 22, 21, 21, 23, 22, 22, 25, 25,
   24, 24, 26, 23, 26, 27, 26, 26, 27, 27, 27, 27, 27, 28, 27, 27, 27, 27, 27, 26, 30,
 ];
-const endOfText = 256;
+const endOfStringSymbol = 256;
 /** The last byte is padded with the beginning of the longest code, which consists of ones. */
 const paddingBitsMax = 7;
 
 interface TreeNode {
   readonly id: number;
   readonly next: [TreeNode | number | undefined, TreeNode | number | undefined];
+  /** True if a string may end here, because the bits from the root are valid padding. */
   readonly mayEnd: boolean;
 }
 
@@ -306,13 +308,12 @@ interface Automaton {
 const invalidCode = -1;
 const { steps, mayEnd } = makeAutomaton();
 
-/** Grows to the length of the longest value. */
-let decodedText = Buffer.allocUnsafe(1024);
+let sharedDecodeBuffer = Buffer.allocUnsafe(1024);
 
 function decodeHuffman(bytes: Buffer, start: number, end: number): string | undefined {
   const lengthMax = Math.ceil(((end - start) * 8) / 5);
-  if (decodedText.length < lengthMax) decodedText = Buffer.allocUnsafe(lengthMax);
-  const out = decodedText;
+  if (sharedDecodeBuffer.length < lengthMax) sharedDecodeBuffer = Buffer.allocUnsafe(lengthMax);
+  const out = sharedDecodeBuffer;
   let node = 0;
   let length = 0;
   for (let at = start; at < end; at += 1) {
@@ -337,13 +338,16 @@ function makeAutomaton(): Automaton {
   return { steps: table, mayEnd: nodes.map((node) => node.mayEnd) };
 }
 
-/** Four bits contain at most one end of a code, because each code has at least five bits. */
+/**
+ * Returns one entry of `steps`, which needs only one symbol because each code has at least five
+ * bits.
+ */
 function step(from: TreeNode, bits: number, nodes: readonly TreeNode[]): number {
   let node = from;
   let symbol = 0;
   for (let bit = 3; bit >= 0; bit -= 1) {
     const next = node.next[((bits >>> bit) & 1) as 0 | 1];
-    if (next === undefined || next === endOfText) return invalidCode;
+    if (next === undefined || next === endOfStringSymbol) return invalidCode;
     if (typeof next === "number") {
       symbol = next + 1;
       node = nodes[0] ?? node;

@@ -23,8 +23,9 @@ export const headerTableBytesMax = 4096;
 export const repeatedBlocksCount = 4;
 export const repeatedBlockBytesMax = 1024;
 
-/** Maximum number of concurrent requests of a client until the server has sent its limit. */
+/** Limit of concurrent requests that a client assumes until it receives the limit of the server. */
 export const requestsAssumedMax = 100;
+/** Receive window of a client for each response. */
 export const answerWindowBytes: number = 1024 * 1024;
 export const readBytesMax: number = 64 * 1024;
 /** Maximum total size of the requests that wait for the server to open its flow-control window. */
@@ -39,8 +40,12 @@ export const resetStreamsMax = 1024;
 /** Number of recently ended streams that are remembered, to choose the error for a late frame. */
 export const endedStreamsMax = 64;
 
-/** Number of bytes after which the sender checks whether the socket accepts more. */
+/**
+ * Size of a write round: the number of bytes after which the sender checks whether the socket
+ * accepts more.
+ */
 export const writeRoundBytesMax: number = 128 * 1024;
+/** Buffers up to this total size are copied into one buffer for a single write. */
 export const writeJoinedBytesMax: number = 64 * 1024;
 /**
  * Data up to this size is copied into the buffer of its frame header instead of being written
@@ -52,12 +57,15 @@ export const dataCopiedBytesMax = 2048;
  * frames of other streams.
  */
 export const sentFrameBytesMax: number = 64 * 1024;
-/** Limits unread responses to PING and similar frames, for clients that do not read. */
+/**
+ * Maximum size of the unsent responses to PING and similar frames, which accumulate if a client
+ * does not read.
+ */
 export const controlUnsentBytesMax: number = 1024 * 1024;
 
 /**
- * Interval at which connections are checked. All time limits except deadlines of calls have this
- * precision.
+ * Interval at which the time limits of all connections are checked. All time limits except
+ * deadlines of calls have this precision.
  */
 export const sweepMs = 1000;
 /** Maximum time for the preface and the first settings of a client. */
@@ -88,14 +96,15 @@ export type LimitedFrame =
 /**
  * Rate limits for received frames, each several times higher than a busy client needs. A client may
  * respond to each DATA frame with a PING, to measure latency, and with window updates. FrameCounts
- * (endpoint.ts) therefore allows more of these two kinds for each DATA frame that the server sends.
+ * (endpoint.ts) therefore allows more PING and WINDOW_UPDATE frames for each DATA frame that the
+ * server sends.
  */
 export const frameAllowances: Readonly<Record<LimitedFrame, FrameAllowance>> = {
   ping: { name: "PING", burst: 1000, perSecond: 100 },
   // Clients that measure bandwidth change their window up to ten times a second.
   settings: { name: "SETTINGS", burst: 100, perSecond: 50 },
   // After a cancellation or a deadline, a normal client may reset all its streams and start them
-  // again. It resets no more streams than the server could have answered in that time. An attacker
+  // again. Such a client resets streams no faster than the server could answer them. An attacker
   // resets streams many times faster.
   reset: { name: "RST_STREAM", burst: 10_000, perSecond: 2000 },
   refused: { name: "refused HEADERS", burst: 2000, perSecond: 1000 },

@@ -1,7 +1,7 @@
 /**
- * Sends the messages of an HTTP/2 connection within the flow-control windows of the other side and
- * the capacity of the socket. Data that must wait is stored with its stream. Waiting streams take
- * turns.
+ * Sends the messages (requests or responses) of an HTTP/2 connection within the flow-control
+ * windows of the other side and the capacity of the socket. Data that must wait is stored with its
+ * stream.
  */
 import type { Duplex } from "node:stream";
 
@@ -47,7 +47,10 @@ export interface SendingStream {
 export interface HttpMessage {
   readonly head: Buffer;
   readonly body: readonly Buffer[];
-  /** Encoded trailers. If omitted, the body must not be empty. */
+  /**
+   * Encoded trailers, which follow the encoded headers (`head`) and the body. If omitted, the body
+   * must not be empty.
+   */
   readonly tail?: Buffer;
 }
 
@@ -57,7 +60,10 @@ interface SentCounts {
 
 interface SenderLimits {
   readonly unsentBytesMax: number;
-  /** Called if more than `unsentBytesMax` bytes wait to be sent. Nothing is sent afterwards. */
+  /**
+   * Called if the other side reads too slowly, so that more than `unsentBytesMax` bytes wait to be
+   * sent. Nothing is sent afterwards.
+   */
   readonly onUnread: () => void;
 }
 
@@ -65,10 +71,10 @@ export class Sender {
   readonly #output: Output;
   readonly #counts: SentCounts;
   readonly #limits: SenderLimits;
-  readonly #waiting = new Set<SendingStream>();
+  readonly #waitingStreams = new Set<SendingStream>();
   #waitingBytes = 0;
   #window = windowBytesDefault;
-  #streamWindow = windowBytesDefault;
+  #initialStreamWindow = windowBytesDefault;
   #frameBytesMax = 16 * 1024;
   #isFirstBlock = true;
 
@@ -79,7 +85,7 @@ export class Sender {
   }
 
   get streamWindow(): number {
-    return this.#streamWindow;
+    return this.#initialStreamWindow;
   }
 
   /** Sends a complete message, in one write if possible. */
@@ -95,7 +101,7 @@ export class Sender {
       this.#messageInParts(stream, message);
       return;
     }
-    const first = this.#blockPrefix();
+    const first = this.#takeBlockPrefix();
     const dataFramesCount = Math.ceil(bytes / this.#frameBytesMax);
     const blocksCount = tail === undefined ? 1 : 2;
     const blocksBytes = first.length + head.length + (tail?.length ?? 0);
@@ -124,22 +130,22 @@ export class Sender {
   }
 
   headers(stream: SendingStream, block: Buffer, isLast: boolean): void {
-    const first = this.#blockPrefix();
+    const first = this.#takeBlockPrefix();
     const whole = first.length === 0 ? block : Buffer.concat([first, block]);
     const bytes = this.#headerFrames(stream.id, whole, isLast);
-    this.#add(stream, { isData: false, isLast, bytes, at: 0, onSent: undefined });
+    this.#enqueue(stream, { isData: false, isLast, bytes, at: 0, onSent: undefined });
   }
 
   /** Calls `onSent` after the last byte, unless the stream ends earlier. */
   data(stream: SendingStream, bytes: Buffer, isLast: boolean, onSent?: () => void): void {
-    this.#add(stream, { isData: true, isLast, bytes, at: 0, onSent });
+    this.#enqueue(stream, { isData: true, isLast, bytes, at: 0, onSent });
   }
 
   /** Discards waiting data of a stream that has ended. */
   forget(stream: SendingStream): void {
     for (const { bytes } of stream.waiting ?? []) this.#waitingBytes -= bytes.length;
     stream.waiting = undefined;
-    this.#waiting.delete(stream);
+    this.#waitingStreams.delete(stream);
   }
 
   widen(bytes: number): void {
@@ -156,10 +162,14 @@ export class Sender {
     return true;
   }
 
-  /** @throws ConnectionError */
+  /**
+   * Applies a new initial window size to all open streams.
+   *
+   * @throws ConnectionError
+   */
   resizeWindows(bytes: number, open: Iterable<SendingStream>): void {
-    const change = bytes - this.#streamWindow;
-    this.#streamWindow = bytes;
+    const change = bytes - this.#initialStreamWindow;
+    this.#initialStreamWindow = bytes;
     for (const stream of open) {
       stream.sendWindow += change;
       if (stream.sendWindow > windowBytesMax) throw overflow();
@@ -172,12 +182,11 @@ export class Sender {
   }
 
   /**
-   * Call it every `ms` milliseconds. Returns streams whose complete response was unread for too
-   * long.
+   * Call it every `ms` milliseconds. Returns the streams whose `unreadMs` has exceeded the limit.
    */
   findUnread(ms: number): SendingStream[] {
     const unread: SendingStream[] = [];
-    for (const stream of this.#waiting) {
+    for (const stream of this.#waitingStreams) {
       if (stream.waiting?.at(-1)?.isLast !== true) continue;
       stream.unreadMs += ms;
       if (stream.unreadMs > answerUnreadMsMax) unread.push(stream);
@@ -188,16 +197,16 @@ export class Sender {
   /** Sends waiting data, one frame per stream in turn, until windows or socket are full. */
   pump(): void {
     // This loop also visits streams that are moved to the end.
-    for (const stream of this.#waiting) {
+    for (const stream of this.#waitingStreams) {
       if (!this.#output.hasRoom) return;
-      const hasSent = this.#sendNext(stream);
+      const hasSent = this.#trySendNext(stream);
       if (stream.waiting === undefined) continue;
       if (stream.waiting.length === 0) {
         stream.waiting = undefined;
-        this.#waiting.delete(stream);
+        this.#waitingStreams.delete(stream);
       } else if (hasSent) {
-        this.#waiting.delete(stream);
-        this.#waiting.add(stream);
+        this.#waitingStreams.delete(stream);
+        this.#waitingStreams.add(stream);
       }
     }
   }
@@ -223,7 +232,7 @@ export class Sender {
     }
   }
 
-  #add(stream: SendingStream, waiting: PendingWrite): void {
+  #enqueue(stream: SendingStream, waiting: PendingWrite): void {
     this.#waitingBytes += waiting.bytes.length;
     if (this.#waitingBytes > this.#limits.unsentBytesMax) {
       this.#limits.onUnread();
@@ -231,14 +240,14 @@ export class Sender {
     }
     if (stream.waiting === undefined) {
       stream.waiting = [waiting];
-      this.#waiting.add(stream);
+      this.#waitingStreams.add(stream);
     } else {
       stream.waiting.push(waiting);
     }
     this.pump();
   }
 
-  #sendNext(stream: SendingStream): boolean {
+  #trySendNext(stream: SendingStream): boolean {
     const next = stream.waiting?.[0];
     if (next === undefined) return false;
     if (next.isData) {
@@ -290,7 +299,11 @@ export class Sender {
     return writer.done();
   }
 
-  #blockPrefix(): Buffer {
+  /**
+   * Returns the HPACK table size update for the first header block of the connection, and no bytes
+   * for later blocks.
+   */
+  #takeBlockPrefix(): Buffer {
     if (!this.#isFirstBlock) return emptyBuffer;
     this.#isFirstBlock = false;
     return dynamicTableSizeZero;

@@ -32,7 +32,9 @@ export interface ConnectionLimits extends AgeLimits {
   readonly streamsCountMax: number;
   /** Maximum size of unprocessed data of a request. */
   readonly streamWindowBytes: number;
-  /** Maximum size of unprocessed data of all requests. */
+  /**
+   * Maximum size of the held data of all requests: data that is received, but not yet processed.
+   */
   readonly heldBytesMax: number;
   /** Maximum size of all responses that wait for the client to open its flow-control window. */
   readonly unsentBytesMax: number;
@@ -135,7 +137,10 @@ export class Connection implements EndpointOwner<Http2Stream> {
     this.socket.destroy();
   }
 
-  /** Call it every {@link limits.sweepMs} milliseconds. */
+  /**
+   * Call it every {@link limits.sweepMs} milliseconds, to refill the rate limits of frames and
+   * enforce all time limits.
+   */
   sweep(): void {
     const ms = limits.sweepMs;
     this.#endpoint.counts.forgive();
@@ -150,7 +155,7 @@ export class Connection implements EndpointOwner<Http2Stream> {
       if (this.#sinceGoAwayMs >= this.#limits.keepaliveTimeoutMs) this.#refuseRequests();
       if (this.#drainMs <= 0) this.destroy();
     }
-    const late = this.#findLate(ms);
+    const late = this.#enforceTimeouts(ms);
     if (late !== undefined) {
       this.#fail(new ConnectionError(errorCode.enhanceYourCalm, late));
       return;
@@ -167,7 +172,7 @@ export class Connection implements EndpointOwner<Http2Stream> {
   }
 
   answered(stream: Http2Stream): void {
-    // The client can stop sending the rest of its request.
+    // The response is complete, so the client can stop sending the rest of its request.
     if (!stream.isRequestWhole) this.#output.write(resetFrame(stream.id, errorCode.none));
     this.#end(stream, !stream.isRequestWhole);
   }
@@ -183,7 +188,8 @@ export class Connection implements EndpointOwner<Http2Stream> {
     this.#output.write(windowUpdateFrame(stream.id, missing));
   }
 
-  #findLate(ms: number): string | undefined {
+  /** Resets overdue streams, and returns an error text if the whole connection is overdue. */
+  #enforceTimeouts(ms: number): string | undefined {
     const late = this.#endpoint.findLate(ms);
     if (late !== undefined) return late;
     for (const stream of this.streams.all()) {
@@ -278,7 +284,7 @@ export class Connection implements EndpointOwner<Http2Stream> {
     const frameBytes = frame.end - frame.start;
     const stream = this.streams.get(streamId);
     if (stream === undefined) {
-      this.#onLateFrame(streamId);
+      this.#onDataWithoutStream(streamId);
       return;
     }
     if (stream.isRequestWhole) {
@@ -289,7 +295,7 @@ export class Connection implements EndpointOwner<Http2Stream> {
     const isLast = (flags & frameFlag.endStream) !== 0;
     if (end === start && !isLast) this.#endpoint.counts.add("emptyData");
     const problem =
-      this.#countBuffered(stream, frameBytes) ?? checkLength(stream, end - start, isLast);
+      this.#countHeld(stream, frameBytes) ?? checkLength(stream, end - start, isLast);
     if (problem !== undefined) {
       this.reset(stream, problem);
       return;
@@ -299,7 +305,7 @@ export class Connection implements EndpointOwner<Http2Stream> {
     stream.listener?.onData(frame.bytes.subarray(start, end), isLast);
   }
 
-  #countBuffered(stream: Http2Stream, bytes: number): ErrorCode | undefined {
+  #countHeld(stream: Http2Stream, bytes: number): ErrorCode | undefined {
     stream.receiveWindow -= bytes;
     if (stream.receiveWindow < 0) return errorCode.flowControl;
     stream.heldBytes += bytes;
@@ -307,16 +313,14 @@ export class Connection implements EndpointOwner<Http2Stream> {
     return this.#heldBytes > this.#limits.heldBytesMax ? errorCode.enhanceYourCalm : undefined;
   }
 
-  /**
-   * A complete request no longer counts as buffered, because the listener processes it immediately.
-   */
+  /** A complete request no longer counts as held, because the listener processes it immediately. */
   #onRequestEnd(stream: Http2Stream): void {
     stream.isRequestWhole = true;
     this.#heldBytes -= stream.heldBytes;
     stream.heldBytes = 0;
   }
 
-  #onLateFrame(streamId: number): void {
+  #onDataWithoutStream(streamId: number): void {
     if (streamId === 0 || streamId > this.#lastStreamId) {
       if (streamId !== 0 && this.#refusesRequests) return;
       throw new ConnectionError(errorCode.protocol, "frame on unopened stream");
@@ -335,6 +339,7 @@ export class Connection implements EndpointOwner<Http2Stream> {
       return;
     }
     if (streamId <= this.#lastStreamId) {
+      // The block is decoded only to keep the HPACK table in step with the client.
       this.#heads.readTrailers(bytes, start, end);
       if (this.#ended.isReset(streamId)) return;
       const code = this.#ended.has(streamId) ? errorCode.streamClosed : errorCode.protocol;
@@ -394,6 +399,7 @@ export class Connection implements EndpointOwner<Http2Stream> {
     // The settings of the client do not affect how requests are received.
   }
 
+  /** True if the stream was never opened ("idle" in RFC 9113). */
   isIdle(streamId: number): boolean {
     return streamId > this.#lastStreamId && !this.#refusesRequests;
   }
@@ -434,7 +440,7 @@ interface StreamInit {
 export class Http2Stream implements SendingStream {
   readonly id: number;
   readonly #owner: StreamOwner;
-  /** Only the connection changes the following members. */
+  /** Only the connection and its sender change the fields from here to `incompleteMs`. */
   listener: StreamListener | undefined;
   isClosed = false;
   isRequestWhole = false;
@@ -443,6 +449,7 @@ export class Http2Stream implements SendingStream {
   unreadMs = 0;
   receiveWindow: number;
   heldBytes = 0;
+  /** Bytes of the body that `content-length` has announced, but that have not arrived yet. */
   missingBytes: number | undefined;
   incompleteMs = 0;
   /** Set by the listener if the request has no time limit. */
@@ -476,7 +483,10 @@ export class Http2Stream implements SendingStream {
     if (!this.isClosed) this.#owner.sender.data(this, bytes, isLast, onSent);
   }
 
-  /** Allows the client to send more data. Only necessary for bodies that exceed the window. */
+  /**
+   * Marks `bytes` of the body as processed, so that the client may send more. Only necessary for
+   * bodies that exceed the window.
+   */
   consumed(bytes: number): void {
     if (!this.isClosed) this.#owner.consumed(this, bytes);
   }

@@ -15,9 +15,9 @@ export class Http2Server {
   readonly #limits: ConnectionLimits;
   readonly #handler: Http2Handler;
   readonly #connections = new Set<Connection>();
-  #sweepTimer: TimerHandle | undefined;
+  #timeoutChecksTimer: TimerHandle | undefined;
   #graceTimer: TimerHandle | undefined;
-  #connectionsCount = 0;
+  #acceptedCount = 0;
   /** Undefined until {@link drain} is called. */
   #graceMs: number | undefined;
   #waitingForClose: (() => void)[] = [];
@@ -38,11 +38,11 @@ export class Http2Server {
         this.#forget(connection);
       },
     };
-    this.#connectionsCount += 1;
-    const ageMsMax = withJitter(this.#limits.ageMsMax, this.#connectionsCount);
+    this.#acceptedCount += 1;
+    const ageMsMax = withJitter(this.#limits.ageMsMax, this.#acceptedCount);
     const connection = new Connection(socket, { ...this.#limits, ageMsMax }, owner);
     this.#connections.add(connection);
-    this.#sweepLater();
+    this.#scheduleTimeoutChecks();
     if (this.#graceMs !== undefined) connection.drain(this.#graceMs);
   }
 
@@ -66,24 +66,27 @@ export class Http2Server {
   #forget(connection: Connection): void {
     this.#connections.delete(connection);
     if (this.#connections.size > 0) return;
-    this.#sweepTimer?.cancel();
-    this.#sweepTimer = undefined;
+    this.#timeoutChecksTimer?.cancel();
+    this.#timeoutChecksTimer = undefined;
     this.#graceTimer?.cancel();
     const waiting = this.#waitingForClose;
     this.#waitingForClose = [];
     for (const callback of waiting) callback();
   }
 
-  #sweepLater(): void {
-    this.#sweepTimer ??= this.#clock.after(sweepMs, () => {
-      this.#sweepTimer = undefined;
+  #scheduleTimeoutChecks(): void {
+    this.#timeoutChecksTimer ??= this.#clock.after(sweepMs, () => {
+      this.#timeoutChecksTimer = undefined;
       for (const connection of [...this.#connections]) connection.sweep();
-      if (this.#connections.size > 0) this.#sweepLater();
+      if (this.#connections.size > 0) this.#scheduleTimeoutChecks();
     });
   }
 }
 
-/** Varies `ms` by up to {@link ageSpreadPercent}, differently for each connection number. */
+/**
+ * Varies `ms` by up to {@link ageSpreadPercent}, differently for each connection number, so that
+ * connections do not expire at the same time.
+ */
 function withJitter(ms: number, connectionNumber: number): number {
   const goldenRatio = 0.618_034;
   const share = ((connectionNumber * goldenRatio) % 1) - 0.5;

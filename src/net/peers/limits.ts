@@ -1,4 +1,7 @@
-/** Limits of the communication between members. For "plain" connections, see plain/link.ts. */
+/**
+ * Limits of the communication between members. Members use gRPC, and for frequent messages a faster
+ * "plain" connection without gRPC (see plain/link.ts).
+ */
 import type { ChannelOptions } from "@grpc/grpc-js";
 
 import { assert } from "../../base/assert.js";
@@ -13,10 +16,11 @@ export const membersCountMax = 64;
 /** Maximum number of removed members that a message may list, more than any cluster has. */
 export const removedCountMax = 65_536;
 /**
- * Maximum number of connected members that are not in the membership that this member has applied.
+ * Maximum number of guests: connected members that are missing from the membership that this member
+ * has applied.
  */
 export const guestsCountMax = 9;
-/** Each connection to port 9300 needs a file descriptor. */
+/** Each connection to the port for members (9300) needs a file descriptor. */
 export const peerConnectionsMax = 1_024;
 /** Allows several members on one host, but keeps one host from using all connections. */
 export const peerConnectionsPerHostMax = 256;
@@ -31,15 +35,14 @@ export const administerBudgetMsMax: number = 10 * 60 * 1000;
 export const frameMessagesMax = 1024;
 /** Size after which a frame (a batch of messages that is sent at once) accepts no more messages. */
 export const frameFullBytes: number = 1024 * 1024;
-/** Time for a connection attempt. It doubles after each attempt without any response. */
+/** Timeout of a connection attempt. It doubles after each attempt without any response. */
 export const openingPatienceMinMs: number = 2000;
 export const openingPatienceMaxMs: number = 60_000;
 /**
- * An attempt to connect to a peer is restarted if it is older than this when that peer connects to
- * this member.
+ * When a peer connects to this member, a pending attempt to connect to that peer is restarted if
+ * the attempt is older than this.
  */
 export const openingStaleMs: number = 1000;
-/** Time without a response to a PING after which a connection is closed. */
 export const peerKeepaliveTimeoutMs = 2000;
 export const peerKeepaliveIntervalMs = 5000;
 /**
@@ -49,6 +52,7 @@ export const peerKeepaliveIntervalMs = 5000;
 export const plainFrameBytesMax: number = frameFullBytes + peerMessageBytesMax;
 /** Maximum number of entries in an append on a plain connection. */
 export const appendEntriesMax = 4096;
+/** Time for an incoming connection to send the first bytes, which show if it is plain or gRPC. */
 export const openingBytesTimeoutMs = 5000;
 export const plainOpeningTimeoutMs = 2000;
 /** Number of failures in a row after which plain connections to a peer pause. */

@@ -1,7 +1,8 @@
 /**
- * Converts messages about members to and from protobuf: probes (with which masters find each
- * other), state reports, and requests to list or change the members. The decoders check all values,
- * and throw a MasterError `invalid_argument` with the name of an invalid field.
+ * Converts messages about members to and from protobuf: probes (with which masters find each other)
+ * and the notices that they carry, state reports, and requests to list or change the members
+ * ("administer") with their results ("administered"). The decoders check all values, and throw a
+ * MasterError `invalid_argument` with the name of an invalid field.
  */
 import type { MemberId } from "../../raft/types.js";
 import type {
@@ -121,14 +122,14 @@ export function encodeNotice({ founders = [], cluster }: ProbeNotice): ProbeRequ
 
 export function decodeNotice(wire: ProbeRequest__Output): ProbeNotice {
   const clusterUuid = text(wire.cluster_uuid, "cluster_uuid");
-  const addresses = textsIn(wire.members, "members");
+  const addresses = checkedTexts(wire.members, "members");
   return {
-    founders: textsIn(wire.founders, "founders"),
+    founders: checkedTexts(wire.founders, "founders"),
     ...(clusterUuid === "" ? {} : { cluster: { clusterUuid, addresses } }),
   };
 }
 
-function textsIn(wire: readonly string[], field: string): readonly string[] {
+function checkedTexts(wire: readonly string[], field: string): readonly string[] {
   if (wire.length > membersCountMax) throw malformed(field, wire.length);
   return wire.map((one) => text(one, field));
 }
@@ -257,6 +258,7 @@ function decodeRequest(wire: AdministerRequest__Output): MemberRequest {
     case "KIND_REMOVE":
       return { kind: "remove", memberId: memberId(wire.member_id, "member_id") };
     case "KIND_TRANSFER":
+      // Unlike `memberId`, `position` also accepts 0, which here means any voter.
       return { kind: "transfer", memberId: position(wire.member_id, "member_id") };
     case "KIND_REPLACE":
       return { kind: "replace", memberId: memberId(wire.member_id, "member_id"), peerAddress };
@@ -309,7 +311,7 @@ function decodeMembers(wire: MembersDescription__Output): MembersDescription {
     isJoint: wire.joint,
     removed: removedIds(wire.removed),
     ...(wire.automatic_changes.length > 0 && {
-      automaticChanges: textsIn(wire.automatic_changes, "automatic_changes"),
+      automaticChanges: checkedTexts(wire.automatic_changes, "automatic_changes"),
     }),
   };
 }

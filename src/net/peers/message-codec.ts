@@ -1,6 +1,7 @@
 /**
- * Converts Raft messages and forwarded proposals to and from protobuf. The decoders reject the
- * whole message if any value is invalid.
+ * Converts Raft messages and forwarded proposals to and from protobuf. If any value is invalid, the
+ * decoders reject the whole message by throwing a MasterError `invalid_argument` with the name of
+ * the field.
  */
 import { assertNever } from "../../base/assert.js";
 import { MasterError } from "../../base/errors.js";
@@ -119,7 +120,6 @@ function encodeSnapshot(snapshot: SnapshotMeta): SnapshotDescription {
   };
 }
 
-/** @throws MasterError `invalid_argument` with the name of the invalid field. */
 export function decodeMessages(frame: readonly RaftMessage__Output[]): Message[] {
   if (frame.length > frameMessagesMax) throw malformed("messages", frame.length);
   return frame.map(decodeMessage);
@@ -168,7 +168,7 @@ function decodeMessage(wire: RaftMessage__Output): Message {
   }
 }
 
-/** A rejection can contain the commit position of the voter. */
+/** A rejection can contain the commit index of the voter, with its term in `hint_term`. */
 function decodeVoteResult(
   wire: RaftMessage__Output,
 ): { reject: false } | { reject: true; commit?: number; commitTerm?: number } {
@@ -216,7 +216,6 @@ function decodeOther(base: MessageHeader, wire: RaftMessage__Output): Message {
   }
 }
 
-/** @throws MasterError `invalid_argument` with the name of the invalid field. */
 export function decodeForward(wire: ForwardProposalRequest__Output): ForwardRequest {
   return {
     from: memberId(wire.from, "from"),
@@ -224,6 +223,7 @@ export function decodeForward(wire: ForwardProposalRequest__Output): ForwardRequ
     command: wire.command,
     tag: {
       member: memberId(wire.tag_member, "tag_member"),
+      // The random number of the sending process has the same range as a member ID.
       boot: memberId(wire.tag_boot, "tag_boot"),
       sequence: position(wire.tag_sequence, "tag_sequence"),
     },
@@ -270,6 +270,7 @@ export function memberId(value: number, field: string): MemberId {
   return value;
 }
 
+/** Checks a log index, a term or any other integer that may be 0, and returns it. */
 export function position(value: number, field: string): number {
   if (!Number.isSafeInteger(value) || value < 0) throw malformed(field, value);
   return value;

@@ -47,6 +47,7 @@ import type {
   StateReport,
 } from "./types.js";
 
+/** Data about this member, which it sends in each hello. */
 export interface SelfFacts {
   readonly clusterUuid: string;
   readonly memberId: number;
@@ -104,7 +105,7 @@ export class PeerLink {
   #state: LinkState = { kind: "closed" };
   #backoffMs = reconnectBackoffMinMs;
   #openTimeoutMs = openingPatienceMinMs;
-  /** True after the stream has broken, until it is open again or the peer is reported as lost. */
+  /** True after the stream has broken, so that the next failed attempt reports the peer as lost. */
   #isLostOnFailure = false;
   #dropped = 0;
 
@@ -116,14 +117,13 @@ export class PeerLink {
     this.#clock = deps.clock;
     this.#log = deps.log.child({ peer: peer.nodeId });
     this.#security = deps.security;
-    this.#client = this.#dial();
+    this.#client = this.#createClient();
   }
 
   get isUp(): boolean {
     return this.#state.kind === "up";
   }
 
-  /** Undefined while the peer is not connected. */
   get connectedAt(): string | undefined {
     return this.isUp ? this.#addresses.current : undefined;
   }
@@ -145,7 +145,7 @@ export class PeerLink {
     for (const address of addresses) this.#addresses.add(address);
     this.#backoffMs = reconnectBackoffMinMs;
     this.#openTimeoutMs = openingPatienceMinMs;
-    if (state.kind === "waiting") this.#openNext(state.timer);
+    if (state.kind === "waiting") this.#openAtNextAddress(state.timer);
     if (state.kind !== "opening") return;
     // An old connection attempt is aborted, because it may have begun before the peer's machine
     // restarted, and then gets no response.
@@ -154,7 +154,7 @@ export class PeerLink {
     this.#abortAttempt(state.stream, state.timer);
   }
 
-  /** Called with the peer's address in the applied membership. */
+  /** Called with the peer's recorded address: the one in the applied membership. */
   onRecorded(address: string): void {
     if (address === this.#addresses.recorded) return;
     this.#addresses.record(address);
@@ -173,7 +173,7 @@ export class PeerLink {
   onPeerBroke(): void {
     if (this.#state.kind === "closed" || this.#state.kind === "up") return;
     this.#isLostOnFailure = true;
-    if (this.#state.kind === "waiting") this.#openNext(this.#state.timer);
+    if (this.#state.kind === "waiting") this.#openAtNextAddress(this.#state.timer);
   }
 
   open(): void {
@@ -185,7 +185,7 @@ export class PeerLink {
       this.#abortAttempt(stream, timer);
     });
     this.#state = { kind: "opening", stream, timer, sinceMs: this.#clock.monotonicMs() };
-    // The callback receives the same error. Without a listener, Node would throw it.
+    // `#onStreamEnd` receives the same error. Without a listener, Node would throw it.
     stream.on("error", () => undefined);
     stream.on("metadata", (metadata: Metadata) => {
       if (this.#state.kind !== "opening" || this.#state.stream !== stream) return;
@@ -337,18 +337,18 @@ export class PeerLink {
       this.#isLostOnFailure = false;
       this.#events.onLost();
     }
-    if (state.kind === "opening") this.#tryNextAddress(state.timer);
+    if (state.kind === "opening") this.#retryAfterFailedAttempt(state.timer);
     else this.#openLater();
   }
 
-  #tryNextAddress(timer: TimerHandle): void {
+  #retryAfterFailedAttempt(timer: TimerHandle): void {
     if (this.#addresses.isLast) this.#openLater();
-    else this.#openNext(timer);
+    else this.#openAtNextAddress(timer);
   }
 
   #logDisconnect(code: status): void {
     const fields = { event: "peer-disconnected", code };
-    // A member that stops ends its streams. If it crashes, they break.
+    // A member that shuts down ends its streams cleanly. If it crashes, they break.
     if (code === status.OK || code === status.CANCELLED) {
       this.#log.info(fields, "a peer closed its connection");
     } else this.#log.warn(fields, "lost the connection to a peer");
@@ -404,17 +404,17 @@ export class PeerLink {
   /** Opens the stream on a new client, because the previous client may be in its backoff. */
   #openOnNewClient(): void {
     this.#client.close();
-    this.#client = this.#dial();
+    this.#client = this.#createClient();
     this.open();
   }
 
-  #openNext(timer: TimerHandle): void {
+  #openAtNextAddress(timer: TimerHandle): void {
     timer.cancel();
     this.#addresses.turn();
     this.#openOnNewClient();
   }
 
-  #dial(): PeerServiceClient {
+  #createClient(): PeerServiceClient {
     const { current } = this.#addresses;
     return new wire.PeerService(current, credentialsOf(this.#security), peerClientOptions);
   }
@@ -425,7 +425,7 @@ export class PeerLink {
 
   #openLater(): void {
     const timer = this.#clock.after(this.#backoffMs, () => {
-      if (this.#state.kind === "waiting") this.#openNext(timer);
+      if (this.#state.kind === "waiting") this.#openAtNextAddress(timer);
     });
     this.#state = { kind: "waiting", timer };
     this.#backoffMs = Math.min(this.#backoffMs * 2, reconnectBackoffMaxMs);
@@ -472,10 +472,11 @@ function estimatedBytes(message: Message): number {
 
 /**
  * Possible addresses of a peer: the one in the applied membership, and others from probes and from
- * its hellos. The link tries them in turn. A member rejects a hello that is meant for another one.
+ * its hellos. The link tries them in turn. A wrong address is harmless, because a member rejects a
+ * hello that is meant for another member.
  */
 class PeerAddresses {
-  /** The applied address first, then the others, newest first. */
+  /** The recorded address (from the applied membership) first, then the others, newest first. */
   #all: readonly string[];
   #current: string;
 

@@ -56,6 +56,7 @@ export interface PeerServerContext {
   cluster(): ClusterPeers | undefined;
   selfId(): number;
   handlers: PeerHandlers;
+  /** True if peers may also open plain connections, which carry messages without gRPC. */
   readonly takesPlain: boolean;
   onHello(hello: PeerHello): RefusalCode | undefined;
   onEnded(member: MemberId, how: "broke" | "ended"): void;
@@ -126,7 +127,7 @@ export class PeerServer {
   }
 
   /**
-   * Listens on `address` (`host:port`). Resolves with the port.
+   * Resolves with the port that was opened for `address` (`host:port`).
    *
    * @throws FatalError with exit status 75 if the port cannot be opened.
    */
@@ -164,13 +165,15 @@ export class PeerServer {
     let sender: MemberId | undefined;
     let token: string | undefined;
     let ended = false;
+    /** Cleans up the stream, or returns false if that was already done. */
     const finish = (how: "broke" | "ended"): boolean => {
       if (ended) return false;
       ended = true;
       this.#streamClosers.delete(end);
       if (token !== undefined) this.#plain.revoke(token);
       if (sender === undefined) return true;
-      // The end of an old stream can be detected after the member has opened a new one.
+      // Reports only the end of the member's last stream, because the end of an old stream can be
+      // detected after the member has opened a new one.
       if (this.#forgetStream(sender, refuse)) this.#context.onEnded(sender, how);
       return true;
     };
@@ -313,13 +316,16 @@ export class PeerServer {
     for await (const chunk of chunks) {
       if (call.cancelled) return;
       const data = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength);
-      if (!call.write({ data })) await drained(call);
+      if (!call.write({ data })) await untilDrainedOrEnded(call);
     }
     call.end();
   }
 }
 
-/** Older releases log this text, because they do not know the refusal code `outdated`. */
+/**
+ * Older releases log this text of the refusal, because they do not know the refusal code
+ * `outdated`.
+ */
 const outdatedText =
   "runs a release that is too old for this cluster: start it with the release of the other members";
 
@@ -365,8 +371,7 @@ function cannotListen(address: string, cause: Error): FatalError {
   return new FatalError(exitCode.temporary, text, { address }, cause);
 }
 
-/** Resolves when the stream accepts more messages, or has ended. */
-function drained(
+function untilDrainedOrEnded(
   call: ServerWritableStream<FetchSnapshotRequest__Output, SnapshotChunk>,
 ): Promise<void> {
   const events = ["drain", "cancelled", "close"];

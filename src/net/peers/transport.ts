@@ -57,7 +57,7 @@ export interface GrpcTransportOptions {
    */
   readonly nonce: number;
   readonly boot: PeerBoot;
-  /** Highest feature version that this program supports. */
+  /** Highest feature version (level of commands and rules) that this program supports. */
   readonly featureVersion: number;
   readonly release?: string | undefined;
   readonly zone?: string | undefined;
@@ -80,10 +80,13 @@ export class GrpcTransport implements Transport {
   readonly #security: ConnectionSecurity | undefined;
   readonly #server: PeerServer;
   readonly #links = new Map<MemberId, PeerLink>();
+  /** Addresses and versions from the last accepted hello of each member. */
   readonly #facts = new Map<MemberId, PeerFacts>();
-  /** Members with a link that are not in {@link ClusterPeers.members}. */
   readonly #guests = new Set<MemberId>();
-  /** Members whose release cannot read the messages of this cluster. They have no link. */
+  /**
+   * Members whose release cannot read the messages of this cluster. They have no link (outgoing
+   * connection).
+   */
   readonly #outdated = new Set<MemberId>();
   #cluster: ClusterPeers | undefined;
 
@@ -162,7 +165,7 @@ export class GrpcTransport implements Transport {
   async administer(address: string, call: AdministerCall): Promise<AdministerResult> {
     const deadline = this.#clock.wallMs() + call.budgetMs + administerGraceMs;
     const request = encodeAdminister(call);
-    const answer = await this.#withClient(address, (client) =>
+    const answer = await this.#responseOrError(address, (client) =>
       unaryCall(client, wire.PeerService.service.Administer, { request, deadline }),
     );
     if (answer instanceof Error) {
@@ -174,11 +177,11 @@ export class GrpcTransport implements Transport {
   async probe(address: string, timeoutMs: number, notice: ProbeNotice = {}): Promise<ProbeAnswer> {
     const deadline = this.#clock.wallMs() + timeoutMs;
     const request = { nonce: this.#options.nonce, ...encodeNotice(notice) };
-    const answer = await this.#withClient(address, (client) =>
+    const answer = await this.#responseOrError(address, (client) =>
       unaryCall(client, wire.PeerService.service.Probe, { request, deadline }),
     );
     if (answer instanceof Error) {
-      const service = otherServiceIn(answer);
+      const service = guessWrongService(answer);
       const text = `no answer from ${address}: ${textOf(answer)}`;
       throw new MasterError("internal", text, service === undefined ? {} : { service });
     }
@@ -293,8 +296,7 @@ export class GrpcTransport implements Transport {
     this.#guests.delete(member);
   }
 
-  /** Returns the error if there is no response. */
-  async #withClient<T>(
+  async #responseOrError<T>(
     address: string,
     call: (client: PeerServiceClient) => Promise<T>,
   ): Promise<T | Error> {
@@ -313,7 +315,7 @@ function textOf(error: Error): string {
   return "details" in error ? String(error.details) : error.message;
 }
 
-function otherServiceIn(error: Error): string | undefined {
+function guessWrongService(error: Error): string | undefined {
   const code = "code" in error ? error.code : undefined;
   if (code === status.UNIMPLEMENTED) return "the gRPC port of a master or data node";
   const isHttp = /Protocol error|no application protocol/i.test(textOf(error));

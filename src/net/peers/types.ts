@@ -15,7 +15,10 @@ export interface PeerAddress {
 export interface FormationRecord {
   readonly clusterUuid: string;
   readonly members: readonly PeerAddress[];
-  /** Highest feature version that all founders support. The default is 1. */
+  /**
+   * Highest feature version (level of commands and rules) that all founders support. The default is
+   * 1.
+   */
   readonly featureVersion?: number | undefined;
 }
 
@@ -47,6 +50,7 @@ export interface ProbeAnswer {
   readonly formation: FormationRecord | undefined;
   /** True if the member waits to be added to an existing cluster. */
   readonly joining: boolean;
+  /** Previous identity of this master, which the new `memberId` replaces. */
   readonly replaces: Replacement | undefined;
   /** Members in the applied membership. Empty until the member takes part in the cluster. */
   readonly members: readonly CurrentMember[];
@@ -57,13 +61,13 @@ export interface ProbeAnswer {
    * not the leader.
    */
   readonly leaderEpoch: number;
-  /** UUID of the configured cluster. Undefined accepts every cluster. */
+  /** UUID of the configured cluster. If undefined, the member may join any cluster. */
   readonly wantedClusterUuid: string | undefined;
   /** Highest feature version that the member supports. The default is 1. */
   readonly featureVersion?: number;
   /**
-   * True if the member has founded an empty cluster alone, and would leave it to join other
-   * founders.
+   * True if the member has founded an empty cluster alone, and would leave that cluster if other
+   * founders invite it.
    */
   readonly givesWay: boolean;
   /** UUID of a cluster that has recently probed this member while this member had no cluster. */
@@ -83,8 +87,8 @@ export interface KnownCluster {
 
 export interface ProbeNotice {
   /**
-   * Addresses of masters that are founding a cluster, and invite the receiver to join it if the
-   * receiver has founded one alone.
+   * Addresses of masters that are founding a cluster, sent with a probe as an invitation to a
+   * receiver that has founded a cluster alone.
    */
   readonly founders?: readonly string[];
   /** Cluster of the sender. A receiver without a cluster must not found a second one. */
@@ -100,8 +104,8 @@ export interface PeerBoot {
   /** Number of starts with this data directory. 0 means that starts are not counted. */
   readonly count: number;
   /**
-   * One random number for this start and each recent one, newest first, by which peers detect an
-   * old copy of the data directory.
+   * Random numbers of this start and of recent starts, newest first, by which peers detect an old
+   * copy of the data directory.
    */
   readonly nonces: readonly number[];
 }
@@ -289,7 +293,8 @@ export interface PeerHandlers {
   onForward(request: ForwardRequest): Promise<ForwardResult>;
   describe(): ProbeAnswer;
   /**
-   * Called when founders that list this member as a peer invite it to leave its one-member cluster.
+   * Called when founders that list this member as a peer invite ("call") it to leave its one-member
+   * cluster and join theirs.
    */
   onCalled(founders: readonly string[]): void;
   onProbedBy(cluster: KnownCluster): void;
@@ -331,7 +336,7 @@ export interface Transport {
   fetchSnapshot(from: MemberId, snapshot: SnapshotId): AsyncIterable<Uint8Array>;
   /** Returns undefined if `member` was never connected. */
   factsOf(member: MemberId): PeerFacts | undefined;
-  /** Undefined if the member is not connected. */
+  /** Returns the address at which the member is connected, or undefined if it is not connected. */
   connectedAt(member: MemberId): string | undefined;
   /** Connects to a member of this cluster that has responded to a probe. */
   onFound(peer: PeerAddress): void;

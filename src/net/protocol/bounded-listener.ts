@@ -21,12 +21,12 @@ export class BoundedListener {
   readonly #injector: ReturnType<Server["createConnectionInjector"]>;
   readonly #listener: TcpServer;
   readonly #hosts: HostLimit;
-  readonly #gate: Gate | undefined;
+  readonly #tlsGate: Gate | undefined;
   readonly #sockets = new Set<Socket>();
 
   constructor(server: Server, bounds: ConnectionBounds, deps: ListenerDeps) {
     this.#injector = server.createConnectionInjector(ServerCredentials.createInsecure());
-    this.#gate = deps.security?.gate((connection) => {
+    this.#tlsGate = deps.security?.gate((connection) => {
       this.#injector.injectConnection(connection);
     });
     this.#hosts = new HostLimit(bounds, deps);
@@ -39,7 +39,7 @@ export class BoundedListener {
     });
   }
 
-  /** Resolves with the port. Rejects with the error of the system. */
+  /** Resolves with the port. */
   listen(host: string, port: number): Promise<number> {
     return new Promise((resolve, reject) => {
       this.#listener.once("error", reject);
@@ -54,7 +54,7 @@ export class BoundedListener {
   /** Closes the port. Existing connections end after their calls, or after `graceMs`. */
   stop(graceMs: number): void {
     this.#listener.close();
-    this.#gate?.close();
+    this.#tlsGate?.close();
     this.#injector.drain(graceMs);
   }
 
@@ -75,8 +75,8 @@ export class BoundedListener {
     socket.once("close", () => {
       this.#sockets.delete(socket);
     });
-    if (this.#gate === undefined) this.#injector.injectConnection(socket);
-    else this.#gate.take(socket);
+    if (this.#tlsGate === undefined) this.#injector.injectConnection(socket);
+    else this.#tlsGate.take(socket);
   }
 }
 
@@ -85,7 +85,7 @@ interface ConnectionBounds {
   readonly perHostCountMax: number;
 }
 
-const refusalLogMs = 60_000;
+const refusalLogIntervalMs = 60_000;
 
 export class HostLimit {
   readonly #bounds: ConnectionBounds;
@@ -102,6 +102,9 @@ export class HostLimit {
     this.#deps = deps;
   }
 
+  /**
+   * Counts the socket until it closes, or resets it and returns false if its host is at the limit.
+   */
   take(socket: Socket): boolean {
     const host = socket.remoteAddress ?? "";
     const count = this.#perHost.get(host) ?? 0;
@@ -123,7 +126,7 @@ export class HostLimit {
   refused(host: string): void {
     this.#refusedCount += 1;
     const nowMs = this.#deps.clock.monotonicMs();
-    if (nowMs - this.#loggedMs < refusalLogMs) return;
+    if (nowMs - this.#loggedMs < refusalLogIntervalMs) return;
     this.#loggedMs = nowMs;
     const { countMax, perHostCountMax } = this.#bounds;
     const fields = { event: "connections-refused", host, countMax, perHostCountMax };

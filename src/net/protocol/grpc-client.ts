@@ -62,21 +62,21 @@ export class SilentPeerError extends Error implements ServiceError {
   }
 }
 
-/** Maximum time for a test connection. It needs one round trip. */
+/** A test connection needs only one round trip. */
 const connectTestMsMax = 1_000;
 
 /**
- * A client that opens a new connection after a call without any response. After a network failure,
- * TCP retransmits with increasing pauses, up to minutes, while a new connection works immediately.
- * PINGs would detect the failure as well, but Go servers close connections with frequent PINGs. No
- * call is repeated.
+ * Wraps a client, and opens a new connection after a call without any response. After a network
+ * failure, TCP retransmits with increasing pauses, up to minutes, while a new connection works
+ * immediately. PINGs would detect the failure as well, but Go servers close connections with
+ * frequent PINGs. No call is repeated.
  */
 export class FreshConnection<Client extends { close(): void }> {
   readonly #address: string;
   readonly #dial: () => Client;
   #client: Client | undefined;
   #answersCount = 0;
-  /** True if the last call had no response, and no call in progress has had one since. */
+  /** True if a call has timed out, and no call has had a response since that call started. */
   #isSilent = false;
   /**
    * True if a new connection may help: the current one has worked before, or the server was
@@ -92,8 +92,8 @@ export class FreshConnection<Client extends { close(): void }> {
   }
 
   /**
-   * Returns the client. After a call without any response, it first tests whether the server's host
-   * responds to a TCP connection attempt. The test takes at most `waitMs`, and at most one second.
+   * After a call without any response, first tests whether the server's host responds to a TCP
+   * connection attempt. The test takes at most `waitMs`, and at most one second.
    *
    * @throws SilentPeerError if the host does not respond.
    */
@@ -111,13 +111,13 @@ export class FreshConnection<Client extends { close(): void }> {
    */
   async call<T>(waitMs: number, make: (client: Client) => Promise<T>): Promise<T> {
     const client = await this.ready(waitMs);
-    const answersCount = this.#answersCount;
+    const answersCountAtStart = this.#answersCount;
     try {
       const answer = await make(client);
       if (client === this.#client) this.#noteAnswer();
       return answer;
     } catch (thrown) {
-      if (client === this.#client) this.#noteFailure(codeOf(thrown), answersCount);
+      if (client === this.#client) this.#noteFailure(codeOf(thrown), answersCountAtStart);
       throw thrown;
     }
   }
@@ -133,9 +133,10 @@ export class FreshConnection<Client extends { close(): void }> {
     this.#mayReconnectHelp = true;
   }
 
-  #noteFailure(code: unknown, answersCount: number): void {
+  #noteFailure(code: unknown, answersCountAtStart: number): void {
     if (code === status.CANCELLED) return;
-    if (code === status.DEADLINE_EXCEEDED) this.#isSilent ||= answersCount === this.#answersCount;
+    if (code === status.DEADLINE_EXCEEDED)
+      this.#isSilent ||= answersCountAtStart === this.#answersCount;
     else if (code === status.UNAVAILABLE) this.#isSilent = false;
     else this.#noteAnswer();
   }

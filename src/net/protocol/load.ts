@@ -50,7 +50,10 @@ const types = loadPackageDefinition(definition) as unknown as MasterTypes &
 
 export const messages: MasterTypes["quidditch"]["master"] = types.quidditch.master;
 
-/** Client classes. The member `service` of each is its definition for servers. */
+/**
+ * Client classes of the gRPC services. The property `service` of each class is the definition that
+ * a server needs.
+ */
 export const wire: {
   readonly MasterService: MasterTypes["quidditch"]["master"]["MasterService"];
   readonly AdminService: AdminTypes["quidditch"]["master"]["AdminService"];

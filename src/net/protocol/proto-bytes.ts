@@ -30,13 +30,14 @@ export class ProtoBytes {
    * Reads an integer field of any type. The result is the same as that of the generated decoders.
    */
   int(): number {
-    // Reads the 64 bits in groups of 28, 28 and 8, so that a JavaScript number holds each exactly.
-    // In negative numbers, the highest bit of the last group is set.
-    const low = this.#bits(4);
+    // Reads the 64 bits in groups of 28, 28 and 8, so that a JavaScript number holds each exactly,
+    // and `bits28` is added to a group if another one follows. In negative numbers, the highest bit
+    // of the last group is set.
+    const low = this.#varintGroup(4);
     if (low < bits28) return low;
-    const middle = this.#bits(4);
+    const middle = this.#varintGroup(4);
     if (middle < bits28) return low - bits28 + middle * bits28;
-    const high = this.#bits(2);
+    const high = this.#varintGroup(2);
     const [a, b, c] = [low - bits28, middle - bits28, high % 0x100];
     if (c < 0x80) return a + bits28 * (b + bits28 * c);
     return -(bits28 - 1 - a + bits28 * (bits28 - 1 - b + bits28 * (0xff - c)) + 1);
@@ -80,7 +81,7 @@ export class ProtoBytes {
    * Reads up to `countMax` bytes of a varint. If the varint has more bytes, the result has an extra
    * bit set, just above the bits that were read.
    */
-  #bits(countMax: number): number {
+  #varintGroup(countMax: number): number {
     let value = 0;
     let factor = 1;
     for (let count = 0; count < countMax; count += 1) {

@@ -1,4 +1,7 @@
-/** Interfaces through which listeners and clients use TLS. Without them, they use plain text. */
+/**
+ * Interfaces through which listeners and clients use TLS. A listener or client that is given none
+ * of them uses plain text.
+ */
 import type { Socket, TcpNetConnectOpts } from "node:net";
 import type { Duplex } from "node:stream";
 
@@ -38,7 +41,10 @@ export interface OutgoingSecurity {
   readonly token?: string;
 }
 
-/** Security of a listener, and of connections to the same listener of other members. */
+/**
+ * TLS for a port that this member listens on, and for its connections to the corresponding port of
+ * other members.
+ */
 export interface ConnectionSecurity extends IncomingSecurity, OutgoingSecurity {}
 
 export function credentialsOf(security: OutgoingSecurity | undefined): ChannelCredentials {

@@ -8,7 +8,8 @@
  * - `any` allows any move that lowers the sum in objective.ts.
  *
  * Copies that the plan already places or moves are balanced first, because choosing another target
- * for them adds no move. For node numbers, cells and `at`, see cells.ts.
+ * for them adds no move. Nodes are given by their numbers, and a shard copy by `at`, the position
+ * of its cell (four integers, see cells.ts) in the array `index.cells`.
  */
 import {
   bits,
@@ -29,6 +30,7 @@ import type { PlacementDraft } from "./placement-draft.js";
 
 type Stage = "to_average" | "fill" | "any";
 
+/** Adds its work to `draft.spent` and yields often, so that the planner can pause the phase. */
 export function* planBalancing(draft: PlacementDraft): Generator<undefined, undefined> {
   const balancer = new Balancer(draft);
   yield* runStages(balancer);
@@ -57,16 +59,18 @@ interface Run {
   readonly stage: Stage;
   /** `placed`: only copies that the plan moves or places anyway. */
   readonly which: "placed" | "all";
-  /** True if no node gets more copies of an index than its even share, rounded down. */
+  /**
+   * True if the copies of an index on a node (`draft.here`) are limited to the even share rounded
+   * down, instead of rounded up.
+   */
   readonly isThrifty: boolean;
 }
 
 class Balancer {
   movesCount = 0;
   /**
-   * True after a copy has moved to a node below the average. Then, differences between the other
-   * nodes are left to a later plan, because further moves to the node below the average may remove
-   * these differences.
+   * True after a copy has moved to a node below the average. The plan then postpones moves between
+   * the other nodes, because filling that node may even them out anyway.
    */
   #isFilling = false;
   readonly #draft: PlacementDraft;
@@ -116,9 +120,9 @@ class Balancer {
   }
 
   #mayImprove(index: IndexColumns, which: Run["which"], gainBound: number): boolean {
-    const isPlaced = index.unassignedCount > 0 || index.hasLeavers;
-    if (!isPlaced && (which === "placed" || !this.#mayMoveAny(index))) return false;
-    if (!isPlaced && !index.needsCheck && gainBound < gainMin) return false;
+    const hasPlacedCopies = index.unassignedCount > 0 || index.hasLeavers;
+    if (!hasPlacedCopies && (which === "placed" || !this.#mayMoveAny(index))) return false;
+    if (!hasPlacedCopies && !index.needsCheck && gainBound < gainMin) return false;
     if (index.mostHere === Infinity) this.#draft.enter(index);
     const share = this.#draft.shareOf(index);
     // Skips the index if even the best possible move would gain too little.
@@ -126,8 +130,8 @@ class Balancer {
   }
 
   /**
-   * Upper bound of the gain of any move, excluding `crowding` (objective.ts), which depends on the
-   * index.
+   * Upper bound of the gain of any move, excluding `crowding` (objective.ts), the cost of many
+   * copies of one index on a node.
    */
   #gainBound(): number {
     const draft = this.#draft;
@@ -153,18 +157,18 @@ class Balancer {
     const draft = this.#draft;
     const targets = this.#targets(index, stage);
     if (targets.length === 0) return undefined;
-    const cells = this.#movable(index, which);
+    const cells = this.#movableCells(index, which);
     if (cells.length === 0) return undefined;
     const share = isThrifty ? Math.floor(evenShare(draft, index)) : draft.share;
     const size = draft.sizeOf(index, 0);
     while (targets.length > 0) {
-      const at = this.#cheapest(targets, size);
-      const target = targets[at] ?? -1;
+      const targetPosition = this.#positionOfCheapest(targets, size);
+      const target = targets[targetPosition] ?? -1;
       const acceptsMore = int(draft.here, target) < share && this.#isTarget(target, stage);
       const found = acceptsMore ? this.#bestMove(index, { cells, target, stage }) : "blocked";
       yield;
       if (found === "hopeless") return undefined;
-      if (found === "blocked") targets.splice(at, 1);
+      if (found === "blocked") targets.splice(targetPosition, 1);
       else this.#move(index, { ...found, target, cells });
     }
     return undefined;
@@ -220,7 +224,7 @@ class Balancer {
     return int(copies, node) > (bounds[tier] ?? 0);
   }
 
-  #cheapest(targets: readonly number[], size: number): number {
+  #positionOfCheapest(targets: readonly number[], size: number): number {
     let best = Infinity;
     let found = 0;
     this.#draft.spent += targets.length;
@@ -233,7 +237,7 @@ class Balancer {
     return found;
   }
 
-  #movable(index: IndexColumns, which: Run["which"]): number[] {
+  #movableCells(index: IndexColumns, which: Run["which"]): number[] {
     const found: number[] = [];
     const { stride } = index;
     const draft = this.#draft;
@@ -256,8 +260,9 @@ class Balancer {
   }
 
   /**
-   * Returns the copy with the highest gain for the target. `blocked`: the rules reject all copies
-   * with a gain. `hopeless`: no copy has a gain, so targets with a higher cost need no check.
+   * Returns the position in `cells` of the copy whose move to the target has the highest gain.
+   * `blocked`: the rules reject all copies with a gain. `hopeless`: no copy has a gain, so targets
+   * with a higher cost need no check.
    */
   #bestMove(
     index: IndexColumns,
@@ -279,8 +284,8 @@ class Balancer {
       isHopeless = false;
       // Of equally good moves, prefer a small copy and a replica. Large copies that stay can later
       // even out the sizes of other nodes.
-      gain -= tieBreak * size;
-      if ((int(index.cells, at + flagsAt) & cellBits.primary) !== 0) gain -= tieBreak;
+      gain -= tieBreakPenalty * size;
+      if ((int(index.cells, at + flagsAt) & cellBits.primary) !== 0) gain -= tieBreakPenalty;
       if (gain <= best) continue;
       if (draft.workloads?.overloads(index, at, target) === true) continue;
       if (!draft.isGoodTarget(at, target)) continue;
@@ -312,8 +317,8 @@ export function mayMoveRole(rules: IndexRules, { cells }: IndexColumns, at: numb
 }
 
 function isPlacedByPlan(cells: Int32Array, at: number): boolean {
-  const wanted = int(cells, at + plannedNodeAt);
-  if (wanted < 0 || wanted === int(cells, at + currentNodeAt)) return false;
+  const planned = int(cells, at + plannedNodeAt);
+  if (planned < 0 || planned === int(cells, at + currentNodeAt)) return false;
   return stateOf(int(cells, at + flagsAt)) !== cellStates.none;
 }
 
@@ -322,7 +327,4 @@ function evenShare(draft: PlacementDraft, { settings }: IndexColumns): number {
   return copies / Math.max(1, draft.indexRules.eligible.length);
 }
 
-/**
- * Penalty for moving a large copy or a primary, so small that it only decides between equal gains.
- */
-const tieBreak = 1e-6;
+const tieBreakPenalty = 1e-6;

@@ -1,9 +1,10 @@
 /**
- * The planner stores each shard copy as a cell of four integers, so that a million copies take only
- * a few megabytes, and whole indices can be handed to another thread without copying. A copy that
- * is moving has one cell, at its target. The node that it leaves is recorded in an {@link Extra}.
- * In this folder, `at` is the position of a copy's cell in the array `cells` of its index, and
- * nodes are given by the numbers that {@link Packer} assigns.
+ * The planner stores each shard copy as a cell of four integers (current node, planned node, slot
+ * within the shard, flags), so that a million copies take only a few megabytes, and whole indices
+ * can be handed to another thread without copying. A copy that is moving has one cell, at its
+ * target. The node that it leaves is recorded in an {@link Extra}. In this folder, `at` is the
+ * position of a copy's cell in the array `cells` of its index, and nodes are given by the numbers
+ * that {@link Packer} assigns.
  */
 import { assert } from "../../base/assert.js";
 import {
@@ -33,7 +34,7 @@ export const flagsAt = 3;
  * initializing copy.
  */
 export const cellStates = { none: 0, unassigned: 1, underWay: 2, started: 3 } as const;
-const stateBits = 3;
+const stateMask = 3;
 
 export const cellBits = {
   primary: 4,
@@ -48,10 +49,10 @@ export const cellBits = {
 } as const;
 
 export function stateOf(flags: number): number {
-  return flags & stateBits;
+  return flags & stateMask;
 }
 
-/** A fact about a shard that its cells do not contain. */
+/** A link between a shard and a node that the cells of the shard do not record. */
 export interface Extra {
   /**
    * `leaving`, `leaving_primary`: a replica or the primary is moving away from the node. `failed`:
@@ -70,7 +71,6 @@ function cellsCount(shard: ShardRecord): number {
   return count;
 }
 
-/** Writes the cells of a shard, starting at `at`, and fills up to `width` cells with empty ones. */
 function writeShard(
   shard: ShardRecord,
   into: { readonly cells: Int32Array; readonly at: number; readonly width: number },
@@ -138,8 +138,9 @@ function isPrimary(shard: ShardRecord, copy: ShardCopy): boolean {
 }
 
 /**
- * Reads an array element without a bounds assertion, which would take longer than the access
- * itself. One function per type of array keeps each of them fast.
+ * `int`, `num` and `bits` read an array element without a bounds assertion, which would take longer
+ * than the access itself. They are separate because a function is fastest with only one type of
+ * array.
  */
 export function int(column: Int32Array, at: number): number {
   return column[at] ?? 0;
@@ -160,7 +161,7 @@ export interface PackedIndex {
   readonly createdAtMs: number;
   readonly settings: IndexSettings;
   readonly shardsCount: number;
-  /** Cells per shard. Unused cells are empty. */
+  /** Cells per shard, including unused ones. */
   readonly width: number;
   readonly cells: Int32Array<ArrayBuffer>;
   readonly extras: readonly Extra[];
@@ -188,8 +189,8 @@ export type PackedItem =
 
 /**
  * Converts changes into cells, and node IDs into numbers. It runs in the thread that sends the
- * changes, because packed indices are much smaller. Each planner needs its own packer, because the
- * number of a node must never change.
+ * changes to the planner, because packed indices are much smaller to send. Each planner needs its
+ * own packer, because the number of a node must never change.
  */
 export class Packer {
   readonly #numbers = new Map<string, number>();

@@ -43,7 +43,9 @@ export interface SpreadLabel {
 
 /** The rules for a class of indices. Nodes are given by their numbers (see cells.ts). */
 export interface IndexRules {
-  /** Nodes that may receive copies with data. */
+  /**
+   * Nodes that may receive copies with data, whereas `newPrimaryTargets` may receive empty ones.
+   */
   readonly targets: Int32Array;
   readonly newPrimaryTargets: Int32Array;
   /** By node number: 1 if the node is in `targets`. */
@@ -52,7 +54,7 @@ export interface IndexRules {
   readonly mustLeave: Uint8Array;
   /** True if `mustLeave` is 1 for any node. */
   readonly isLeaving: boolean;
-  /** Nodes that the copies are spread over. */
+  /** Nodes that the copies are spread over, including those that accept no copies at the moment. */
   readonly eligible: Int32Array;
   readonly labels: readonly SpreadLabel[];
   /** Maximum number of copies of an index on a node. 0 means no limit. */
@@ -67,7 +69,9 @@ export interface IndexRules {
 export class CompiledRules {
   readonly settings: AllocationSettings;
   readonly nodesCount: number;
-  /** By node number: the number of its tier, or -1 if the node takes no part in balancing. */
+  /**
+   * By node number: the number of its storage tier, or -1 if the node takes no part in balancing.
+   */
   readonly tierOf: Int32Array;
   readonly tiersCount: number;
   /** Number of the host of each node, for `same_shard.host`. */
@@ -93,7 +97,7 @@ export class CompiledRules {
     for (const [node, { record }] of nodes.entries.entries()) {
       if (record === undefined) continue;
       this.hostOf[node] = numberIn(hosts, record.bindAddr);
-      if (!this.#isBalanced(record)) continue;
+      if (!this.#takesPartInBalancing(record)) continue;
       this.tierOf[node] = numberIn(tiers, record.attributes.storageTier);
     }
     this.tiersCount = tiers.size;
@@ -110,7 +114,7 @@ export class CompiledRules {
     return rules;
   }
 
-  #isBalanced(node: NodeRecord): boolean {
+  #takesPartInBalancing(node: NodeRecord): boolean {
     return (
       node.nodeType === "data" &&
       node.status === "healthy" &&
@@ -126,7 +130,7 @@ export class CompiledRules {
   }
 
   #compile(index: IndexColumns): IndexRules {
-    const record = recordOf(index);
+    const record = stubRecordOf(index);
     const eligible = eligibleNodes({ view: this.view, index: record });
     const accepting = eligible.nodes.filter((node) => this.#acceptsCopies(node));
     const targets = this.#numbersOf(
@@ -204,7 +208,7 @@ export class CompiledRules {
   }
 }
 
-function recordOf({ name, uuid, settings }: IndexColumns): IndexRecord {
+function stubRecordOf({ name, uuid, settings }: IndexColumns): IndexRecord {
   assert(name !== "", "an index has a name");
   return {
     name,
@@ -229,8 +233,8 @@ function numberIn(numbers: Map<string, number>, key: string): number {
 export interface DiskBounds {
   readonly areChecked: boolean;
   /**
-   * Free bytes below the low watermark (see {@link diskRoom}). Infinite for a node whose disk is
-   * not checked.
+   * Bytes that still fit on the disk before it reaches the low watermark (see {@link diskRoom}).
+   * Infinite for a node whose disk is not checked.
    */
   readonly belowLowBytes: Float64Array;
   readonly belowHighBytes: Float64Array;

@@ -1,4 +1,7 @@
-/** The planner's data about one index: its cells (see cells.ts) and its copies per node. */
+/**
+ * The planner's data about one index: its copies per node, and its cells, each of which is four
+ * integers that describe the shard copy at position `at` of the array `cells` (see cells.ts).
+ */
 import { assert } from "../../base/assert.js";
 import type { IndexSettings, MoveRecord } from "../../state/model.js";
 import { limits } from "../limits.js";
@@ -33,12 +36,14 @@ export class IndexColumns {
   /** Two values per shard: the workload of a replica, then that of the primary. */
   #workloads: Float64Array | undefined;
   #moves: Map<number, readonly RecentMove[]> | undefined;
+  /** By shard: nodes that a copy is leaving, or on which the creation of a copy has failed. */
   readonly #extras = new Map<number, readonly Extra[]>();
   /**
    * Monotonic time at which each copy began to wait for its lost node, by the {@link pairKey} of
    * its shard and its slot (the number of the copy within the shard).
    */
   readonly #waitingSinceMs = new Map<number, number>();
+  /** The {@link pairKey} of each shard and node that has rejected this shard. */
   readonly #refusals = new Set<number>();
   unassignedCount = 0;
   readonly #hasUnassigned: Uint8Array;
@@ -186,13 +191,13 @@ export class IndexColumns {
   /** Resets the planned node of a copy to its current one. */
   resetWanted(at: number): void {
     const cells = this.#cells;
-    const home = int(cells, at + currentNodeAt);
-    const wanted = int(cells, at + plannedNodeAt);
-    if (wanted === home) return;
-    cells[at + plannedNodeAt] = home;
+    const current = int(cells, at + currentNodeAt);
+    const planned = int(cells, at + plannedNodeAt);
+    if (planned === current) return;
+    cells[at + plannedNodeAt] = current;
     const isPrimary = (int(cells, at + flagsAt) & cellBits.primary) !== 0;
-    if (wanted >= 0) this.spread?.add(wanted, -1, isPrimary);
-    if (home >= 0) this.spread?.add(home, 1, isPrimary);
+    if (planned >= 0) this.spread?.add(planned, -1, isPrimary);
+    if (current >= 0) this.spread?.add(current, 1, isPrimary);
   }
 
   waitingSinceMs(shard: number, slot: number): number | undefined {
@@ -285,17 +290,15 @@ export class Spread {
     if (isPrimary) this.primaries.add(node, sign);
   }
 
-  /** Counts each copy in `cells` on its planned node. */
   count(cells: Int32Array): void {
     for (let at = 0; at < cells.length; at += cellWidth) {
-      const wanted = int(cells, at + plannedNodeAt);
+      const planned = int(cells, at + plannedNodeAt);
       const flags = int(cells, at + flagsAt);
-      if (wanted < 0 || stateOf(flags) === cellStates.none) continue;
-      this.add(wanted, 1, (flags & cellBits.primary) !== 0);
+      if (planned < 0 || stateOf(flags) === cellStates.none) continue;
+      this.add(planned, 1, (flags & cellBits.primary) !== 0);
     }
   }
 
-  /** Resets the counts of both the current and the planned nodes of these cells. */
   clear(cells: Int32Array): void {
     const nodes = new Set<number>();
     for (let at = 0; at < cells.length; at += cellWidth) {
@@ -334,8 +337,8 @@ export function isFree({ index, at }: CellRef, node: number): boolean {
 }
 
 /**
- * Returns true if no other copy of the shard is, or will be, on a node with this label value or
- * host.
+ * Returns true if no other copy of the shard is, or will be, on a node whose entry in `valueOf`
+ * (its host or label value, by node number) is `value`.
  */
 export function isFreeOf(cell: CellRef, valueOf: Int32Array, value: number): boolean {
   const extras = cell.index.extrasOf(cell.index.shardOf(cell.at));
@@ -345,27 +348,29 @@ export function isFreeOf(cell: CellRef, valueOf: Int32Array, value: number): boo
   const { cells } = cell.index;
   return (
     countOthers(cell, (other) => {
-      const home = int(cells, other + currentNodeAt);
-      const wanted = int(cells, other + plannedNodeAt);
-      const isOnCurrentNode = home >= 0 && int(valueOf, home) === value;
-      return isOnCurrentNode || (wanted >= 0 && int(valueOf, wanted) === value);
+      const current = int(cells, other + currentNodeAt);
+      const planned = int(cells, other + plannedNodeAt);
+      const isOnCurrentNode = current >= 0 && int(valueOf, current) === value;
+      return isOnCurrentNode || (planned >= 0 && int(valueOf, planned) === value);
     }) === 0
   );
 }
 
-/** Counts the other copies of the shard that are, or will be, on nodes with this label value. */
 export function countOthersWithLabel(cell: CellRef, valueOf: Int32Array, value: number): number {
   const { cells } = cell.index;
   return countOthers(cell, (other) => {
     const isAssigned = stateOf(int(cells, other + flagsAt)) !== cellStates.unassigned;
-    const home = int(cells, other + currentNodeAt);
-    if (isAssigned && home >= 0 && int(valueOf, home) === value) return true;
-    const wanted = int(cells, other + plannedNodeAt);
-    return wanted >= 0 && int(valueOf, wanted) === value;
+    const current = int(cells, other + currentNodeAt);
+    if (isAssigned && current >= 0 && int(valueOf, current) === value) return true;
+    const planned = int(cells, other + plannedNodeAt);
+    return planned >= 0 && int(valueOf, planned) === value;
   });
 }
 
-/** Returns the node of the primary, its planned node if it has no current one, or else -1. */
+/**
+ * Returns the node that sends data to new copies: the primary's current node, else its planned
+ * node, else -1.
+ */
 export function sourceOf(index: IndexColumns, shard: number): number {
   for (const extra of index.extrasOf(shard)) {
     if (extra.kind === "leaving_primary") return extra.node;
@@ -375,8 +380,8 @@ export function sourceOf(index: IndexColumns, shard: number): number {
   for (let at = begin; at < begin + stride; at += cellWidth) {
     const flags = int(cells, at + flagsAt);
     if (stateOf(flags) === cellStates.none || (flags & cellBits.primary) === 0) continue;
-    const home = int(cells, at + currentNodeAt);
-    return home >= 0 ? home : int(cells, at + plannedNodeAt);
+    const current = int(cells, at + currentNodeAt);
+    return current >= 0 ? current : int(cells, at + plannedNodeAt);
   }
   return -1;
 }

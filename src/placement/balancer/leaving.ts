@@ -23,7 +23,7 @@ import {
 import type { IndexColumns } from "./index-columns.js";
 import type { PlacementDraft } from "./placement-draft.js";
 
-/** Adds the moves to `draft`. Yields often, so that the planner can pause the work. */
+/** Adds its work to `draft.spent` and yields often, so that the planner can pause the phase. */
 export function* planLeaving(draft: PlacementDraft): Generator<undefined, undefined> {
   const { indices } = draft.model;
   for (const index of indices) {
@@ -87,11 +87,13 @@ function mustLeave(draft: PlacementDraft, index: IndexColumns, at: number): bool
   if (bits(rules.mustLeave, currentNode) === 1) return true;
   const { totalShardsPerNode } = draft.rules.settings;
   if (totalShardsPerNode > 0 && int(draft.staying, currentNode) > totalShardsPerNode) return true;
+  // `draft.here`, the planned copies of this index per node, is a fast check before the exact
+  // count.
   const copiesMax = rules.copiesPerNodeMax;
   if (
     copiesMax > 0 &&
     int(draft.here, currentNode) > copiesMax &&
-    stayingHere(index, currentNode) > copiesMax
+    stayingOnNode(index, currentNode) > copiesMax
   )
     return true;
   // Copies are spread over the values of labels such as the zone. -1: the node lacks the label.
@@ -104,7 +106,7 @@ function mustLeave(draft: PlacementDraft, index: IndexColumns, at: number): bool
   return false;
 }
 
-function stayingHere({ cells }: IndexColumns, node: number): number {
+function stayingOnNode({ cells }: IndexColumns, node: number): number {
   let count = 0;
   for (let at = 0; at < cells.length; at += cellWidth) if (staysOn(cells, at) === node) count += 1;
   return count;
@@ -130,8 +132,8 @@ function staysOn(cells: Int32Array, at: number): number {
 }
 
 /**
- * Plans a move of the copy off its node, or returns false if no node may take it or no active copy
- * can send the data.
+ * Plans a move of the copy off its node, or returns false if the settings forbid the move, no node
+ * may take the copy, or no started primary can send the data.
  */
 function moveAway(draft: PlacementDraft, index: IndexColumns, at: number): boolean {
   const { cells, stride } = index;

@@ -1,7 +1,7 @@
 /**
- * The planner's copy of the cluster state and of the leader's statistics: indices as cells (see
- * cells.ts), and nodes with sums over their copies. Each change updates only the sums that it
- * affects.
+ * The planner's copy of the cluster state and of the leader's statistics: indices with one cell of
+ * four integers per shard copy (see cells.ts), and nodes with sums over their copies. Each change
+ * updates only the sums that it affects.
  */
 import { assert, assertDefined } from "../../base/assert.js";
 import { PersistentMap } from "../../base/persistent-map.js";
@@ -30,6 +30,10 @@ export class Model {
   #sorted: readonly IndexColumns[] | undefined;
   readonly #tombstones = new Map<string, Tombstone>();
   readonly #tombstonesByName = new Map<string, readonly Tombstone[]>();
+  /**
+   * By index name: nodes that have a shard on disk that is neither in the cluster state nor marked
+   * for deletion.
+   */
   readonly #dangling = new Map<string, string[]>();
   settings: Readonly<Record<string, string>> = {};
   records: PersistentMap<NodeRecord> = PersistentMap.empty();
@@ -37,11 +41,12 @@ export class Model {
   version = 0;
   #nowMs = 0;
   #movesCount = 0;
-  /** Number of changes of nodes and their readiness, settings, intents and deleted indices. */
-  #topologyEra = 0;
   /**
-   * Numbers of copies and of primaries that are not active. A copy that is moving counts as active.
+   * Number of changes of nodes and their readiness, settings, intents (requests of operators, such
+   * as a drain) and tombstones (deleted indices).
    */
+  #topologyEra = 0;
+  /** In these two counts, a copy is active if it is started or moving. */
   inactiveCount = 0;
   inactivePrimariesCount = 0;
   copiesCount = 0;
@@ -252,6 +257,10 @@ export class Model {
     for (let shard = 0; shard < index.shardsCount; shard += 1) this.#countShard(index, shard, sign);
   }
 
+  /**
+   * Adds (`sign` 1) or subtracts (-1) the shard's copies in all sums, each at its current node
+   * (`home`).
+   */
   #countShard(index: IndexColumns, shard: number, sign: 1 | -1): void {
     const { cells, stride } = index;
     const begin = index.begin(shard);
@@ -349,11 +358,9 @@ class NodeColumns {
   staying: Int32Array<ArrayBuffer> = new Int32Array(firstCapacity);
   /** Number of assigned copies, including those that are leaving. */
   held: Int32Array<ArrayBuffer> = new Int32Array(firstCapacity);
-  /** Number of primaries in `copies`. */
+  /** `primaries`, `bytes` and `workloads` are sums over the copies that `copies` counts. */
   primaries: Int32Array<ArrayBuffer> = new Int32Array(firstCapacity);
-  /** Bytes of `copies`. */
   bytes: Float64Array<ArrayBuffer> = new Float64Array(firstCapacity);
-  /** Workload of `copies`. */
   workloads: Float64Array<ArrayBuffer> = new Float64Array(firstCapacity);
   arrivingBytes: Float64Array<ArrayBuffer> = new Float64Array(firstCapacity);
   leavingBytes: Float64Array<ArrayBuffer> = new Float64Array(firstCapacity);

@@ -17,14 +17,15 @@ const byteWeight = 0.5;
 const spreadWeight = 0.25;
 /** Extra weight of the copies of an index on a node that exceed the even share by more than one. */
 const crowdingWeight = 2.5;
-/** Weight of the squared CPU usage above {@link warmCpuPercent}. */
+/** Weight of the squared CPU usage ("heat") above {@link warmCpuPercent}. */
 const heatWeight = 0.05;
 const warmCpuPercent = 60;
 const heatCostPerCopyMax = 8;
 
 /**
- * Minimum gain of a move. A difference of two copies between two nodes has the gain 2. A difference
- * of one copy, or a slightly better spread of one index, is not enough for a move.
+ * Minimum gain (decrease of the imbalance) of a move. A move between two nodes that differ by two
+ * copies has the gain 2. A difference of one copy, or a slightly better spread of one index, is not
+ * enough for a move.
  */
 export const gainMin = 1.5;
 
@@ -48,12 +49,13 @@ export const overloadCost = 1e6;
 export const arrivalRatio = 1.05;
 
 /**
- * A move is worthwhile if a node exceeds a fair workload by this fraction of the tier's mean. While
- * the measured averages are uncertain, up to `uncertaintySurcharge` is added.
+ * A move is worthwhile if a node exceeds a fair workload by this fraction of the mean workload in
+ * its storage tier. While the measured averages are uncertain (`doubt`, from 0 to 1), up to
+ * `uncertaintySurcharge` is added.
  */
 const worthwhileExcess = 0.09;
 const uncertaintySurcharge = 0.3;
-/** Replaces `worthwhileExcess` if another copy of the shard has moved recently. */
+/** Replaces `worthwhileExcess` if another copy of the shard has moved recently (`isSecond`). */
 const repeatedMoveExcess = 0.17;
 
 /**
@@ -71,12 +73,18 @@ export function workloadMoveCost(
   return gain * (0.75 + 0.25 * Math.min(2, size));
 }
 
-/** Cost if a copy of `size` arrives at a node that has `copies` with the total size `load`. */
+/**
+ * Increase of the imbalance if a copy of `size` arrives at a node that has `copies` with the total
+ * size `load`.
+ */
 export function arrivalCost(copies: number, load: number, size: number): number {
   return 2 * copies + 1 + byteWeight * size * (2 * load + size);
 }
 
-/** Gain if a copy of `size` leaves a node that has `copies` with the total size `load`. */
+/**
+ * Decrease of the imbalance if a copy of `size` leaves a node that has `copies` with the total size
+ * `load`.
+ */
 export function departureGain(copies: number, load: number, size: number): number {
   return 2 * copies - 1 + byteWeight * size * (2 * load - size);
 }

@@ -77,8 +77,8 @@ export interface Swap {
 }
 
 /**
- * A plan under construction, in which nodes are given by their numbers. A copy is given by `at`,
- * the position of its cell (see cells.ts) in the current index, which {@link enter} selects.
+ * Nodes are given by their numbers. A copy is given by `at`, the position of its cell (four
+ * integers, see cells.ts) in the current index, which {@link enter} selects.
  */
 export class PlacementDraft {
   readonly model: Model;
@@ -96,7 +96,10 @@ export class PlacementDraft {
   readonly disks: DiskBounds;
   /** Undefined if the plan ignores workloads (the time spent on searches and writes). */
   readonly workloads: WorkloadDraft | undefined;
-  /** Sums per node after the steps so far; see {@link Model.nodes}. */
+  /**
+   * Sums per node after the steps so far, in which `held` also counts copies that are leaving, and
+   * `staying` only assigned copies that remain (see {@link Model.nodes}).
+   */
   readonly copies: Int32Array;
   readonly primaries: Int32Array;
   readonly held: Int32Array;
@@ -108,7 +111,7 @@ export class PlacementDraft {
   readonly #heatCost: Float64Array;
   readonly #heatGain: Float64Array;
   readonly #sizeUnit: number;
-  /** Copies and primaries of the current index on each node. */
+  /** Planned copies and primaries of the current index ("here"), by node number. */
   here: Int32Array;
   primariesHere: Int32Array;
   /** Copies of the current index that occupy each node. Includes copies that are leaving. */
@@ -118,12 +121,13 @@ export class PlacementDraft {
   readonly #sharedSpread: Spread;
   #index: IndexColumns | undefined;
   #indexRules: IndexRules | undefined;
+  /** Copies of the current index per node if they are spread evenly, rounded up. */
   #share = Infinity;
-  #areNodesCalm = false;
-  readonly #calm = new Map<IndexRules, boolean>();
+  #isMeanCpuLow = false;
+  readonly #isMeanCpuLowByRules = new Map<IndexRules, boolean>();
   /** Nodes with files of another index that has the name of the current one. */
   #nodesWithStaleFiles: ReadonlySet<number> = noNodes;
-  /** Shards that have a step. A shard takes only one step per plan. */
+  /** Shards that already have a step ("settled"). A shard takes only one step per plan. */
   readonly #settled = new Map<IndexColumns, Set<number>>();
   /** Lower bounds of {@link nodeCost} by list of nodes, which let `bestTarget` stop early. */
   readonly #costBounds = new Map<Int32Array, number>();
@@ -197,7 +201,7 @@ export class PlacementDraft {
     this.#indexRules = rules;
     this.#useSpread(index);
     this.#share = this.shareOf(index);
-    this.#areNodesCalm = this.#areCalmFor(rules);
+    this.#isMeanCpuLow = this.#isMeanCpuLowFor(rules);
     this.#nodesWithStaleFiles = this.#staleNodes(index);
   }
 
@@ -205,7 +209,10 @@ export class PlacementDraft {
     return index.bytesOf(shard) * this.#sizeUnit;
   }
 
-  /** Upper bound of the gain of a move between these nodes, excluding `crowding`. */
+  /**
+   * Upper bound of the gain of a move between these nodes, excluding `crowding` (the cost of many
+   * copies of one index on a node).
+   */
   reachAmong(nodes: readonly number[]): number {
     const copies = nodes.map((node) => int(this.copies, node));
     const load = nodes.map((node) => num(this.load, node));
@@ -216,6 +223,7 @@ export class PlacementDraft {
       arrivalCost(least(copies), 0, 0) +
       departureGain(0, unevenness, size) -
       arrivalCost(0, 0, size) +
+      // Both differences above contain the constant -2, which must count only once.
       2 +
       largest(nodes.map((node) => num(this.#heatGain, node))) -
       least(nodes.map((node) => num(this.#heatCost, node)))
@@ -295,7 +303,10 @@ export class PlacementDraft {
     return !this.#isNotPreferred(this.index.shardOf(at), node) && this.mayCome(at, node);
   }
 
-  /** Checks the rules that depend on other copies. `node` must be one of the index's `targets`. */
+  /**
+   * True if the rules that depend on other copies allow the copy on `node`. `node` must be one of
+   * the index's `targets`.
+   */
   mayCome(at: number, node: number): boolean {
     this.spent += 4;
     return (
@@ -354,7 +365,10 @@ export class PlacementDraft {
     this.relocations.push({ index, shard, slot, at, from, bytes: index.bytesOf(shard), ...why });
   }
 
-  /** Adds a step that makes a replica the primary instead of the copy on the node `giver`. */
+  /**
+   * Adds a step that makes the replica `at` the primary, and demotes the primary on the node
+   * `giver`.
+   */
   handOver(at: number, giver: number): void {
     const { index } = this;
     const shard = index.shardOf(at);
@@ -427,10 +441,10 @@ export class PlacementDraft {
     for (let at = 0; at < cells.length; at += cellWidth) {
       const state = stateOf(int(cells, at + flagsAt));
       if (state === cellStates.none) continue;
-      const wanted = int(cells, at + plannedNodeAt);
-      const home = int(cells, at + currentNodeAt);
-      if (wanted >= 0 && wanted !== home) held[wanted] = int(held, wanted) + 1;
-      if (home >= 0 && state !== cellStates.unassigned) held[home] = int(held, home) + 1;
+      const planned = int(cells, at + plannedNodeAt);
+      const current = int(cells, at + currentNodeAt);
+      if (planned >= 0 && planned !== current) held[planned] = int(held, planned) + 1;
+      if (current >= 0 && state !== cellStates.unassigned) held[current] = int(held, current) + 1;
     }
     for (const { node } of this.index.leavingExtras()) held[node] = int(held, node) + 1;
     return held;
@@ -456,15 +470,15 @@ export class PlacementDraft {
    * Returns true if the node's CPU is busy while the mean CPU usage of the index's nodes is low.
    */
   lacksCpu(node: number): boolean {
-    return this.#areNodesCalm && isBusy(this.model.nodes.entries[node]?.heat);
+    return this.#isMeanCpuLow && isBusy(this.model.nodes.entries[node]?.heat);
   }
 
-  #areCalmFor(rules: IndexRules): boolean {
-    let isCalm = this.#calm.get(rules);
+  #isMeanCpuLowFor(rules: IndexRules): boolean {
+    let isCalm = this.#isMeanCpuLowByRules.get(rules);
     if (isCalm === undefined) {
       const { entries } = this.model.nodes;
       isCalm = areCalm(meanCpuPercent(Array.from(rules.eligible, (node) => entries[node]?.heat)));
-      this.#calm.set(rules, isCalm);
+      this.#isMeanCpuLowByRules.set(rules, isCalm);
     }
     return isCalm;
   }

@@ -1,9 +1,11 @@
 /**
- * The first phase of a plan finds nodes for unassigned copies, so that they come first if capacity
- * is scarce. A copy whose node left waits for this node for the `delayed_timeout` of its index, and
- * returns to it if possible. Until then, it counts as a copy on this node, so that no other copy
- * takes its place. A primary that was started before is not placed here: it can only return to a
- * node with its documents. For node numbers, cells and `at`, see cells.ts.
+ * The first phase of a plan finds nodes for unassigned copies, so that these copies take priority
+ * over moves if capacity is scarce. A copy whose node left waits for this node for the
+ * `delayed_timeout` of its index, and returns to it if possible. Until then, it counts as a copy on
+ * this node, so that no other copy takes its place. A primary that was started before is not placed
+ * here: it can only return to a node with its documents. Nodes are given by their numbers, and a
+ * shard copy by `at`, the position of its cell (four integers, see cells.ts) in the array
+ * `index.cells`.
  */
 import {
   bits,
@@ -21,6 +23,7 @@ import type { IndexColumns } from "./index-columns.js";
 import { limits } from "../limits.js";
 import type { Placed, PlacementDraft } from "./placement-draft.js";
 
+/** Adds its work to `draft.spent` and yields often, so that the planner can pause the phase. */
 export function* planPlacing(
   draft: PlacementDraft,
   massLossNodeIds: readonly string[] = [],
@@ -39,13 +42,13 @@ export function* planPlacing(
   return undefined;
 }
 
-type AwaitedNodes = ReadonlySet<number>;
+type MassLossNodes = ReadonlySet<number>;
 
 function placeShard(
   draft: PlacementDraft,
   index: IndexColumns,
   shard: number,
-  awaited: AwaitedNodes,
+  awaited: MassLossNodes,
 ): void {
   const { cells, stride } = index;
   const begin = index.begin(shard);
@@ -54,9 +57,9 @@ function placeShard(
     for (let at = begin; at < begin + stride; at += cellWidth) {
       const flags = int(cells, at + flagsAt);
       if (stateOf(flags) !== cellStates.unassigned || (flags & cellBits.primary) !== role) continue;
-      const isPlaced = placeCopy(draft, index, at, awaited);
+      const isPlaced = tryPlaceOnNewNode(draft, index, at, awaited);
       if (role === 0) continue;
-      // Without a primary, there is no source for replicas.
+      // Without a primary, there is no source for the replicas (role 0).
       if (!isPlaced) return;
       newPrimary = at;
     }
@@ -65,11 +68,11 @@ function placeShard(
   if (newPrimary >= 0 && index.bytesOf(shard) === 0) choosePrimaryNode(draft, index, newPrimary);
 }
 
-function placeCopy(
+function tryPlaceOnNewNode(
   draft: PlacementDraft,
   index: IndexColumns,
   at: number,
-  awaited: AwaitedNodes,
+  awaited: MassLossNodes,
 ): boolean {
   const { cells } = index;
   const flags = int(cells, at + flagsAt);
@@ -89,11 +92,15 @@ function addWithinLimit(list: Placed[], placed: Placed): void {
   if (list.length < limits.placesListedCountMax) list.push(placed);
 }
 
+/**
+ * True if the copy returns to its former node now or keeps waiting for it, and so needs no other
+ * node.
+ */
 function waitsOrReturns(
   draft: PlacementDraft,
   index: IndexColumns,
   at: number,
-  awaited: AwaitedNodes,
+  awaited: MassLossNodes,
 ): boolean {
   const { model, nowMs } = draft;
   const formerNode = int(index.cells, at + currentNodeAt);
@@ -138,8 +145,9 @@ function canReturnNow(draft: PlacementDraft, index: IndexColumns, at: number): b
 }
 
 /**
- * Puts the primary of a new shard on the node with the fewest primaries, among the nodes that are
- * planned for the copies of this shard.
+ * Puts the primary of a new shard on the node with the fewest primaries of this index
+ * (`primariesHere`) and then in total, among the nodes that are planned for the copies of this
+ * shard.
  */
 function choosePrimaryNode(draft: PlacementDraft, index: IndexColumns, primary: number): void {
   const { cells, stride } = index;
@@ -150,13 +158,13 @@ function choosePrimaryNode(draft: PlacementDraft, index: IndexColumns, primary: 
   let best = primary;
   for (let at = begin; at < begin + stride; at += cellWidth) {
     const flags = int(cells, at + flagsAt);
-    const wanted = int(cells, at + plannedNodeAt);
-    if (stateOf(flags) !== cellStates.unassigned || wanted < 0 || at === primary) continue;
+    const planned = int(cells, at + plannedNodeAt);
+    if (stateOf(flags) !== cellStates.unassigned || planned < 0 || at === primary) continue;
     const bestNode = int(cells, best + plannedNodeAt);
     // The counts already include the new primary on its planned node, so it is subtracted there.
     const counted = best === primary ? 1 : 0;
-    const byIndex = int(primariesHere, wanted) - (int(primariesHere, bestNode) - counted);
-    const byTotal = int(primaries, wanted) - (int(primaries, bestNode) - counted);
+    const byIndex = int(primariesHere, planned) - (int(primariesHere, bestNode) - counted);
+    const byTotal = int(primaries, planned) - (int(primaries, bestNode) - counted);
     if (byIndex < 0 || (byIndex === 0 && byTotal < 0)) best = at;
   }
   if (best === primary) return;

@@ -22,7 +22,10 @@ import type {
   WorkloadSummary,
 } from "../view/leader-stats.js";
 
-/** A change of the planner's data. It replaces earlier values of the same object. */
+/**
+ * A change that the allocator sends ("feeds") to the planner. It replaces earlier values of the
+ * same object.
+ */
 export type FeedItem =
   /**
    * Comes before the changes of a state version. Copies that become unassigned in this version
@@ -81,7 +84,6 @@ export type FeedItem =
       readonly isRefused: boolean;
     };
 
-/** A step towards the desired placement. */
 export interface DesiredMove {
   readonly indexName: string;
   readonly shard: number;
@@ -102,7 +104,10 @@ export interface PlanRequest {
   readonly nowMs: number;
   /** If undefined, the plan ignores workloads (search and write time) and earlier moves. */
   readonly workload?: WorkloadSummary | undefined;
-  /** Nodes that were lost at once. Their copies wait for them longer than `delayed_timeout`. */
+  /**
+   * Nodes that were lost at the same time. Their copies wait for them longer than
+   * `delayed_timeout`.
+   */
   readonly massLossNodeIds?: readonly string[];
 }
 
@@ -111,7 +116,7 @@ export interface PlanResult {
   readonly planNo: number;
   /** Newest state version that the planner had when the search started. */
   readonly version: number;
-  /** False if a later result contains more moves. */
+  /** False for an interim result, after which the search continues. */
   readonly isFinal: boolean;
   /** Most important moves first, up to a limit for each kind. */
   readonly moves: readonly DesiredMove[];
@@ -126,8 +131,8 @@ export interface PlanResult {
 }
 
 /**
- * Returns the items that give a new planner the whole state. For a large state, other work should
- * run between the steps.
+ * Returns the items that give a new planner the whole state. For a large state, the caller should
+ * let other work run between the items.
  */
 export function* feedOfState(state: ClusterState, nowMs: number): Generator<FeedItem, undefined> {
   yield { kind: "version", version: state.version, nowMs };
@@ -200,9 +205,9 @@ export interface PlannerPort {
   /** Adds changes, in the order in which they happened. Returns immediately. */
   feed(items: Iterable<FeedItem>): void;
   /**
-   * Creates a plan for all earlier changes. `onResult` is called later, possibly with interim plans
-   * that can be carried out already, and finally with the complete plan. A new request ends the
-   * previous one.
+   * Creates a plan that reflects all changes fed so far. `onResult` is called later, possibly with
+   * interim plans that can be carried out already, and finally with the complete plan. A new
+   * request ends the previous one.
    */
   request(request: PlanRequest, onResult: (result: PlanResult) => void): PlanHandle;
   /** Stops the planner, so that no more callbacks follow. */

@@ -1,7 +1,8 @@
 /**
- * Searches for the desired placement of all copies. The search runs in steps of limited work. At
- * any time, its result is a plan that can be carried out: copies that must leave their node, nodes
- * for unassigned copies, changes of primary roles, and moves that improve the balance.
+ * Searches for the desired placement of all shard copies, each of which is stored as a cell of four
+ * integers at position `at` of `index.cells` (see cells.ts). The search runs in steps of limited
+ * work. At any time, its result is a plan that can be carried out: copies that must leave their
+ * node, nodes for unassigned copies, changes of primary roles, and moves that improve the balance.
  */
 import { assert, assertDefined } from "../../base/assert.js";
 import { planBalancing } from "./balancing.js";
@@ -120,8 +121,8 @@ export class Planner {
   }
 
   /**
-   * Marks the indices with planned or postponed steps, so that later plans skip the others until
-   * they change.
+   * Marks the indices with planned or postponed steps for another check, and lets later plans skip
+   * all other indices until those change.
    */
   #markIndicesToRecheck(draft: PlacementDraft): void {
     for (const index of this.#model.indices) index.needsCheck = false;
@@ -184,13 +185,17 @@ function movesOf(draft: PlacementDraft): DesiredMove[] {
   return listed;
 }
 
-/** Puts the copies whose shards have the fewest other copies first, then the largest copies. */
+/**
+ * Puts the copies whose shards have the fewest other copies (`rank`) first, then the largest
+ * copies.
+ */
 function byRisk(a: Relocation, b: Relocation): number {
   return a.rank - b.rank || b.bytes - a.bytes;
 }
 
 /**
- * Sorts by gain per byte, but the first move to each node comes before the second move to any node.
+ * Sorts by gain (`rank`) per byte, but the first move to each node comes before the second move to
+ * any node.
  */
 function interleaveByTarget(moves: readonly Relocation[]): Relocation[] {
   const best = [...moves].sort((a, b) => b.rank / (b.bytes + 1) - a.rank / (a.bytes + 1));
@@ -299,6 +304,7 @@ export class PlanRunner {
       return;
     }
     this.#delayedItems.push(item);
+    // If too many changes wait, they are applied now, and the next slice restarts the search.
     if (this.#delayedItems.length < limits.untakenItemsCountMax) return;
     this.#endSearch();
     this.#isSearching = true;
@@ -339,7 +345,6 @@ export class PlanRunner {
     return { requestNo: current.requestNo, result };
   }
 
-  /** Returns the plan so far, or undefined if it is empty. */
   interim(): NumberedResult | undefined {
     if (this.#request === undefined || !this.#hasBegun) return undefined;
     const result = this.#planner.result();

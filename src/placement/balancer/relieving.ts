@@ -1,9 +1,10 @@
 /**
  * The fourth phase of a plan moves busy copies away from nodes with a high workload (time spent on
- * searches and writes). A moved shard cannot move again for a long time, so moving its copy off one
- * busy node can prevent moving another copy off a second busy node. Therefore, simulated annealing
- * chooses all moves together. The next phase evens out the numbers of copies again. For node
- * numbers, cells and `at`, see cells.ts.
+ * searches and writes). After a move, a shard "rests" (cannot move again) for a long time, so
+ * moving one of its copies off a busy node can prevent moving another of its copies off a second
+ * busy node. Therefore, simulated annealing chooses all moves together. The next phase evens out
+ * the numbers of copies again. Nodes are given by their numbers, and a shard copy by `at`, the
+ * position of its cell (four integers, see cells.ts) in the array `index.cells`.
  */
 import { assertDefined } from "../../base/assert.js";
 import { createRandom, type Random } from "../../base/random.js";
@@ -16,6 +17,7 @@ import { arrivalRatio, workloadMoveCost } from "./objective.js";
 import type { PlacementDraft } from "./placement-draft.js";
 import type { WorkloadDraft } from "./workload-draft.js";
 
+/** Adds its work to `draft.spent` and yields often, so that the planner can pause the phase. */
 export function* planRelieving(draft: PlacementDraft): Generator<undefined, undefined> {
   const { workloads } = draft;
   if (workloads === undefined) return undefined;
@@ -96,7 +98,7 @@ interface BusyCell {
   readonly workload: number;
 }
 
-/** Returns the busiest copies that may move, by node. Omits copies with the workload 0. */
+/** Returns the busiest copies that may move, by node. */
 function* busiestCells(
   draft: PlacementDraft,
   workloadOf: (index: IndexColumns, at: number, node: number) => number,
@@ -237,21 +239,21 @@ class ReliefSearch {
       copy === undefined || copy.home === to ? [] : [{ copy, to, gain: 0 }],
     );
     for (const { copy } of steps) this.#set(copy.move, undefined, 0);
-    let isComplete = true;
+    let isNoMoveSkipped = true;
     let rank = Infinity;
     for (let count = 0; count < limits.reliefMovesCountMax; count += 1) {
       for (const step of steps) step.gain = this.#gainOf(step.copy, step.to);
       const step = steps.sort((a, b) => a.gain - b.gain).pop();
       if (step === undefined) return;
-      // A move without a gain is useful only with later moves, which relieve its target node. Until
-      // those moves end, the target can be very busy.
+      // A move without a gain only prepares later moves, which relieve its target node. Until those
+      // moves end, the workload of the target can reach `peak`.
       const peak = this.#relativeWorkloadOf(step.to) + step.copy.workload;
       rank = Math.min(
         rank,
         Math.max(...[step, ...steps].map(({ copy }) => this.#relativeWorkloadOf(copy.home))),
       );
       const isUrgent = rank > limits.urgentWorkloadRatio;
-      const mayPrepare = isComplete && (isUrgent || peak <= limits.trimmedWorkloadRatio);
+      const mayPrepare = isNoMoveSkipped && (isUrgent || peak <= limits.trimmedWorkloadRatio);
       if (step.gain <= 0 && !mayPrepare) return;
       const { index, at } = step.copy.cell;
       const node = this.#nodes[step.to] ?? -1;
@@ -260,7 +262,7 @@ class ReliefSearch {
       if (draft.mayCome(at, node)) {
         this.#set(step.copy.move, step.copy, step.to);
         draft.relocate(at, node, { cause: "load", rank });
-      } else isComplete = false;
+      } else isNoMoveSkipped = false;
     }
   }
 
@@ -289,6 +291,7 @@ class ReliefSearch {
     const copy = pick(random, this.#copies);
     const to = random.uint32() % 8 === 0 ? copy.home : random.uint32() % this.#nodes.length;
     if (copy.mayCome[to] === 0) return;
+    // Annealing accepts a random increase of the cost, whose mean is `temperature`.
     const costMax = this.#cost - temperature * Math.log((1 + random.uint32()) / 2 ** 32);
     const { copy: movedBefore, to: toBefore } = copy.move;
     const from = movedBefore === copy ? toBefore : copy.home;

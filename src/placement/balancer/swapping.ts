@@ -2,8 +2,9 @@
  * The third phase of a plan changes primary roles, which copies no data. It spreads the primaries
  * of each index evenly, and breaks ties by the total primaries of the nodes. If node A has too many
  * primaries and shares no shard with node C, which has too few, a chain of role changes can help: A
- * hands a role to B, and B hands another to C. Only in-sync replicas become primaries. For node
- * numbers, cells and `at`, see cells.ts.
+ * hands a role to B, and B hands another to C. Only in-sync replicas become primaries. Nodes are
+ * given by their numbers, and a shard copy by `at`, the position of its cell (four integers, see
+ * cells.ts) in the array `index.cells`.
  */
 import { assert } from "../../base/assert.js";
 import {
@@ -21,12 +22,13 @@ import type { IndexColumns } from "./index-columns.js";
 import { limits } from "../limits.js";
 import type { PlacementDraft } from "./placement-draft.js";
 
+/** Adds its work to `draft.spent` and yields often, so that the planner can pause the phase. */
 export function* planSwapping(draft: PlacementDraft): Generator<undefined, undefined> {
   if (!draft.mayBalance) return undefined;
   const graph = new RoleGraph(draft);
   let totals = totalsOf(draft);
   let swapsCount = draft.swaps.length;
-  let unitsLeft = limits.evenTotalsUnitsCountMax;
+  let visitsLeftForTotals = limits.evenTotalsUnitsCountMax;
   for (const index of draft.model.indices) {
     draft.spent += 1;
     if (draft.swaps.length >= limits.swapsPerPlanCountMax) return undefined;
@@ -42,9 +44,9 @@ export function* planSwapping(draft: PlacementDraft): Generator<undefined, undef
     if (giversOf(draft, bounds).length === 0) continue;
     handOverDirectly(draft, index, bounds);
     yield;
-    const evensTotals = totals.givers.length > 0 && unitsLeft > 0;
+    const evensTotals = totals.givers.length > 0 && visitsLeftForTotals > 0;
     if (draft.mostPrimariesHere < bounds.crowded && !evensTotals) continue;
-    unitsLeft -= index.cells.length / cellWidth;
+    visitsLeftForTotals -= index.cells.length / cellWidth;
     graph.load(index);
     yield* handOverByChains(draft, graph, { ...bounds, evensTotals });
     yield;
@@ -84,7 +86,7 @@ function mayHandOver(draft: PlacementDraft, index: IndexColumns): boolean {
 interface Totals {
   /** Minimum difference between the total primaries of two nodes that justifies a role change. */
   readonly gapMin: number;
-  /** Number of primaries at which a node differs by `gapMin` from the node with the fewest. */
+  /** Total at which a node has too many primaries: the lowest total of any node plus `gapMin`. */
   readonly many: number;
   readonly givers: readonly number[];
 }
@@ -123,8 +125,8 @@ function fewestIndexPrimaries(draft: PlacementDraft, { cells }: IndexColumns): n
 }
 
 /**
- * A node gives up primary roles if it has at least `crowded` primaries of the current index, or at
- * least `totals.many` primaries of all indices.
+ * A node gives up primary roles if it has at least `crowded` primaries of the current index
+ * (`primariesHere`), or at least `totals.many` primaries of all indices (`primaries`).
  */
 interface GiverBounds {
   readonly crowded: number;
@@ -186,6 +188,8 @@ function replicaToPromote(
     const here = int(primariesHere, node);
     if (here >= best) continue;
     const gap = int(primaries, giver) - int(primaries, node);
+    // With a difference of one, the index stays equally uneven, so only the totals can justify the
+    // change.
     if (here === int(primariesHere, giver) - 1 && gap < gapMin) continue;
     best = here;
     found = at;
@@ -272,7 +276,7 @@ class RoleGraph {
    * Returns false if no chain reaches such a node.
    */
   handOver(from: number, gapMin: number | "index"): boolean {
-    const end = this.#findChain(from, gapMin);
+    const end = this.#findEndOfShortestChain(from, gapMin);
     if (end < 0) return false;
     const index = this.#loadedIndex();
     for (let node = end; node !== from;) {
@@ -285,8 +289,7 @@ class RoleGraph {
     return true;
   }
 
-  /** Returns the last node of the shortest chain, or -1. */
-  #findChain(from: number, gapMin: number | "index"): number {
+  #findEndOfShortestChain(from: number, gapMin: number | "index"): number {
     const index = this.#loadedIndex();
     this.#searchNo += 1;
     this.#seenInSearch[from] = this.#searchNo;

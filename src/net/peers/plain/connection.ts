@@ -1,6 +1,7 @@
 /**
- * One side of a plain connection (see link.ts). It batches outgoing records into frames and decodes
- * incoming ones. Invalid data closes the connection.
+ * One side of a plain connection, which links two members without gRPC (see link.ts). It batches
+ * outgoing records (Raft messages, forwarded proposals, their results and keepalives) into frames
+ * and decodes incoming ones. Invalid data closes the connection.
  */
 import type { Duplex } from "node:stream";
 import { crc32 } from "node:zlib";
@@ -20,12 +21,10 @@ import {
 
 export type ForwardRecord = Extract<PlainRecord, { kind: "forward" | "forwardResult" }>;
 
-/** Methods throw an error to reject an unexpected record. */
+/** Methods throw a MasterError `invalid_argument` to reject an unexpected record. */
 export interface ConnectionEvents {
-  /** @throws MasterError `invalid_argument` */
   onAlive(): void;
   onMessages(messages: readonly Message[]): void;
-  /** @throws MasterError `invalid_argument` */
   onForwardRecord(record: ForwardRecord): void;
   /**
    * The connection has ended, but not by `close`. `isFault` is true if the other side has sent
@@ -38,10 +37,10 @@ export class PlainConnection {
   readonly #socket: Duplex;
   readonly #ends: Ends;
   readonly #events: ConnectionEvents;
-  readonly #cutter = new PlainFrameSplitter();
+  readonly #splitter = new PlainFrameSplitter();
   #records: PlainRecord[] = [];
   #recordsBytes = 0;
-  #isFlushDue = false;
+  #isCallbackFlushDue = false;
   #isIterationFlushDue = false;
   #isClosed = false;
 
@@ -72,8 +71,8 @@ export class PlainConnection {
   /** Sends a record after the current callback, together with others. */
   send(record: PlainRecord): void {
     this.#add(record);
-    if (this.#isFlushDue) return;
-    this.#isFlushDue = true;
+    if (this.#isCallbackFlushDue) return;
+    this.#isCallbackFlushDue = true;
     process.nextTick(this.#onCallbackEnd);
   }
 
@@ -85,7 +84,7 @@ export class PlainConnection {
 
   /**
    * Sends a record at the end of the current iteration of the event loop. Proposals come from many
-   * clients in separate callbacks, and so share a write.
+   * clients in separate callbacks, and this delay lets them share one write.
    */
   sendWithOthers(record: PlainRecord): void {
     this.#add(record);
@@ -94,7 +93,6 @@ export class PlainConnection {
     setImmediate(this.#onIterationEnd);
   }
 
-  /** Does not call `onEnd`. */
   close(): void {
     if (this.#isClosed) return;
     this.#flush();
@@ -107,7 +105,7 @@ export class PlainConnection {
   }
 
   readonly #onCallbackEnd = (): void => {
-    this.#isFlushDue = false;
+    this.#isCallbackFlushDue = false;
     this.#flush();
   };
 
@@ -137,7 +135,7 @@ export class PlainConnection {
     if (this.#isClosed) return;
     try {
       const messages: Message[] = [];
-      for (const body of this.#cutter.push(chunk)) {
+      for (const body of this.#splitter.push(chunk)) {
         for (const record of decodeBody(body, this.#ends)) this.#dispatch(record, messages);
       }
       if (messages.length > 0) this.#events.onMessages(messages);
@@ -171,7 +169,7 @@ export class PlainConnection {
   }
 }
 
-/** Splits received bytes into frames. Copies only the frames that span several reads. */
+/** Copies only the frames that span several reads. */
 export class PlainFrameSplitter {
   readonly #head = Buffer.alloc(frameHeadBytes);
   #headFilled = 0;
@@ -194,7 +192,7 @@ export class PlainFrameSplitter {
       }
       const length = this.#length();
       if (this.#body === undefined && chunk.length - at >= length) {
-        bodies.push(this.#checked(chunk.subarray(at, at + length)));
+        bodies.push(this.#finishFrame(chunk.subarray(at, at + length)));
         at += length;
         continue;
       }
@@ -202,7 +200,7 @@ export class PlainFrameSplitter {
       const taken = chunk.copy(this.#body, this.#bodyFilled, at);
       this.#bodyFilled += taken;
       at += taken;
-      if (this.#bodyFilled === length) bodies.push(this.#checked(this.#body));
+      if (this.#bodyFilled === length) bodies.push(this.#finishFrame(this.#body));
     }
     return bodies;
   }
@@ -213,7 +211,7 @@ export class PlainFrameSplitter {
     return length;
   }
 
-  #checked(body: Buffer): Buffer {
+  #finishFrame(body: Buffer): Buffer {
     this.#headFilled = 0;
     this.#body = undefined;
     this.#bodyFilled = 0;

@@ -2,8 +2,9 @@
  * The sending side of a plain connection: a TCP or TLS connection that carries Raft messages and
  * proposals to a peer in a compact binary format, without gRPC.
  *
- * It belongs to a gRPC stream that the peer has accepted. If the plain connection fails, messages
- * use gRPC until it is open again. Only the gRPC stream shows whether the peer is lost.
+ * Each plain connection belongs to a gRPC stream that the peer has accepted, and on which the peer
+ * has sent the token for it (the invitation). If the plain connection fails, messages use gRPC
+ * until the plain connection is open again. Only the gRPC stream shows whether the peer is lost.
  */
 import { connect } from "node:net";
 
@@ -61,7 +62,7 @@ export class PlainLink {
   /** Timeout of a connection attempt or of a silent connection, or delay until the next attempt. */
   #timer: TimerHandle | undefined;
   #failuresCount = 0;
-  #forwardId = 0;
+  #lastForwardId = 0;
   readonly #forwards = new Map<number, WaitingForward>();
 
   constructor(invitation: PlainInvitation, deps: PlainLinkDeps) {
@@ -85,7 +86,7 @@ export class PlainLink {
       { from: ends.to, to: ends.from },
       {
         onAlive: () => {
-          this.#onAlive(connection);
+          this.#onKeepalive(connection);
         },
         onMessages: () => {
           throw malformed("kind", "a message");
@@ -119,15 +120,15 @@ export class PlainLink {
     return "taken";
   }
 
-  /** Returns undefined if the proposal must use gRPC. */
+  /** Forwards a proposal to the leader, or returns undefined if the proposal must use gRPC. */
   forward(request: ForwardRequest, timeoutMs: number): Promise<ForwardResult> | undefined {
     const state = this.#state;
     if (state.kind !== "up" || state.connection.isFull) return undefined;
     if (this.#forwards.size >= plainForwardsMax) return undefined;
     return new Promise((resolve, reject) => {
       checkNumbers(request);
-      this.#forwardId += 1;
-      const id = this.#forwardId;
+      this.#lastForwardId += 1;
+      const id = this.#lastForwardId;
       const timer = this.#clock.after(timeoutMs, () => {
         this.#forwards.delete(id);
         reject(unanswered("the request timed out"));
@@ -144,7 +145,7 @@ export class PlainLink {
     if (state.kind !== "down") state.connection.close();
   }
 
-  #onAlive(connection: PlainConnection): void {
+  #onKeepalive(connection: PlainConnection): void {
     if (this.#state.kind === "opening") {
       this.#state = { kind: "up", connection, sinceMs: this.#clock.monotonicMs() };
       this.#log.debug({ event: "peer-plain-connected" }, "opened a plain connection to a peer");

@@ -1,8 +1,8 @@
 /**
- * The binary format of plain connections between members (see link.ts). A frame has the length and
- * the CRC-32 of its body, then the body with one or more records. A record has its kind, a flag and
- * four numbers, then parts of variable length. All numbers are little-endian. Records do not
- * contain the sender and the receiver, because the connection identifies both.
+ * The binary format of plain connections, which link members without gRPC (see link.ts). A frame
+ * has the length and the CRC-32 of its body, then the body with one or more records. A record has
+ * its kind, a flag and four numbers, then parts of variable length. All numbers are little-endian.
+ * Records do not contain the sender and the receiver, because the connection identifies both.
  */
 import { crc32 } from "node:zlib";
 
@@ -46,16 +46,17 @@ const kindCodes: Readonly<Record<PlainRecord["kind"], number>> = {
   forwardResult: 33,
   alive: 34,
 };
-const kinds: readonly (PlainRecord["kind"] | undefined)[] = (() => {
+const kindsByCode: readonly (PlainRecord["kind"] | undefined)[] = (() => {
   const byCode = new Array<PlainRecord["kind"] | undefined>(256).fill(undefined);
   for (const [kind, code] of Object.entries(kindCodes)) byCode[code] = kind as PlainRecord["kind"];
   return byCode;
 })();
 
+/** Size of the fixed part of a record: kind, flag and four numbers. */
 const recordBytes = 2 + 4 * 8;
 const entryHeadBytes = 8 + 1 + 4;
 const wordRange = 2 ** 32;
-const highWordMax = 2 ** 21;
+const safeHighWordEnd = 2 ** 21;
 
 export function isPlain(message: Message, self: MemberId): message is PlainMessage {
   if (message.kind === "snapshot") return false;
@@ -274,7 +275,7 @@ class Reader {
 
   head(): void {
     const code = this.byte("kind");
-    const kind = kinds[code];
+    const kind = kindsByCode[code];
     if (kind === undefined) throw malformed("kind", code);
     this.kind = kind;
     this.flag = this.bit("flag");
@@ -287,7 +288,7 @@ class Reader {
   number(field: string): number {
     const at = this.#take(8, field);
     const high = this.#view.getUint32(at + 4, true);
-    if (high >= highWordMax) throw malformed(field, high);
+    if (high >= safeHighWordEnd) throw malformed(field, high);
     return high * wordRange + this.#view.getUint32(at, true);
   }
 
@@ -407,16 +408,19 @@ export const plainVersion = 1;
 export const plainTokenKey = "quidditch-plain-token";
 export const plainVersionKey = "quidditch-plain-version";
 
-/** HTTP/2 starts with "P", and HTTP/1 with a byte below 128. */
+/**
+ * Distinguishes a plain connection from HTTP/2, which starts with "P", and from HTTP/1, which
+ * starts with a byte below 128.
+ */
 export const plainFirstByte = 0xd1;
 export const tokenBytes = 16;
-/** Size of the opening of a connection: `plainFirstByte`, "QD", the version, and the token. */
+/**
+ * Size of the opening, the first bytes of a connection: `plainFirstByte`, "QD", the version, and
+ * the token.
+ */
 export const openingBytes: number = 4 + tokenBytes;
 
-/**
- * Encodes the first bytes of a plain connection: a byte that HTTP/2 never starts with, the version,
- * and the token. The receiver responds with an `alive` record, or closes the connection.
- */
+/** The receiver responds to the opening with an `alive` record, or closes the connection. */
 export function encodeOpening(token: string): Buffer {
   const opening = Buffer.from([plainFirstByte, 0x51, 0x44, plainVersion]);
   const bytes = Buffer.concat([opening, Buffer.from(token, "hex")]);

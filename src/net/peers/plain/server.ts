@@ -1,4 +1,7 @@
-/** The receiving side of plain connections (see link.ts). They share port 9300 with gRPC. */
+/**
+ * The receiving side of plain connections, which carry Raft messages and proposals between members
+ * without gRPC (see link.ts). They share port 9300 with gRPC.
+ */
 import { randomBytes } from "node:crypto";
 import type { Duplex } from "node:stream";
 
@@ -51,11 +54,11 @@ export class SharedPortServer extends Server {
   #routeByFirstByte(socket: Duplex, injector: Injector): void {
     let opening: Buffer = Buffer.alloc(0);
     const onError = (): void => undefined;
-    const settle = (): void => {
+    const stopRouting = (): void => {
       timer.cancel();
       this.#unrouted.delete(socket);
       socket.off("readable", onReadable);
-      socket.off("close", settle);
+      socket.off("close", stopRouting);
       socket.off("error", onError);
     };
     const onReadable = (): void => {
@@ -63,7 +66,7 @@ export class SharedPortServer extends Server {
       if (chunk === null) return;
       opening = Buffer.concat([opening, chunk]);
       if (opening[0] === plainFirstByte && opening.length < openingBytes) return;
-      settle();
+      stopRouting();
       if (opening[0] !== plainFirstByte) {
         socket.unshift(opening);
         injector.injectConnection(socket);
@@ -80,7 +83,7 @@ export class SharedPortServer extends Server {
     const timer = this.#clock.after(openingBytesTimeoutMs, () => socket.destroy());
     this.#unrouted.add(socket);
     socket.on("readable", onReadable);
-    socket.on("close", settle);
+    socket.on("close", stopRouting);
     socket.on("error", onError);
   }
 }
@@ -140,16 +143,16 @@ interface ServedDeps {
 }
 
 /**
- * The sender of an accepted proposal waits until the proposal is applied, and not for the response.
- * So these responses are delayed by a few milliseconds and sent together. A rejection is sent
- * immediately.
+ * A member that forwards a proposal waits until the proposal is applied, and not for the
+ * confirmation that it was accepted. So confirmations are delayed by a few milliseconds and sent
+ * together. A rejection is sent immediately.
  */
 class ServedConnection {
   readonly #deps: ServedDeps;
   readonly #connection: PlainConnection;
-  #accepted: ForwardRecord[] = [];
-  #confirmation: TimerHandle | undefined;
-  #keepalive: TimerHandle | undefined;
+  #unsentConfirmations: ForwardRecord[] = [];
+  #confirmationTimer: TimerHandle | undefined;
+  #keepaliveTimer: TimerHandle | undefined;
 
   constructor(socket: Duplex, ends: Ends, deps: ServedDeps) {
     this.#deps = deps;
@@ -180,7 +183,7 @@ class ServedConnection {
 
   #keepAlive(): void {
     this.#connection.send({ kind: "alive" });
-    this.#keepalive = this.#deps.clock.after(peerKeepaliveIntervalMs, () => {
+    this.#keepaliveTimer = this.#deps.clock.after(peerKeepaliveIntervalMs, () => {
       this.#keepAlive();
     });
   }
@@ -195,24 +198,25 @@ class ServedConnection {
         else this.#connection.send(answer);
       },
       (thrown: unknown) => {
-        // The sender treats the results of its waiting proposals as unknown.
+        // When the connection ends, the sender treats the results of its waiting proposals as
+        // unknown.
         this.#connection.abort(MasterError.from(thrown).message);
       },
     );
   }
 
   #confirmLater(answer: ForwardRecord): void {
-    this.#accepted.push(answer);
-    this.#confirmation ??= this.#deps.clock.after(confirmationDelayMs, () => {
-      this.#confirmation = undefined;
-      const accepted = this.#accepted;
-      this.#accepted = [];
+    this.#unsentConfirmations.push(answer);
+    this.#confirmationTimer ??= this.#deps.clock.after(confirmationDelayMs, () => {
+      this.#confirmationTimer = undefined;
+      const accepted = this.#unsentConfirmations;
+      this.#unsentConfirmations = [];
       for (const one of accepted) this.#connection.send(one);
     });
   }
 
   #cancelTimers(): void {
-    this.#confirmation?.cancel();
-    this.#keepalive?.cancel();
+    this.#confirmationTimer?.cancel();
+    this.#keepaliveTimer?.cancel();
   }
 }
