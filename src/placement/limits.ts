@@ -1,7 +1,9 @@
 /**
  * Limits and constants of shard placement, for the allocator (placing/), which assigns copies to
  * nodes in short runs, and the planner (balancer/), which searches for a plan: the steps to the
- * desired placement. They do not affect the replicated log, so they may differ between releases.
+ * desired placement. In the names, a `unit` is a measure of work, and `supposed` and `rehearsed`
+ * refer to simulations. The limits do not affect the replicated log, so they may differ between
+ * releases.
  */
 import { assert } from "../base/assert.js";
 
@@ -15,19 +17,19 @@ export const limits = {
   /** At this CPU usage, a node gets new copies only if no less busy node may have them. */
   hotCpuPercentMin: 90,
   /**
-   * `hotCpuPercentMin` applies only if the mean CPU usage of the nodes for an index is below this
-   * value.
+   * `hotCpuPercentMin` applies only if the mean CPU usage of the nodes that an index may use is
+   * below this value.
    */
   calmCpuPercentMax: 70,
   /**
    * Minimum workload (search and write time) of a busy node, equal to half of one thread's time.
-   * Below it, no copy moves for load.
+   * Below this value, no copy moves because of its workload.
    */
   busyMsPerSecMin: 500,
   /** Copies leave a node above this multiple of the mean workload of its tier. */
   highWorkloadRatio: 1.2,
   /**
-   * A node can receive busy copies up to this multiple of the mean. It is below
+   * A node can receive busy copies up to this multiple of the mean. The value is below
    * `highWorkloadRatio`, so that noise does not cause moves.
    */
   fairWorkloadRatio: 1.1,
@@ -75,17 +77,22 @@ export const limits = {
    * unknown.
    */
   newIndexRestMs: 600_000,
-  /** Limits of the search in relieving.ts: nodes, copies per node, and resulting moves. */
+  /**
+   * Limits of the search for moves that relieve busy nodes (balancer/relieving.ts): nodes, copies
+   * per node, and resulting moves.
+   */
   reliefNodesCountMax: 96,
   reliefCopiesCountMax: 16,
   reliefMovesCountMax: 128,
   /**
-   * Random trials of that search: for each pair of copy and node, and in total. The maximum total
-   * takes about 30 ms.
+   * Random trials of the search for relief: for each pair of copy and node, and in total. The
+   * maximum total takes about 30 ms.
    */
   reliefTrialsPerPairCount: 40,
   reliefTrialsCountMax: 200_000,
-  /** Number of steps in which the annealing temperature falls. */
+  /**
+   * Number of steps in which the search for relief (simulated annealing) lowers its temperature.
+   */
   reliefRoundsCount: 50,
   /** Maximum number of copies of an index that are placed by the log entry that creates it. */
   copiesPlacedAtCreationCountMax: 200,
@@ -171,15 +178,18 @@ export const limits = {
   restartSearchStepsCountMax: 1_000_000,
   /** Visits of a copy or node between two checks of the clock. This takes less than 1 ms. */
   unitsPerCheckCount: 20_000,
-  /** Visits of a copy or node per slice if the planner shares its thread. This takes about 2 ms. */
+  /**
+   * Visits of a copy or node per slice (work without a pause) if the planner shares its thread.
+   * This takes about 2 ms.
+   */
   unitsPerSliceCount: 60_000,
   /**
-   * Number of slices after which a planner that shares its thread returns its first interim plan.
+   * Number of slices after which a planner that shares its thread returns its first interim plan:
+   * the best result so far of a search that continues.
    */
   interimAfterSlicesCount: 25,
   /** Time after which a planner in its own thread returns its first interim plan. */
   interimAfterMs: 40,
-  /** Factor by which the time between interim plans grows. */
   interimGrowthRatio: 3,
   /**
    * Maximum number of changes that wait for the end of a search. At this limit, the planner applies
@@ -201,7 +211,6 @@ export const limits = {
    * loop.
    */
   packedCopiesPerSliceCountMax: 4_000,
-  /** Maximum number of moves that are unpacked in one iteration of the event loop. */
   unpackedMovesPerSliceCountMax: 4_000,
   /** Maximum number of moves per cause in one plan. The next plan contains the others. */
   relocationsListedCountMax: 50_000,
@@ -210,7 +219,6 @@ export const limits = {
    * multiple of the index's number of copies.
    */
   nodesPerCopyCountMax: 2,
-  /** Maximum number of passes over all indices in one plan. */
   passesPerPlanCountMax: 64,
   swapsPerPlanCountMax: 10_000,
   /**

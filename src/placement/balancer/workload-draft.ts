@@ -1,7 +1,8 @@
 /**
  * Tracks the workload (search and write time) of each node while the planner adds steps, and
- * rejects steps that would overload a node. Workloads are in milliseconds per second. For node
- * numbers and `at`, see cells.ts.
+ * rejects steps that would overload a node. Workloads are in milliseconds per second. Nodes are
+ * given by number, and `at` is the position of a copy's record (its cell) in `index.cells`. A copy
+ * is busy if its workload is large enough to matter in its storage tier.
  */
 import { limits } from "../limits.js";
 import { fairWorkload, highWorkload } from "../rules/workload.js";
@@ -16,13 +17,17 @@ export class WorkloadDraft {
   readonly summary: WorkloadSummary;
   /** Nodes that report workloads and take part in balancing. */
   readonly nodes: readonly number[];
-  /** Indices with copies that may become movable later, even if the state does not change. */
+  /**
+   * Indices for which a check in this class rejected a step that may be allowed later, even if the
+   * state does not change.
+   */
   readonly postponed: Set<IndexColumns> = new Set<IndexColumns>();
   /**
    * While true, busy copies do not move to even out the numbers of copies, because a moved shard
    * cannot move again for a long time, even if its node becomes too busy.
    */
   sparesBusyCopies = true;
+  /** True if `sparesBusyCopies` has prevented a move, so that a second run without it may help. */
   hasSparedCopies = false;
   readonly #ofNode: Float64Array;
   readonly #tierOf: Int32Array;
@@ -63,12 +68,12 @@ export class WorkloadDraft {
     return this.ofNode(node) > highWorkload(this.meanAt(node));
   }
 
-  /** Returns the highest workload that a move from this node may cause on another one. */
+  /** Returns the highest workload that the target of a move from `source` may have afterwards. */
   #ceilingFor(source: number): number {
     return this.ofNode(source) - limits.workloadGainRatioMin * this.meanAt(source);
   }
 
-  /** Returns the workload of a copy, or 0 if it is too small to matter in the tier of the node. */
+  /** Returns the workload of a copy, or 0 if the copy is not busy in the tier of the node. */
   ofBusyCopy(index: IndexColumns, at: number, node: number): number {
     if (!index.hasWorkloads) return 0;
     const workload = copyWorkload(index, at);
@@ -111,8 +116,9 @@ export class WorkloadDraft {
       this.hasSparedCopies = true;
       return true;
     }
-    const isRefill = this.isHigh(node) && copyWorkload(index, at) > 0;
-    if (!isRefill && this.excess(node, workload) === 0) return false;
+    const burdensHighNode = this.isHigh(node) && copyWorkload(index, at) > 0;
+    if (!burdensHighNode && this.excess(node, workload) === 0) return false;
+    // The move is still allowed if the target stays clearly less busy than the source is now.
     if (this.ofNode(node) + workload <= this.#ceilingFor(int(index.cells, at + plannedNodeAt)))
       return false;
     this.postponed.add(index);
@@ -127,7 +133,10 @@ export class WorkloadDraft {
     return true;
   }
 
-  /** Returns true if a copy of the shard moved recently. With `toNode`, only moves to it count. */
+  /**
+   * Returns true if a copy of the shard moved recently, so that the shard must not move yet. If
+   * `toNode` is given, moves to other nodes are ignored.
+   */
   rests(index: IndexColumns, shard: number, toNode?: string): boolean {
     return this.#postpones(index, index.movedAtMs(shard, toNode) + limits.movedShardRestMs);
   }
@@ -137,7 +146,10 @@ export class WorkloadDraft {
     return this.#postpones(index, index.createdAtMs + limits.newIndexRestMs);
   }
 
-  /** Moves the workload of a copy to a node, and must be called before the cell gets that node. */
+  /**
+   * Moves the workload of a copy to node `to`, and must be called before the copy's planned node is
+   * changed.
+   */
   move(index: IndexColumns, at: number, to: number): void {
     this.#shift(copyWorkload(index, at), int(index.cells, at + plannedNodeAt), to);
   }

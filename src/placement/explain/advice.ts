@@ -1,8 +1,8 @@
 /**
  * Gives the advice of `shard explain`: finds the smallest set of changes that lets a copy be
  * placed, and tests it in a simulation with the rules of the allocator, which assigns copies to
- * nodes. Sets with fewer changes come first, then those with less effort. Data loss is the last
- * resort. The operator decides whether to make the changes.
+ * nodes. It prefers sets with fewer changes, then those with less effort for the operator. Data
+ * loss is the last resort.
  */
 import {
   attempt,
@@ -24,7 +24,7 @@ import { primaryOf, type ShardCopy } from "../../state/model.js";
 
 export type Advice =
   | { readonly kind: "nothing_to_do"; readonly slot: number; readonly text: string }
-  /** The allocator will place the copy without a change. `why` contains the reason for the wait. */
+  /** The allocator will place the copy without a change. */
   | {
       readonly kind: "will_be_assigned";
       readonly slot: number;
@@ -102,6 +102,7 @@ function* adviseCopy(question: CopyQuestion): Steps<Advice> {
     return { kind: "nothing_to_do", slot, text: nothingToDoText(copy) };
   }
   const ref: CopyRef = { indexName: index.name, shard: shard.number, slot };
+  // `rivals`: the simulation places other unassigned copies before this one.
   const trial: Trial = { view, leaderStats, ref, rivals: "before" };
   const unchanged = yield* attempt(trial, []);
   const place = unchanged.simulation.view.place(question.key);
@@ -110,9 +111,9 @@ function* adviseCopy(question: CopyQuestion): Steps<Advice> {
     return willBeAssigned(question, step, unchanged);
   }
   const why = step.kind === "wait" ? step.why : (unchanged.why ?? yes);
-  const first = yield* changesForPrimary(question, primary);
-  if (first.kind === "cannot") return { ...first, slot };
-  const fix = yield* findFix(trial, question, first.changes);
+  const forPrimary = yield* changesForPrimary(question, primary);
+  if (forPrimary.kind === "cannot") return { ...forPrimary, slot };
+  const fix = yield* findFix(trial, question, forPrimary.changes);
   if (fix === undefined) return cannot(question, why);
   return {
     kind: "fix",

@@ -1,6 +1,6 @@
 /**
- * Defines the changes by which an operator can get a copy placed. Converts each into a command, a
- * simulation step or text.
+ * Defines the changes, such as a setting or a new node, by which an operator can get a shard copy
+ * placed on a node.
  */
 import { assertNever } from "../../base/assert.js";
 import type { Command } from "../../state/commands.js";
@@ -16,6 +16,7 @@ import type { Simulation } from "./simulation.js";
 
 export type Change =
   | { readonly kind: "retry" }
+  /** Cancel an intent: an operator's request to drain, exclude, restart or replace the node. */
   | { readonly kind: "clear_intent"; readonly nodeId: string; readonly intent: NodeIntentKind }
   | {
       readonly kind: "setting";
@@ -23,7 +24,7 @@ export type Change =
       readonly key: string;
       /** Current value, or undefined if the default applies. */
       readonly from: string | undefined;
-      /** New value. Null removes the setting. */
+      /** Null removes the setting. */
       readonly to: string | null;
     }
   /** Restart the node with a higher `max_shards`. For `to`, 0 means no limit. */
@@ -124,7 +125,7 @@ export function commandOf(
   }
 }
 
-/** Applies a change to a simulation. Returns false if it is impossible or rejected. */
+/** Applies a change to a simulation. Returns false if the change is impossible or rejected. */
 export function suppose(
   simulation: Simulation,
   change: Change,

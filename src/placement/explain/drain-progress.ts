@@ -1,6 +1,7 @@
 /**
- * Reports the progress of a drain: the copies that are moving, waiting or stuck. A copy is stuck if
- * no node could take it even if all running recoveries had ended.
+ * Reports the progress of a drain, which moves all shard copies off a node: the copies that are
+ * moving, waiting or stuck. A copy is stuck if no node could take it even if all running recoveries
+ * had ended.
  */
 import { compareStrings } from "../../base/sorted.js";
 import { isActive, primaryOf, type CopyRole, type NodeIntent } from "../../state/model.js";
@@ -47,7 +48,6 @@ export interface DrainProgress {
   /** From 0 to 1. By bytes if they are known, else by copies. */
   readonly fractionDone: number;
   readonly movingNow: number;
-  /** Number of waiting copies by reason. */
   readonly waiting: Readonly<Partial<Record<DeciderCode, number>>>;
   readonly waitingCount: number;
   /** The first few stuck copies, those with the fewest other copies first. */
@@ -63,8 +63,9 @@ export interface DrainProgress {
 }
 
 /**
- * Checks the copies that are on the node when the generator starts. Other work can run between the
- * steps, each of which checks at most one copy in the current state.
+ * Checks the copies that are on the drained node when the generator starts, where `intent` is the
+ * operator's request for the drain. Other work can run between the steps, each of which checks at
+ * most one copy in the current state.
  */
 export function* checkDrainInSteps(
   view: ClusterView,
@@ -248,10 +249,7 @@ function leavingOf({ index, shard, copy, key, leaderStats }: CopyQuestion): Leav
   };
 }
 
-/**
- * Sorts copies by the number of other copies of their shard, fewest first. Among equals, larger
- * copies come first, because they take longest to move.
- */
+/** At equal risk, larger copies come first, because they take longest to move. */
 function compareRisk(a: LeavingCopy, b: LeavingCopy): number {
   return (
     a.otherCopies - b.otherCopies ||

@@ -1,7 +1,8 @@
 /**
  * Explains the copies of a shard for `shard explain`: the decisions of all rules about all nodes,
- * the weights of the nodes, and the next step of the allocator. It uses the rules and weights of
- * the allocator. Moves that improve the balance come from the current plan of the leader.
+ * the figures by which nodes are compared (their weights), and the next step of the allocator,
+ * which assigns copies to nodes. It calls the same rules and cost functions as the allocator. Moves
+ * that improve the balance come from the current plan of the leader.
  */
 import { compareStrings } from "../../base/sorted.js";
 import { primaryOf, type ShardCopy, type ShardRecord } from "../../state/model.js";
@@ -97,10 +98,7 @@ export interface CopyExplanation {
   /** Decision about staying on the node, or undefined if the copy is unassigned. */
   readonly remain: Decision | undefined;
   readonly next: NextStep;
-  /**
-   * The node of the copy, then its target, then the other nodes by cost. The list has at most
-   * {@link ExplainOptions.nodesMax} entries.
-   */
+  /** The node of the copy, then its target, then the other nodes by cost. */
   readonly nodes: readonly NodeExplanation[];
   readonly nodesCount: number;
 }
@@ -170,8 +168,8 @@ export function nextStep(question: CopyQuestion): NextStep {
     case "STARTED": {
       const remain = remainOf(question);
       if (remain?.verdict === "no") return leaveStep(question, remain);
-      const rest = decideMoveCooldown(question);
-      return { kind: "stay", why: rest === yes ? decideRebalance(question) : rest };
+      const cooldown = decideMoveCooldown(question);
+      return { kind: "stay", why: cooldown === yes ? decideRebalance(question) : cooldown };
     }
   }
 }
@@ -225,8 +223,8 @@ function leaveStep(question: CopyQuestion, remain: Decision): NextStep {
 }
 
 /**
- * Combines the step that the rules require with the move that the planner has chosen, which
- * provides the target node.
+ * Combines the step that the rules require with the planner's move for the copy, whose target node
+ * has priority.
  */
 function withPlan(step: NextStep, planned: NextStep | undefined): NextStep {
   if (planned?.kind !== "move") return step;
@@ -260,6 +258,7 @@ function explainNodes(question: CopyQuestion, next: NextStep): (() => NodeExplan
     .sort((a, b) => a.cost - b.cost || compareStrings(a.node.nodeId, b.node.nodeId));
   const ranked = costs.map(({ node, cost }, position) => {
     const { nodeId } = node;
+    // Negative positions sort the node of the copy first, and its target second.
     const place = nodeId === copy.nodeId ? -2 : nodeId === target ? -1 : position;
     const explain = (): NodeExplanation => {
       const nodeQuestion: NodeQuestion = { ...question, node };

@@ -23,7 +23,10 @@ export interface Fix {
   readonly nodeId: string;
 }
 
-/** Returns the smallest set of changes that contains `first`, or undefined. */
+/**
+ * Returns the smallest set of changes that places the copy and includes the changes in `first`, or
+ * undefined if none is found.
+ */
 export function* findFix(
   trial: Trial,
   question: CopyQuestion,
@@ -48,6 +51,7 @@ export function* findFix(
 interface Proposal {
   readonly changes: readonly Change[];
   readonly cost: number;
+  /** Node on which the changes are meant to allow the copy. */
   readonly nodeId: string;
   readonly extensions: number;
 }
@@ -84,7 +88,7 @@ function settingCost(change: Change): number {
 class FixSearch {
   readonly #trial: Trial;
   readonly #first: readonly Change[];
-  readonly #open: Proposal[] = [];
+  readonly #untried: Proposal[] = [];
   readonly #seen = new Set<string>();
 
   constructor(trial: Trial, first: readonly Change[]) {
@@ -114,6 +118,7 @@ class FixSearch {
     return undefined;
   }
 
+  /** Queues extensions of `from` with a remedy for each rule that still rejects its node. */
   #propose(simulation: Simulation, from: Proposal): void {
     const { indexName, shard, slot } = this.#trial.ref;
     const question = simulation.question(indexName, shard, slot);
@@ -132,7 +137,7 @@ class FixSearch {
     }
   }
 
-  /** Adds one more new node, in case another copy uses the first one. */
+  /** Adds one more new node, in case another copy fills the new nodes of `from`. */
   #proposeAnotherNode(from: Proposal): void {
     const changes = from.changes.map((change): Change =>
       change.kind === "add_node" ? { ...change, count: change.count + 1 } : change,
@@ -153,16 +158,16 @@ class FixSearch {
     const key = changes.map(changeKey).sort().join();
     if (this.#seen.has(key)) return;
     this.#seen.add(key);
-    this.#open.push({ changes, cost: costOf(changes), nodeId, extensions: extensions + 1 });
+    this.#untried.push({ changes, cost: costOf(changes), nodeId, extensions: extensions + 1 });
   }
 
   #cheapest(): Proposal | undefined {
     let best = 0;
-    for (const [position, proposal] of this.#open.entries()) {
-      const other = this.#open[best];
+    for (const [position, proposal] of this.#untried.entries()) {
+      const other = this.#untried[best];
       if (other !== undefined && isBefore(proposal, other)) best = position;
     }
-    return this.#open.splice(best, 1)[0];
+    return this.#untried.splice(best, 1)[0];
   }
 }
 
@@ -222,7 +227,7 @@ function subjectOf(change: Change): string {
   return `${change.kind} ${nodeId} ${what}`;
 }
 
-/** Combines two changes of the same thing. `change` was found with `known` already applied. */
+/** `change` was found with `known` already applied. */
 function merged(known: Change, change: Change): Change {
   if (known.kind === "setting" && change.kind === "setting") return { ...change, from: known.from };
   if (known.kind === "raise_max_shards" && change.kind === "raise_max_shards") {
@@ -237,7 +242,7 @@ function merged(known: Change, change: Change): Change {
   return change;
 }
 
-/** Removes a replica or, if the data of a primary cannot return, accepts its loss. */
+/** Proposes to remove a replica or, if the data of a primary cannot return, to accept its loss. */
 function* lastResort(
   trial: Trial,
   question: CopyQuestion,
@@ -289,6 +294,7 @@ function dataLossOptions(question: CopyQuestion): readonly (readonly Change[])[]
   return losses;
 }
 
+/** Input of a simulation: the actual cluster, and in `ref` the copy that must be placed. */
 export interface Trial {
   readonly view: ClusterView;
   readonly leaderStats: LeaderStats;
@@ -301,8 +307,8 @@ export interface Trial {
 }
 
 /**
- * Other work can run between the steps. The view may change in the meantime, but this does not
- * affect a running simulation.
+ * A calculation in steps, between which other work can run. The view may change in the meantime,
+ * but this does not affect a running simulation.
  */
 export type Steps<Result> = Generator<undefined, Result>;
 
@@ -344,7 +350,10 @@ export function* isCertain(trial: Trial, changes: readonly Change[]): Steps<bool
 const noRivals: readonly Trial["rivals"][] = ["none"];
 const anyOrder: readonly Trial["rivals"][] = ["before", "among", "after", "none"];
 
-/** Returns true if the copy only waits for running recoveries. */
+/**
+ * Returns true if the copy only waits for running recoveries, or for requests of the previous
+ * leader to expire (`held_back`).
+ */
 function isTransient(question: CopyQuestion, decision: Decision): boolean {
   if (decision.verdict !== "throttle") return false;
   if (decision.code === "held_back") return true;
@@ -400,11 +409,12 @@ function* runAllocator(simulation: Simulation, trial: Trial): Steps<void> {
   const { view, leaderStats } = simulation;
   const ownKey = shardKey(trial.ref.indexName, trial.ref.shard);
   finishShard(simulation, ownKey);
+  // The allocator checks equally urgent shards in the order of the `include` calls.
   if (trial.rivals === "after") view.include(ownKey);
-  let left = trial.rivals === "none" ? 0 : limits.supposedRivalsCountMax;
+  let rivalsLeft = trial.rivals === "none" ? 0 : limits.supposedRivalsCountMax;
   for (const key of trial.view.unassigned) {
-    if (left === 0) break;
-    left -= 1;
+    if (rivalsLeft === 0) break;
+    rivalsLeft -= 1;
     finishShard(simulation, key);
     if (key !== ownKey || trial.rivals === "among") view.include(key);
   }

@@ -1,6 +1,7 @@
 /**
- * Measures the disk usage of each storage tier, and predicts it from hourly samples for
- * loss-check.ts. It compares only the means of whole days, so daily cycles do not count as growth.
+ * Measures the disk usage of each storage tier, and predicts it from hourly samples, so that
+ * loss-check.ts can warn before capacity runs out. It compares only the means of whole days, so
+ * daily cycles do not count as growth.
  */
 import { allocationSettings } from "../../state/allocation-settings.js";
 import { isRelocationTarget, primaryOf, type ShardRecord } from "../../state/model.js";
@@ -120,19 +121,19 @@ export function forecastOf(
     };
     return { tier, disks, now, copies: trend("copiesBytes"), other: trend("otherBytes") };
   });
-  const known = new Map<number, Sizes>();
+  const cache = new Map<number, Sizes>();
   const sizesAfter = (daysCount: number): Sizes => {
     const grown = ({ riseBytes, perDayBytes }: Trend): number =>
       riseBytes + daysCount * perDayBytes;
-    const shares = new Map<string, number>();
+    const growthRatios = new Map<string, number>();
     const all = new Map<string, DiskFigures>();
     for (const { tier, disks, now, copies, other } of tiers) {
-      const share = now.copiesBytes > 0 ? grown(copies) / now.copiesBytes : 0;
-      shares.set(tier, share);
+      const ratio = now.copiesBytes > 0 ? grown(copies) / now.copiesBytes : 0;
+      growthRatios.set(tier, ratio);
       const filled = distributeGrowth(
         view,
         disks,
-        (disk) => share * disk.copiesBytes + grown(other),
+        (disk) => ratio * disk.copiesBytes + grown(other),
       );
       for (const disk of filled) all.set(disk.nodeId, disk);
     }
@@ -140,14 +141,14 @@ export function forecastOf(
       disk: (nodeId) => all.get(nodeId),
       shardBytes: (key) => {
         const shard = view.place(key)?.shard;
-        const share = shard === undefined ? 0 : (shares.get(tierOf(view, shard)) ?? 0);
-        return sizes.shardBytes(key) * (1 + share);
+        const ratio = shard === undefined ? 0 : (growthRatios.get(tierOf(view, shard)) ?? 0);
+        return sizes.shardBytes(key) * (1 + ratio);
       },
     };
   };
   const after = (daysCount: number): Sizes => {
-    const found = known.get(daysCount) ?? sizesAfter(daysCount);
-    known.set(daysCount, found);
+    const found = cache.get(daysCount) ?? sizesAfter(daysCount);
+    cache.set(daysCount, found);
     return found;
   };
   return { daysMax: 2 * (days.length - 1), after };
@@ -174,7 +175,7 @@ function distributeGrowth(
     return { disk, ownBytes, leftBytes: roomBytes - ownBytes };
   });
   const excessBytes = sum(parts, ({ disk, ownBytes }) => growthOf(disk) - ownBytes);
-  const share = Math.min(
+  const filledFraction = Math.min(
     1,
     excessBytes /
       Math.max(
@@ -184,7 +185,7 @@ function distributeGrowth(
   );
   return parts.map(({ disk, ownBytes, leftBytes }) => ({
     ...disk,
-    usedBytes: disk.usedBytes + ownBytes + share * leftBytes,
+    usedBytes: disk.usedBytes + ownBytes + filledFraction * leftBytes,
   }));
 }
 

@@ -1,6 +1,6 @@
 /**
- * Reads the history of shard copies, such as their moves, for the API. The state keeps a limited
- * number of records and overwrites the oldest.
+ * Reads the history of shard copies, such as their moves, for the API. The state numbers the
+ * records consecutively (`seq`), keeps a limited number of them, and overwrites the oldest.
  */
 import type { ClusterState, MoveRecord } from "../../state/model.js";
 import { limits as stateLimits } from "../../state/limits.js";
@@ -16,16 +16,12 @@ export interface ShardMoves {
 export interface MovePage {
   /** Oldest first. */
   readonly moves: readonly MoveRecord[];
-  /** True if records before the first one of this page were overwritten. */
+  /** True if requested records that precede this page may have been overwritten. */
   readonly truncated: boolean;
   /** Cursor of the next page. 0 if there are no more records now. */
   readonly nextCursor: number;
 }
 
-/**
- * Returns the newest records of a shard, up to `countMax`, or undefined if the index or shard does
- * not exist.
- */
 export function movesOfShard(
   state: ClusterState,
   ref: { readonly indexName: string; readonly shard: number },

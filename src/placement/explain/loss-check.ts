@@ -1,7 +1,7 @@
 /**
  * Simulates the loss of each data node and of each zone, now and at the predicted sizes, so that
- * `status` can warn of missing capacity. It uses the rules of the allocator, but places only the
- * lost copies. So a pass over all nodes costs about as much as one plan.
+ * `status` can warn of missing capacity. It uses the placement rules, but places only the lost
+ * copies. So checking all nodes costs about as much as one run of `quidditch-admin plan`.
  */
 import { PersistentMap } from "../../base/persistent-map.js";
 import { allocationSettings } from "../../state/allocation-settings.js";
@@ -70,7 +70,10 @@ export interface LossRisk extends Loss, Harm {
    * daily peak of the disk usage.
    */
   readonly days: number | undefined;
-  /** True if the harm is expected: the shards keep a copy in each remaining zone. */
+  /**
+   * True if the harm is expected after the loss of a zone: copies stay unassigned, but their shards
+   * keep a copy in each remaining zone.
+   */
   readonly isExpected: boolean;
   /** Other losses that do harm within the forecast, the earliest first. */
   readonly others: readonly Loss[];
@@ -162,12 +165,16 @@ class RiskSearch {
     }
   }
 
+  /**
+   * Returns the loss that would do harm earliest, or undefined if none would. Expected harm (see
+   * {@link LossRisk.isExpected}) counts only if `isExpected` is true.
+   */
   first(losses: readonly LostNodes[], isExpected: boolean): LossRisk | undefined {
     const budget = { checksCount: this.#inputs.checksCountMax };
     const found: { loss: LostNodes; day: number; destroyedCount: number }[] = [];
     for (const loss of losses) {
       const scenario = simulateLoss(this.#view, loss);
-      const day = this.#firstDay(scenario, { budget, isExpected, isCounting: false });
+      const day = this.#firstHarmfulDay(scenario, { budget, isExpected, isCounting: false });
       if (day !== undefined) found.push({ loss, day, destroyedCount: scenario.destroyedCount });
       if (budget.checksCount > 0) continue;
       this.isComplete = false;
@@ -194,7 +201,7 @@ class RiskSearch {
     };
   }
 
-  #firstDay(scenario: Scenario, options: TrialOptions): number | undefined {
+  #firstHarmfulDay(scenario: Scenario, options: TrialOptions): number | undefined {
     if (scenario.destroyedCount > 0) return currentDay;
     const harms = (day: number): boolean => this.#harmOn(scenario, day, options).unplacedCount > 0;
     let harmful = this.#inputs.forecast?.daysMax ?? currentDay;
@@ -246,6 +253,9 @@ interface TrialOptions {
   readonly isCounting: boolean;
 }
 
+/**
+ * A shard that loses a copy but keeps an active primary, with its record after the loss in `shard`.
+ */
 interface Damaged extends IndexAndShard {
   readonly key: string;
   readonly before: ShardRecord;
@@ -310,7 +320,10 @@ interface TrialInputs {
   readonly budget: Budget;
 }
 
-/** Places lost copies round-robin. Recoveries take no time here, so throttling has no effect. */
+/**
+ * Places the lost copies of one scenario round-robin, at the sizes of one day. Recoveries take no
+ * time here, so throttling has no effect.
+ */
 class Trial {
   readonly #view: ClusterView;
   readonly #inputs: TrialInputs;
@@ -368,7 +381,10 @@ class Trial {
     return true;
   }
 
-  /** Returns the rejection reason of a node that only lacks the capacity for the copy. */
+  /**
+   * Returns the reason of a node that rejects the copy only for lack of capacity, or undefined if
+   * there is no such node.
+   */
   #lackOfCapacity(question: CopyQuestion): string | undefined {
     let reason: string | undefined;
     this.#find(question, (node) => {
@@ -382,22 +398,22 @@ class Trial {
   }
 
   /**
-   * Returns the next node that passes the test. Awareness is checked once for each group of nodes
-   * with the same label values.
+   * Returns the next node in round-robin order that passes zone awareness and the test. Awareness
+   * is checked once for each group of nodes with the same label values.
    */
   #find(question: CopyQuestion, test: (node: NodeRecord) => boolean): NodeRecord | undefined {
     const { nodes } = eligibleNodes(question);
     const allowed: (boolean | undefined)[] = [];
     const stride = nodeStride % nodes.length;
-    let groupsCount = this.#groupsCountOf(nodes);
-    for (let left = nodes.length; left > 0 && groupsCount > 0; left -= 1) {
+    let groupsLeft = this.#groupsCountOf(nodes);
+    for (let left = nodes.length; left > 0 && groupsLeft > 0; left -= 1) {
       this.#turn += 1;
       const node = nodes[(this.#turn * stride) % nodes.length];
       if (node === undefined) continue;
       const group = this.#inputs.groups.get(node.nodeId) ?? 0;
       if (allowed[group] === undefined) {
         allowed[group] = decideAwareness({ ...question, node }) === yes;
-        if (!allowed[group]) groupsCount -= 1;
+        if (!allowed[group]) groupsLeft -= 1;
       }
       if (allowed[group] && test(node)) return node;
     }

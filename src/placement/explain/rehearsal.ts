@@ -34,7 +34,7 @@ export class Rehearsal {
   readonly #before: ClusterView;
   readonly #steps: WhatIfStep[] = [];
   readonly #rounds: WhatIfRound[] = [];
-  readonly #peaks = new Map<string, number>();
+  readonly #peakBytes = new Map<string, number>();
   readonly #atRisk = new Set<string>();
   #stepsCount = 0;
   #bytesTotal = 0;
@@ -65,7 +65,7 @@ export class Rehearsal {
       if (this.#rounds.length >= limits.rehearsedRoundsCountMax) break;
       result = this.#search(createPlanner());
     }
-    const left = this.#unassigned();
+    const unplaced = this.#unassigned();
     return {
       steps: this.#steps,
       stepsCount: this.#stepsCount,
@@ -74,8 +74,8 @@ export class Rehearsal {
       nodes: this.#nodes(),
       imbalanceBefore,
       imbalanceAfter: result.imbalanceAfter,
-      unassigned: left.slice(0, limits.listedShardsCountMax),
-      unassignedCount: left.length,
+      unassigned: unplaced.slice(0, limits.listedShardsCountMax),
+      unassignedCount: unplaced.length,
       isComplete,
     };
   }
@@ -88,7 +88,6 @@ export class Rehearsal {
     return planner.result();
   }
 
-  /** Returns the workload summary, with the hypothetical nodes added to those that report. */
   #workload(): WorkloadSummary | undefined {
     const { view, leaderStats } = this.simulation;
     const summary = leaderStats.workloads?.summary;
@@ -120,7 +119,7 @@ export class Rehearsal {
     return items;
   }
 
-  /** Simulates the planned moves round by round, and returns the number of steps. */
+  /** Simulates the planned moves round by round, and returns 0 only if no step could start. */
   #carryOut(result: PlanResult): number {
     const { view, leaderStats } = this.simulation;
     const moves = new DesiredMoves();
@@ -202,7 +201,7 @@ export class Rehearsal {
     for (const { nodeId } of view.dataNodes) {
       const used = leaderStats.disk(nodeId)?.usedBytes ?? 0;
       const peak = used + loads.arrivingBytes(nodeId);
-      this.#peaks.set(nodeId, Math.max(this.#peaks.get(nodeId) ?? 0, peak));
+      this.#peakBytes.set(nodeId, Math.max(this.#peakBytes.get(nodeId) ?? 0, peak));
     }
     for (const key of touched) this.#noteRisk(key);
     const least = steps.reduce((min, step) => Math.min(min, step.activeCopiesLeast), Infinity);
@@ -234,7 +233,7 @@ export class Rehearsal {
       const { copies, primaries } = view.load(nodeId);
       const disk = leaderStats.disk(nodeId);
       const bytesAtEnd = disk?.usedBytes ?? 0;
-      const bytesPeak = Math.max(bytesAtEnd, this.#peaks.get(nodeId) ?? 0);
+      const bytesPeak = Math.max(bytesAtEnd, this.#peakBytes.get(nodeId) ?? 0);
       const diskTotalBytes = disk?.totalBytes ?? 0;
       return { nodeId, copies, primaries, bytesAtEnd, bytesPeak, diskTotalBytes };
     });
@@ -278,8 +277,8 @@ function fromNodeOf(
 }
 
 /**
- * True if the assignment copies data, unlike that of a new primary or of a copy that resumes on its
- * former node.
+ * True if the assignment copies data, which an empty new copy and a copy that resumes on its former
+ * node do not need.
  */
 function isCopied(assignment: Assignment): boolean {
   if (assignment.action === "relocate") return true;

@@ -1,6 +1,7 @@
 /**
- * Proposes changes that could remove a rule's rejection of a copy, those with the least effort
- * first. fix-search.ts tests them in a simulation, because rules affect each other.
+ * Proposes remedies: changes by which an operator could remove a placement rule's rejection
+ * (`objection`) of a copy on a node, the easiest first. fix-search.ts tests them in a simulation,
+ * because rules affect each other.
  */
 import { ownValue } from "../../base/own-value.js";
 import { allocationSettings, indexAllocationSettings } from "../../state/allocation-settings.js";
@@ -38,7 +39,9 @@ const returnHolder: Remedy = (question) =>
 const switchOn: Remedy = (question, { setting: key }) =>
   key === undefined ? [] : enableRemedies(question, key);
 
-/** Other reasons, such as an existing copy or a missing capability, have no remedy. */
+/**
+ * Reasons that are not listed, such as an existing copy or a missing capability, have no remedy.
+ */
 const remedies: Readonly<Partial<Record<DeciderCode, Remedy>>> = {
   retry_limit: retry,
   retry_backoff: retry,
@@ -62,6 +65,7 @@ const remedies: Readonly<Partial<Record<DeciderCode, Remedy>>> = {
   awareness: awarenessRemedies,
   disk_low_watermark: diskRemedies,
   disk_high_watermark: diskRemedies,
+  // Only a limit of 0 throttles a copy permanently, so 1 is enough.
   throttled: (question, objection) => [setting(question, objection.setting ?? "", "1")],
   same_host: switchOn,
   allocation_disabled: switchOn,
@@ -127,6 +131,10 @@ function enableRemedies(question: CopyQuestion, key: string): readonly Change[] 
   return [setting(question, key, null), setting(question, key, "all")];
 }
 
+/**
+ * Returns the intents (requests of operators, such as a drain) that may keep the copy off the node:
+ * those that involve this node, and those of the copy's current or last node.
+ */
 function blockingIntents({ view, node, copy }: NodeQuestion): NodeIntent[] {
   const found = [...view.intentsOf(node.nodeId), ...view.replacedBy(node.nodeId)];
   if (copy.nodeId !== "" && copy.nodeId !== node.nodeId) {
@@ -169,7 +177,6 @@ function nameableValue(node: NodeRecord, attribute: string): string | undefined 
   return attributeOf(node, attribute);
 }
 
-/** Proposes first to remove `awareness.force` values, then to stop spreading over a label. */
 function awarenessRemedies(question: NodeQuestion): readonly Change[] {
   const { view } = question;
   const { awarenessAttributes } = allocationSettings(view.state.settings);

@@ -18,9 +18,7 @@ export interface ShardAtRisk {
   readonly why:
     /** Other copies are not started, or their nodes are not reliable. */
     | "last_in_sync_copy"
-    /** The index has no replicas. */
     | "no_replicas"
-    /** No copy is active now. */
     | "already_down";
 }
 
@@ -74,7 +72,8 @@ interface Risks {
 }
 
 /**
- * Candidates that together have all active in-sync copies of a shard, so they must not all restart.
+ * Candidates that together have all reliable copies of a shard, so they must not all restart.
+ * `holders` contains their positions in the list of candidates.
  */
 interface Group {
   readonly holders: readonly number[];
@@ -88,7 +87,7 @@ class RestartCheck {
   readonly #reliable: ReadonlySet<string>;
   readonly #known: ReadonlySet<string>;
   readonly #risks: readonly Risks[];
-  readonly #held: Uint32Array;
+  readonly #copies: Uint32Array;
   readonly #down: Risks = { first: [], count: 0 };
   readonly #groups = new Map<string, Group>();
 
@@ -96,7 +95,7 @@ class RestartCheck {
     this.#candidates = candidateIds;
     this.#positions = new Map(candidateIds.map((nodeId, position) => [nodeId, position]));
     this.#risks = candidateIds.map(() => ({ first: [], count: 0 }));
-    this.#held = new Uint32Array(candidateIds.length);
+    this.#copies = new Uint32Array(candidateIds.length);
     const nodes = view.dataNodes;
     this.#known = new Set(nodes.map((node) => node.nodeId));
     const reliable = nodes.filter(
@@ -117,13 +116,17 @@ class RestartCheck {
     if (usable.length === 0) addRisk(this.#down, { ...at, why: "already_down" });
     for (const { nodeId } of usable) {
       const position = this.#positions.get(nodeId);
-      if (position !== undefined) this.#held[position] = (this.#held[position] ?? 0) + 1;
+      if (position !== undefined) this.#copies[position] = (this.#copies[position] ?? 0) + 1;
     }
     const atRisk = placementsOf(shard, usable).flatMap((nodeIds) => this.#check(nodeIds, at));
     if (atRisk.length > 0) this.#noteRisks(index, at, new Set(atRisk));
   }
 
-  /** Returns the candidates that must not restart if the usable copies are on these nodes. */
+  /**
+   * Returns the positions of the candidates that must not restart even alone if the usable copies
+   * are on these nodes. If several candidates share the reliable copies, records them as a
+   * {@link Group} instead.
+   */
   #check(nodeIds: readonly string[], at: Omit<ShardAtRisk, "why">): readonly number[] {
     const holders: number[] = [];
     const reliableHolders: number[] = [];
@@ -203,7 +206,7 @@ class RestartCheck {
     return {
       nodeId,
       isSafe,
-      why: this.#why(nodeId, count, this.#held[position] ?? 0),
+      why: this.#why(nodeId, count, this.#copies[position] ?? 0),
       shardsAtRisk: first,
       shardsAtRiskCount: count,
     };
@@ -264,9 +267,8 @@ export function largestSet(count: number, groups: readonly (readonly number[])[]
 }
 
 /**
- * Returns an upper bound for the size of the set. If every two of some members form a group (a
- * clique), only one of these members can be in the set. Each further disjoint group excludes one
- * more member.
+ * Returns an upper bound for the size of the set. In a clique (members of which each pair is a
+ * group), only one member can be in the set. Each further disjoint group excludes one more member.
  */
 function boundOf(count: number, groups: readonly (readonly number[])[]): number {
   const partners = Array.from({ length: count }, () => new Set<number>());
@@ -313,13 +315,13 @@ function greedySet(count: number, groups: readonly (readonly number[])[]): numbe
       if (!chosen.has(member)) continue;
       steps += count;
       if (steps >= limits.restartSearchStepsCountMax) break;
-      if (exchange(chosen, byGroups, member)) improved = true;
+      if (replaceByTwo(chosen, byGroups, member)) improved = true;
     }
   }
   return members.filter((member) => chosen.has(member));
 }
 
-function exchange(chosen: ChosenSet, order: readonly number[], member: number): boolean {
+function replaceByTwo(chosen: ChosenSet, order: readonly number[], member: number): boolean {
   chosen.drop(member);
   const taken: number[] = [];
   for (const other of order) {
@@ -337,11 +339,11 @@ class ChosenSet {
   readonly #groups: readonly (readonly number[])[];
   readonly #groupsByMember = new Map<number, number[]>();
   readonly #members = new Set<number>();
-  readonly #counts: Uint32Array;
+  readonly #chosenByGroup: Uint32Array;
 
   constructor(groups: readonly (readonly number[])[]) {
     this.#groups = groups;
-    this.#counts = new Uint32Array(groups.length);
+    this.#chosenByGroup = new Uint32Array(groups.length);
     for (const [number, group] of groups.entries()) {
       for (const member of group) {
         const list = this.#groupsByMember.get(member);
@@ -361,7 +363,7 @@ class ChosenSet {
 
   mayTake(member: number): boolean {
     return this.groupsOf(member).every(
-      (group) => (this.#counts[group] ?? 0) + 1 < at(this.#groups, group).length,
+      (group) => (this.#chosenByGroup[group] ?? 0) + 1 < at(this.#groups, group).length,
     );
   }
 
@@ -369,14 +371,14 @@ class ChosenSet {
     assert(!this.#members.has(member), "a member is added once");
     this.#members.add(member);
     for (const group of this.groupsOf(member)) {
-      this.#counts[group] = (this.#counts[group] ?? 0) + 1;
+      this.#chosenByGroup[group] = (this.#chosenByGroup[group] ?? 0) + 1;
     }
   }
 
   drop(member: number): void {
     assert(this.#members.delete(member), "the member to drop is in the set");
     for (const group of this.groupsOf(member)) {
-      this.#counts[group] = (this.#counts[group] ?? 0) - 1;
+      this.#chosenByGroup[group] = (this.#chosenByGroup[group] ?? 0) - 1;
     }
   }
 }

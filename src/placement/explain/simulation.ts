@@ -1,5 +1,5 @@
 /**
- * A copy of the cluster on which advice.ts and what-if.ts test hypothetical changes. Commands run
+ * A clone of the cluster on which advice.ts and what-if.ts test hypothetical changes. Commands run
  * through the state machine, so that a simulation rejects the same commands as the cluster.
  */
 import { type Command, dryRun } from "../../state/commands.js";
@@ -18,11 +18,11 @@ const whenAllWaitsAreOver = 2 ** 50;
 
 interface Overrides {
   readonly disks: Map<string, DiskFigures>;
-  /** Nodes that restart, and so may accept shards that they have rejected. */
+  /** Nodes that the simulation has restarted, so that their earlier rejections of shards end. */
   readonly restarted: Set<string>;
 }
 
-/** A copy of the cluster in which all delays have expired. */
+/** All delays count as expired in a simulation, and the actual cluster never changes. */
 export class Simulation {
   readonly view: ClusterView;
   readonly leaderStats: LeaderStats;
@@ -69,7 +69,8 @@ export class Simulation {
     this.#ids += 1;
     const uuid = `supposed-${String(this.#ids)}`.padEnd(22, "-");
     const { state, changes, result } = dryRun(before, command, { nowMs: 0, uuid, epoch: 0 });
-    // Later than all events of the view, so that waiting shards notice the change.
+    // This time is after all actual events, so that waiting shards notice the change, but long
+    // before `leaderStats.nowMs`, so that any delay that the change starts has expired.
     const nowMs = whenAllWaitsAreOver / 2;
     if (state !== before) this.view.apply({ before, after: state, changes }, nowMs);
     if (!result.ok) return result.message;
@@ -98,6 +99,7 @@ export class Simulation {
     return { view, leaderStats, loads: new Loads(view, leaderStats), key, ...place, copy };
   }
 
+  /** Completes the recoveries of a shard, and returns false if the state machine rejects one. */
   startAll(index: IndexRecord, shard: ShardRecord): boolean {
     for (const copy of shard.copies) {
       if (copy.state === "INITIALIZING" && !this.#start(index, shard, copy)) return false;

@@ -1,4 +1,7 @@
-/** Input and result of what-if.ts: hypothetical changes, and the plan of their effects. */
+/**
+ * Input and result of `quidditch-admin plan` (what-if.ts): hypothetical changes of the cluster, and
+ * the steps of shard copies that would follow.
+ */
 import type { CopyRole } from "../../state/model.js";
 import type { Decision } from "../rules/decision.js";
 import type { FeedItem, PlanRequest, PlanResult } from "../balancer/planner-port.js";
@@ -13,7 +16,7 @@ export interface Hypothetical {
     /** 0 if unknown. */
     readonly diskBytes: number;
   }[];
-  /** Cluster settings. Null removes a setting. */
+  /** Null removes a cluster setting. */
   readonly settings: Readonly<Record<string, string | null>>;
   readonly indexSettings: Readonly<Record<string, Readonly<Record<string, string | null>>>>;
   /** Removes all nodes with this label. */
@@ -98,8 +101,8 @@ export type WhatIfAnswer =
   | { readonly ok: false; readonly problem: string };
 
 /**
- * The planner, as a simulation uses it: first `feed` with all data, then `begin`, then `step` until
- * it returns `done`, then `result`.
+ * The planner, which searches for the best placement of all copies, as a simulation calls it: first
+ * `feed` with all data, then `begin`, then `step` until it returns `done`, then `result`.
  */
 export interface MovePlanner {
   feed(items: readonly FeedItem[]): void;

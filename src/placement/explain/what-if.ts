@@ -1,7 +1,7 @@
 /**
  * Implements `quidditch-admin plan`: calculates the effects of hypothetical changes, such as a
  * drain, new or lost nodes, or other settings, and converts such a plan into commands. It uses the
- * rules and the planner of the allocator.
+ * same rules and the same planner (the search for the best placement) as the leader.
  */
 import { ownValue } from "../../base/own-value.js";
 import { sortedStrings } from "../../base/sorted.js";
@@ -46,7 +46,7 @@ export type PlanApplication =
       readonly stale: readonly { readonly indexName: string; readonly shard: number }[];
     };
 
-/** Plans the steps after hypothetical changes. `createPlanner` must return a new, empty planner. */
+/** `createPlanner` must return a new, empty planner. */
 export function planWhatIf(
   view: ClusterView,
   leaderStats: LeaderStats,
@@ -63,9 +63,9 @@ export function planWhatIf(
 }
 
 /**
- * Returns assignments for the first step of each shard. Fails if a shard in the plan has changed,
- * if the plan needs a node that is not registered, or if it assumes the loss of a node that is
- * still registered.
+ * Converts a plan into commands, and into assignments for only the first step of each shard. Fails
+ * if a shard in the plan has changed, if the plan needs a node that is not registered, or if it
+ * assumes the loss of a node that is still registered.
  */
 export function applyPlan(
   view: ClusterView,
@@ -95,10 +95,7 @@ export function applyPlan(
   return { ok: true, commands: commandsOf(hypothetical), batches };
 }
 
-/**
- * Returns the commands for the hypothetical settings and drains. Adding or losing a node has no
- * command.
- */
+/** Adding or losing a node has no command. */
 function commandsOf(hypothetical: Hypothetical): Command[] {
   const { drain, settings, indexSettings } = hypothetical;
   const commands: Command[] = [];
@@ -230,7 +227,7 @@ function assignmentOf(step: WhatIfStep, newId: () => string): Assignment {
   }
 }
 
-/** Returns a hash of 16 hexadecimal digits. Not for security. */
+/** This hash is not suitable for security. */
 function fingerprint(text: string): string {
   let digits = "";
   for (const start of [0x811c9dc5, 0x9e3779b9]) {

@@ -1,7 +1,9 @@
 /**
- * The allocator uses this to carry out a desired placement, the result of the planner, step by
- * step. Each step is checked against the rules and the current state: it is dropped if it no longer
- * helps, and waits if there is no free recovery slot.
+ * Carries out a plan of the planner, which searches for the best placement of all copies, over many
+ * short runs of the allocator. A step of a plan moves a copy (`relocate`), makes a replica the
+ * primary (`swap`), or names the node for an unassigned copy (`place`). Each step is checked
+ * against the rules and the current state: it is dropped if it no longer helps, and waits if there
+ * is no free recovery slot.
  */
 import { assert } from "../../base/assert.js";
 import { hasCapability, type NodeRecord, type ShardCopy } from "../../state/model.js";
@@ -68,7 +70,6 @@ export class DesiredMoves {
     return this.#isStuck;
   }
 
-  /** True if further steps can be checked now. */
   get hasMore(): boolean {
     return this.#nextReservationAt < this.#moves.length || this.#hasUncheckedSteps;
   }
@@ -137,11 +138,11 @@ export class DesiredMoves {
     this.#forgetOld(scope.leaderStats.nowMs);
     const decided: PlannedAssignment[] = [];
     this.#hasUncheckedSteps = false;
-    let left = limits.movesPerPlanCountMax;
+    let checksLeft = limits.movesPerPlanCountMax;
     for (const queue of this.#queues) {
       const waiting: DesiredMove[] = [];
       for (const move of this.#nextOf(queue, waiting)) {
-        left -= 1;
+        checksLeft -= 1;
         scope.effort.units += 1;
         const stepResult = this.#checkStep({ scope, taken, move });
         if (stepResult === "wait" || stepResult === "wait_all") waiting.push(move);
@@ -151,7 +152,7 @@ export class DesiredMoves {
           taken.add(stepResult.key);
         }
         if (stepResult === "wait_all") break;
-        if (left <= 0) {
+        if (checksLeft <= 0) {
           this.#hasUncheckedSteps = true;
           break;
         }
@@ -166,6 +167,9 @@ export class DesiredMoves {
     this.#isStuck ||= cause === "must_leave";
   }
 
+  /**
+   * Yields the steps that waited in earlier runs, and then unread steps until `waiting` is full.
+   */
   *#nextOf(queue: StepQueue, waiting: readonly DesiredMove[]): Generator<DesiredMove, undefined> {
     for (let count = queue.waiting.length; count > 0; count -= 1) {
       const move = queue.waiting.shift();
@@ -213,6 +217,8 @@ export class DesiredMoves {
     const { verdict, code } = (mustLeave ? decideNode : decideBalance)({ ...question, node: to });
     if (verdict === "throttle") return "wait";
     const isForLoad = move.cause === "load";
+    // A forced move accepts any node that is not preferred, and a move that relieves a busy node
+    // accepts an uneven spread of the index.
     const isNeeded = mustLeave || (isForLoad && code === "index_spread");
     if (verdict === "no" || (verdict === "not_preferred" && !isNeeded)) return "refused";
     if (!mustLeave) this.#recordMove(question, to.nodeId);
@@ -230,7 +236,7 @@ export class DesiredMoves {
       question,
       move.cause === "load" ? move.fromNode : undefined,
     );
-    if (cooldown.verdict === "no" || this.#isUseless(question, move)) return "dropped";
+    if (cooldown.verdict === "no" || this.#isObsolete(question, move)) return "dropped";
     if (question.view.awaitsNodes(question.leaderStats.nowMs)) return "wait_all";
     const { verdict } = decideRebalance(question);
     if (verdict === "throttle") return "wait_all";
@@ -272,7 +278,7 @@ export class DesiredMoves {
   /**
    * True if the cluster has changed since the plan was created, and the move may no longer help.
    */
-  #isUseless(question: CopyQuestion, move: DesiredMove): boolean {
+  #isObsolete(question: CopyQuestion, move: DesiredMove): boolean {
     const { topologyNo, indicesNo } = question.view;
     const hasSameNodes = topologyNo === this.#basis.topologyNo;
     if (move.cause === "load") return !hasSameNodes;
@@ -336,9 +342,8 @@ function relocate(
 }
 
 /**
- * Returns the copy with this slot (its number within the shard). Returns undefined for a new shard
- * while workloads (search and write time) affect placement, because the planner chose its node
- * without the workload that new shards are expected to cause.
+ * Returns undefined for a new shard while workloads (search and write time) affect placement,
+ * because the planner chose its node without the workload that new shards are expected to cause.
  */
 function copyToReserve(
   { view, leaderStats }: PlanScope,

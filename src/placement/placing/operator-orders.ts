@@ -1,6 +1,6 @@
 /**
- * Checks the manual commands of operators about single copies, such as those of the API call
- * `Reroute`, and converts them into assignments for the caller to propose. These orders may
+ * Checks orders: manual commands of operators about single copies, such as those of the API call
+ * `Reroute`. Converts them into assignments, which the caller proposes to the Raft log. Orders may
  * override preferences and delays, but not rules that protect data.
  */
 import { counted } from "../../base/counted.js";
@@ -46,6 +46,7 @@ export interface OrderResult {
   readonly assignment: Assignment | undefined;
   /** Reason for the rejection, or a warning. May be empty. */
   readonly text: string;
+  /** Decision of each placement rule about the target node, or empty if none was checked. */
   readonly answers: readonly Answer[];
   readonly fromNode: string;
   readonly toNode: string;
@@ -64,7 +65,7 @@ export class OperatorOrderChecker {
   readonly #leaderStats: LeaderStats;
   readonly #newId: () => string;
   readonly #loads: Loads;
-  readonly #seen = new Set<string>();
+  readonly #usedShardKeys = new Set<string>();
 
   constructor(view: ClusterView, leaderStats: LeaderStats, newId: () => string) {
     this.#view = view;
@@ -83,13 +84,13 @@ export class OperatorOrderChecker {
       return refused(order, `index ${indexName} has no shard ${String(number)}, only ${count}`);
     }
     const key = shardKey(indexName, number);
-    if (this.#seen.has(key)) {
+    if (this.#usedShardKeys.has(key)) {
       return refused(
         order,
         "another order in this request is for the same shard; send it separately",
       );
     }
-    this.#seen.add(key);
+    this.#usedShardKeys.add(key);
     return this.#judge({ order, index, shard, key });
   }
 
@@ -217,7 +218,6 @@ export class OperatorOrderChecker {
   }
 }
 
-/** Reasons for waiting that an order overrides. */
 const overridableDelays: readonly DeciderCode[] = ["delayed", "retry_backoff", "retry_limit"];
 
 /**

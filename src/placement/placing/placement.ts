@@ -1,7 +1,8 @@
 /**
- * Finds a node for one copy on behalf of the allocator, and reserves nodes for copies that must
- * wait. Nodes with the fewest copies are checked first. Between equal nodes, the lower ID decides,
- * so that equal inputs give equal decisions.
+ * Finds a node for one shard copy, and reserves nodes for copies that must wait. A reservation
+ * exists only in the leader's memory, and counts like a copy in the cost of its node. Nodes with
+ * the fewest copies are checked first. Between equal nodes, the lower ID decides, so that equal
+ * inputs give equal decisions.
  */
 import { compareStrings } from "../../base/sorted.js";
 import { hasCapability, type NodeRecord } from "../../state/model.js";
@@ -58,9 +59,8 @@ function findNode(question: CopyQuestion, effort?: Effort): PlaceFound {
 }
 
 /**
- * Returns the best node that the rules allow for a copy. If there is none, the result contains the
- * reason. If `effort` is given, the search for that reason skips the nodes that the index may not
- * use, to save time.
+ * Returns the best node that the rules allow for a copy. If `effort` is given and no node is
+ * allowed, the search for the reason skips the nodes that the index may not use, to save time.
  */
 export function bestOf(question: CopyQuestion, effort?: Effort): PlaceFound {
   const { view, loads } = question;
@@ -69,6 +69,8 @@ export function bestOf(question: CopyQuestion, effort?: Effort): PlaceFound {
   const overload = overloadFor(question);
   const search: NodeSearch = { question, effort, overload, spare: undefined, objection: undefined };
   const batchSize = limits.candidatesCountMax;
+  // A small batch is searched first, to save time: the nodes with the fewest copies, without those
+  // that a new shard would overload.
   const found =
     overload === undefined
       ? (searchAmong(search, order.slice(0, batchSize)) ??
@@ -91,7 +93,7 @@ interface NodeSearch {
   readonly question: CopyQuestion;
   readonly effort: Effort | undefined;
   readonly overload: Overload | undefined;
-  /** Node that the rules allow but do not prefer. */
+  /** Fallback node, which the rules allow but do not prefer. */
   spare: NodeRecord | undefined;
   objection: Decision | undefined;
 }
@@ -132,7 +134,7 @@ function resumableOn(question: CopyQuestion): NodeRecord | undefined {
   return held ? node : undefined;
 }
 
-/** Returns the node that the copy left. Its files make the recovery faster. */
+/** Returns the node whose loss made the copy unassigned. The node's files speed up the recovery. */
 function formerNode(question: CopyQuestion): NodeRecord | undefined {
   const { copy, view, key } = question;
   if (copy.state !== "UNASSIGNED" || copy.reason !== "node_left") return undefined;
@@ -164,7 +166,7 @@ function avoidancePenalty({ copy, view, key }: CopyQuestion, { nodeId }: NodeRec
   const failedHere =
     copy.state === "UNASSIGNED" && copy.failedAttempts > 0 && copy.nodeId === nodeId;
   if (failedHere) return 2;
-  for (const [slot, reservedId] of view.reserved.ofShard(key) ?? nothing) {
+  for (const [slot, reservedId] of view.reserved.ofShard(key) ?? noReservations) {
     if (reservedId === nodeId && slot !== copy.slot) return 1;
   }
   return 0;
@@ -199,7 +201,7 @@ function rank({ code, isBrief }: Decision): number {
   return at < 0 ? order.length : at;
 }
 
-const nothing: ReadonlyMap<number, string> = new Map();
+const noReservations: ReadonlyMap<number, string> = new Map();
 
 const noNodes: Decision = {
   verdict: "no",
@@ -226,6 +228,7 @@ export function reservePlace(
   }
   if (!mayReserve(question)) return;
   const reservedIds = [...(view.reserved.ofShard(key)?.values() ?? [])];
+  // During the search, nodes that are reserved for the shard's other copies count as having them.
   for (const nodeId of reservedIds) loads.suppose(key, nodeId, true);
   const found = bestOf(question, effort);
   for (const nodeId of reservedIds) loads.suppose(key, nodeId, false);
@@ -255,9 +258,9 @@ function isForbidden(question: CopyQuestion, nodeId: string, effort: Effort): bo
 }
 
 /**
- * A copy of this shard is about to reserve `nodeId`. If a node with a lower cost is ruled out
- * because the shard already uses it, moves the reservation of another shard from `nodeId` to that
- * node.
+ * A copy of this shard is about to reserve `nodeId`. If a cheaper node is ruled out because the
+ * shard already uses it, this function moves the reservation of another shard from `nodeId` to the
+ * cheaper node.
  */
 function exchangePlaces(
   question: CopyQuestion,

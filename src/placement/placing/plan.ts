@@ -1,8 +1,9 @@
 /**
- * One run of the allocator: it chooses nodes for unassigned primaries, then for replicas, and then
- * starts moves towards the desired placement that the planner (balancer/) has found. Each decision
- * contains the version of its shard, so that it is rejected if the shard has changed. A run has at
- * most one decision per shard, because each decision changes this version.
+ * One run of the allocator, which assigns shard copies to nodes: it chooses nodes for unassigned
+ * primaries, then for replicas, and then starts moves towards the desired placement that the
+ * planner (balancer/) has found. Each decision contains the version of its shard, so that it is
+ * rejected if the shard has changed. A run has at most one decision per shard, because each
+ * decision changes this version.
  */
 import { assertDefined } from "../../base/assert.js";
 import type { Assignment } from "../../state/commands/shard-assign.js";
@@ -21,6 +22,9 @@ export interface PlannedBatch {
   readonly assignments: readonly Assignment[];
 }
 
+/**
+ * Result of one allocator run, not to be confused with the planner's result in `PlannedBatch.plan`.
+ */
 export interface Plan {
   readonly batches: readonly PlannedBatch[];
   /** Changes of the flag `noPlace`, which marks new primaries for which no node is allowed. */
@@ -32,6 +36,7 @@ export interface Plan {
   readonly nextWakeMs: number | undefined;
   /** True if the run reached its limit, so that another one should follow. */
   readonly more: boolean;
+  /** Work of the run, in checked pairs of copy and node. */
   readonly units: number;
 }
 
@@ -51,7 +56,7 @@ export function nextDecisions(view: ClusterView, inputs: PlanInputs): Plan {
   const scope = { view, loads, leaderStats, newId, effort, noPlace };
   moves?.reservePlaces(scope);
   const decided = placeUnassigned(scope);
-  // Unassigned copies come before moves, unless no node can take them.
+  // Moves wait while this run has assigned copies and further unassigned shards are due.
   const isMovesTurn = decided.length === 0 || !view.pending.hasReady;
   if (isMovesTurn) decided.push(...(moves?.step(scope, keysOf(decided)) ?? []));
   return {

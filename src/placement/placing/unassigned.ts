@@ -1,6 +1,7 @@
 /**
  * The part of an allocator run that assigns unassigned copies to nodes, starting with the shards
- * that have the fewest copies left. Copies that must wait get a reserved node.
+ * that have the fewest copies left. Copies that must wait get a reserved node. A checked shard is
+ * parked in `view.pending`: it is not due again until the time or event that it waits for.
  */
 import { allocationSettings } from "../../state/allocation-settings.js";
 import type { Assignment, NewCopyPlace } from "../../state/commands/shard-assign.js";
@@ -47,7 +48,7 @@ export interface PlannedAssignment {
 /**
  * Returns assignments for the shards that are due for a check. All their replicas get a reserved
  * node before any replica is assigned, because a later shard can still move the reservation of an
- * earlier one to another node. After the check, shards wait in {@link ClusterView.pending}.
+ * earlier one to another node.
  */
 export function placeUnassigned(scope: PlanScope): PlannedAssignment[] {
   const { view, effort, noPlace } = scope;
@@ -70,9 +71,9 @@ export function placeUnassigned(scope: PlanScope): PlannedAssignment[] {
     if (primary !== undefined) decided.push(primary);
     reserveReplicas(task, (other) => view.place(other));
   }
-  const done = new Map(decided.map((primary) => [primary.key, primary]));
+  const primaryByKey = new Map(decided.map((primary) => [primary.key, primary]));
   for (const task of tasks) {
-    const primary = done.get(task.key);
+    const primary = primaryByKey.get(task.key);
     if (primary !== undefined) {
       decided.push(...placeEmptyReplicas(task, primary));
       continue;
@@ -163,14 +164,15 @@ function placeEmptyReplicas(
   });
 }
 
-/**
- * True if the node supports empty replicas, which the nodes of both replica and primary must do.
- */
+/** An empty replica needs this capability on its own node and on the node of its primary. */
 function takesEmptyReplicas({ state }: ClusterView, nodeId: string): boolean {
   const node = state.nodes.get(nodeId);
   return node !== undefined && hasCapability(node, "empty_replicas");
 }
 
+/**
+ * Assigns at most one copy of the shard or, if none can be placed, returns the events to wait for.
+ */
 function placeShard(task: ShardTask): {
   readonly decided: PlannedAssignment | undefined;
   readonly parking: Parking;
@@ -223,6 +225,7 @@ function blockerOf({ scope, place, key }: ShardTask, toNode: string): string {
   const isTargetFull = loads.incoming(toNode) >= settings.nodeIncomingRecoveries;
   const isSourceFull = loads.outgoing(source) >= settings.nodeOutgoingRecoveries;
   if (!isTargetFull && !isSourceFull) return anyRecovery;
+  // Parks this shard first, so that `passOn` does not offer the slot back to it.
   view.pending.park(key, untilChanged);
   if (!isTargetFull) view.pending.passOn(toNode);
   if (!isSourceFull) view.pending.passOn(source);

@@ -1,4 +1,8 @@
-/** Placement rules about the capacity of a node: its number of shards, its disk and its CPU. */
+/**
+ * Placement rules about the capacity of a node: its number of shards, its disk and its CPU
+ * (`heat`). Rules whose names end in `Remain` decide whether a copy may stay on its node, and the
+ * others whether a node may get a copy.
+ */
 import { counted } from "../../base/counted.js";
 import {
   allocationSettings,
@@ -34,10 +38,7 @@ export function decideMaxShards({ node, loads }: NodeQuestion): Decision {
   return { verdict: "no", code: "max_shards", text: `${text} (max_shards=${String(maxShards)})` };
 }
 
-/**
- * Settings limit the copies on a node: of all indices, and of one index. Copies that are leaving
- * still occupy the node.
- */
+/** Copies that are leaving still count against the `total_shards_per_node` limits. */
 export function decideShardsPerNode({ view, index, node, loads }: NodeQuestion): Decision {
   const { nodeId } = node;
   const limit = allocationSettings(view.state.settings).totalShardsPerNode;

@@ -29,8 +29,8 @@ const maxRetries = "index.allocation.max_retries";
 const delayedTimeout = "index.unassigned.node_left.delayed_timeout";
 
 /**
- * A copy needs a source. A replica is copied from its active primary. A primary that was started
- * before is never created empty: it waits for a node that has an in-sync copy.
+ * A replica waits for an active primary, from which it is copied. A primary that was started before
+ * is never created empty: it waits for a node that has an in-sync copy.
  */
 export function decideRecoverable({ copy, shard }: CopyQuestion): Decision {
   if (copy.role === "primary") {
@@ -43,7 +43,6 @@ export function decideRecoverable({ copy, shard }: CopyQuestion): Decision {
   return { verdict: "no", code: "primary_inactive", text: "waiting for the primary to start" };
 }
 
-/** The setting `allocation.enable` of the index, or else of the cluster, can stop allocation. */
 export function decideEnable({ view, index, copy, shard }: CopyQuestion): Decision {
   const ofIndex = indexAllocationSettings(index.settings).allocationEnable;
   const enable = ofIndex ?? allocationSettings(view.state.settings).allocationEnable;
@@ -120,11 +119,11 @@ export function retryDelayMs(failedAttempts: number, allocationId: string): numb
 }
 
 /**
- * A replica whose node left waits for this node, because a restart is faster than a new copy. The
- * normal delay (`delayed_timeout`) restarts with each new leader, but the longer delay after the
- * loss of many nodes at once (state/mass-loss.ts) continues. If an operator announced the restart,
- * the replica waits until the announcement expires or is cancelled. The wait ends when the node has
- * returned and reported its shards.
+ * A replica whose node left waits for that node to return, because a restart is faster than
+ * building a new copy. The normal delay (`delayed_timeout`) restarts with each new leader, but the
+ * longer delay after the loss of many nodes at once (state/mass-loss.ts) continues. If an operator
+ * announced the restart, the replica waits until the announcement expires or is cancelled. The wait
+ * ends when the node has returned and reported its shards.
  */
 export function decideDelayed(question: CopyQuestion): Decision {
   const { copy, view, index, shard, key, leaderStats } = question;
@@ -167,10 +166,7 @@ function waitFor({ copy, leaderStats }: CopyQuestion, { atMs, why, setting, ms }
   return { verdict: "throttle", code: "delayed", text, atMs, setting };
 }
 
-/**
- * The setting `rebalance.enable` of the index, or else of the cluster, can stop rebalancing. Copies
- * that must leave their node move in any case.
- */
+/** Copies that must leave their node move even if `rebalance.enable` stops rebalancing. */
 export function decideRebalanceEnable({ view, index, copy }: CopyQuestion): Decision {
   const ofIndex = indexAllocationSettings(index.settings).rebalanceEnable;
   const enable = ofIndex ?? allocationSettings(view.state.settings).rebalanceEnable;

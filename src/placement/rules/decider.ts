@@ -1,7 +1,8 @@
 /**
- * The placement rules in the order in which they are checked. The allocator and the commands `shard
- * explain` and `plan` of quidditch-admin all use these lists. The costs in view/loads.ts decide
- * between the allowed nodes.
+ * The placement rules in the order in which they are checked. The worst verdict of a list counts:
+ * `no`, then `throttle` (yes, but later), then `not_preferred`, then `yes`. The allocator and the
+ * commands `shard explain` and `plan` of quidditch-admin all use these lists. The costs in
+ * view/loads.ts decide between the allowed nodes.
  */
 import {
   decideAllowRebalance,

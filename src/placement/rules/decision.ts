@@ -1,4 +1,7 @@
-/** Inputs and results of the placement rules. */
+/**
+ * Inputs (questions) and results (decisions) of the placement rules, which decide whether a shard
+ * copy may be placed on a node, stay there, or move.
+ */
 import type { IndexRecord, NodeRecord, ShardCopy, ShardRecord } from "../../state/model.js";
 import type { ClusterView } from "../view/cluster-view.js";
 import type { LeaderStats } from "../view/leader-stats.js";
@@ -74,7 +77,10 @@ export interface CopyRef {
   readonly slot: number;
 }
 
-/** Input of a rule: a copy, and the cluster around it. */
+/**
+ * Input of a rule: a copy, the cluster state with lookup tables (`view`), the number of copies on
+ * each node (`loads`), and the statistics that data nodes report (`leaderStats`).
+ */
 export interface CopyQuestion {
   readonly view: ClusterView;
   readonly loads: Loads;

@@ -24,8 +24,7 @@ export const awarenessSetting = "cluster.routing.allocation.awareness.attributes
 
 /**
  * An index with a tier preference uses the first of its tiers that has a healthy data node. If no
- * tier has such a node, the copies of the index wait. An index without a preference may use all
- * nodes.
+ * tier has such a node, the copies of the index wait.
  */
 export function decideStorageTier(question: IndexNodeQuestion): Decision {
   const { view, index, node } = question;
@@ -38,8 +37,8 @@ export function decideStorageTier(question: IndexNodeQuestion): Decision {
 
 /**
  * If the preferred tier of an index has no healthy node, new copies go to a later tier of its list.
- * Existing copies may stay on the preferred tier, because they would have to move back when it
- * recovers.
+ * Existing copies may stay on the preferred tier: if they left, they would have to move back when
+ * the tier recovers.
  */
 export function decideStorageTierRemain(question: IndexNodeQuestion): Decision {
   const { view, index, node } = question;
@@ -50,7 +49,7 @@ export function decideStorageTierRemain(question: IndexNodeQuestion): Decision {
   return own >= 0 && (current < 0 || own <= current) ? yes : wrongTier(question);
 }
 
-/** Returns the position of the first tier with a healthy data node, or -1. */
+/** Returns the position in `tiers` of the first tier with a healthy data node, or -1. */
 function currentTier(view: ClusterView, tiers: readonly string[]): number {
   const healthy = healthyTiers(view);
   for (let i = 0; i < tiers.length; i += 1) if (healthy.has(tiers[i] ?? "")) return i;
@@ -100,7 +99,7 @@ function decideFilters(filters: NodeFilters, node: NodeRecord): Decision {
   return { verdict: "no", code: "filter", text, setting: key };
 }
 
-/** A node that lacks an awareness label gets no copies. */
+/** A node gets no copies if it lacks a label that zone awareness uses, such as `zone`. */
 export function decideLabels(settings: ClusterState["settings"], node: NodeRecord): Decision {
   const { awarenessAttributes } = allocationSettings(settings);
   for (const name of awarenessAttributes) {
@@ -180,7 +179,7 @@ function cacheOf({ state: { nodes, settings, intents } }: ClusterView): Eligible
   return cache;
 }
 
-/** Returns the same text for indices that the rules treat alike. */
+/** Returns a key that is equal for indices with the same default tier and routing settings. */
 export function placementClass({ tiering, custom }: IndexSettings): string {
   const rules = Object.entries(custom).filter(([key]) => key.startsWith("index.routing."));
   rules.sort(([a], [b]) => compareStrings(a, b));

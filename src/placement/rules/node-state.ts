@@ -35,7 +35,7 @@ export function decideNodeStatus({ node, leaderStats }: NodeQuestion): Decision 
 }
 
 /**
- * A node with an intent gets no new copies. With the intent `restart`, it still gets back the
+ * A node with an intent gets no new copies. With the intent `restart`, the node still gets back the
  * copies that it had. The copies of a replaced node may only go to its replacement, which takes no
  * other copies until the replaced node is empty.
  */
@@ -113,8 +113,9 @@ function rejectedBy(intent: NodeIntent, text?: string): Decision {
 }
 
 /**
- * A copy with data needs the capability `peer_recovery` on both nodes. Without it, a replica would
- * stay empty but look complete, and a moved primary would lose its documents.
+ * A copy with data needs the capability `peer_recovery` (copying shards between nodes) on the
+ * sending and the receiving node. Without it, a replica would stay empty but look complete, and a
+ * moved primary would lose its documents.
  */
 export function decideCapabilities({ copy, shard, node, view }: NodeQuestion): Decision {
   if (copy.role === "primary" && copy.state === "UNASSIGNED") return yes;
@@ -163,7 +164,7 @@ interface Version {
   readonly preRelease: readonly string[];
 }
 
-/** Parsed versions by the attributes of their node, because every copy needs them. */
+/** Cache of parsed versions, keyed by a node's attributes, because every copy needs them. */
 const versions = new WeakMap<object, { readonly version: Version | undefined }>();
 
 function versionOf(attributes: Pick<NodeAttributes, "version">): Version | undefined {
@@ -215,8 +216,10 @@ export function decideRefused({ node, index, shard, leaderStats }: NodeQuestion)
 }
 
 /**
- * A node with files of another index of the same name gets no copies of this index. Nodes without
- * `peer_recovery` keep the files of deleted shards, and would open them as shards of this index.
+ * A node gets no copies of an index while it has files of another index with the same name: a
+ * deleted index, or dangling shards, which the cluster state does not assign to the node. Nodes
+ * without `peer_recovery` keep the files of deleted shards, and would open them as shards of this
+ * index.
  */
 export function decideStaleFiles(question: NodeQuestion): Decision {
   const { node, index, shard, view, key } = question;

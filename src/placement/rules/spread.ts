@@ -37,9 +37,9 @@ function decideSameHost({ loads, key, node, view, shard, copy }: NodeQuestion): 
 }
 
 /**
- * The copies of a shard are spread over the values of labels, such as zones. Forced values
- * (`awareness.force`) count even if no node has them: their share of the copies stays unassigned,
- * so that the other nodes are not overloaded.
+ * The copies of a shard are spread over the values of node labels (`attribute`), such as zones.
+ * Forced values (`awareness.force`) count even if no node has them: their share of the copies stays
+ * unassigned, so that the other nodes are not overloaded.
  */
 export function decideAwareness(question: NodeQuestion): Decision {
   const { view, node, index } = question;
@@ -67,10 +67,10 @@ export function copiesPerValueMax(
 
 function valuesCount(question: NodeQuestion, attribute: string): number {
   const present = eligibleNodes(question).valuesOf(attribute);
-  return present.size + absentValuesCount(question, attribute, present);
+  return present.size + absentForcedCount(question, attribute, present);
 }
 
-function absentValuesCount(
+function absentForcedCount(
   { view }: NodeQuestion,
   attribute: string,
   present: ReadonlySet<string>,
@@ -114,7 +114,7 @@ function tooManyCopies(
   const reason = `${attribute}=${value} would have ${String(count)} of ${copies} of this shard`;
   const { awarenessAttributes, awarenessForced } = allocationSettings(view.state.settings);
   const present = eligibleNodes(question).valuesOf(attribute);
-  const hasAbsentForcedValue = absentValuesCount(question, attribute, present) > 0;
+  const hasAbsentForcedValue = absentForcedCount(question, attribute, present) > 0;
   const setting = hasAbsentForcedValue
     ? `cluster.routing.allocation.awareness.force.${attribute}.values`
     : awarenessSetting;
@@ -127,7 +127,8 @@ function tooManyCopies(
 
 /**
  * A node that already has its even share of an index gets another copy only if no other node may
- * have it. Otherwise, the index would become as slow as this node.
+ * have it. Otherwise, this node would do more than its share of the work and slow down the whole
+ * index.
  */
 export function decideIndexSpread(question: NodeQuestion): Decision {
   const { node, index, loads } = question;
@@ -139,7 +140,6 @@ export function decideIndexSpread(question: NodeQuestion): Decision {
   return { verdict: "not_preferred", code: "index_spread", text };
 }
 
-/** Returns the copies of an index per node if they are spread evenly, rounded up. */
 export function evenShare(settings: IndexSettings, nodesCount: number): number {
   const copiesCount = settings.numberOfShards * (1 + settings.numberOfReplicas);
   return nodesCount === 0 ? Infinity : Math.ceil(copiesCount / nodesCount);

@@ -1,6 +1,7 @@
 /**
  * Placement rules that delay copies. They limit concurrent recoveries, which slow down the normal
- * work of data nodes, and wait for orders of the previous leader to expire.
+ * work of data nodes, and wait until the previous leader's orders (requests to data nodes) have
+ * expired.
  */
 import { counted } from "../../base/counted.js";
 import { allocationSettings } from "../../state/allocation-settings.js";
@@ -72,7 +73,6 @@ export function decideThrottleBalance({ node, loads, view, shard }: NodeQuestion
   return yes;
 }
 
-/** A move for balance starts only while the cluster is below its limit of concurrent moves. */
 export function decideConcurrentRebalance({ view, loads }: CopyQuestion): Decision {
   const limit = allocationSettings(view.state.settings).clusterConcurrentRebalance;
   const isUnlimited = limit < 0;
@@ -83,10 +83,10 @@ export function decideConcurrentRebalance({ view, loads }: CopyQuestion): Decisi
 }
 
 /**
- * A node without the capability `fencing` may still carry out an order of the previous leader to
- * create or delete a copy. Until the deadline of such an order, the allocator does not assign a
- * copy that the order may create, and gives the node no copies of an index whose shards the order
- * may delete.
+ * A node without the capability `fencing` does not reject outdated leaders, so it may still carry
+ * out an order of the previous leader to create or delete a copy. Until the deadline of such an
+ * order, the allocator does not assign a copy that the order may create, and gives the node no
+ * copies of an index whose shards the order may delete.
  */
 export function decideUnfencedNodeDelay({
   node,

@@ -22,18 +22,22 @@ export function highWorkload(mean: number): number {
   return Math.max(limits.busyMsPerSecMin, limits.highWorkloadRatio * mean);
 }
 
-/** Returns the fair workload: the limit up to which a node can receive busy copies. */
+/**
+ * Returns the workload up to which a node can receive busy copies, which is below
+ * {@link highWorkload}.
+ */
 export function fairWorkload(mean: number): number {
   return (highWorkload(mean) * limits.fairWorkloadRatio) / limits.highWorkloadRatio;
 }
 
+/** Returns the busiest copies of a node for display, or none unless the node's workload is high. */
 export function causesOfHighWorkload(node: NodeWorkload, mean: number): CopyWorkload[] {
   if (node.msPerSec <= highWorkload(mean)) return [];
   const causes: CopyWorkload[] = [];
-  let left = node.msPerSec * limits.listedWorkloadRatio;
+  let uncovered = node.msPerSec * limits.listedWorkloadRatio;
   for (const copy of node.busiest().slice(0, limits.listedBusyShardsCountMax)) {
-    if (left > 0) causes.push(copy);
-    left -= copy.searchMsPerSec + copy.writeMsPerSec;
+    if (uncovered > 0) causes.push(copy);
+    uncovered -= copy.searchMsPerSec + copy.writeMsPerSec;
   }
   return causes;
 }
@@ -41,7 +45,7 @@ export function causesOfHighWorkload(node: NodeWorkload, mean: number): CopyWork
 /**
  * A shard is not rebalanced soon after a move, because workloads change faster than copies can
  * follow them. The history of moves is part of the cluster state, so a new leader continues the
- * wait. With `toNode`, only a move to this node counts.
+ * wait. If `toNode` is given, moves to other nodes are ignored.
  */
 export function decideMoveCooldown(
   { view, shard, leaderStats }: CopyQuestion,

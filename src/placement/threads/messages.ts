@@ -1,6 +1,8 @@
 /**
- * Messages between the leader and its planning threads. Plans are sent as arrays of integers,
- * because thousands of objects would take too long to copy.
+ * Messages between the leader and the threads that calculate placements: the planner's thread,
+ * which receives a {@link PlannerOrder} and sends a {@link PlannerReport}, and the threads for
+ * simulations, which receive the cluster as a series of {@link SnapshotPortion}s. Plans are sent as
+ * arrays of integers, because thousands of objects would take too long to copy.
  */
 import { assert, assertDefined } from "../../base/assert.js";
 import type { DesiredMove, PlanRequest, PlanResult } from "../balancer/planner-port.js";
@@ -33,7 +35,10 @@ export interface PlannerReport {
   readonly moves: Int32Array<ArrayBuffer>;
 }
 
-/** Integers per move: index, shard, slot, source, target, kind and cause. */
+/**
+ * Integers per move in `PlannerReport.moves`: index, shard, slot, source, target, kind and cause,
+ * with each string replaced by its position in a list.
+ */
 const moveWidth = 7;
 const kinds: readonly DesiredMove["kind"][] = ["relocate", "swap", "place"];
 const causes: readonly DesiredMove["cause"][] = ["must_leave", "load", "balance", "place"];
@@ -83,11 +88,7 @@ function numberIn(table: Map<string, number>, text: string): number {
   return number;
 }
 
-/**
- * The leader's statistics about one node. This and the following declarations serve to send the
- * cluster to a thread of what-if-threads.ts.
- */
-interface NodeFacts {
+interface NodeStats {
   readonly nodeId: string;
   readonly disk: DiskFigures | undefined;
   readonly heat: NodeHeat | undefined;
@@ -98,7 +99,7 @@ interface NodeFacts {
 
 export interface SnapshotPortion {
   readonly items: readonly Item[];
-  readonly nodes: readonly NodeFacts[];
+  readonly nodes: readonly NodeStats[];
   /** Bytes of a copy by shard key, if they are known. */
   readonly sizes: readonly (readonly [key: string, bytes: number])[];
   readonly workloads?: readonly (readonly [key: string, workload: ShardWorkload])[];
@@ -106,8 +107,9 @@ export interface SnapshotPortion {
 }
 
 /**
- * Returns the state and the leader's data in parts of limited size. The state is immutable, so
- * other work can run between the parts.
+ * Returns the state and the leader's statistics in parts of limited size, which
+ * {@link PlacementDecoder} reassembles. The state is immutable, so other work can run between the
+ * parts.
  */
 export function* encodePlacement(
   state: ClusterState,
@@ -149,7 +151,7 @@ export function* encodePlacement(
 
 export class PlacementDecoder {
   readonly #items: Item[] = [];
-  readonly #nodes = new Map<string, NodeFacts>();
+  readonly #nodes = new Map<string, NodeStats>();
   readonly #refused = new Map<string, ReadonlySet<string>>();
   readonly #sizes = new Map<string, number>();
   readonly #workloads = new Map<string, ShardWorkload>();

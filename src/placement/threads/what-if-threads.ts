@@ -15,7 +15,10 @@ import type { ClusterState } from "../../state/model.js";
 import { threadProgram } from "../../host/thread-program.js";
 import type { LongQuestion, WhatIfMessage } from "./what-if-worker.js";
 
-/** Maximum number of threads. Each has a copy of the state and uses a processor. */
+/**
+ * Maximum number of threads for requests of operators. Each has a copy of the state and uses a
+ * processor.
+ */
 const threadsCountMax = 2;
 
 interface ThreadRequest {
@@ -25,13 +28,13 @@ interface ThreadRequest {
 }
 
 /**
- * Starts a thread for each request and sends it the data in parts between other work. If the caller
- * cancels, the thread ends.
+ * Starts a thread for each request, and sends it the cluster in parts, so that other work can run
+ * in between. If the caller cancels, the thread ends.
  */
 export class WhatIfThreads {
   /** Runs the callback in the next iteration of the event loop. */
   readonly #defer: (callback: () => void) => void;
-  #threadsCount = 0;
+  #operatorThreadsCount = 0;
   #lossCheck: AbortController | undefined;
 
   constructor(defer: (callback: () => void) => void) {
@@ -60,8 +63,9 @@ export class WhatIfThreads {
   }
 
   /**
-   * Simulates lost nodes and zones. Plans of operators have priority: this call fails if a plan is
-   * running, and is cancelled if one starts.
+   * Simulates the loss of each node and zone, to warn of missing capacity. Requests of operators
+   * (`plan` and `rebalance`) have priority: this call fails if one is running, and is cancelled if
+   * one starts.
    */
   async losses(
     request: Pick<ThreadRequest, "state" | "leaderStats"> & {
@@ -69,7 +73,7 @@ export class WhatIfThreads {
     },
     signal: CancelSignal,
   ): Promise<LossReport> {
-    if (this.#threadsCount > 0 || this.#lossCheck !== undefined) {
+    if (this.#operatorThreadsCount > 0 || this.#lossCheck !== undefined) {
       throw new MasterError("overloaded", "a plan is running; try again later");
     }
     const { state, leaderStats, history } = request;
@@ -90,16 +94,16 @@ export class WhatIfThreads {
   }
 
   async #runForOperator<Answer>(request: ThreadRequest, signal: CancelSignal): Promise<Answer> {
-    if (this.#threadsCount >= threadsCountMax) {
+    if (this.#operatorThreadsCount >= threadsCountMax) {
       const text = `${String(threadsCountMax)} plans are already running, the maximum; try again later`;
       throw new MasterError("overloaded", text);
     }
     this.#lossCheck?.abort();
-    this.#threadsCount += 1;
+    this.#operatorThreadsCount += 1;
     try {
       return await this.#inThread(request, signal);
     } finally {
-      this.#threadsCount -= 1;
+      this.#operatorThreadsCount -= 1;
     }
   }
 

@@ -1,5 +1,6 @@
 /**
- * Program of the threads in what-if-threads.ts: receives the data, answers one request, and ends.
+ * Program of a thread that what-if-threads.ts starts for a long placement calculation: it receives
+ * the cluster state and statistics in portions, answers one request, and ends.
  */
 import { parentPort } from "node:worker_threads";
 import { Planner } from "../balancer/planner.js";

@@ -28,9 +28,9 @@ interface Unpacking {
 }
 
 /**
- * Collects changes, and sends them to the thread with the next request or when many are waiting.
- * Changes are packed, and results unpacked, in parts between other work. There is one thread per
- * leader.
+ * Collects changes of the cluster (`feed`), and sends them to the thread with the next request for
+ * a plan, or when many are waiting. Packing changes into arrays of integers and unpacking results
+ * happen in small parts, one per iteration of the event loop. There is one thread per leader.
  */
 export class WorkerPlanner implements PlannerPort {
   readonly #defer: (callback: () => void) => void;

@@ -1,6 +1,7 @@
 /**
- * Program of the planner's thread. It searches in short slices, so that it receives new messages
- * quickly, and reports interim plans at growing intervals.
+ * Program of the thread in which the planner searches for the best placement of all copies. The
+ * search pauses often, so that the thread receives new messages quickly, and reports its best plan
+ * so far (an interim plan) at growing intervals.
  */
 import { parentPort } from "node:worker_threads";
 import { assert, assertNever } from "../../base/assert.js";
@@ -13,6 +14,9 @@ assert(port !== null, "this program runs in a separate thread");
 const runner = new PlanRunner();
 let isScheduled = false;
 let searchedMs = 0;
+/**
+ * Value of `searchedMs`, the search time of the current request, at which an interim plan is due.
+ */
 let interimAtMs = 0;
 
 port.on("message", (order: PlannerOrder) => {

@@ -48,7 +48,7 @@ export function findShardByKey({ indices }: ClusterState, key: string): IndexAnd
 }
 
 export interface IndexLoad {
-  /** Excludes copies that are leaving. */
+  /** Copies of one index on one node, excluding those that are moving away. */
   readonly copies: number;
   readonly primaries: number;
   /** All copies that occupy the node, including those that are leaving. */
@@ -59,7 +59,7 @@ export interface IndexLoad {
 export interface NodeLoad {
   /** Shards with an assigned copy on the node, including those that are leaving. */
   readonly held: Set<string>;
-  /** Shards of `held` whose copy is leaving. */
+  /** Shards of `held` whose copy is leaving: it is the source of a running move. */
   readonly leaving: Set<string>;
   /** Shards with an unassigned copy that was last on the node. */
   readonly returning: Set<string>;
@@ -99,6 +99,7 @@ interface IntentIndex {
   readonly byReplacement: ReadonlyMap<string, readonly NodeIntent[]>;
 }
 
+/** Time at which this leader first saw a copy unassigned for the reason that `marker` encodes. */
 interface Observation {
   readonly marker: string;
   readonly atMs: number;
@@ -106,7 +107,9 @@ interface Observation {
 
 /** Lookup tables that many components read, but that only their owner may update with `apply`. */
 export class ClusterView {
+  /** Queue of the shards with unassigned copies, which tells when each is due for a check. */
   readonly pending: PendingShards = new PendingShards();
+  /** Nodes that the allocator has chosen for unassigned copies that must still wait. */
   readonly reserved: NodeReservations = new NodeReservations((nodeId, by) => {
     this.#orders.count(nodeId, by);
   });
@@ -189,7 +192,9 @@ export class ClusterView {
     return fork;
   }
 
-  /** Adds a shard with unassigned copies to a fork. */
+  /**
+   * Makes an unassigned shard known to a fork, so that the simulated allocator tries to place it.
+   */
   include(key: string): void {
     const shard = this.place(key)?.shard;
     if (shard?.copies.some((copy) => copy.state === "UNASSIGNED") !== true) return;
@@ -220,8 +225,8 @@ export class ClusterView {
   }
 
   /**
-   * Number of changes of nodes, settings and intents. A node that was chosen for a copy before such
-   * a change may no longer be the best.
+   * Number of changes of nodes, settings and intents (requests of operators for a node). A node
+   * that was chosen for a copy before such a change may no longer be the best.
    */
   get topologyNo(): number {
     return this.#topologyNo;
@@ -269,6 +274,7 @@ export class ClusterView {
     return this.#orders.of(nodes, copiesOn);
   }
 
+  /** Looks up a shard and its index by {@link shardKey}. */
   place(key: string): IndexAndShard | undefined {
     return findShardByKey(this.#state, key);
   }
@@ -424,7 +430,10 @@ export class ClusterView {
     this.#orders.clear();
   }
 
-  /** Releases shards that wait for capacity on a node, or for the end of a recovery. */
+  /**
+   * Makes waiting shards due for a check if the change of this shard has freed capacity on a node,
+   * or has ended a recovery.
+   */
   #releaseWaiting(indexName: string, before: ShardRecord): void {
     const key = shardKey(indexName, before.number);
     let hasFreedCapacity = false;

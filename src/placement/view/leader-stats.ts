@@ -23,7 +23,7 @@ export interface CopyWorkload {
   readonly writeMsPerSec: number;
 }
 
-/** Workload of the primary, and of one replica. */
+/** Workload of the primary, and of one replica, in milliseconds per second. */
 export interface ShardWorkload {
   readonly primary: number;
   readonly replica: number;
@@ -35,7 +35,7 @@ export interface NodeWorkload {
   busiest(): readonly CopyWorkload[];
 }
 
-/** Figures about the workload of a cluster. Plain data, so that threads can receive it. */
+/** Plain data, so that threads can receive it. */
 export interface WorkloadSummary {
   /** Current wall-clock time, comparable with the times in the cluster state. */
   readonly timeMs: number;
@@ -114,9 +114,8 @@ export interface NodeFigures {
    * Wall-clock time of the last heartbeat or answer, or undefined if this leader has received none.
    */
   readonly lastSeenMs: number | undefined;
-  /** Time since the last heartbeat or answer. */
   readonly silentMs: number;
-  /** Silence after which the node counts as unhealthy, and after which it counts as lost. */
+  /** Values of `silentMs` at which the node counts as unhealthy, and as lost. */
   readonly suspectAfterMs: number;
   readonly lostAfterMs: number;
   readonly disk: DiskFigures | undefined;
@@ -158,7 +157,8 @@ export interface LeaderStats {
    */
   isReady(nodeId: string): boolean;
   /**
-   * Returns true if the node reported this copy after the current record of the shard was applied.
+   * Returns true if the node has reported that it has this copy, and the report is newer than the
+   * last change of the shard's record.
    */
   holds(nodeId: string, shard: ShardRef & { readonly allocationId: string }): boolean;
   /**
@@ -171,7 +171,7 @@ export interface LeaderStats {
   /**
    * Returns the monotonic time until which an order of the previous leader may still affect this
    * copy or node, or 0 if none can. Only nodes without the capability `fencing` carry out such
-   * orders.
+   * orders, because the others reject outdated leaders.
    */
   unfencedUntilMs(place: {
     readonly nodeId: string;
@@ -187,13 +187,13 @@ export interface LeaderStats {
    */
   heat(nodeId: string): NodeHeat | undefined;
   /**
-   * Undefined, so that decisions ignore workloads, unless the workload of a node has recently
-   * reached `limits.busyMsPerSecMin`.
+   * Undefined while no node has recently reached the workload `limits.busyMsPerSecMin`, so that
+   * decisions ignore workloads.
    */
   readonly workloads?: Workloads | undefined;
 }
 
-/** Used by members that do not lead. All nodes count as ready. */
+/** Used by members that do not lead. */
 export const noLeaderStats: LeaderStats = {
   nowMs: 0,
   isReady: () => true,

@@ -32,7 +32,6 @@ export class LoadOrder {
     [this.#order, this.#positions, this.#copies] = columns;
   }
 
-  /** Sorts nodes by their number of copies, then by ID. */
   static of(nodes: readonly NodeRecord[], copiesOn: (nodeId: string) => number): LoadOrder {
     const sorted = [...nodes].sort((a, b) => compareStrings(a.nodeId, b.nodeId));
     const numbers = new Map(sorted.map(({ nodeId }, number) => [nodeId, number]));
@@ -69,12 +68,13 @@ export class LoadOrder {
 
   /**
    * Adds or removes one copy. This method needs only a binary search, but leaves nodes with equal
-   * numbers of copies unsorted. Ignores nodes that are not in the order.
+   * numbers of copies unsorted.
    */
   count(nodeId: string, by: 1 | -1): void {
     const number = this.#numbered.numbers.get(nodeId);
     if (number === undefined) return;
-    // Swaps the node with the last or first one that has the same number of copies.
+    // Swaps the node with the last (when adding) or first (when removing) node that has as many
+    // copies, so that the order is still correct after the change.
     const copies = int(this.#copies, number);
     const end = by > 0 ? this.#firstAfter(copies, Infinity) - 1 : this.#firstAfter(copies, -1);
     const at = int(this.#positions, number);
@@ -85,7 +85,7 @@ export class LoadOrder {
 
   /**
    * Adds or removes any number of copies, and keeps nodes with equal numbers sorted by ID. Such
-   * nodes must already be sorted by ID, so do not mix this with {@link count}.
+   * nodes must already be sorted by ID, so do not call this after {@link count}.
    */
   countSorted(nodeId: string, by: number): void {
     const number = this.#numbered.numbers.get(nodeId);
@@ -101,8 +101,7 @@ export class LoadOrder {
   }
 
   /**
-   * Returns the position of the first node that sorts after these values. Nodes are sorted by
-   * copies, then by number.
+   * Returns the position of the first node that has more copies, or as many and a higher number.
    */
   #firstAfter(copies: number, number: number): number {
     let from = 0;
@@ -129,7 +128,7 @@ function int(column: Int32Array, at: number): number {
 }
 
 /**
- * One {@link LoadOrder} for each list of nodes that indices may use. They are cached between
+ * One {@link LoadOrder} for each list of nodes that indices may use. The orders are cached between
  * allocator runs, so that a run only applies the changes. Changes are added up until an order is
  * needed, because many cancel out: a copy that only changes its state is removed and added again.
  */
@@ -138,7 +137,7 @@ export class LoadOrders {
   readonly #orders = new Map<readonly NodeRecord[], LoadOrder>();
   /**
    * By node ID: copies that were added, minus those that were removed, since the last call of
-   * {@link of}. A node is omitted if the difference is 0.
+   * {@link of}.
    */
   readonly #changes = new Map<string, number>();
 

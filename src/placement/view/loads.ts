@@ -1,7 +1,8 @@
 /**
  * Counts the copies on each node during an allocator run, including the copies that the run has
- * placed or moved so far. Also defines the costs by which the allocator chooses between allowed
- * nodes.
+ * placed or moved so far. A shard is given by its `key` (`index/shard`), and a reservation is a
+ * node that was chosen for a copy that must still wait. Also defines the costs by which the
+ * allocator chooses between allowed nodes.
  */
 import { assert } from "../../base/assert.js";
 import { hasCapability, type NodeRecord, primaryOf } from "../../state/model.js";
@@ -26,7 +27,7 @@ export interface ReservedCopy {
   readonly nodeId: string;
 }
 
-interface Planned {
+interface LoadChange {
   copies: number;
   primaries: number;
   outgoing: number;
@@ -47,7 +48,7 @@ interface Planned {
 export class Loads {
   readonly #view: ClusterView;
   readonly #leaderStats: LeaderStats;
-  readonly #planned = new Map<string, Planned>();
+  readonly #planned = new Map<string, LoadChange>();
   readonly #nodesOf = new Map<string, Set<string>>();
   readonly #orders = new Map<readonly NodeRecord[], LoadOrder>();
   #recoveries = 0;
@@ -96,7 +97,6 @@ export class Loads {
     return this.#addedCount;
   }
 
-  /** Number of copies of the index, counted like {@link expected}. */
   expectedOfIndex(nodeId: string, indexName: string): number {
     const reserved = this.#view.reserved.indexCopies(nodeId, indexName);
     return this.indexCopies(nodeId, indexName) + reserved;
@@ -125,7 +125,10 @@ export class Loads {
     this.#count(nodeId, -1);
   }
 
-  /** Adds a node to {@link nodesOf} or removes it, without changing any number of copies. */
+  /**
+   * Pretends that the node has, or does not have, a copy of the shard, which changes only
+   * {@link nodesOf}.
+   */
   suppose(key: string, nodeId: string, hasCopy: boolean): void {
     const nodes = this.#mutableNodesOf(key);
     if (hasCopy) nodes.add(nodeId);
@@ -236,7 +239,7 @@ export class Loads {
     this.#addPrimary(toNodeId, indexName, 1);
   }
 
-  #addRecovery(planned: Planned, key: string): void {
+  #addRecovery(planned: LoadChange, key: string): void {
     this.#recoveries += 1;
     planned.incoming.add(key);
     const shard = this.#view.place(key)?.shard;
@@ -278,7 +281,7 @@ export class Loads {
     return this.#view.load(nodeId);
   }
 
-  #plannedOf(nodeId: string): Planned {
+  #plannedOf(nodeId: string): LoadChange {
     let planned = this.#planned.get(nodeId);
     if (planned === undefined) {
       planned = {
