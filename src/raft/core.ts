@@ -2,6 +2,8 @@
  * The mutable Raft state of one member ({@link Core}), which the other files of this folder work
  * on. It has the basic operations too: queueing messages and events, appending to the log, and
  * changing the role.
+ *
+ * The core does no I/O: its caller, the driver, collects the effects in batches of type `Ready`.
  */
 import { assert, assertDefined } from "../base/assert.js";
 import { assertConfig, eventCountMax } from "./limits.js";
@@ -26,7 +28,7 @@ import {
   type VoteResponseMessage,
 } from "./types.js";
 
-/** State that only a leader has. It is discarded when the leader steps down. */
+/** State that only a leader has. */
 export interface Leadership {
   readonly progress: Map<MemberId, Progress>;
   /** All other members, sorted, so that broadcasts need no sorting. */
@@ -42,8 +44,8 @@ export interface Leadership {
   /** Payload bytes that were proposed in this leadership and are not committed. */
   uncommittedBytes: number;
   /**
-   * True if members may lack entries or the commit position. The next `Ready` (a batch of effects
-   * for the driver, see types.ts) contains appends for them.
+   * True if members may lack entries or the commit position. The next `Ready` contains appends for
+   * them.
    */
   appendsWanted: boolean;
   ageTicks: number;
@@ -137,6 +139,7 @@ export function leadershipOf(core: Core): Leadership {
   return assertDefined(core.leadership, "a leader has leadership state");
 }
 
+/** True if this member may campaign. */
 export function isPromotable(core: Core): boolean {
   return isVoter(core.membership, core.memberId) && !core.log.installing;
 }
@@ -189,7 +192,7 @@ export function appendAsLeader(
   return firstLogIndex;
 }
 
-/** Resets all state of the previous role. In a new term, also resets the vote. */
+/** Resets all state of the previous role. */
 export function resetForTerm(core: Core, term: number): void {
   if (core.term !== term) {
     core.term = term;

@@ -56,9 +56,9 @@ function campaignForVotes(core: Core, reason: CampaignReason): void {
 }
 
 /**
- * Requests for votes wait until this member's own vote is durable. Otherwise it could lose its vote
- * in a crash, campaign again in the same term, and become leader twice in one term with different
- * entries.
+ * Requests for votes wait until this member's own vote (queued in `toSelf`) is durable. Otherwise
+ * the member could lose its vote in a crash, campaign again in the same term, and become leader
+ * twice in one term with different entries.
  */
 function askForVotes(core: Core, kind: "vote" | "preVote", reason: CampaignReason): void {
   const term = kind === "preVote" ? core.term + 1 : core.term;
@@ -74,13 +74,14 @@ function askForVotes(core: Core, kind: "vote" | "preVote", reason: CampaignReaso
 }
 
 /**
- * Adopts the commit position from a rejected vote request, if both logs have the same term at that
- * position. The term of the message does not matter, because a committed entry stays committed.
+ * Adopts the commit position from a response that rejects this member's vote request, if both logs
+ * have the same term at that position. The term of the message does not matter, because a committed
+ * entry stays committed.
  *
  * Example: a leader commits its own removal and steps down before the others learn of the commit.
- * The others still need its vote, but it rejects their requests because its log is longer. Once
- * they have its commit position, they end their campaigns, apply the removal, and no longer need
- * that vote.
+ * The others still need its vote, but the former leader rejects their requests because its log is
+ * longer. Once they have its commit position, they end their campaigns, apply the removal, and no
+ * longer need that vote.
  */
 export function learnCommit(core: Core, message: VoteResponseMessage): void {
   const { commit = 0, commitTerm = 0 } = message;
@@ -149,13 +150,13 @@ export function answerVote(core: Core, message: VoteMessage, answer: "grant" | "
   assert(message.from !== core.memberId, "a member sends no vote request to itself");
   assert(reject || message.term >= core.term, "no vote is granted for an old term");
   const { log } = core;
-  const known = { commit: log.commit, commitTerm: log.termAt(log.commit) ?? 0 };
+  const ownCommit = { commit: log.commit, commitTerm: log.termAt(log.commit) ?? 0 };
   sendAfterPersist(core, {
     kind: message.kind === "vote" ? "voteResponse" : "preVoteResponse",
     from: core.memberId,
     to: message.from,
     term: reject ? core.term : message.term,
     reject,
-    ...(reject ? known : undefined),
+    ...(reject ? ownCommit : undefined),
   });
 }

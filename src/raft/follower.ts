@@ -52,7 +52,6 @@ function isFromLeader(message: Message): message is LeaderMessage {
   return kind === "append" || kind === "heartbeat" || kind === "snapshot";
 }
 
-/** A message from the leader ends a campaign and restarts the election timeout. */
 function followLeader(core: Core, message: LeaderMessage): void {
   assert(message.term === core.term, "only the current leader is followed");
   if (core.role !== "follower") becomeFollower(core, message.term, message.from);
@@ -77,10 +76,13 @@ function followLeader(core: Core, message: LeaderMessage): void {
 function onAppend(core: Core, message: AppendMessage): void {
   const { log } = core;
   const { prevLogIndex, prevLogTerm, entries, from } = message;
+  // Committed entries already match the leader's log, so the leader can continue after them.
   if (prevLogIndex < log.commit) {
     acknowledgeTo(core, from, log.commit);
     return;
   }
+  // A new member without a configuration rejects even the first entry: the initial members are not
+  // in the log, so it needs a snapshot.
   const outsider = core.membership.voters.length === 0 && prevLogIndex === 0;
   const lastNew = outsider ? undefined : log.maybeAppend(prevLogIndex, prevLogTerm, entries);
   if (lastNew === undefined) {
@@ -93,8 +95,7 @@ function onAppend(core: Core, message: AppendMessage): void {
 
 /**
  * Rejects an append, and sends the leader a hint: the highest position at which both logs can
- * agree. A new member without a configuration rejects even the first entry: the initial members are
- * not in the log, so it needs a snapshot.
+ * agree.
  */
 function rejectAppend(core: Core, message: AppendMessage): void {
   const { log } = core;
@@ -116,7 +117,7 @@ function rejectAppend(core: Core, message: AppendMessage): void {
 
 /**
  * If the heartbeat's commit position is beyond the end of this member's log, this member has lost
- * entries that it had acknowledged. It then sends no response, and records an event.
+ * entries that it had acknowledged.
  */
 function onHeartbeat(core: Core, message: HeartbeatMessage): void {
   const { log } = core;
@@ -146,9 +147,8 @@ function onSnapshot(core: Core, message: SnapshotMessage): void {
 }
 
 /**
- * Replaces the log with a snapshot, unless the log already contains the snapshot's last entry. The
- * snapshot can be from before this member was added. The entry that adds the member then follows
- * later.
+ * Replaces the log with a snapshot and returns true, unless the log already contains the snapshot's
+ * last entry. The snapshot's configuration may lack this member, if a later entry adds it.
  */
 function maybeInstall(core: Core, snapshot: SnapshotMeta): boolean {
   assert(core.role === "follower", "only a follower installs a snapshot");

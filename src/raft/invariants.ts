@@ -1,6 +1,7 @@
 /**
- * Assertions on the Raft state of one member. Tests use both checks. The driver also runs
- * {@link checkStep} in production, once per tick.
+ * Assertions on a `RaftView`, a copy of the Raft state of one member. Tests use {@link checkState}
+ * and {@link checkStep}. The driver, which does the I/O of the Raft core, also runs {@link
+ * checkStep} in production, once per tick.
  */
 import { assert } from "../base/assert.js";
 import { allMembers, assertMembership } from "./membership.js";

@@ -80,6 +80,7 @@ function createLeadership(core: Core): Leadership {
     matchOf: (member) => progress.get(member)?.match,
     activeOf: (member) => progress.get(member)?.recentActive,
     transferTarget: noMember,
+    // Any entry of an earlier term may be a membership change that is not applied yet.
     pendingMembershipLogIndex: lastLogIndex,
     uncommittedBytes: 0,
     appendsWanted: false,
@@ -124,7 +125,7 @@ export function onMembershipSwitched(core: Core): void {
   for (const member of [...leadership.progress.keys()]) {
     if (!members.has(member)) leadership.progress.delete(member);
   }
-  for (const member of members) followMember(core, leadership, member);
+  for (const member of members) trackMember(core, leadership, member);
   leadership.peers = peersOf(leadership.progress, core.memberId);
   assert(leadership.progress.size === members.size, "the leader tracks exactly the members");
   leadership.appendsWanted = true;
@@ -137,7 +138,7 @@ export function onMembershipSwitched(core: Core): void {
 }
 
 /** A new member counts as active, so that the next quorum check does not fail because of it. */
-function followMember(core: Core, leadership: Leadership, member: MemberId): void {
+function trackMember(core: Core, leadership: Leadership, member: MemberId): void {
   const known = leadership.progress.get(member);
   const isLearner = core.membership.learners.includes(member);
   if (known !== undefined) {
@@ -169,7 +170,10 @@ export function tickLeader(core: Core): void {
   broadcastHeartbeat(core);
 }
 
-/** Steps down if no quorum was active during an election timeout (Raft dissertation, 6.2). */
+/**
+ * Steps down and returns false if no quorum was active during an election timeout (Raft
+ * dissertation, 6.2).
+ */
 function confirmQuorumActive(core: Core): boolean {
   const leadership = leadershipOf(core);
   const { voters, votersOutgoing } = core.membership;
@@ -183,7 +187,6 @@ function confirmQuorumActive(core: Core): boolean {
   return true;
 }
 
-/** Ignores messages that are meant for followers or candidates. */
 export function stepLeader(core: Core, message: Message): void {
   assert(core.role === "leader", "the message is for a leader");
   assert(message.to === core.memberId, "the message is for this member");
@@ -196,7 +199,7 @@ export function stepLeader(core: Core, message: Message): void {
       return;
     case "appendResponse":
     case "heartbeatResponse":
-      onAnswer(core, message);
+      onResponse(core, message);
       return;
     case "append":
     case "heartbeat":
@@ -215,7 +218,7 @@ export function stepLeader(core: Core, message: Message): void {
   }
 }
 
-function onAnswer(
+function onResponse(
   core: Core,
   message: Extract<Message, { kind: "appendResponse" | "heartbeatResponse" }>,
 ): void {
@@ -268,7 +271,7 @@ export function proposeChange(core: Core, change: MembershipChange): ProposeResu
 export function maybeLeaveJoint(core: Core): void {
   const leadership = leadershipOf(core);
   if (!core.membership.autoLeave) return;
-  if (refuseProposal(core) !== undefined) return;
+  if (proposalRefusal(core) !== undefined) return;
   if (refuseChange(core, leaveJointChange) !== undefined) return;
   const data = encodeMembershipChange(leaveJointChange);
   leadership.uncommittedBytes += data.length;
@@ -280,12 +283,13 @@ export function maybeLeaveJoint(core: Core): void {
 
 function proposePayloads(core: Core, payloads: readonly Payload[]): ProposeResult {
   const leadership = leadershipOf(core);
-  const reason = refuseProposal(core);
+  const reason = proposalRefusal(core);
   if (reason !== undefined) return { ok: false, reason };
   const bytes = payloadBytes(payloads);
   const { uncommittedBytesMax } = core.config;
   const { uncommittedBytes } = leadership;
   const overLimit = uncommittedBytesMax > 0 && uncommittedBytes + bytes > uncommittedBytesMax;
+  // A proposal that alone exceeds the limit is accepted when no other bytes are uncommitted.
   if (overLimit && uncommittedBytes > 0 && bytes > 0) {
     return { ok: false, reason: "uncommittedFull" };
   }
@@ -296,7 +300,7 @@ function proposePayloads(core: Core, payloads: readonly Payload[]): ProposeResul
   return { ok: true, firstLogIndex, term: core.term };
 }
 
-function refuseProposal(core: Core): Refusal | undefined {
+function proposalRefusal(core: Core): Refusal | undefined {
   const { transferTarget } = leadershipOf(core);
   assert(transferTarget !== core.memberId, "the transfer target is another member");
   if (transferTarget !== noMember) return "transferring";
@@ -335,7 +339,7 @@ export function addRead(core: Core, request: ReadRequest): void {
   const { commit } = core.log;
   assert(!reads.full, "no read is added to a full queue");
   if (!hasCommittedInTerm(core)) reads.hold(request);
-  else if (isConfirmedByAsking(core, request.from))
+  else if (isQuorumWithRequester(core, request.from))
     answerRead(core, { ...request, logIndex: commit });
   else reads.add(request, commit);
 }
@@ -343,13 +347,13 @@ export function addRead(core: Core, request: ReadRequest): void {
 /**
  * True if a read needs no round of heartbeats, because the requester and this leader are a quorum.
  * The member that requests a read follows this leader, so it had not voted in a later term when the
- * read started. So no later leader can have committed anything before that time. This holds only
- * for the requester's own read.
+ * read started. No later leader can therefore have committed anything before the read started. This
+ * holds only for the requester's own read.
  */
-function isConfirmedByAsking(core: Core, asker: MemberId): boolean {
+function isQuorumWithRequester(core: Core, requester: MemberId): boolean {
   const { voters, votersOutgoing } = core.membership;
   const confirms = (member: MemberId): true | undefined =>
-    member === core.memberId || member === asker ? true : undefined;
+    member === core.memberId || member === requester ? true : undefined;
   return voteResult(voters, votersOutgoing, confirms) === "won";
 }
 
@@ -380,7 +384,6 @@ function abortTransfer(core: Core): void {
   maybeLeaveJoint(core);
 }
 
-/** True if a change has removed this leader, or made it a learner. */
 export function mustStepDown(core: Core): boolean {
   assert(core.role === "leader", "only a leader steps down");
   const { learners } = core.membership;

@@ -1,6 +1,6 @@
 /**
- * Limits and default options of the Raft core. All times are in ticks. The driver decides how long
- * a tick is.
+ * Limits and default options of the Raft core. All times are in ticks. The driver, which does the
+ * I/O of the core, decides how long a tick is.
  */
 import { assert } from "../base/assert.js";
 import type { Random } from "../base/random.js";
@@ -22,8 +22,8 @@ export const readWaitingCountMax = 65_536;
 export const batchOutstandingCountMax = 1_048_576;
 
 /**
- * A compaction keeps some entries for followers that are slightly behind, but drops those that the
- * snapshot covers until at most this many payload bytes stay in memory.
+ * Payload bytes that a compaction may keep in memory for followers that are slightly behind.
+ * Entries after the snapshot are kept even if they exceed this limit.
  */
 export const compactedLogBytesMax: number = 16 * mebibyteBytes;
 
@@ -37,7 +37,6 @@ export const membershipContextBytesMax: number = 64 * kibibyteBytes;
  */
 export const snapshotOfferElectionTimeoutCount = 3;
 
-/** The core uses `random` to choose its election timeouts. */
 export function defaultRaftConfig(memberId: MemberId, random: Random): RaftConfig {
   const config: RaftConfig = {
     memberId,

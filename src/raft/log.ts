@@ -1,6 +1,7 @@
 /**
- * The Raft core's log in memory, with its commit, applied and durable (`stable`) positions. Entries
- * are "handed out" when a Ready passes them to the driver, to be written or applied.
+ * The Raft core's log in memory, with its commit, applied and durable (`stable`) positions. The
+ * driver does the I/O, and receives its work in batches (`Ready`) with a sequence number (`mark`).
+ * Entries are "handed out" when a batch passes them to the driver, to be written or applied.
  */
 import { assert, assertDefined } from "../base/assert.js";
 import { batchOutstandingCountMax, compactedLogBytesMax } from "./limits.js";
@@ -179,7 +180,6 @@ export class RaftLog {
     }
   }
 
-  /** Raises the commit position to `logIndex`, unless it is already higher. */
   commitTo(logIndex: number): void {
     assert(logIndex <= this.lastLogIndex, "only entries in the log can be committed");
     assert(this.#commit >= this.#applied, "applied entries are committed");
@@ -192,6 +192,7 @@ export class RaftLog {
     if (logIndex > this.#applied) this.#applied = logIndex;
   }
 
+  /** True if `takeCommitted` would return entries. */
   hasCommitted(): boolean {
     assert(this.#handedOut <= this.#commit, "only committed entries are handed out");
     assert(this.#applied <= this.#handedOut, "only entries that were handed out are applied");
@@ -208,7 +209,6 @@ export class RaftLog {
     return entries;
   }
 
-  /** Replaces the whole log. The snapshot must be ahead of the commit position. */
   install(snapshot: SnapshotMeta): void {
     assert(snapshot.logIndex > this.#commit, "a snapshot never lowers the commit position");
     assert(snapshot.term >= this.#snapshot.term, "snapshot terms never decrease");
@@ -365,8 +365,8 @@ class Durability {
   #stable: number;
   #next: number;
   #batches: Batch[] = [];
-  #head = 0;
-  #markHandedOut = 0;
+  #completedCount = 0;
+  #lastMark = 0;
 
   constructor(stable: number) {
     this.#stable = stable;
@@ -383,14 +383,14 @@ class Durability {
   }
 
   get outstandingCount(): number {
-    return this.#batches.length - this.#head;
+    return this.#batches.length - this.#completedCount;
   }
 
   rewrittenFrom(logIndex: number): void {
     assert(logIndex > 0, "position 0 is never rewritten");
     this.#next = Math.min(this.#next, logIndex);
     this.#stable = Math.min(this.#stable, logIndex - 1);
-    for (let at = this.#head; at < this.#batches.length; at += 1) {
+    for (let at = this.#completedCount; at < this.#batches.length; at += 1) {
       const batch = this.#batches[at];
       if (batch !== undefined) batch.validTo = Math.min(batch.validTo, logIndex - 1);
     }
@@ -409,28 +409,28 @@ class Durability {
   }
 
   handedOut(batch: Batch, lastLogIndex: number): void {
-    assert(batch.mark === this.#markHandedOut + 1, "marks increase by one");
+    assert(batch.mark === this.#lastMark + 1, "marks increase by one");
     assert(
       this.outstandingCount < batchOutstandingCountMax,
       "the number of incomplete batches is limited",
     );
     assert(lastLogIndex >= this.#next - 1, "a batch never lowers the next position");
-    this.#markHandedOut = batch.mark;
+    this.#lastMark = batch.mark;
     this.#next = lastLogIndex + 1;
     this.#batches.push(batch);
   }
 
   complete(mark: number): Batch | undefined {
-    assert(mark <= this.#markHandedOut, "only batches that were handed out can be durable");
-    const batch = this.#batches[this.#head];
+    assert(mark <= this.#lastMark, "only batches that were handed out can be durable");
+    const batch = this.#batches[this.#completedCount];
     if (batch === undefined || batch.mark > mark) return undefined;
-    this.#head += 1;
-    if (this.#head === this.#batches.length) {
+    this.#completedCount += 1;
+    if (this.#completedCount === this.#batches.length) {
       this.#batches = [];
-      this.#head = 0;
-    } else if (this.#head >= 1024) {
-      this.#batches.splice(0, this.#head);
-      this.#head = 0;
+      this.#completedCount = 0;
+    } else if (this.#completedCount >= 1024) {
+      this.#batches.splice(0, this.#completedCount);
+      this.#completedCount = 0;
     }
     this.#stable = Math.max(this.#stable, batch.validTo);
     assert(this.#stable < this.#next, "only entries that were handed out are durable");

@@ -168,7 +168,7 @@ function draftOf(membership: Membership): Draft {
   return draft;
 }
 
-/** Returns false if there are no voters left. Steps for {@link noMember} are skipped. */
+/** Returns false if there are no voters left. */
 function applySteps(draft: Draft, steps: readonly MembershipStep[]): boolean {
   for (const step of steps) {
     if (step.member === noMember) continue;
@@ -183,6 +183,8 @@ function applySteps(draft: Draft, steps: readonly MembershipStep[]): boolean {
       case "remove":
         remove(draft, step.member);
         break;
+      // Only the `context` of the change matters, such as a new address, and the lists stay as they
+      // are.
       case "update":
         break;
       default:
@@ -237,7 +239,7 @@ function finish(draft: Draft, leave: "autoLeave" | "stay"): MembershipOutcome {
   return { ok: true, membership };
 }
 
-const version = 1;
+const encodingVersion = 1;
 const headBytes = 4;
 const stepBytes = 9;
 const contextLengthBytes = 4;
@@ -270,7 +272,7 @@ export function encodeMembershipChange(change: MembershipChange): Uint8Array {
   const stepsBytes = change.steps.length * stepBytes;
   const bytes = new Uint8Array(headBytes + stepsBytes + contextLengthBytes + change.context.length);
   const view = new DataView(bytes.buffer);
-  view.setUint8(0, version);
+  view.setUint8(0, encodingVersion);
   view.setUint8(1, transitions.indexOf(change.transition));
   view.setUint16(2, change.steps.length);
   let at = headBytes;
@@ -285,11 +287,11 @@ export function encodeMembershipChange(change: MembershipChange): Uint8Array {
   return bytes;
 }
 
-/** Returns undefined unless the bytes are exactly one change of this version. */
+/** Returns undefined unless the bytes are exactly one change in this version of the encoding. */
 export function decodeMembershipChange(bytes: Uint8Array): MembershipChange | undefined {
   if (bytes.length < headBytes + contextLengthBytes) return undefined;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  if (view.getUint8(0) !== version) return undefined;
+  if (view.getUint8(0) !== encodingVersion) return undefined;
   const transition = transitions[view.getUint8(1)];
   if (transition === undefined) return undefined;
   const stepCount = view.getUint16(2);

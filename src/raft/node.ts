@@ -1,6 +1,7 @@
 /**
- * The entry point of the Raft core, which has no I/O and no clock. The driver passes ticks,
- * messages and proposals to {@link RaftNode}, and collects the effects with `ready()`.
+ * The entry point of the Raft core, which has no I/O and no clock. Its caller, the driver, passes
+ * ticks, messages and proposals to {@link RaftNode}, and collects the effects with `ready()`, in
+ * batches that are numbered by `mark`.
  */
 import { assert } from "../base/assert.js";
 import { startCampaign } from "./elections.js";
@@ -116,6 +117,7 @@ export class RaftNode implements RaftNodeApi {
     }
     if (core.leader === noMember) return { ok: false, reason: "noLeader" };
     if (!isMember(core.membership, to)) return { ok: false, reason: "unknownMember" };
+    // In this message, `from` names the new leader, and term 0 marks a forwarded request.
     send(core, { kind: "transferLeader", from: to, to: core.leader, term: 0 });
     return { ok: true };
   }
@@ -223,7 +225,7 @@ function takeReady(core: Core): Ready {
   const mark = reported.mark + 1;
   const hardState = takeHardState(core);
   const softState = takeSoftState(core);
-  const needsVoteSync = hardState !== undefined && votesDiffer(reported.hardState, hardState);
+  const needsVoteSync = hardState !== undefined && termOrVoteDiffers(reported.hardState, hardState);
   const toSelf = outbox.toSelf;
   const { snapshot, entries } = log.takeToPersist(mark, toSelf);
   const ready: Ready = {
@@ -261,7 +263,7 @@ function onPersisted(core: Core, mark: number): void {
     const batch = log.completeBatch(mark);
     if (batch === undefined) break;
     if (batch.snapshot !== undefined) onSnapshotInstalled(core, batch.snapshot);
-    for (const answer of batch.toSelf) stepInTerm(core, answer);
+    for (const ownVote of batch.toSelf) stepInTerm(core, ownVote);
   }
   if (core.role === "leader") acknowledgeOwnLog(core);
 }
@@ -297,7 +299,7 @@ function takeHardState(core: Core): HardState | undefined {
   return { term, vote, commit: core.log.commit };
 }
 
-function votesDiffer(before: HardState, after: HardState): boolean {
+function termOrVoteDiffers(before: HardState, after: HardState): boolean {
   return after.term !== before.term || after.vote !== before.vote;
 }
 

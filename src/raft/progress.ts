@@ -83,7 +83,7 @@ export class Progress {
   isLearner: boolean;
   /** True if the member has responded since the last check for a quorum. */
   recentActive = false;
-  /** Value of `Leadership.ageTicks` at the last offer of the pending snapshot. */
+  /** Time of the last offer of the pending snapshot, in ticks since the leader was elected. */
   snapshotOfferedAtTicks = 0;
   #match: number;
   #next: number;
@@ -132,10 +132,10 @@ export class Progress {
    * member may have installed it.
    */
   becomeProbe(): void {
-    const behind = Math.max(this.#match, this.#pendingSnapshotLogIndex);
+    const prevLogIndex = Math.max(this.#match, this.#pendingSnapshotLogIndex);
     this.#reset("probe");
-    this.#next = behind + 1;
-    this.#sentCommit = Math.min(this.#sentCommit, behind);
+    this.#next = prevLogIndex + 1;
+    this.#sentCommit = Math.min(this.#sentCommit, prevLogIndex);
     assert(this.#pendingSnapshotLogIndex === 0, "a probing member awaits no snapshot");
   }
 
@@ -189,7 +189,10 @@ export class Progress {
     this.#sentCommit = commit;
   }
 
-  /** True if `commit` would increase the commit position of the member. */
+  /**
+   * True if sending `commit` could raise the member's commit position: it is higher than the last
+   * one sent, which did not cover all entries sent.
+   */
   canBumpCommit(commit: number): boolean {
     return commit > this.#sentCommit && this.#sentCommit < this.#next - 1;
   }

@@ -48,7 +48,10 @@ export function voteResult(
   return "pending";
 }
 
-/** Avoids allocating an array for the usual numbers of voters, one and three. */
+/**
+ * Returns the highest position that a majority has acknowledged. The usual numbers of voters, one
+ * and three (the median), need no array.
+ */
 function majorityAcked(voters: readonly MemberId[], ackedOf: AckedOf): number {
   const count = voters.length;
   if (count === 0) return Number.POSITIVE_INFINITY;

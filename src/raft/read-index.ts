@@ -29,9 +29,9 @@ interface WaitingRead extends ReadAnswer {
 
 export class ReadQueue {
   readonly #self: MemberId;
-  readonly #acknowledged = new Map<MemberId, number>();
-  readonly #ackedOf: AckedOf = (member) => this.#acknowledged.get(member);
-  #held: ReadRequest[] = [];
+  readonly #ackedRounds = new Map<MemberId, number>();
+  readonly #ackedOf: AckedOf = (member) => this.#ackedRounds.get(member);
+  #heldUntilCommit: ReadRequest[] = [];
   #waiting: WaitingRead[] = [];
   #round = 0;
 
@@ -41,7 +41,7 @@ export class ReadQueue {
   }
 
   get full(): boolean {
-    return this.#held.length + this.#waiting.length >= readWaitingCountMax;
+    return this.#heldUntilCommit.length + this.#waiting.length >= readWaitingCountMax;
   }
 
   /** True if a read waits for a round that has not started. */
@@ -58,7 +58,7 @@ export class ReadQueue {
   hold(request: ReadRequest): void {
     assert(!this.full, "no read is added to a full queue");
     assert(this.#waiting.length === 0, "reads are held only before the first one is served");
-    this.#held.push(request);
+    this.#heldUntilCommit.push(request);
   }
 
   add(request: ReadRequest, logIndex: number): void {
@@ -68,8 +68,8 @@ export class ReadQueue {
   }
 
   releaseHeld(logIndex: number): void {
-    const held = this.#held;
-    this.#held = [];
+    const held = this.#heldUntilCommit;
+    this.#heldUntilCommit = [];
     for (const request of held) this.add(request, logIndex);
   }
 
@@ -77,7 +77,7 @@ export class ReadQueue {
   beginRound(): number {
     if (this.#waiting.length === 0) return 0;
     if (this.roundWanted) this.#round += 1;
-    this.#acknowledged.set(this.#self, this.#round);
+    this.#ackedRounds.set(this.#self, this.#round);
     assert(!this.roundWanted, "every waiting read is covered by the round");
     return this.#round;
   }
@@ -87,7 +87,7 @@ export class ReadQueue {
    */
   answeredLast(member: MemberId): boolean {
     assert(member !== this.#self, "the leader's own confirmation is part of the round");
-    return this.#round > 0 && this.#acknowledged.get(member) === this.#round;
+    return this.#round > 0 && this.#ackedRounds.get(member) === this.#round;
   }
 
   /** Records the response of `member` to `round`. Returns true if it may confirm a waiting read. */
@@ -95,8 +95,8 @@ export class ReadQueue {
     assert(member !== this.#self, "the leader's own confirmation is part of the round");
     assert(round > 0, "round 0 confirms nothing");
     if (round > this.#round) return false;
-    if (round <= (this.#acknowledged.get(member) ?? 0)) return false;
-    this.#acknowledged.set(member, round);
+    if (round <= (this.#ackedRounds.get(member) ?? 0)) return false;
+    this.#ackedRounds.set(member, round);
     return this.#waiting.length > 0;
   }
 
@@ -104,6 +104,7 @@ export class ReadQueue {
   takeConfirmed(membership: Membership): readonly ReadAnswer[] {
     if (this.#waiting.length === 0) return this.#waiting;
     const { voters, votersOutgoing } = membership;
+    // Given round numbers instead of log positions, this returns the newest round with a quorum.
     const confirmed = committedIndex(voters, votersOutgoing, this.#ackedOf);
     let count = 0;
     while (count < this.#waiting.length) {

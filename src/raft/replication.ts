@@ -19,7 +19,8 @@ export type EmptyAppend = "send" | "skip";
 /**
  * Sends one append, or offers a snapshot if the entries were compacted. Returns false if nothing
  * was sent. If too many appends are in flight, the append has no entries, and is sent only if
- * `empty` is "send". The follower rejects it if earlier appends were lost.
+ * `empty` is "send". Such an empty append reveals lost appends, because the follower then rejects
+ * it.
  */
 export function sendAppend(core: Core, progress: Progress, empty: EmptyAppend): boolean {
   assert(core.role === "leader", "only a leader replicates");
@@ -57,7 +58,6 @@ function sendAllAppends(core: Core, progress: Progress): boolean {
   return sent;
 }
 
-/** Returns false if the member is inactive or there is no snapshot. */
 function offerSnapshot(core: Core, progress: Progress): boolean {
   assert(core.role === "leader", "only a leader offers snapshots");
   assert(progress.member !== core.memberId, "a leader does not replicate to itself");
@@ -130,7 +130,7 @@ function sendHeartbeats(core: Core, peers: readonly Progress[]): void {
 export function flushReads(core: Core): void {
   const { reads, peers } = leadershipOf(core);
   assert(reads.roundWanted, "a read waits for a round");
-  sendHeartbeats(core, quorumOfReads(core) ?? peers);
+  sendHeartbeats(core, peersForReadRound(core) ?? peers);
   assert(!reads.roundWanted, "the round covers every waiting read");
 }
 
@@ -138,16 +138,16 @@ export function flushReads(core: Core): void {
  * Picks just enough responsive followers for a quorum. Returns undefined if the heartbeats must go
  * to all peers.
  */
-function quorumOfReads(core: Core): readonly Progress[] | undefined {
+function peersForReadRound(core: Core): readonly Progress[] | undefined {
   const { voters, votersOutgoing } = core.membership;
   const { reads, peers } = leadershipOf(core);
   if (votersOutgoing.length > 0) return undefined;
-  const ready = peers.filter(
+  const responsive = peers.filter(
     ({ member, isLearner, state }) =>
       !isLearner && state === "replicate" && reads.answeredLast(member),
   );
   const othersCount = Math.floor(voters.length / 2) + (voters.includes(core.memberId) ? 0 : 1);
-  return ready.length < othersCount ? undefined : ready.slice(0, othersCount);
+  return responsive.length < othersCount ? undefined : responsive.slice(0, othersCount);
 }
 
 export function answerConfirmedReads(core: Core): void {
@@ -184,7 +184,7 @@ export function maybeCommit(core: Core): boolean {
   const logIndex = committedIndex(voters, votersOutgoing, leadership.matchOf);
   if (logIndex <= log.commit || log.termAt(logIndex) !== core.term) return false;
   const before = log.commit;
-  releaseUncommitted(core, before, logIndex);
+  reduceUncommittedBytes(core, before, logIndex);
   log.commitTo(logIndex);
   leadership.appendsWanted = true;
   assert(log.commit > before, "the commit position only grows");
@@ -193,7 +193,7 @@ export function maybeCommit(core: Core): boolean {
   return true;
 }
 
-function releaseUncommitted(core: Core, before: number, after: number): void {
+function reduceUncommittedBytes(core: Core, before: number, after: number): void {
   const leadership = leadershipOf(core);
   assert(after > before, "the commit position advanced");
   for (let at = Math.max(before + 1, leadership.firstLogIndex); at <= after; at += 1) {
@@ -230,8 +230,9 @@ export function onAppendResponse(
     emit(core, "impossible-acknowledgement", { member: message.from, logIndex: message.logIndex });
     return;
   }
-  const news = progress.maybeUpdate(message.logIndex);
-  if (!news && !(progress.match === message.logIndex && progress.state === "probe")) return;
+  const hasAdvanced = progress.maybeUpdate(message.logIndex);
+  // A repeated acknowledgement of `match` still ends probing, because the logs agree there.
+  if (!hasAdvanced && !(progress.match === message.logIndex && progress.state === "probe")) return;
   resumeAfterAcknowledgement(core, progress);
   const leadership = leadershipOf(core);
   if (!maybeCommit(core) && progress.canBumpCommit(core.log.commit)) {
@@ -316,7 +317,7 @@ export function sendTimeoutNow(core: Core, member: MemberId): void {
   send(core, { kind: "timeoutNow", from: core.memberId, to: member, term: core.term });
 }
 
-/** The acknowledgement waits until the append or snapshot is durable. */
+/** Queues a follower's acknowledgement, which is sent once the append or snapshot is durable. */
 export function acknowledgeTo(core: Core, leader: MemberId, logIndex: number): void {
   assert(core.role !== "leader", "a leader sends no acknowledgements");
   assert(logIndex <= core.log.lastLogIndex, "only entries in the log are acknowledged");

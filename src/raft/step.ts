@@ -10,7 +10,6 @@ import { stepLeader } from "./leader.js";
 import { noMember } from "./types.js";
 import type { AppendMessage, MemberId, Message } from "./types.js";
 
-/** Malformed or misaddressed messages are ignored and recorded as a diagnostic event. */
 export function onMessage(core: Core, message: Message): void {
   const problem = ignoreReason(core, message);
   if (problem !== undefined) {
@@ -26,6 +25,7 @@ export function stepInTerm(core: Core, message: Message): void {
   if (message.kind === "voteResponse" || message.kind === "preVoteResponse") {
     learnCommit(core, message);
   }
+  // Requests that a follower forwards to the leader (reads and transfers) carry no term.
   const forwarded = message.term === 0;
   if (!forwarded && message.term < core.term) {
     onOldTerm(core, message);
@@ -70,8 +70,9 @@ function leaderOf(message: Message): MemberId {
 }
 
 /**
- * Sends the current term to an outdated leader or pre-candidate. That member may not learn it
- * otherwise: pre-votes do not change terms, and members with an active leader ignore vote requests.
+ * Sends the current term to an outdated leader or pre-candidate. That member might never learn the
+ * term otherwise: pre-votes do not change terms, and members with an active leader ignore vote
+ * requests.
  */
 function onOldTerm(core: Core, message: Message): void {
   const { kind, from } = message;
@@ -105,7 +106,6 @@ function ignoreReason(core: Core, message: Message): string | undefined {
   return undefined;
 }
 
-/** Positions must be consecutive. Terms must not decrease or exceed the term of the sender. */
 function isWellFormedAppend(message: AppendMessage): boolean {
   let logIndex = message.prevLogIndex;
   let term = message.entries.length > 0 ? message.prevLogTerm : 0;

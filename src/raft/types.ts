@@ -45,12 +45,13 @@ export interface Membership {
   readonly autoLeave: boolean;
 }
 
+/** `update` leaves the configuration as it is, for a change that only carries a new `context`. */
 export interface MembershipStep {
   readonly kind: "addVoter" | "addLearner" | "remove" | "update";
   readonly member: MemberId;
 }
 
-/** Without steps and with the transition `auto`, the change leaves a joint configuration. */
+/** A change without steps and with the transition `auto` ends the current joint configuration. */
 export interface MembershipChange {
   /**
    * With `auto`, a change of one step needs no joint configuration, and a larger change enters one
@@ -275,8 +276,12 @@ export interface RaftConfig {
 export type Refusal =
   | "notLeader"
   | "transferring"
+  /** Too many bytes are uncommitted or, for `readIndex`, too many reads are waiting. */
   | "uncommittedFull"
   | "changePending"
+  /**
+   * No membership change is accepted until a new leader has applied the entries of earlier terms.
+   */
   | "unapplied"
   | "invalidChange"
   | "noLeader"
@@ -301,7 +306,7 @@ export interface ProgressView {
   readonly isLearner: boolean;
 }
 
-/** The part of {@link RaftView} that is fast to read. */
+/** The part of a member's state ({@link RaftView}) that is fast to read, from `standing()`. */
 export interface RaftPosition {
   readonly memberId: MemberId;
   readonly role: Role;

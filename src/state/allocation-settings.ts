@@ -69,7 +69,7 @@ export const delayedTimeoutDefaultMs: number = ofIndex.delayedTimeout.fallback;
 export const delayedTimeoutForm: SettingForm<number> = ofIndex.delayedTimeout.form;
 
 const specialAttributes: readonly string[] = ["_name", "_id", "_ip", "_host", "_tier"];
-/** These attributes need the feature `addressFilters`. */
+/** Filters may use these attributes once the feature version enables `addressFilters`. */
 const addressAttributes: readonly string[] = ["_host_ip", "_publish_ip"];
 
 const clusterForms = formsByKey(Object.values(cluster));
@@ -153,10 +153,10 @@ export function clusterDefaults(settings: Settings): SettingDefault[] {
   const nodeRecoveries = String(read(settings, cluster.nodeRecoveries));
   return Object.values(cluster).map((setting) => {
     const { key, form, fallback } = setting;
-    const isForNode = setting === incoming || setting === outgoing;
+    const inheritsDefault = setting === incoming || setting === outgoing;
     return {
       key,
-      value: isForNode ? nodeRecoveries : settingText(fallback),
+      value: inheritsDefault ? nodeRecoveries : settingText(fallback),
       allowed: form.allowed,
     };
   });
@@ -178,8 +178,9 @@ function settingText(value: string | number | boolean | readonly string[] | Wate
 }
 
 /**
- * Checks a cluster setting by the rules of a feature version. Settings that the masters do not use
- * can have any value.
+ * Returns a message if a cluster setting is invalid under the given feature version, which selects
+ * the rules that all members know (versions.ts). Settings that the masters do not use can have any
+ * value.
  */
 export function clusterSettingProblem(
   key: string,

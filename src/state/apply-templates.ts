@@ -49,7 +49,7 @@ export function withTemplates(
 ): RequestedIndex {
   if (state.templates.size === 0) return requested;
   const { settings, mapping, aliases } = templateFor(name, state);
-  const fromTemplates = parseAliases(withoutNames(aliases, requested.aliases));
+  const fromTemplates = parseAliases(withoutOverridden(aliases, requested.aliases));
   const aliasOptions = { ...fromTemplates.aliasOptions, ...requested.aliasOptions };
   return {
     settings: withSettings(requested.settings, settings),
@@ -76,7 +76,8 @@ export function templateFor(name: string, state: ClusterState): ResolvedTemplate
 }
 
 /**
- * Returns the `template` field of each component, followed by that of the index template itself.
+ * Returns the `template` field of each component template, followed by that of the index template
+ * itself.
  */
 export function partsOf(body: JsonObject, state: ClusterState): readonly TemplatePart[] {
   const { composed_of: composedOf, template } = body;
@@ -88,7 +89,10 @@ export function partsOf(body: JsonObject, state: ClusterState): readonly Templat
   return [...components, template ?? {}];
 }
 
-/** Later parts override earlier ones. @throws MasterError for an invalid part. */
+/**
+ * Merges the parts, of which later ones override earlier ones. @throws MasterError for an invalid
+ * part.
+ */
 export function resolved(parts: readonly TemplatePart[]): ResolvedTemplate {
   return parts.reduce<ResolvedTemplate>((below, part) => {
     const settings = new Map(below.settings);
@@ -140,7 +144,7 @@ function isBetter(one: Template, other: Template): boolean {
   return a === b ? one.name < other.name : a > b;
 }
 
-/** `{index}` in the name of an alias is the name of the index. */
+/** Replaces `{index}` in the names of aliases with the name of the index. */
 export function withIndexName(template: ResolvedTemplate, name: string): ResolvedTemplate {
   const aliases = Object.entries(template.aliases).map(
     ([alias, definition]) => [alias.replaceAll("{index}", name), definition] as const,
@@ -167,6 +171,10 @@ const namesOfFields: Readonly<Record<keyof RequestedSettings["fields"], readonly
   delayedTimeoutMs: [indexSettings.delayedTimeout.key],
 };
 
+/**
+ * Adds the template settings (`below`) that the request sets neither as a typed field (`fields`)
+ * nor by name (`named`).
+ */
 function withSettings(
   { fields, named }: RequestedSettings,
   below: ReadonlyMap<string, string>,
@@ -180,7 +188,7 @@ function withSettings(
 }
 
 /** An alias in the request replaces the whole alias of the template. */
-function withoutNames(aliases: JsonObject, own: object): JsonObject {
+function withoutOverridden(aliases: JsonObject, own: object): JsonObject {
   return Object.fromEntries(Object.entries(aliases).filter(([name]) => !Object.hasOwn(own, name)));
 }
 

@@ -1,6 +1,7 @@
 /**
  * The records that an applied log entry has changed. Watchers, the state store, the health totals
- * and the allocation view are updated from these changes, so none of them compares whole states.
+ * and the allocator's indexes (`ClusterView`) are updated from these changes, so none of them
+ * compares whole states.
  */
 import type { AccessToken } from "./access-token.js";
 import type {
@@ -54,7 +55,7 @@ export type Change =
     }
   | {
       readonly kind: "intent";
-      /** From `intentKey`. */
+      /** Key of an operator's intent for a node, such as a restart, from `intentKey`. */
       readonly key: string;
       readonly before: NodeIntent | undefined;
       readonly after: NodeIntent | undefined;
@@ -107,8 +108,8 @@ export interface PastDelta {
  * share one object for the state between them.
  */
 export function pastOf({ before, after, changes }: StateDelta, last?: PastDelta): PastDelta {
-  const known = last?.after.version === before.version ? last.after : headOf(before);
-  return { before: known, after: headOf(after), changes };
+  const beforeHead = last?.after.version === before.version ? last.after : headOf(before);
+  return { before: beforeHead, after: headOf(after), changes };
 }
 
 function headOf(state: StateHead): StateHead {

@@ -11,8 +11,7 @@ export interface Codec<T> {
   encode(value: T): unknown;
   /**
    * Returns undefined if `json` does not have exactly this form. The result reuses the objects of
-   * `json`, because copies of them would need more memory. Decoding can modify `json`, so the
-   * caller must not use it afterwards.
+   * `json`, to save memory. Decoding can modify `json`, so the caller must not use it afterwards.
    */
   decode(json: unknown): T | undefined;
 }
@@ -132,7 +131,7 @@ export function object<T extends object>(fields: Fields<T>): Codec<T> {
     },
     decode: (json) => {
       if (!isObject(json)) return undefined;
-      let present = 0;
+      let knownKeyCount = 0;
       for (const { key, codec, isOptional } of declared) {
         const given = json[key];
         if (given === undefined) {
@@ -142,9 +141,9 @@ export function object<T extends object>(fields: Fields<T>): Codec<T> {
         const field = codec.decode(given);
         if (field === undefined) return undefined;
         if (field !== given) json[key] = field;
-        present += 1;
+        knownKeyCount += 1;
       }
-      return Object.keys(json).length === present ? (json as T) : undefined;
+      return Object.keys(json).length === knownKeyCount ? (json as T) : undefined;
     },
   };
 }

@@ -23,7 +23,7 @@ import { limits } from "../limits.js";
  */
 export const lateNodeWaitMs = 300_000;
 
-interface Entry extends NodeLoss {
+interface LostNode extends NodeLoss {
   /** Time of the loss on the leader's monotonic clock. `sinceMs` has it as wall-clock time. */
   readonly atMs: number;
   /**
@@ -32,8 +32,8 @@ interface Entry extends NodeLoss {
    */
   isAnnounced: boolean;
   /**
-   * Latest end of the wait, on the leader's monotonic clock. Infinite while the node is part of a
-   * mass loss, and undefined if it never was.
+   * Upper limit for the end of the wait, on the leader's monotonic clock. Infinite while the node
+   * is part of a mass loss, and undefined if it never was.
    */
   latestMs: number | undefined;
 }
@@ -48,16 +48,17 @@ interface MassLossEnd {
 interface View {
   readonly state: ClusterState;
   readonly dataNodes: readonly NodeRecord[];
+  /** `awaited` is the number of copies that are unassigned because the node left. */
   load(nodeId: string): { readonly awaited: number };
 }
 
 export class LostNodes {
   readonly #view: View;
-  readonly #entries = new Map<string, Entry>();
+  readonly #entries = new Map<string, LostNode>();
   /** By node ID: monotonic time at which the last `delayed_timeout` of its copies ends. */
   readonly #awaitedUntilMs = new Map<string, number>();
-  #ends: ReadonlyMap<string, MassLossEnd> = new Map();
-  #isChanged = false;
+  #massLossEnds: ReadonlyMap<string, MassLossEnd> = new Map();
+  #needsUpdate = false;
   #hasSilentNode: boolean | undefined;
 
   constructor(view: View) {
@@ -82,7 +83,7 @@ export class LostNodes {
   /** Returns the nodes of a mass loss that copies may still wait for. */
   massLossNodes(nowMs: number): string[] {
     const found: string[] = [];
-    for (const [nodeId, { atMs }] of this.#ends) {
+    for (const [nodeId, { atMs }] of this.#massLossEnds) {
       if (atMs > nowMs && this.#view.load(nodeId).awaited > 0) found.push(nodeId);
     }
     return found;
@@ -90,12 +91,12 @@ export class LostNodes {
 
   /** End of the wait for a node, or undefined if the node was not part of a mass loss. */
   massLossEnd(nodeId: string): MassLossEnd | undefined {
-    return this.#ends.get(nodeId);
+    return this.#massLossEnds.get(nodeId);
   }
 
   /**
-   * Records a newly unassigned copy. `nowMs` is the monotonic time. `timeMs` is the wall-clock
-   * time, or 0 to count the node as lost just now.
+   * Records the loss of a node, if that loss has made `copy` unassigned. `nowMs` is the monotonic
+   * time. `timeMs` is the wall-clock time, or 0 to count the node as lost just now.
    */
   note(indexName: string, copy: UnassignedCopy, nowMs: number, timeMs: number): void {
     const { nodeId, sinceMs, detail } = copy;
@@ -106,12 +107,15 @@ export class LostNodes {
     if (sinceMs <= (this.#entries.get(nodeId)?.sinceMs ?? -1)) return;
     const atMs = nowMs - Math.max(0, timeMs - sinceMs);
     this.#entries.set(nodeId, { sinceMs, detail, atMs, isAnnounced: false, latestMs: undefined });
-    this.#isChanged = true;
+    this.#needsUpdate = true;
   }
 
-  /** Invalidates the cached results, and must be called when nodes, settings or intents change. */
+  /**
+   * Invalidates the cached results, and must be called when nodes, settings or operators' intents
+   * (such as an announced restart) change.
+   */
   noteChange(): void {
-    this.#isChanged = true;
+    this.#needsUpdate = true;
     this.#hasSilentNode = undefined;
   }
 
@@ -120,8 +124,8 @@ export class LostNodes {
    * version.
    */
   update(nowMs: number): void {
-    if (!this.#isChanged) return;
-    this.#isChanged = false;
+    if (!this.#needsUpdate) return;
+    this.#needsUpdate = false;
     const { state } = this.#view;
     const unannounced = this.#unannounced();
     const lost = findMassLoss(state, unannounced);
@@ -134,19 +138,19 @@ export class LostNodes {
       const atMs = Math.min(entry.atMs + delayMs, entry.latestMs);
       ends.set(nodeId, { atMs, timeMs: entry.sinceMs + Math.round(atMs - entry.atMs) });
     }
-    this.#ends = ends;
+    this.#massLossEnds = ends;
   }
 
   /** Returns the lost nodes without an announced restart. Forgets nodes that are no longer lost. */
-  #unannounced(): ReadonlyMap<string, Entry> {
+  #unannounced(): ReadonlyMap<string, LostNode> {
     const { state } = this.#view;
-    const unannounced = new Map<string, Entry>();
+    const unannounced = new Map<string, LostNode>();
     for (const [nodeId, entry] of this.#entries) {
       // An offline node still counts after its copies were replaced.
       const isOffline = state.nodes.get(nodeId)?.status === "offline";
-      const isOver = !isOffline && this.#view.load(nodeId).awaited === 0;
+      const isResolved = !isOffline && this.#view.load(nodeId).awaited === 0;
       entry.isAnnounced ||= state.intents.has(intentKey("restart", nodeId));
-      if (isOver || isRemovedAfterLoss(state, nodeId, entry)) this.#entries.delete(nodeId);
+      if (isResolved || isRemovedAfterLoss(state, nodeId, entry)) this.#entries.delete(nodeId);
       else if (!entry.isAnnounced) unannounced.set(nodeId, entry);
     }
     return unannounced;

@@ -6,7 +6,7 @@ import { assert, assertDefined } from "../../base/assert.js";
 import { limits } from "../limits.js";
 import { TimeQueue } from "./time-queue.js";
 
-/** Conditions under which the allocator checks a waiting shard again. */
+/** Conditions under which the allocator checks a parked (waiting) shard again. */
 export interface Parking {
   /**
    * Events that each cause another check. An entry is {@link anyRoom}, {@link anyRecovery}, or the
@@ -33,7 +33,7 @@ interface Entry {
   urgency: Urgency;
   /** Round of the last check, or in which the shard became ready. */
   round: number;
-  /** Number of calls of `release` before the last check of the shard, or -1 before the first. */
+  /** For `passOn`: value of `#releasesCount` at the shard's last check, or -1 before the first. */
   releasesCount: number;
   waitsFor: readonly string[];
   atMs: number | undefined;
@@ -43,9 +43,9 @@ const nothing: readonly string[] = [];
 
 /**
  * Chooses the next shard to check, the most endangered first. A shard is ready after a change that
- * affects it. Otherwise, it waits for a time or an event, so that an allocator run does not check
- * all unassigned shards. When nodes or settings change, a new round starts, in which every shard is
- * checked once. Shards are given by their keys in {@link ClusterView}.
+ * affects it. If a check leaves copies unassigned, the shard is parked until a time or an event, so
+ * that an allocator run does not check all unassigned shards. When nodes or settings change, a new
+ * round starts, in which every shard is checked once. A shard is given by its key, `INDEX/NUMBER`.
  */
 export class PendingShards {
   readonly #entries = new Map<string, Entry>();
@@ -53,7 +53,7 @@ export class PendingShards {
   readonly #ready: readonly KeyQueue[] = makeQueues();
   /** All shards by urgency. A check moves a shard to the end, so older rounds come first. */
   readonly #all: readonly KeyQueue[] = makeQueues();
-  readonly #waiting = new Map<string, KeyQueue>();
+  readonly #byEvent = new Map<string, KeyQueue>();
   readonly #times = new TimeQueue((key, atMs) => this.#entries.get(key)?.atMs === atMs);
   #round = 1;
   #releasesCount = 0;
@@ -109,6 +109,7 @@ export class PendingShards {
     queueOf(this.#ready, entry.urgency).add(key);
   }
 
+  /** Starts a new round, which makes every shard ready. */
   touchAll(): void {
     this.#round += 1;
   }
@@ -131,21 +132,21 @@ export class PendingShards {
     entry.releasesCount = this.#releasesCount;
     entry.waitsFor = parking.waitsFor;
     entry.atMs = parking.atMs;
-    for (const nodeId of parking.waitsFor) {
-      const waiting = this.#waiting.get(nodeId) ?? new KeyQueue();
-      this.#waiting.set(nodeId, waiting);
+    for (const event of parking.waitsFor) {
+      const waiting = this.#byEvent.get(event) ?? new KeyQueue();
+      this.#byEvent.set(event, waiting);
       waiting.add(key);
     }
     if (parking.atMs !== undefined) this.#times.add(key, parking.atMs);
   }
 
   /**
-   * Marks as ready some of the shards that wait for the event `nodeId`, which can be any entry of
-   * {@link Parking.waitsFor}.
+   * Marks as ready some of the shards that wait for `event`, which can be any entry of {@link
+   * Parking.waitsFor}.
    */
-  release(nodeId: string): void {
+  release(event: string): void {
     this.#releasesCount += 1;
-    const few = this.#waiting.get(nodeId)?.firstFew(limits.releasedPerRoomCountMax);
+    const few = this.#byEvent.get(event)?.firstFew(limits.releasedPerRoomCountMax);
     for (const key of few ?? nothing) this.touch(key);
   }
 
@@ -155,7 +156,7 @@ export class PendingShards {
    * Otherwise, two shards could pass the slot to each other forever.
    */
   passOn(nodeId: string): void {
-    for (const key of this.#waiting.get(nodeId)?.firstFew(limits.releasedPerRoomCountMax) ??
+    for (const key of this.#byEvent.get(nodeId)?.firstFew(limits.releasedPerRoomCountMax) ??
       nothing) {
       const { releasesCount } = assertDefined(
         this.#entries.get(key),
@@ -165,7 +166,6 @@ export class PendingShards {
     }
   }
 
-  /** For each urgency, marks the shards that have waited longest as ready. */
   releaseOldest(): void {
     for (const all of this.#all) {
       for (const key of all.firstFew(limits.releasedPerRoomCountMax)) this.touch(key);
@@ -186,10 +186,10 @@ export class PendingShards {
   }
 
   #stopWaiting(key: string, entry: Entry): void {
-    for (const nodeId of entry.waitsFor) {
-      const waiting = assertDefined(this.#waiting.get(nodeId), "a waiting shard is in a queue");
+    for (const event of entry.waitsFor) {
+      const waiting = assertDefined(this.#byEvent.get(event), "a waiting shard is in a queue");
       waiting.delete(key);
-      if (waiting.size === 0) this.#waiting.delete(nodeId);
+      if (waiting.size === 0) this.#byEvent.delete(event);
     }
     entry.waitsFor = nothing;
     entry.atMs = undefined;
@@ -274,22 +274,23 @@ const noneOfIndex: ReadonlyMap<string, number> = new Map();
  * Nodes that are reserved for unassigned copies. The allocator chooses these nodes when it first
  * checks a shard. Copies of one index are placed in many allocator runs, each when its primary has
  * started. Reservations spread these copies as if one run had placed them all. Reservations affect
- * only the choice of nodes: the rules are checked again before a copy is placed.
+ * only the choice of nodes: the allocation rules are checked again before a copy is placed.
  */
 export class NodeReservations {
   /** ID of the reserved node, by shard key and then by the slot of the copy. */
   readonly #nodeBySlot = new Map<string, Map<number, string>>();
   readonly #nodes = new Map<string, Reserved>();
-  readonly #onCount: (nodeId: string, by: 1 | -1) => void;
+  readonly #onCountChange: (nodeId: string, by: 1 | -1) => void;
 
-  constructor(onCount: (nodeId: string, by: 1 | -1) => void) {
-    this.#onCount = onCount;
+  constructor(onCountChange: (nodeId: string, by: 1 | -1) => void) {
+    this.#onCountChange = onCountChange;
   }
 
   of(key: string, slot: number): string | undefined {
     return this.#nodeBySlot.get(key)?.get(slot);
   }
 
+  /** True if the node is reserved for a copy of the shard. */
   isMeantFor(key: string, nodeId: string): boolean {
     return this.#nodes.get(nodeId)?.indices.get(indexNameOf(key))?.has(key) === true;
   }
@@ -320,7 +321,7 @@ export class NodeReservations {
     const reserved: Reserved = this.#nodes.get(nodeId) ?? { copies: 0, indices: new Map() };
     this.#nodes.set(nodeId, reserved);
     reserved.copies += 1;
-    this.#onCount(nodeId, 1);
+    this.#onCountChange(nodeId, 1);
     const keys = reserved.indices.get(indexNameOf(key)) ?? new Map<string, number>();
     reserved.indices.set(indexNameOf(key), keys);
     keys.set(key, slot);
@@ -334,7 +335,7 @@ export class NodeReservations {
     if (slots.size === 0) this.#nodeBySlot.delete(key);
     const reserved = assertDefined(this.#nodes.get(nodeId), "the node has reservations");
     reserved.copies -= 1;
-    this.#onCount(nodeId, -1);
+    this.#onCountChange(nodeId, -1);
     const keys = assertDefined(
       reserved.indices.get(indexNameOf(key)),
       "the index has reservations",
@@ -349,7 +350,7 @@ export class NodeReservations {
     for (const slot of [...slots.keys()]) this.drop(key, slot);
   }
 
-  /** Removes all reservations without calling `onCount`. */
+  /** Removes all reservations without calling `onCountChange`. */
   clear(): void {
     this.#nodeBySlot.clear();
     this.#nodes.clear();

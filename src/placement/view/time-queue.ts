@@ -8,21 +8,21 @@ interface Due {
 }
 
 /**
- * Keys sorted by time, where adding a key again changes its time. `isValid` must then return true
- * only for the new time. Invalid entries are skipped when their time comes, or removed when they
- * outnumber the valid ones.
+ * A min-heap in which `add` never removes an earlier entry of the same key. The caller's `isValid`
+ * must return true only for the current time of a key. Invalid entries are skipped when their time
+ * comes, or removed by a sweep once the heap has twice the size that the last sweep left.
  */
 export class TimeQueue {
   readonly #isValid: (key: string, atMs: number) => boolean;
   #heap: Due[] = [];
-  #sweepAt = limits.timeQueueSweepCountMin;
+  #sweepAtLength = limits.timeQueueSweepCountMin;
 
   constructor(isValid: (key: string, atMs: number) => boolean) {
     this.#isValid = isValid;
   }
 
   add(key: string, atMs: number): void {
-    if (this.#heap.length >= this.#sweepAt) this.#sweep();
+    if (this.#heap.length >= this.#sweepAtLength) this.#sweep();
     this.#push({ key, atMs });
   }
 
@@ -47,7 +47,7 @@ export class TimeQueue {
     const valid = this.#heap.filter(({ key, atMs }) => this.#isValid(key, atMs));
     // A sorted array is a heap.
     this.#heap = valid.sort((a, b) => a.atMs - b.atMs);
-    this.#sweepAt = Math.max(limits.timeQueueSweepCountMin, 2 * valid.length);
+    this.#sweepAtLength = Math.max(limits.timeQueueSweepCountMin, 2 * valid.length);
   }
 
   #push(due: Due): void {

@@ -82,7 +82,6 @@ const permissionsOf: Readonly<Record<AccessRole, ReadonlySet<Permission>>> = {
   metrics: new Set(["metrics"]),
 };
 
-/** False if the caller is a data node with another ID. */
 export function mayActAsNode({ nodeId: own }: Caller, nodeId: string): boolean {
   return own === undefined || own === nodeId;
 }
@@ -110,7 +109,7 @@ export function setConnectionCaller(connection: Duplex, caller: Caller): void {
   (connection as WithCaller)[callerKey] = caller;
 }
 
-/** Returns undefined for plain text. */
+/** Returns undefined if the connection has only the permissions of a caller without TLS. */
 export function connectionCaller(connection: Duplex): Caller | undefined {
   return (connection as WithCaller)[callerKey];
 }

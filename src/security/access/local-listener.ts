@@ -1,7 +1,7 @@
 /**
- * Serves the gRPC API on a Unix socket, for administrators of this machine. Only its owner and root
- * can open the socket. These connections do not count towards the limits of the other listeners, so
- * an administrator can connect even if those are full.
+ * Serves the gRPC API on a Unix socket, for administrators of this machine. Only the socket's owner
+ * and root can open it. These connections do not count towards the limits of the other listeners,
+ * so an administrator can connect even if those are full.
  */
 import { chmodSync, lstatSync, mkdirSync, unlinkSync } from "node:fs";
 import { connect, createServer, type Server as PipeServer, type Socket } from "node:net";
@@ -12,7 +12,7 @@ import { type Server, ServerCredentials } from "@grpc/grpc-js";
 import { localPeerHost } from "../../base/host-port.js";
 import { localAdministrator, setConnectionCaller } from "../access/callers.js";
 
-/** Maximum length of a path on Linux: 108 bytes with the terminating zero. */
+/** Maximum length of a socket path on Linux: 108 bytes with the terminating zero. */
 export const socketPathBytesMax = 107;
 const localConnectionsMax = 64;
 
@@ -64,6 +64,7 @@ export class LocalListener {
     this.#injector.drain(graceMs);
   }
 
+  /** Closes the connection whose calls report `peer` as their address, if there is one. */
   cut(peer: string): void {
     this.#connections.get(peer)?.destroy();
   }

@@ -4,7 +4,6 @@
  */
 import type { Permission } from "./callers.js";
 
-/** Keys are the full paths of the methods. */
 export const grpcPermissions: ReadonlyMap<string, Permission> = new Map([
   ...methodsOf("grpc.health.v1.Health", { open: "Check List Watch" }),
   ...methodsOf("grpc.reflection.v1.ServerReflection", { read: "ServerReflectionInfo" }),

@@ -54,7 +54,7 @@ export class TokenReader {
     this.#clock = clock;
   }
 
-  /** Fast enough for every call. */
+  /** Looks up the token of a secret, and is fast enough to run for every request. */
   tokenOf({ tokens }: Pick<ClusterState, "tokens">, secret: string): TokenVerdict {
     if (tokens.size === 0 || !secretPattern.test(secret)) return { kind: "unknown" };
     if (tokens !== this.#tokens) this.#rebuildIndex(tokens);
@@ -82,12 +82,15 @@ export class TokenReader {
   #rebuildIndex(tokens: PersistentMap<AccessToken>): void {
     const byPrefix = new Map<string, KnownSecret[]>();
     for (const token of tokens.values()) {
+      // After a rotation, the previous secret (`former`) stays valid until its own expiry.
       for (const { hash: hexHash, expiresAtMs } of token.former === undefined
         ? [token]
         : [token, token.former]) {
         const before = this.#find(hexHash);
-        const isSame = before?.expiresAtMs === expiresAtMs;
-        const dueAtMs = isSame ? before.dueAtMs : this.#dueAtMs(expiresAtMs, token.createdAtMs);
+        const isSameExpiry = before?.expiresAtMs === expiresAtMs;
+        const dueAtMs = isSameExpiry
+          ? before.dueAtMs
+          : this.#dueAtMs(expiresAtMs, token.createdAtMs);
         const secret = { hash: Buffer.from(hexHash, "hex"), expiresAtMs, dueAtMs, token };
         const prefix = hexHash.slice(0, prefixLength);
         byPrefix.set(prefix, [...(byPrefix.get(prefix) ?? []), secret]);
@@ -101,8 +104,8 @@ export class TokenReader {
    * Converts the expiry to monotonic time. The remaining time is capped at the token's whole
    * lifetime, in case the wall clock of this member is behind that of the leader.
    */
-  #dueAtMs(expiresAtMs: number, sinceMs: number): number {
-    const leftMs = Math.min(expiresAtMs - this.#clock.wallMs(), expiresAtMs - sinceMs);
+  #dueAtMs(expiresAtMs: number, createdAtMs: number): number {
+    const leftMs = Math.min(expiresAtMs - this.#clock.wallMs(), expiresAtMs - createdAtMs);
     return this.#clock.monotonicMs() + leftMs;
   }
 }

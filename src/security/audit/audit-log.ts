@@ -1,8 +1,8 @@
 /**
  * Writes the audit log, which has a JSON line for each requested change, whether it succeeded or
  * not. Callers do not wait until their line is written. While the file cannot be written, lines
- * wait in memory. If there are too many, new ones are lost and counted. If `audit.required` is set,
- * changes are rejected as long as the file cannot be written.
+ * wait in memory. If too many are waiting, new ones are lost and counted. If `audit.required` is
+ * set, changes are rejected as long as the file cannot be written.
  */
 import { type FileHandle, open, rename, stat, statfs } from "node:fs/promises";
 import { dirname } from "node:path";
@@ -24,7 +24,7 @@ export const retryMs = 1_000;
 /** With less free space, changes are rejected if `audit.required` is set. */
 const freeBytesMin: number = 1024 * 1024;
 const nameLengthMax = 256;
-/** Maximum number of names that a line shows of a list. Further names are only counted. */
+/** Maximum number of names that a line shows of a list. */
 const namesCountMax = 10;
 /** Rate limit for lines about denied requests, so that a client cannot fill the log. */
 export const deniedBurstCount = 1_000;
@@ -275,7 +275,7 @@ interface Names {
 }
 type NameValue = string | number | boolean | Names | readonly NameValue[];
 
-const fields: ReadonlySet<string> = new Set([
+const loggedFields: ReadonlySet<string> = new Set([
   ...["index_name", "index_names", "shard_id", "slot", "index", "indices", "alias", "aliases"],
   ...["node_id", "node_ids", "from_node", "to_node", "replacement_id", "member_id", "peer_address"],
   ...["name", "role", "kind", "to", "key", "plan_id", "owner", "dry_run", "accept_data_loss"],
@@ -309,7 +309,7 @@ function pick(value: unknown, depth: number): NameValue | undefined {
     return names.length === 0 ? undefined : names;
   }
   const names = Object.entries(value)
-    .filter(([field]) => fields.has(field))
+    .filter(([field]) => loggedFields.has(field))
     .map(([field, inside]) => [field, pick(inside, depth + 1)] as const)
     .filter(([, inside]) => inside !== undefined);
   return names.length === 0 ? undefined : (Object.fromEntries(names) as Names);
@@ -357,27 +357,25 @@ class AuditFile {
     await write(this.#opened, lines);
   }
 
-  /** The next call of `append` opens the file again. */
   async close(): Promise<void> {
     const opened = this.#opened;
     this.#opened = undefined;
     await opened?.handle.close();
   }
 
-  /** Undefined if the path is not a file. */
   async freeBytes(): Promise<number | undefined> {
     if (this.#opened !== undefined && this.#opened.inode === undefined) return undefined;
-    const facts = await statfs(dirname(this.#options.path));
-    return facts.bavail * countedBlockBytes(facts);
+    const stats = await statfs(dirname(this.#options.path));
+    return stats.bavail * countedBlockBytes(stats);
   }
 
   async #open(): Promise<Opened> {
     const handle = await open(this.#options.path, "a", 0o600);
     try {
-      const facts = await handle.stat();
-      if (!facts.isFile()) return { handle, inode: undefined, bytes: 0 };
-      if ((facts.mode & 0o007) !== 0) await handle.chmod(facts.mode & 0o770);
-      return { handle, inode: facts.ino, bytes: facts.size };
+      const stats = await handle.stat();
+      if (!stats.isFile()) return { handle, inode: undefined, bytes: 0 };
+      if ((stats.mode & 0o007) !== 0) await handle.chmod(stats.mode & 0o770);
+      return { handle, inode: stats.ino, bytes: stats.size };
     } catch (thrown) {
       await handle.close();
       throw thrown;
@@ -386,8 +384,8 @@ class AuditFile {
 
   async #isStillAtPath({ inode }: Opened): Promise<boolean> {
     try {
-      const facts = await stat(this.#options.path);
-      return facts.isFile() ? facts.ino === inode : inode === undefined;
+      const stats = await stat(this.#options.path);
+      return stats.isFile() ? stats.ino === inode : inode === undefined;
     } catch {
       return false;
     }

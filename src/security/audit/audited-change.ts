@@ -21,7 +21,10 @@ export interface RequestedChange extends Omit<AuditEntry, "outcome" | "code" | "
 }
 
 const denials: readonly ErrorCode[] = ["permission_denied", "unauthenticated"];
-/** After these errors, nothing has changed, and the forwarding master retries elsewhere. */
+/**
+ * A forwarded request (`onBehalfOf`) gets no audit line for these errors: nothing has changed, and
+ * the forwarding master retries elsewhere.
+ */
 const transientCodes: readonly ErrorCode[] = ["not_leader", "no_leader", "stopping"];
 
 export async function audited<T>(

@@ -33,7 +33,7 @@ export interface IssuedCertificate {
   readonly hosts: readonly string[];
   /** In hexadecimal digits. */
   readonly serial: string;
-  /** In ISO 8601, like all times here. */
+  /** Time of the expiry in ISO 8601, like the time of the revocation in `revoked`. */
   readonly expires: string;
   readonly revoked?: string;
 }
@@ -118,7 +118,7 @@ export class CertificateAuthority {
    * Previous certificates of the name stay valid until they expire.
    *
    * @returns the folder of the certificate.
-   * @throws FatalError if the name has another role.
+   * @throws FatalError if the name was issued with another role, or is a file name of the CA.
    */
   issue({ role, name, hosts, days }: CertificateRequest): string {
     const last = this.certificates.findLast((one) => one.name === name);
@@ -222,11 +222,11 @@ interface CertificateContent {
   readonly publicKey: KeyObject;
   readonly notBefore: Date;
   readonly notAfter: Date;
-  /** Undefined for the certificate of a CA. */
+  /** Subject alternative names, or undefined for the certificate of a CA. */
   readonly names: { readonly uri: string; readonly hosts: readonly string[] } | undefined;
 }
 
-/** The CA that signs a certificate. A root certificate is its own issuer. */
+/** The CA that signs a certificate. */
 interface Issuer {
   readonly subject: string;
   readonly publicKey: KeyObject;
@@ -260,7 +260,11 @@ const ids = {
   ecdsaWithSha256: "2a8648ce3d040302",
 } as const;
 
-/** Returns an X.509 certificate (RFC 5280) with an ECDSA key, in PEM format. */
+/**
+ * Returns an X.509 certificate (RFC 5280) with an ECDSA key, in PEM format. DER tags from 0x80 on
+ * are context-specific: 0xa0 version, 0xa3 extensions, 0x80 key ID, 0x82 DNS name, 0x86 URI, 0x87
+ * IP address.
+ */
 function makeCertificate(content: CertificateContent, issuer: Issuer): string {
   const algorithm = sequence(objectId("ecdsaWithSha256"));
   const body = sequence(
@@ -279,7 +283,7 @@ function makeCertificate(content: CertificateContent, issuer: Issuer): string {
   return ["-----BEGIN CERTIFICATE-----", ...lines, "-----END CERTIFICATE-----", ""].join("\n");
 }
 
-/** Positive and without leading zeros. */
+/** Returns a random serial number that is positive and has no leading zeros. */
 function newSerial(): string {
   const bytes = randomBytes(16);
   bytes[0] = ((bytes[0] ?? 0) & 0x7f) | 0x40;

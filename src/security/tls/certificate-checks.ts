@@ -1,6 +1,7 @@
 /**
  * Checks the certificates of this process, to report problems before peers reject them: the path to
- * a trusted CA, the permitted usage, revocation and the time of validity.
+ * a trusted CA, the permitted usage, revocation and the time of validity. `Material` is the parsed
+ * content of the TLS files.
  *
  * An expired certificate does not prevent a start. So `checkMasterCertificate` and
  * `checkHttpCertificate` ignore the time, and `validityProblems` reports it.
@@ -63,7 +64,7 @@ export async function checkMasterCertificate(
     throw unsupported(path, thrown);
   });
   const code = [result.byClient, result.byServer].find((one) => !acceptedCodes.has(one));
-  if (code !== undefined) throw new RejectedFile(path, { ...rejectionBy(code), commands });
+  if (code !== undefined) throw new RejectedFile(path, { ...handshakeProblem(code), commands });
 }
 
 /**
@@ -84,7 +85,7 @@ export async function checkHttpCertificate(paths: TlsPaths, material: Material):
   const { byClient } = await tryHandshake(context, client).catch((thrown: unknown) => {
     throw unsupported(path, thrown);
   });
-  if (!acceptedCodes.has(byClient)) throw new RejectedFile(path, rejectionBy(byClient));
+  if (!acceptedCodes.has(byClient)) throw new RejectedFile(path, handshakeProblem(byClient));
 }
 
 /**
@@ -94,7 +95,7 @@ export async function checkHttpCertificate(paths: TlsPaths, material: Material):
  */
 const acceptedCodes: ReadonlySet<string> = new Set(["", "CERT_HAS_EXPIRED", "CERT_NOT_YET_VALID"]);
 
-function rejectionBy(code: string): Problem {
+function handshakeProblem(code: string): Problem {
   const isUsage = code === "INVALID_PURPOSE";
   return {
     reason: isUsage
@@ -249,15 +250,15 @@ export interface ValidityProblem extends FileProblem {
 }
 
 const dayMs = 86_400_000;
-const noticeMsMax = 30 * dayMs;
+const warningPeriodMsMax = 30 * dayMs;
 const ifClockIsRight = "if the clock of this machine is right, ";
 
 /**
  * Returns the remaining validity at which a warning starts. Renewal usually happens when a third of
  * the lifetime is left, so at a fifth it has probably failed.
  */
-function noticeMs(lifetimeMs: number): number {
-  return Math.min(lifetimeMs / 5, noticeMsMax);
+function warningPeriodMs(lifetimeMs: number): number {
+  return Math.min(lifetimeMs / 5, warningPeriodMsMax);
 }
 
 export function validityProblems(
@@ -321,7 +322,7 @@ interface Lifetime {
 function lifetimeOf({ validFromDate, validToDate }: X509Certificate): Lifetime {
   const startMs = validFromDate.getTime();
   const endMs = validToDate.getTime();
-  return { startMs, endMs, noticedMs: endMs - noticeMs(endMs - startMs) };
+  return { startMs, endMs, noticedMs: endMs - warningPeriodMs(endMs - startMs) };
 }
 
 function ownProblems(

@@ -1,7 +1,7 @@
 /**
  * Loads the certificate files of a listener, and reloads them every 10 s and on request. New
- * connections use the newest files that passed the checks. `status` shows the problems of the
- * files.
+ * connections use the newest files that passed the checks, in parsed form (`Material`).
+ * `quidditch-admin status` shows the problems of the files as findings.
  */
 import type { Clock, TimerHandle } from "../../base/clock.js";
 import type { Finding } from "../../base/finding.js";
@@ -58,7 +58,7 @@ export class CertificateFiles {
   readonly #listeners: (() => void)[] = [];
   #material: Material;
   #rejection: Rejection | undefined;
-  #logged: ReadonlySet<string> = new Set();
+  #loggedReasons: ReadonlySet<string> = new Set();
   /**
    * Entry of `expiryWarningDays` for which the last warning was logged: Infinity before the first
    * warning, and 0 after the certificate has expired.
@@ -94,7 +94,7 @@ export class CertificateFiles {
     return this.#material;
   }
 
-  /** Undefined if the newest files are in use. */
+  /** The reason why the newest files were rejected, or undefined if they are in use. */
   get rejection(): Rejection | undefined {
     return this.#rejection;
   }
@@ -144,7 +144,8 @@ export class CertificateFiles {
     await this.#check(this.paths, material);
     const { revokedSerials } = material;
     const [problem] = this.#blockingProblems(material);
-    // Accepts a certificate with problems only if the one in use has problems too.
+    // Accepts a certificate with problems only if the one in use has problems too, given the new
+    // revocation list.
     if (
       problem !== undefined &&
       this.#blockingProblems({ ...this.#material, revokedSerials }).length === 0
@@ -196,18 +197,18 @@ export class CertificateFiles {
       ({ kind }) => kind !== "certificate_expired",
     );
     for (const problem of distrust) {
-      if (this.#logged.has(problem.reason)) continue;
+      if (this.#loggedReasons.has(problem.reason)) continue;
       const fields = { event: "tls-certificate-distrusted", reason: problemText(problem) };
       this.#deps.log.error(fields, "peers reject the certificate of this process");
     }
-    this.#logged = new Set(distrust.map(({ reason }) => reason));
+    this.#loggedReasons = new Set(distrust.map(({ reason }) => reason));
   }
 
   #warnOfExpiry(): void {
     const leftDays = this.leftMs / dayMs;
-    const due = expiryWarningDays.findLast((days) => leftDays <= days);
-    if (due === undefined) return;
-    const reached = leftDays <= 0 ? 0 : due;
+    const thresholdDays = expiryWarningDays.findLast((days) => leftDays <= days);
+    if (thresholdDays === undefined) return;
+    const reached = leftDays <= 0 ? 0 : thresholdDays;
     if (reached >= this.#warnedDays) return;
     this.#warnedDays = reached;
     const expires = this.#material.chain?.[0].validToDate.toISOString();

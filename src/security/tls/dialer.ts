@@ -1,10 +1,10 @@
 /**
  * Opens outgoing TLS connections, also as gRPC channel credentials. Each connection uses the
- * current certificate files.
+ * current content of the certificate files (`Material`).
  *
  * If `tls.mode` is `optional`, and the other end does not speak TLS, the dialer connects in plain
- * text. It never does so if the other end speaks TLS, even with an invalid certificate. So
- * `optional` does not protect against an attacker who can change network traffic. `required` does.
+ * text. It never does so if the other end speaks TLS, even with an invalid certificate. Because of
+ * this fallback, only `required` protects against an attacker who can change network traffic.
  */
 import { X509Certificate } from "node:crypto";
 import { connect as connectPlain, isIP, type Socket } from "node:net";
@@ -169,7 +169,6 @@ function isNotTls(thrown: unknown): boolean {
 /**
  * Creates a dialer for programs that call masters: data nodes and `quidditch-admin`. It accepts
  * masters at any address if they belong to the cluster that the client's own certificate names.
- * `material` is called for each connection.
  */
 export function dialerOfClient(material: () => Material, clock: Pick<Clock, "after">): Dialer {
   const expected = { cluster: material().identity?.cluster, roles: ["master"] } as const;

@@ -1,5 +1,6 @@
 /**
- * Translates rejected certificates of peers into a reason and a remedy, for the log and `status`.
+ * Translates rejected certificates of peers into a reason and a remedy, for the log and
+ * `quidditch-admin status`.
  */
 import type { X509Certificate } from "node:crypto";
 
@@ -50,7 +51,6 @@ function lackOfUsage(usage: "serverAuth" | "clientAuth"): Distrust {
   };
 }
 
-/** Keys are codes of OpenSSL and Node. */
 const distrustByCode: ReadonlyMap<string, Distrust> = new Map([
   ["CERT_SIGNATURE_FAILURE", unknownCa],
   ["CERT_UNTRUSTED", unknownCa],
@@ -87,6 +87,10 @@ function distrustOf(code: string): Distrust | undefined {
   return distrustByCode.get(code);
 }
 
+/**
+ * Explains OpenSSL's error `code` for a client's certificate, using this master's own `cas` and
+ * `chain` to find out why an issuer is unknown.
+ */
 export function distrustOfClient(
   code: string,
   certificate: X509Certificate,
@@ -94,8 +98,8 @@ export function distrustOfClient(
 ): Distrust | undefined {
   const distrust = distrustByCode.get(code);
   if (code === "INVALID_PURPOSE") {
-    const isLeaf = !hasUsage(certificate, "clientAuth");
-    return isLeaf
+    const leafLacksUsage = !hasUsage(certificate, "clientAuth");
+    return leafLacksUsage
       ? lackOfUsage("clientAuth")
       : {
           ...lackOfUsage("clientAuth"),
@@ -189,7 +193,9 @@ interface Deps {
   readonly onRefused?: ((refused: RefusedPeer) => void) | undefined;
 }
 
-/** Clients retry often, so each reason is logged at most once a minute. */
+/**
+ * Logs refused incoming connections, each reason at most once a minute because clients retry often.
+ */
 export class RefusalLog {
   readonly #deps: Deps;
   readonly #listener: string;

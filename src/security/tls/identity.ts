@@ -1,6 +1,6 @@
 /**
- * Reads the holder of a certificate from the URI `quidditch://CLUSTER/ROLE/NAME` in its alternative
- * names. Host names are not sufficient, because they do not contain a role.
+ * Reads the identity of a certificate's holder from the URI `quidditch://CLUSTER/ROLE/NAME` in its
+ * alternative names. Host names are not sufficient, because they do not contain a role.
  *
  * Certificates are checked for each connection. There are no resumed sessions, which would skip the
  * check.

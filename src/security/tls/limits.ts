@@ -4,9 +4,9 @@ import type { BucketSize } from "../../base/token-buckets.js";
 export const tlsHandshakeMsMax = 10_000;
 /** Maximum delay of a timer in Node. */
 export const timerMsMax: number = 2 ** 31 - 1;
-/** If there are more handshakes in progress, the oldest connection is closed. */
+/** Maximum number of incomplete handshakes, beyond which the oldest connection is closed. */
 export const halfOpenCountMax = 256;
-/** Keeps one host from blocking the handshakes of others. */
+/** The same limit for one host, so that it cannot block the handshakes of others. */
 export const halfOpenPerHostCountMax = 64;
 /** Rate limit for the handshakes of one host, each of which takes about 1 ms of processor time. */
 export const handshakesPerHost: BucketSize = { burst: 5_000, perSecond: 500 };
@@ -14,7 +14,10 @@ export const handshakesPerHost: BucketSize = { burst: 5_000, perSecond: 500 };
 export const connectionsPerHolderMax = 2_048;
 /** Minimum interval between log lines with the same reason for a refusal. */
 export const refusalLogMs = 60_000;
-/** Time after the last connection attempt for which a distrusted master is remembered. */
+/**
+ * A master whose certificate was rejected stays in the list of distrusted masters for this long
+ * after the last connection attempt.
+ */
 export const distrustKeptMs: number = 2 * 60_000;
 export const distrustedCountMax = 64;
 export const filesPollMs = 10_000;

@@ -82,10 +82,10 @@ export async function readText(path: string, { isSecret, namedBy }: TextFile): P
 }
 
 /**
- * Parses the files.
+ * Parses and validates the texts of the files.
  *
  * @throws RejectedFile if a file has the wrong content, or if the key does not match the
- *   certificate.
+ * certificate.
  */
 export function judge(paths: TlsPaths, texts: TlsTexts): Material {
   const cas = certificatesIn(paths.ca, texts.ca);
@@ -184,7 +184,6 @@ function certificatesIn(path: string, text: string): [X509Certificate, ...X509Ce
   throw new RejectedFile(path, missingContentProblem("certificate", path, text));
 }
 
-/** @throws RejectedFile if the file has no private key, or one with a password. */
 function privateKeyIn(path: string, text: string): KeyObject {
   try {
     return createPrivateKey(pemLines(text));

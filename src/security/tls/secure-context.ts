@@ -48,11 +48,11 @@ export function newTlsServer(
 }
 
 export function useContext(server: Server, context: SecureContext): void {
-  // `setSecureContext` ignores allowPartialTrustChain.
+  // Sets a private field of Node.js, because `setSecureContext` ignores allowPartialTrustChain.
   Object.assign(server, { _sharedCreds: context });
 }
 
-/** Codes of OpenSSL. Empty if the certificate of the other side is accepted. */
+/** OpenSSL's error code on each side, or empty if that side accepts the other's certificate. */
 interface TrialResult {
   readonly byClient: string;
   readonly byServer: string;

@@ -1,7 +1,7 @@
 /**
  * Accepts or refuses the incoming connections of a listener, before its server sees them. The first
  * byte of a connection shows whether it uses TLS. If it does, the certificate of the client is
- * checked, and determines the caller.
+ * checked, and determines the caller (the name and roles for authorization).
  */
 import type { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
@@ -62,7 +62,7 @@ export class TlsGate implements Gate {
   readonly #refusals: RefusalLog;
   readonly #server: Server;
   readonly #holders: CertificateHolders;
-  readonly #plain = new Set<Socket>();
+  readonly #plainSockets = new Set<Socket>();
 
   constructor(
     options: GateOptions,
@@ -85,7 +85,7 @@ export class TlsGate implements Gate {
     });
     this.#server.on("tlsClientError", (error, { remoteAddress }) => {
       const reason = "code" in error ? String(error.code) : "the handshake failed";
-      // Port scans reset the connection. They are not logged.
+      // Port scans reset the connection.
       if (reason !== "ECONNRESET") this.#refusals.add(remoteAddress, { reason });
     });
     files.onChange(() => {
@@ -110,7 +110,7 @@ export class TlsGate implements Gate {
   }
 
   hasPlainFrom(address: string): boolean {
-    return [...this.#plain].some(({ remoteAddress }) => remoteAddress === address);
+    return [...this.#plainSockets].some(({ remoteAddress }) => remoteAddress === address);
   }
 
   close(): void {
@@ -131,9 +131,9 @@ export class TlsGate implements Gate {
   #onPlain(socket: Socket): void {
     this.#pendingHandshakes.settle(socket);
     if (!this.#options.isRequired) {
-      this.#plain.add(socket);
+      this.#plainSockets.add(socket);
       socket.once("close", () => {
-        this.#plain.delete(socket);
+        this.#plainSockets.delete(socket);
       });
       this.#serve(socket);
       return;
@@ -143,8 +143,8 @@ export class TlsGate implements Gate {
   }
 
   #onSecured(connection: TLSSocket): void {
-    const opening = this.#pendingHandshakes.find(connection.remoteAddress, connection.remotePort);
-    if (opening !== undefined) this.#pendingHandshakes.settle(opening);
+    const socket = this.#pendingHandshakes.find(connection.remoteAddress, connection.remotePort);
+    if (socket !== undefined) this.#pendingHandshakes.settle(socket);
     const refusal = this.#authenticate(connection);
     if (refusal !== undefined) {
       this.#refusals.add(connection.remoteAddress, refusal);
@@ -184,7 +184,7 @@ export class TlsGate implements Gate {
   }
 }
 
-interface Opening {
+interface PendingHandshake {
   readonly host: string;
   readonly timer: TimerHandle;
 }
@@ -196,7 +196,7 @@ interface Opening {
 class PendingHandshakes {
   readonly #clock: Pick<Clock, "after">;
   /** Oldest first. */
-  readonly #openings = new Map<Socket, Opening>();
+  readonly #pending = new Map<Socket, PendingHandshake>();
 
   constructor(clock: Pick<Clock, "after">) {
     this.#clock = clock;
@@ -204,27 +204,27 @@ class PendingHandshakes {
 
   add(socket: Socket): void {
     const host = socket.remoteAddress ?? "";
-    const ofHost = this.#all.filter((one) => this.#openings.get(one)?.host === host);
+    const ofHost = this.#all.filter((one) => this.#pending.get(one)?.host === host);
     const [oldestOfHost] = ofHost;
     const [oldest] = this.#all;
     if (ofHost.length >= halfOpenPerHostCountMax && oldestOfHost) this.#end(oldestOfHost);
-    else if (this.#openings.size >= halfOpenCountMax && oldest) this.#end(oldest);
+    else if (this.#pending.size >= halfOpenCountMax && oldest) this.#end(oldest);
     const timer = this.#clock.after(tlsHandshakeMsMax, () => {
       this.#end(socket);
     });
-    this.#openings.set(socket, { host, timer });
+    this.#pending.set(socket, { host, timer });
     socket.once("close", () => {
       this.settle(socket);
     });
   }
 
   settle(socket: Socket): void {
-    this.#openings.get(socket)?.timer.cancel();
-    this.#openings.delete(socket);
+    this.#pending.get(socket)?.timer.cancel();
+    this.#pending.delete(socket);
   }
 
   find(address: string | undefined, port: number | undefined): Socket | undefined {
-    for (const socket of this.#openings.keys()) {
+    for (const socket of this.#pending.keys()) {
       if (socket.remotePort === port && socket.remoteAddress === address) return socket;
     }
     return undefined;
@@ -235,7 +235,7 @@ class PendingHandshakes {
   }
 
   get #all(): Socket[] {
-    return [...this.#openings.keys()];
+    return [...this.#pending.keys()];
   }
 
   #end(socket: Socket): void {
@@ -245,7 +245,7 @@ class PendingHandshakes {
 }
 
 interface CertifiedConnection {
-  /** All connections with the same certificate share a limit. */
+  /** Serial number of the certificate, whose connections share a limit. */
   readonly serial: string;
   readonly endsMs: number;
   timer: TimerHandle;

@@ -1,6 +1,6 @@
 /**
  * Commands for shards that already exist on data nodes but not in the state (dangling shards):
- * create an index from them, or delete them.
+ * create an index from them (adopt), or delete them (discard).
  */
 import { assertDefined } from "../../base/assert.js";
 import { counted } from "../../base/counted.js";
@@ -70,6 +70,7 @@ export interface IndexAdopt extends NewIndex {
   readonly shards: readonly AdoptedShard[];
 }
 
+/** A dangling copy of a shard. */
 export interface StrayShard {
   readonly nodeId: string;
   readonly shard: number;
@@ -79,8 +80,8 @@ export interface StrayShard {
 /**
  * Allows the leader to delete dangling shards. If the index exists, the copies are added to
  * `superseded`, the list of copies whose files may be deleted. Otherwise they are recorded in a
- * tombstone, as if the index had been deleted. The proposer checks that the nodes have these
- * copies.
+ * tombstone, which lists the nodes (`holders`) that still have files of a deleted index. The
+ * proposer checks that the nodes have these copies.
  */
 export interface IndexDiscard {
   readonly kind: "index.discard";
@@ -170,7 +171,7 @@ function adopt(draft: Draft, command: IndexAdopt): CommandResult {
   const why =
     newIndexConflict(draft, command) ??
     uuidProblem(draft, command) ??
-    adoptedHoldersProblem(draft, command);
+    adoptedNodesProblem(draft, command);
   if (why !== undefined) return rejected(why);
   const { uuid, state, createdAtMs } = command;
   const record = newIndexRecord(draft, command);
@@ -202,7 +203,7 @@ function uuidProblem(draft: Draft, { name, uuid }: IndexAdopt): Rejection | unde
   return undefined;
 }
 
-function adoptedHoldersProblem(draft: Draft, { name, shards }: IndexAdopt): Rejection | undefined {
+function adoptedNodesProblem(draft: Draft, { name, shards }: IndexAdopt): Rejection | undefined {
   const tombstones = [...draft.tombstones.values()].filter(({ indexName }) => indexName === name);
   for (const [number, { nodeId }] of shards.entries()) {
     const node = draft.node(nodeId);
@@ -238,7 +239,7 @@ function discard(draft: Draft, command: IndexDiscard): CommandResult {
   const { name, uuid, shards } = command;
   const found = draft.index(name);
   const index = found?.uuid === uuid ? found : undefined;
-  const why = conflictOf(draft, command, index);
+  const why = discardConflict(draft, command, index);
   if (why !== undefined) return rejected(why);
   if (index === undefined) {
     addToTombstone(draft, command);
@@ -252,7 +253,7 @@ function discard(draft: Draft, command: IndexDiscard): CommandResult {
   return done(uuid);
 }
 
-function conflictOf(
+function discardConflict(
   draft: Draft,
   { name, uuid, shards }: IndexDiscard,
   index: IndexRecord | undefined,
@@ -263,7 +264,7 @@ function conflictOf(
     return rejection("wrong_state", text, { index: name, indexUuid: uuid });
   }
   for (const stray of shards) {
-    const why = strayHolderProblem(draft, name, stray) ?? (index && usedCopyProblem(index, stray));
+    const why = strayNodeProblem(draft, name, stray) ?? (index && usedCopyProblem(index, stray));
     if (why !== undefined) return why;
   }
   return undefined;
@@ -271,10 +272,10 @@ function conflictOf(
 
 /**
  * Rejects a node without the capability `peer_recovery`. Such a node identifies shards only by
- * name, so an order to delete the dangling shard would stop that shard of any index with this name,
- * and would not delete the files.
+ * name, so an order to delete the dangling shard would stop the shard with that number in any index
+ * of this name, and would not delete the files.
  */
-function strayHolderProblem(
+function strayNodeProblem(
   draft: Draft,
   name: string,
   { nodeId, shard }: StrayShard,

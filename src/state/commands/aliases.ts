@@ -160,7 +160,7 @@ interface Alias {
 }
 type AliasesOfIndex = Map<string, Alias>;
 
-/** Aliases after the command, by index. Undefined = the index is deleted. */
+/** Aliases after the command for each index that it affects, or undefined for a deleted index. */
 type Plan = Map<string, AliasesOfIndex | undefined>;
 
 function changeAliases(draft: Draft, { actions }: IndexAliases): CommandResult {
@@ -190,7 +190,7 @@ type NamedAliases = Pick<IndexRecord, "name" | "aliases" | "aliasOptions">;
 
 /**
  * Checks the aliases of a new index against those of the other indices. `changed` is an index whose
- * aliases change at the same time.
+ * aliases change in the same command, as in a rollover.
  */
 export function newAliasesConflict(
   before: ClusterState,
@@ -314,7 +314,7 @@ function setAliases(draft: Draft, name: string, aliases: AliasesOfIndex | undefi
     draft.deleteIndex(index);
     return;
   }
-  if (textOf(aliases) === textOf(aliasesOf(index))) return;
+  if (comparableText(aliases) === comparableText(aliasesOf(index))) return;
   draft.setMetadata(name, {
     aliases: sortedRecord([...aliases].map(([alias, { filter }]) => [alias, filter])),
     aliasOptions: recordedOptions([...aliases].map(([alias, { options }]) => [alias, options])),
@@ -328,7 +328,7 @@ function aliasesOf(index: Pick<IndexRecord, "aliases" | "aliasOptions">): Aliase
   return new Map(aliases);
 }
 
-function textOf(aliases: AliasesOfIndex): string {
+function comparableText(aliases: AliasesOfIndex): string {
   const entries = [...aliases].map(([alias, { filter, options }]) => {
     const { indexRouting, searchRouting, isWriteIndex, isHidden } = options;
     return [alias, [filter, indexRouting, searchRouting, isWriteIndex, isHidden]] as const;

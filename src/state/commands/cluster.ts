@@ -24,9 +24,10 @@ export interface ClusterUpgrade {
 }
 
 /**
- * Moves the cluster between Raft and the Kubernetes API. From then on, the masters on the old
- * backend reject all changes. A move back to the old backend cancels the first move. The code that
- * proposes a move back checks whether the first move can still be cancelled.
+ * Moves the cluster to the other backend (`Home`) for its log: Raft or the Kubernetes API. From
+ * then on, the masters on the old backend reject all changes. A move back to the old backend
+ * cancels the first move. The code that proposes a move back checks whether the first move can
+ * still be cancelled.
  */
 export interface ClusterMove {
   readonly kind: "cluster.move";
@@ -94,7 +95,6 @@ export const clusterCommands: CommandTable<
   },
 };
 
-/** A repeated command with the same UUID changes nothing. */
 function initialize(draft: Draft, command: ClusterInit): CommandResult {
   const current = draft.before.clusterUuid;
   if (current === command.clusterUuid) return done();

@@ -17,7 +17,10 @@ export interface CommandDefinition<C extends AnyCommand> {
    * (versions.ts).
    */
   readonly validate?: (command: C, featureVersion: number) => Rejection | undefined;
-  /** All members must change the state in exactly the same way, whatever release they run. */
+  /**
+   * Writes the command's changes to `draft`, from which the next state is built. All members must
+   * make exactly the same changes, whatever release they run.
+   */
   readonly apply: (draft: Draft, command: C) => CommandResult;
   /**
    * Rejects a command that some members may not know yet. Omitted if all releases know the command.

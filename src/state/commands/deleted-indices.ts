@@ -1,7 +1,7 @@
 /**
  * Commands that delete, restore and purge an index. Until the purge, the tombstone contains the
- * record of the index (`kept`), and data nodes keep its files. A purged index cannot be restored.
- * The copies do not change while the index is deleted, so the in-sync sets stay correct.
+ * record of the index (`kept`), and data nodes (`holders`) keep its files. A purged index cannot be
+ * restored. The copies do not change while the index is deleted, so the in-sync sets stay correct.
  */
 import { assertDefined } from "../../base/assert.js";
 import { boolean, list, natural, optional, string } from "../codec.js";
@@ -88,7 +88,7 @@ function undelete(draft: Draft, { uuid, withoutAliases }: IndexUndelete): Comman
     return rejected(rejection("index_not_found", text, { indexUuid: uuid }));
   }
   const index = withoutAliases ? { ...kept, aliases: {}, aliasOptions: undefined } : kept;
-  const why = conflictOf(draft, index);
+  const why = restoreConflict(draft, index);
   if (why !== undefined) return rejected(why);
   const histories = new Map<number, History>();
   const cause = {
@@ -97,7 +97,7 @@ function undelete(draft: Draft, { uuid, withoutAliases }: IndexUndelete): Comman
     origin: "operator",
   };
   const shards = index.shards.map((before) => {
-    const { shard, steps } = onLiveNodes(draft, before);
+    const { shard, steps } = withLostCopiesUnassigned(draft, before);
     if (steps.length > 0) histories.set(shard.number, { steps, cause });
     return shard;
   });
@@ -106,7 +106,7 @@ function undelete(draft: Draft, { uuid, withoutAliases }: IndexUndelete): Comman
   return done(uuid);
 }
 
-function conflictOf(draft: Draft, index: IndexRecord): Rejection | undefined {
+function restoreConflict(draft: Draft, index: IndexRecord): Rejection | undefined {
   const { name, settings, mappings, aliases, aliasOptions = {} } = index;
   const why = newIndexConflict(draft, { name, settings, mappings, aliases: {} });
   if (why?.code === "index_already_exists") {
@@ -134,10 +134,10 @@ function conflictOf(draft: Draft, index: IndexRecord): Rejection | undefined {
 }
 
 /**
- * Returns the tombstone that prevents restoring the deleted index `uuid`, if there is one. It
- * belongs to an index with the same name that was deleted later, and that either can still be
- * restored or shares a running node with the files of `uuid`. If a request names the index without
- * its UUID, such a node would use the files of the wrong index.
+ * Returns the tombstone that prevents restoring the deleted index `uuid`, if there is one. That
+ * tombstone belongs to an index of the same name that was deleted later, and that is either still
+ * restorable or has files on a running node that also has files of `uuid`. If a request names the
+ * index without its UUID, such a node would use the files of the wrong index.
  */
 export function laterIndexOf(
   { tombstones, nodes }: ClusterState,
@@ -156,9 +156,10 @@ export function laterIndexOf(
 
 /**
  * Cancels recoveries, and unassigns the copies on nodes that were lost after the deletion. If all
- * copies are lost, one stays in-sync: preferably one on a registered node, then the primary.
+ * copies are lost, the one that is unassigned last stays in-sync: preferably one on a registered
+ * node, then the primary.
  */
-function onLiveNodes(
+function withLostCopiesUnassigned(
   draft: Draft,
   before: ShardRecord,
 ): { readonly shard: ShardRecord; readonly steps: readonly Step[] } {

@@ -81,7 +81,6 @@ export interface IndexCreate extends NewIndex {
   readonly rollover?: Rollover;
 }
 
-/** Omitted settings stay unchanged. */
 export interface IndexSettingsPatch {
   readonly numberOfReplicas?: number;
   readonly refreshInterval?: string;
@@ -243,15 +242,17 @@ function createIndex(
 ): CommandResult {
   const rolled = rollover && rolledOver(draft.before, given, rollover);
   if (rolled !== undefined && "why" in rolled) return rejected(rolled.why);
+  // In a rollover, `next` has the aliases of the new index, and `previous` those of the old write
+  // index.
   const { next, previous } = rolled?.aliases ?? {};
   const command = { ...given, ...next };
   const why = newIndexConflict(draft, command, previous);
   if (why !== undefined) return rejected(why);
   const index = newIndexRecord(draft, command);
   const histories = new Map<number, History>();
-  const hasPlace = !isEnabled(draft.before, "noPlaceAtCreation") || hasHealthyDataNode(draft);
+  const mayHavePlace = !isEnabled(draft.before, "noPlaceAtCreation") || hasHealthyDataNode(draft);
   const shards = index.shards.map((shard) => {
-    if (!hasPlace) return withNoPlaceMark(shard);
+    if (!mayHavePlace) return withNoPlaceMark(shard);
     const ofShard = places.filter((place) => place.shard === shard.number);
     const { shard: placed, steps } = placeNewCopies({ draft, index, shard }, ofShard);
     if (steps.length > 0) histories.set(shard.number, { steps, cause: creationCause });
@@ -273,8 +274,8 @@ function hasHealthyDataNode({ before }: Draft): boolean {
 }
 
 /**
- * Records that no node is allowed for the primary, so that the leader need not propose
- * `shard.noPlace` afterwards.
+ * Records that no node is allowed for the primary, so that the leader need not record this with a
+ * separate command (`shard.noPlace`).
  */
 function withNoPlaceMark(shard: ShardRecord): ShardRecord {
   const primary = primaryOf(shard);
@@ -283,7 +284,7 @@ function withNoPlaceMark(shard: ShardRecord): ShardRecord {
 
 /**
  * Checks a new index against the other indices and the limits of the cluster. `changed` is an index
- * whose aliases change at the same time.
+ * whose aliases change in the same command, as in a rollover.
  */
 export function newIndexConflict(
   draft: Draft,
@@ -299,7 +300,7 @@ export function newIndexConflict(
 
 export function newIndexRecord(draft: Draft, index: NewIndex): IndexRecord {
   const { nowMs, uuid } = draft.context;
-  const settings = withDelay(index.settings, index.settings.custom);
+  const settings = withDelayedTimeout(index.settings, index.settings.custom);
   const shards = Array.from({ length: settings.numberOfShards }, (_, number) =>
     newShard(number, settings.numberOfReplicas, nowMs),
   );
@@ -391,11 +392,14 @@ function patchSettings(settings: IndexSettings, patch: IndexSettingsPatch): Inde
   const { custom, ...direct } = patch;
   const patched = custom === undefined ? undefined : patchRecord(settings.custom, custom);
   const next = { ...settings, ...direct, custom: patched ?? settings.custom };
-  return custom === undefined ? next : withDelay(next, custom);
+  return custom === undefined ? next : withDelayedTimeout(next, custom);
 }
 
-/** Moves `delayed_timeout` from the custom settings to the field `delayedTimeoutMs`. */
-function withDelay(
+/**
+ * If `given` has `delayed_timeout`, moves it from the custom settings to the field
+ * `delayedTimeoutMs`, where null restores the default.
+ */
+function withDelayedTimeout(
   settings: IndexSettings,
   given: Readonly<Record<string, string | null>>,
 ): IndexSettings {

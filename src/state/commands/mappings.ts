@@ -1,4 +1,7 @@
-/** The command that extends the mapping of an index, and the validation of mappings. */
+/**
+ * The command that extends the mapping of an index, and the validation of mappings. A mapping is
+ * either a record of fields from the gRPC API, or JSON text in OpenSearch's format.
+ */
 import { isJsonObject, parseCanonical, type JsonObject } from "../../base/canonical-json.js";
 import { natural, optional, string } from "../codec.js";
 import { findIndex, type Draft, type IndexTarget } from "../draft.js";
@@ -10,7 +13,10 @@ import { firstOf, indexTargetProblem, invalid, textProblem, wordProblem } from "
 import { exactNumberProblem, introducedBy } from "../versions.js";
 import type { CommandTable } from "./definition.js";
 
-/** Adds fields to the mapping of an index, and changes the parameters that may change. */
+/**
+ * Adds fields to the mapping of an index, and updates those parameters of existing fields that are
+ * not fixed.
+ */
 export interface IndexMappings extends IndexTarget {
   readonly kind: "index.mappings";
   /** Canonical JSON in OpenSearch's format. */
@@ -62,7 +68,7 @@ interface Budget {
 
 export function mappingsProblem(mappings: Mappings): Rejection | undefined {
   if (typeof mappings === "string") return mappingTextProblem(mappings);
-  return fieldsProblem(mappings, 1, { fieldsLeft: limits.mappingFieldsCountMax });
+  return grpcFieldsProblem(mappings, 1, { fieldsLeft: limits.mappingFieldsCountMax });
 }
 
 function mappingTextProblem(text: string): Rejection | undefined {
@@ -79,7 +85,7 @@ function mappingTreeProblem(tree: JsonObject): Rejection | undefined {
   return jsonFieldsProblem(tree["properties"], 1, { fieldsLeft: limits.mappingFieldsCountMax });
 }
 
-function fieldsProblem(
+function grpcFieldsProblem(
   fields: Readonly<Record<string, FieldMapping>>,
   depth: number,
   budget: Budget,
@@ -91,7 +97,7 @@ function fieldsProblem(
       () => nameProblem(name),
       () => textProblem(`type of field [${name}]`, field.type, limits.wordLengthMax),
       () => textProblem(`analyzer of field [${name}]`, field.analyzer, limits.wordLengthMax),
-      () => fieldsProblem(field.properties, depth + 1, budget),
+      () => grpcFieldsProblem(field.properties, depth + 1, budget),
     );
     if (wrong !== undefined) return wrong;
   }
