@@ -14,6 +14,10 @@ const names: ReadonlySet<string> = new Set(
   year_month year_month_day`.split(/\s+/),
 );
 
+/**
+ * Returns the first letter outside quoted text that is not a valid pattern letter, or undefined if
+ * there is none.
+ */
 export function unknownDateLetter(format: string): string | undefined {
   const patterns = format.split("||").filter((one) => !names.has(one.replace(/^strict_/, "")));
   const letters = patterns.map((one) => one.replace(/'[^']*'/g, "")).join("");

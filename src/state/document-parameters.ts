@@ -4,24 +4,27 @@ import { unknownDateLetter } from "./date-formats.js";
 import { booleanOf, mappingError, unsupported } from "./field-types.js";
 import { MasterError } from "../base/errors.js";
 
+/** For each parameter, a function that returns its normalized value or throws a MasterError. */
 const checks: Readonly<Record<string, (value: unknown, name: string) => unknown>> = {
-  _data_stream_timestamp: flagsOf({ enabled: false }),
+  _data_stream_timestamp: nonDefaultFlags({ enabled: false }),
   _field_names: (value) => value,
   _meta: objectOf,
-  _routing: flagsOf({ required: false }),
+  _routing: nonDefaultFlags({ required: false }),
   _size: (value) => value,
   _source: sourceOf,
   date_detection: flagIn,
   derived: objectOf,
   dynamic: (value) => dynamicOf(value, "dynamic"),
   dynamic_date_formats: dateFormatsOf,
-  dynamic_templates: templatesOf,
+  dynamic_templates: dynamicTemplatesOf,
   enabled: flagIn,
   numeric_detection: flagIn,
 };
 
 /**
- * Returns the normalized parameters, without `properties`. @throws MasterError for an invalid one
+ * Returns the normalized top-level parameters of a mapping, without `properties`.
+ *
+ * @throws MasterError for an invalid parameter
  */
 export function checkedDocument(given: JsonObject): JsonObject {
   const unknown = Object.entries(given).filter(([name]) => {
@@ -60,7 +63,7 @@ export function dynamicOf(value: unknown, name: string): string {
     : String(flagIn(value, `${name}.dynamic`));
 }
 
-/** Parses a boolean. `name` is the path of the parameter, for the message. @throws MasterError */
+/** Parses a boolean parameter, whose path `name` appears in the error. @throws MasterError */
 export function flagIn(value: unknown, name: string): boolean {
   try {
     return booleanOf(value);
@@ -80,7 +83,7 @@ function unknownParameter(name: string, key: string): MasterError {
   return mappingError(`unknown parameter [${key}] on mapper [${name}] of type [null]`);
 }
 
-function flagsOf(
+function nonDefaultFlags(
   defaults: Readonly<Record<string, boolean>>,
 ): (value: unknown, name: string) => JsonObject {
   return (value, name) => {
@@ -115,7 +118,7 @@ const templateParameters = [
 ];
 const valueTypes = ["object", "string", "long", "double", "boolean", "date", "binary"];
 
-function templatesOf(given: unknown): readonly unknown[] {
+function dynamicTemplatesOf(given: unknown): readonly unknown[] {
   if (!Array.isArray(given)) {
     const text = "Dynamic template syntax error. An array of named objects is expected.";
     throw mappingError(text);

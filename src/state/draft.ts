@@ -68,7 +68,7 @@ export interface Applied {
 
 interface EditedIndex {
   record: IndexRecord;
-  /** Mutable until the draft is finished. */
+  /** The array of `record.shards`, which the draft changes in place until it is finished. */
   readonly shards: ShardRecord[];
 }
 
@@ -95,6 +95,7 @@ export class Draft {
   #intents: PersistentMap<NodeIntent>;
   #tokens: PersistentMap<AccessToken>;
   #templates: PersistentMap<Template>;
+  /** History of all shard copies, in which every event is called a move. */
   #moves: PersistentMap<MoveRecord>;
   #lastMoveSeq: number;
 
@@ -145,7 +146,7 @@ export class Draft {
     this.#changes.set("backups", { kind: "backups" });
   }
 
-  /** Removes the record if `after` is undefined, as do all setters with that parameter. */
+  /** Like all setters with the parameter `after`, removes the record if `after` is undefined. */
   setNode(nodeId: string, after: NodeRecord | undefined): void {
     const before = this.before.nodes.get(nodeId);
     this.#nodes = withValue(this.#nodes, nodeId, after);
@@ -179,8 +180,7 @@ export class Draft {
   }
 
   /**
-   * The index and its shards get the new version. `histories` contains the events to record for
-   * each shard number, such as immediate assignments.
+   * `histories` contains the events to record for each shard number, such as immediate assignments.
    */
   createIndex(record: IndexRecord, histories?: ReadonlyMap<number, History>): void {
     assert(this.index(record.name) === undefined, "an index is created once");
@@ -219,7 +219,6 @@ export class Draft {
     this.setTombstone(uuid, isRestorable ? { ...tombstone, kept: index } : tombstone);
   }
 
-  /** Changes an index, but not its shards. */
   setMetadata(name: string, change: Partial<Metadata>): void {
     const edited = this.#edit(name);
     edited.record = { ...edited.record, ...change, version: this.version };
@@ -345,8 +344,8 @@ function isOlder(a: Tombstone, b: Tombstone): boolean {
 }
 
 /**
- * Returns a copy of `record` with `changes` applied, where the value null removes a key. Returns
- * undefined if nothing changes. The keys of the result are sorted.
+ * Returns a sorted copy of `record` with `changes` applied, where the value null removes a key.
+ * Returns undefined if nothing changes.
  */
 export function patchRecord(
   record: Readonly<Record<string, string>>,
@@ -373,7 +372,7 @@ export function sortedRecord<V>(entries: Iterable<readonly [string, V]>): Record
 export type Found<T> =
   ({ readonly found: true } & T) | { readonly found: false; readonly why: Rejection };
 
-/** Version of the index that the caller has read (optimistic locking). */
+/** Version and UUID of the index that the caller has read (optimistic locking). */
 export interface IndexPrecondition {
   readonly expectedVersion?: number;
   readonly expectedUuid?: string;
@@ -437,7 +436,6 @@ export function shardBefore(draft: Draft, ref: ShardRef): ShardRecord | undefine
   return index?.uuid === ref.indexUuid ? index.shards[ref.shard] : undefined;
 }
 
-/** Finds a node that can hold copies: a data node that is not offline. */
 export function findLiveDataNode(
   draft: Draft,
   nodeId: string,

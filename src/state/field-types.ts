@@ -10,7 +10,8 @@ import { unknownDateLetter } from "./date-formats.js";
 
 /**
  * Parameters of a type: `NAME:KIND`, followed by `=DEFAULT` if responses omit the parameter while
- * it has that value. A parameter without `=DEFAULT` is returned whenever the request sets it.
+ * it has that value. KIND is a key of {@link kinds}, or the allowed words separated by `|`. A
+ * parameter without `=DEFAULT` is returned whenever the request sets it.
  */
 const indexed = "index:bool=true doc_values:bool=true store:bool=false";
 const numbers = `${indexed} coerce:bool ignore_malformed:bool`;
@@ -112,7 +113,8 @@ interface FieldRef {
 }
 
 /**
- * Checks the parameters of a field other than `fields`, and omits those with their default.
+ * Checks the parameters of a field, except its multi-fields (`fields`), and omits parameters that
+ * have their default value.
  *
  * @throws MasterError with the type of OpenSearch's error
  */
@@ -158,6 +160,7 @@ function requireStrict({ name, type }: FieldRef, field: JsonObject): void {
   if (unknown !== undefined) throw unsupported(`Mapping definition for [${name}]`, [unknown]);
 }
 
+/** Adds the analyzers that OpenSearch also returns if a field sets a more specific analyzer. */
 function withAnalyzers(field: JsonObject): JsonObject {
   const { analyzer, search_analyzer: search, search_quote_analyzer: quote } = field;
   if (search === undefined && quote === undefined) return field;

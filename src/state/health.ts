@@ -1,7 +1,7 @@
 /**
- * Health and totals of shards, indices and the cluster. Totals are cached for each state object.
- * {@link carryTotals} derives them from the previous state, so that a log entry needs no scan of
- * all shards.
+ * Health and totals of shards, indices and the cluster. Totals, which include a lookup from aliases
+ * to indices, are cached for each state object. {@link carryTotals} derives them from the previous
+ * state, so that a log entry needs no scan of all shards.
  */
 import { PersistentMap } from "../base/persistent-map.js";
 import type { Change } from "./changes.js";
@@ -35,8 +35,8 @@ export interface ShardTotals {
   readonly initializingShards: number;
   readonly unassignedShards: number;
   /**
-   * Replicas that are unassigned because their node left. {@link isDelayed} is true for those that
-   * still wait for the node to return.
+   * Replicas that are unassigned because their node left, whether or not their delay has ended.
+   * {@link isDelayed} is true for those that still wait for the node to return.
    */
   readonly awaitedShards: number;
   /** Includes relocation targets. */
@@ -119,13 +119,11 @@ export function indexHealth(index: IndexRecord): ShardTotals {
   return publicTotals(indexTotals(index));
 }
 
-/** The status is green if there are no indices. */
 export function clusterHealth(state: ClusterState): ClusterHealth {
   const { shards, numberOfNodes, numberOfDataNodes } = clusterTotals(state);
   return { ...publicTotals(shards), numberOfNodes, numberOfDataNodes };
 }
 
-/** Returns the sorted names of the indices with this alias. */
 export function indexNamesOfAlias(state: ClusterState, alias: string): readonly string[] {
   return clusterTotals(state).aliases.get(alias) ?? [];
 }
@@ -134,7 +132,10 @@ export function aliasNames(state: ClusterState): Iterable<string> {
   return clusterTotals(state).aliases.keys();
 }
 
-/** Computes the totals of `after` from those of `before`. `apply` calls it for each new state. */
+/**
+ * Computes the totals of `after` from those of `before`. The state machine calls it for each new
+ * state.
+ */
 export function carryTotals(
   before: ClusterState,
   after: ClusterState,
@@ -178,11 +179,11 @@ type Sign = 1 | -1;
 
 function addNode(totals: ClusterTotals, node: NodeRecord | undefined, sign: Sign): ClusterTotals {
   if (node === undefined || node.status === "offline") return totals;
-  const holdsShards = node.nodeType === "data" ? sign : 0;
+  const dataNodesChange = node.nodeType === "data" ? sign : 0;
   return {
     ...totals,
     numberOfNodes: totals.numberOfNodes + sign,
-    numberOfDataNodes: totals.numberOfDataNodes + holdsShards,
+    numberOfDataNodes: totals.numberOfDataNodes + dataNodesChange,
   };
 }
 
@@ -204,6 +205,7 @@ function changeIndex(
   if (before === undefined || after === undefined) {
     return addIndex(addIndex(totals, before, -1), after, 1);
   }
+  // The shards of an updated index are counted through their own changes.
   if (before.aliases === after.aliases) return totals;
   const gone = Object.keys(before.aliases).filter((name) => !Object.hasOwn(after.aliases, name));
   const added = Object.keys(after.aliases).filter((name) => !Object.hasOwn(before.aliases, name));

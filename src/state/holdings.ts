@@ -21,7 +21,8 @@ export type HeldBy = (nodeId: string) => readonly HeldShard[];
 export class Holdings {
   readonly #indexNames: string[] = [];
   readonly #indexNumbers = new Map<string, number>();
-  readonly #freeNumbers: number[] = [];
+  readonly #freeIndexNumbers: number[] = [];
+  /** A ref encodes a shard in one integer, from a number for its index and its shard number. */
   readonly #refsByNode = new Map<string, number[]>();
 
   /** Returns the table that {@link prepareFor} created for this state, or builds a new one. */
@@ -36,7 +37,7 @@ export class Holdings {
   }
 
   /**
-   * Returns empty holdings, so that the caller can fill them in small steps for a large state. The
+   * Returns an empty table, so that the caller can fill it in small steps for a large state. The
    * caller must add every index before it calls {@link of}.
    */
   static prepareFor(state: ClusterState): Holdings {
@@ -47,7 +48,7 @@ export class Holdings {
 
   addIndex(index: IndexRecord): void {
     assert(!this.#indexNumbers.has(index.name), "an index is added once");
-    const number = this.#freeNumbers.pop() ?? this.#indexNames.length;
+    const number = this.#freeIndexNumbers.pop() ?? this.#indexNames.length;
     this.#indexNames[number] = index.name;
     this.#indexNumbers.set(index.name, number);
     for (const shard of index.shards) this.#add(this.#refOf(index.name, shard.number), shard);
@@ -55,10 +56,10 @@ export class Holdings {
 
   follow(changes: readonly Change[]): void {
     for (const change of changes) {
-      if (change.kind === "shard") this.#move(change);
+      if (change.kind === "shard") this.#updateShard(change);
       if (change.kind !== "index") continue;
       if (change.before === undefined && change.after !== undefined) this.addIndex(change.after);
-      if (change.before !== undefined && change.after === undefined) this.#drop(change.before);
+      if (change.before !== undefined && change.after === undefined) this.#dropIndex(change.before);
     }
   }
 
@@ -78,15 +79,15 @@ export class Holdings {
     return number * limits.shardsPerIndexCountMax + shard;
   }
 
-  #drop(index: IndexRecord): void {
+  #dropIndex(index: IndexRecord): void {
     for (const shard of index.shards) this.#remove(this.#refOf(index.name, shard.number), shard);
-    this.#freeNumbers.push(
+    this.#freeIndexNumbers.push(
       assertDefined(this.#indexNumbers.get(index.name), "the index was added"),
     );
     this.#indexNumbers.delete(index.name);
   }
 
-  #move({ indexName, shard, before, after }: Extract<Change, { kind: "shard" }>): void {
+  #updateShard({ indexName, shard, before, after }: Extract<Change, { kind: "shard" }>): void {
     if (before !== undefined && after !== undefined && haveSameNodes(before, after)) return;
     const ref = this.#refOf(indexName, shard);
     if (before !== undefined) this.#remove(ref, before);
@@ -126,7 +127,7 @@ function haveSameNodes(before: ShardRecord, after: ShardRecord): boolean {
   });
 }
 
-/** Returns a lookup that needs no {@link Holdings}. Each call scans all copies of the cluster. */
+/** Returns a lookup that scans all copies of the cluster in each call, instead of using a table. */
 export function heldIn(state: ClusterState): HeldBy {
   return (nodeId) => {
     const held: HeldShard[] = [];

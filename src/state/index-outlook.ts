@@ -1,7 +1,8 @@
 /**
  * Predicts for the API whether the registered data nodes can hold a new index, and warns about
  * copies that no node can ever have. Nodes that are full, busy or offline count as available,
- * because this can change without an operator.
+ * because this can change without an operator. A tier is a class of storage, such as hot or cold,
+ * to which an index can be restricted.
  */
 import { counted } from "../base/counted.js";
 import { MasterError } from "../base/errors.js";
@@ -72,8 +73,12 @@ export function hasEligibleNode(state: ClusterState, index: NewIndex): boolean {
 
 interface TierNodes {
   readonly nodes: NodeRecord[];
-  /** Nodes that cannot copy shards, and do not delete the files of deleted ones. */
+  /**
+   * Nodes without the capability `peer_recovery`, which neither copy shards nor delete the files of
+   * deleted shards.
+   */
   readonly withoutRecovery: NodeRecord[];
+  /** Nodes that have files of shards that the cluster state does not know. */
   readonly withDangling: NodeRecord[];
 }
 
@@ -84,8 +89,9 @@ interface TierNodes {
 const tiersOf = new WeakMap<ClusterState["nodes"], ReadonlyMap<string, TierNodes>>();
 
 /**
- * Returns the nodes of the first tier of the index that has a healthy node, as placement does, or
- * else of its first tier that has any node. An index without a tier can be on all data nodes.
+ * Returns the nodes of the first of the index's preferred tiers that has a healthy node, as the
+ * allocator does, or else of the first that has any node. An index without a tier can be on all
+ * data nodes.
  */
 function nodesOfIndexTier(
   { nodes }: ReplicasBasis,
@@ -172,7 +178,7 @@ export function replicaWarnings(
 ): string[] {
   const { numberOfReplicas: replicas, numberOfShards: shards } = settings;
   if (replicas === 0) return [];
-  if (!isRestricted(state, settings) && replicas < copyingNodesCount(state)) return [];
+  if (!hasAllocationRules(state, settings) && replicas < copyingNodesCount(state)) return [];
   const dataNodes = [...state.nodes.values()].filter((node) => node.nodeType === "data");
   if (dataNodes.length === 0) return [];
   const disabled = disabledBy(state, settings);
@@ -202,7 +208,7 @@ export function replicaWarnings(
   ];
 }
 
-function isRestricted(state: ClusterState, ofIndex: IndexSettings): boolean {
+function hasAllocationRules(state: ClusterState, ofIndex: IndexSettings): boolean {
   const cluster = allocationSettings(state.settings);
   const own = indexAllocationSettings(ofIndex);
   const filters = [cluster.filters, own.filters].flatMap(({ include, require, exclude }) => [
@@ -242,7 +248,8 @@ function disabledBy({ settings }: ClusterState, ofIndex: IndexSettings): string 
 
 /**
  * Returns the nodes that match the tier, the filters and the labels, can copy shards, and have no
- * permanent intent (a request of an operator to drain, exclude or replace the node).
+ * permanent intent (a request of an operator to drain, exclude or replace the node). `why`
+ * describes the other nodes, as a suffix for a warning.
  */
 function eligibleNodes(
   dataNodes: readonly NodeRecord[],
@@ -262,7 +269,7 @@ function eligibleNodes(
           filterObjection(own.filters, node)?.text ??
           (missing === undefined ? undefined : `node [${node.nodeId}] has no label [${missing}]`) ??
           (hasCapability(node, "peer_recovery") ? undefined : cannotCopy(node)) ??
-          intentText(node, state));
+          permanentIntentText(node, state));
     if (text !== undefined) objections.add(text);
     return text === undefined;
   });
@@ -280,8 +287,10 @@ function tierOf(node: NodeRecord): string {
   return node.attributes.storageTier;
 }
 
-/** Ignores intents that end automatically. */
-function intentText({ nodeId }: NodeRecord, { intents }: ClusterState): string | undefined {
+function permanentIntentText(
+  { nodeId }: NodeRecord,
+  { intents }: ClusterState,
+): string | undefined {
   for (const intent of intents.values()) {
     if (intent.nodeId !== nodeId || intent.kind === "restart" || intent.expiresAtMs > 0) continue;
     return `node [${nodeId}] has the intent ${intent.kind}`;
@@ -289,6 +298,7 @@ function intentText({ nodeId }: NodeRecord, { intents }: ClusterState): string |
   return undefined;
 }
 
+/** Returns how many copies of one shard the nodes can hold, and the rule that limits them most. */
 function tightestBound(
   nodes: readonly NodeRecord[],
   request: { readonly state: ClusterState; readonly copies: number; readonly why: string },
@@ -323,8 +333,8 @@ function tightestBound(
 export type ReplicasBasis = Pick<ClusterState, "nodes" | "settings">;
 
 /**
- * Returns the default number of replicas. It is 0 if no data node of the tier can copy shards,
- * because the replicas would stay unassigned.
+ * The default number of replicas is 0 if no data node of the tier can copy shards, because the
+ * replicas would stay unassigned.
  */
 export function defaultReplicas(
   state: ReplicasBasis,

@@ -81,8 +81,8 @@ function* lazyItemsOf(state: ClusterState): Generator<LazyItem, undefined> {
 }
 
 /**
- * Computes the changed items of consecutive versions. An item that changed several times has its
- * first old value and its last new value.
+ * Combines the changes of consecutive state versions into the items to write and to delete. An item
+ * that changed several times has its first old value and its last new value.
  */
 export function itemDelta(...deltas: readonly PastDelta[]): ItemDelta {
   const first = new Map<string, ValueText | undefined>();
@@ -169,8 +169,8 @@ function indexItems(
   index: IndexRecord | undefined,
 ): readonly LazyItem[] {
   if (index === undefined) return [];
-  const isUpdate = change.before !== undefined && change.after !== undefined;
-  if (isUpdate) return [indexItem(index)];
+  const isMetadataOnly = change.before !== undefined && change.after !== undefined;
+  if (isMetadataOnly) return [indexItem(index)];
   return [indexItem(index), ...index.shards.map((shard) => shardItem(index.name, shard))];
 }
 
@@ -251,8 +251,8 @@ export class StateParts {
   readonly #templates = new Map<string, Template>();
   readonly #moves = new Map<string, MoveRecord>();
   /**
-   * Caches the shards of the index of the previous shard item. Keys are usually sorted, so the next
-   * shard often belongs to the same index.
+   * The index that the last added shard belongs to, with its list of shards. Keys are usually
+   * sorted, so the next shard often belongs to the same index.
    */
   #lastShards: { readonly indexName: string; readonly shards: ShardRecord[] } | undefined;
 
@@ -285,10 +285,10 @@ export class StateParts {
     if (orphan !== undefined) {
       return { ok: false, problem: `index "${orphan}" is missing, but has shards` };
     }
-    const recorded = Math.min(meta.lastMoveSeq, limits.moveRecordsCountMax);
-    if (this.#moves.size !== recorded) {
+    const expectedMoves = Math.min(meta.lastMoveSeq, limits.moveRecordsCountMax);
+    if (this.#moves.size !== expectedMoves) {
       const text = `the state has ${counted(this.#moves.size, "move record")}`;
-      return { ok: false, problem: `${text} instead of ${String(recorded)}` };
+      return { ok: false, problem: `${text} instead of ${String(expectedMoves)}` };
     }
     const state: ClusterState = {
       ...meta,
@@ -308,7 +308,7 @@ export class StateParts {
 
   #accept(key: string, value: string): boolean {
     const slash = key.indexOf("/");
-    if (slash < 0) return this.#acceptSingle(key, value);
+    if (slash < 0) return this.#acceptSingleton(key, value);
     const name = key.slice(slash + 1);
     switch (key.slice(0, slash)) {
       case "node":
@@ -337,7 +337,7 @@ export class StateParts {
     }
   }
 
-  #acceptSingle(key: string, value: string): boolean {
+  #acceptSingleton(key: string, value: string): boolean {
     switch (key) {
       case metaKey:
         this.#meta = clusterMetaCodec.parse(value);
@@ -406,9 +406,9 @@ function addRecord<T>(
 }
 
 /**
- * A faster parser for settled shards, whose copies are all started and in-sync. Nearly all shards
- * of a large cluster are settled, and a member reads all of them when it starts. `shardCodec`
- * parses all other shards.
+ * The rest of this file is a faster parser for settled shards, whose copies are all started and
+ * in-sync. Nearly all shards of a large cluster are settled, and a master reads all of them when it
+ * starts.
  */
 
 const natural = "(0|[1-9]\\d{0,14})";
@@ -457,10 +457,7 @@ export function parseSettledShard(text: string): ShardRecord | undefined {
   };
 }
 
-/**
- * Returns undefined if the copy is not in-sync. The allocation ID is the same string object as in
- * the in-sync set.
- */
+/** Takes the allocation ID from the in-sync set, so that both share one string in memory. */
 function startedCopy(
   [slot, role, nodeId = "", id = ""]: readonly (string | undefined)[],
   inSync: readonly string[],
@@ -485,8 +482,8 @@ function internNodeId(nodeId: string): string {
 }
 
 /**
- * Parses comma-separated JSON strings into new strings, because V8 would keep the whole text in
- * memory for a long substring.
+ * Parses comma-separated JSON strings into new strings, because in V8 a long substring keeps the
+ * whole source text in memory.
  */
 function parseStrings(list: string): readonly string[] {
   try {

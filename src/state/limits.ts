@@ -34,8 +34,8 @@ export const limits = {
   /** 30 days. */
   settingExpiryMsMax: 2_592_000_000,
   /**
-   * Limits of the history of cluster settings: its records, and the characters of all names and
-   * values in them.
+   * Limits of the history of cluster settings: the number of records, and the total characters of
+   * the names and values in them.
    */
   settingsRecordsCountMax: 200,
   settingsRecordsLengthMax: 131_072,
@@ -66,9 +66,10 @@ export const limits = {
   supersededPerShardCountMax: 32,
   /**
    * If there are more tombstones (records of deleted indices), the oldest is forgotten, and the
-   * remaining files of its index become dangling.
+   * remaining files of its index become dangling (unknown to the cluster).
    */
   tombstonesCountMax: 10_000,
+  /** Events in the history of all shard copies. */
   moveRecordsCountMax: 16_384,
   /** Longer reasons in the history of shard copies are truncated. */
   moveReasonLengthMax: 256,

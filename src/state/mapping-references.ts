@@ -6,7 +6,10 @@ import { isGroup, type MappingTree, propertiesOf, typeOf } from "./mapping.js";
 
 type Settings = Readonly<Record<string, string>>;
 
-/** Names that need no definition in the settings, including those of plugins and data nodes. */
+/**
+ * Names that need no definition in the settings, including names that plugins and data nodes
+ * provide.
+ */
 const builtIn: Readonly<Record<"analyzer" | "normalizer" | "similarity", ReadonlySet<string>>> = {
   analyzer: new Set(
     `arabic armenian basque bengali brazilian bulgarian catalan chinese cjk czech danish default
@@ -29,15 +32,15 @@ interface NamedField {
 function* allFields(parent: JsonObject, path = ""): Generator<NamedField, undefined> {
   const { fields = {} } = parent as { readonly fields?: unknown };
   const children = { ...propertiesOf(parent), ...propertiesOf({ properties: fields }) };
-  for (const [last, field] of Object.entries(children)) {
-    const name = `${path}${last}`;
+  for (const [shortName, field] of Object.entries(children)) {
+    const name = `${path}${shortName}`;
     yield { name, field };
     yield* allFields(field, `${name}.`);
   }
   return undefined;
 }
 
-/** @throws MasterError if a field uses an analyzer, a normalizer or a similarity that is not defined. */
+/** @throws MasterError if a field uses an undefined analyzer, normalizer or similarity. */
 export function requireDefined(mapping: MappingTree, settings: Settings): void {
   const isDefined = (kind: keyof typeof builtIn, name: unknown): boolean => {
     if (name === undefined || builtIn[kind].has(textOf(name))) return true;

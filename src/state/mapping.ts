@@ -1,7 +1,7 @@
 /**
  * Mappings in their two formats. A mapping from gRPC is stored as {@link FieldMapping}s. A mapping
- * in OpenSearch's format is stored as text, because it can contain more. Each can be converted to
- * the other.
+ * in OpenSearch's format is stored as JSON text, because it can have parameters that FieldMapping
+ * lacks. Each can be converted to the other.
  */
 import { canonicalJson, isJsonObject, type JsonObject } from "../base/canonical-json.js";
 import { parseJson } from "../base/exact-number.js";
@@ -35,6 +35,7 @@ export function typeOf(field: JsonObject): string {
   return typeof type === "string" ? type : "object";
 }
 
+/** A group is a field that contains other fields. */
 export function isGroup(field: JsonObject): boolean {
   return ["object", "nested"].includes(typeOf(field));
 }
@@ -73,8 +74,8 @@ function toTree(fields: Readonly<Record<string, FieldMapping>>): MappingTree {
 type Defaults = Readonly<Record<string, unknown>>;
 
 /**
- * Parameters of a field, with their defaults, that cannot change because existing documents were
- * indexed with them.
+ * Defaults of the field parameters that are fixed, which means that they cannot change because
+ * existing documents were indexed with them.
  */
 const fixedFieldParameters: Defaults = {
   analyzer: "default",
@@ -132,9 +133,9 @@ function mergeField(old: JsonObject, field: JsonObject, path: string): Merged<Js
   const problem = fixedProblem(path, { was: old, is: field, defaults });
   if (problem !== undefined) return { problem };
   if (isGroup(old)) return mergeGroup(old, field, `${path}.`);
-  const more = mergeGroup(multiFieldsOf(old), multiFieldsOf(field), `${path}.`);
-  if ("problem" in more) return more;
-  const fields = propertiesOf(more.merged);
+  const multiFields = mergeGroup(multiFieldsOf(old), multiFieldsOf(field), `${path}.`);
+  if ("problem" in multiFields) return multiFields;
+  const fields = propertiesOf(multiFields.merged);
   return { merged: Object.keys(fields).length === 0 ? field : { ...field, fields } };
 }
 

@@ -43,9 +43,8 @@ export function isUnassignedByNodeLoss(copy: ShardCopy): copy is UnassignedCopy 
 }
 
 /**
- * Returns true if the lost replicas of a shard may wait for their nodes during a mass loss. The
- * shard must still have two assigned copies, so a shard with only one gets a second copy without
- * this wait.
+ * Returns true if the lost replicas of a shard may wait for their nodes during a mass loss. Waiting
+ * requires two assigned copies, so a shard with only one gets its second copy without this wait.
  */
 export function canWaitLonger({ settings }: IndexRecord, { copies }: ShardRecord): boolean {
   let count = 0;
@@ -53,7 +52,10 @@ export function canWaitLonger({ settings }: IndexRecord, { copies }: ShardRecord
   return count >= 2 && settings.delayedTimeoutMs > 0;
 }
 
-/** Returns true if an operator removed the node after its loss, so it is not expected back. */
+/**
+ * Returns true if an operator removed the node after its loss, so it is not expected back. A node
+ * that lost its copies by unregistering does not count, because it may only be restarting.
+ */
 export function isRemovedAfterLoss(
   { nodes }: ClusterState,
   nodeId: string,
@@ -63,8 +65,8 @@ export function isRemovedAfterLoss(
 }
 
 /**
- * Returns the nodes that are part of a mass loss. It omits nodes that have returned, that an
- * operator has removed, or that have an announced restart.
+ * The result omits lost nodes that have returned, that an operator has removed, or that have an
+ * announced restart.
  */
 export function findMassLoss(
   state: ClusterState,
@@ -110,8 +112,8 @@ interface LostNode {
 }
 
 /**
- * Returns the nodes that were lost in any period of `windowMs` with at least `countMin` losses.
- * `lost` is sorted by time.
+ * Returns the nodes that were lost within any period of `windowMs` in which at least `countMin`
+ * nodes were lost. `lost` is sorted by time.
  */
 function lostTogether(lost: readonly LostNode[], countMin: number): string[] {
   const found: string[] = [];
@@ -130,7 +132,8 @@ export type MassLossWait = (index: IndexRecord, shard: ShardRecord, copy: ShardC
 
 /**
  * Returns a predicate that is true for copies that wait because of a mass loss. It needs only the
- * state, so followers can use it. `nowMs` is wall clock time. Yields after each index.
+ * state, so followers can use it. `nowMs` is wall clock time. The generator yields for each index,
+ * so that the caller can pause the scan.
  */
 export function* scanMassLoss(
   state: ClusterState,

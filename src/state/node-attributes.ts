@@ -109,7 +109,7 @@ export function attributeOf(node: NodeRecord, attribute: string): string | undef
   }
 }
 
-/** Returns `host:port` of the node's gRPC API. IPv6 addresses have brackets. */
+/** Returns `host:port` of the node's gRPC API. */
 export function addressOf(node: Pick<NodeRecord, "bindAddr" | "grpcPort">): string {
   return hostPortText({ host: node.bindAddr, port: node.grpcPort });
 }

@@ -36,8 +36,8 @@ export function parseMapping(given: unknown): string {
 }
 
 /**
- * Returns the mapping of a template. Earlier releases stored mappings that {@link parseMapping}
- * rejects. New indices get such mappings without the checks.
+ * Returns the mapping of a template. Earlier releases stored templates whose mappings {@link
+ * parseMapping} rejects. Such a mapping is returned unchecked, with only its dotted names expanded.
  */
 export function mappingOfTemplate(given: unknown): MappingTree {
   try {
@@ -59,6 +59,7 @@ function expandDots(parent: JsonObject): JsonObject {
   return fields.size === 0 ? parent : { ...parent, properties: Object.fromEntries(fields) };
 }
 
+/** Checks and normalizes the `properties` of a group (the root, an object or a nested field). */
 function checkedGroup({ properties = {} }: Group, isRoot = false): JsonObject {
   if (Array.isArray(properties) && properties.length === 0) return {};
   if (!isJsonObject(properties)) {
@@ -96,7 +97,7 @@ function nestUnder(field: JsonObject, name: string): JsonObject {
   return { properties: Object.fromEntries([[name, field]]) };
 }
 
-/** Merges two definitions of a field. For example, `a` and `a.b` both define `a`. */
+/** A mapping can define a field twice, as with the names `a` and `a.b`, which both define `a`. */
 function mergeDefinitions(name: string, known: JsonObject, field: JsonObject): JsonObject {
   const result = mergeMappings(nestUnder(known, name), nestUnder(field, name));
   if ("problem" in result) throw mappingError(result.problem, "illegal_argument_exception");
@@ -146,8 +147,8 @@ function checkedObject(name: string, type: string, given: JsonObject): JsonObjec
     if (key === "enabled") return flag ? [] : [[key, flag]];
     return flag && type === "nested" ? [[key, flag]] : [];
   });
-  const isPlain = type === "object" && group["properties"] !== undefined;
-  return { ...(isPlain ? {} : { type }), ...Object.fromEntries(normalized), ...group };
+  const isTypeImplied = type === "object" && group["properties"] !== undefined;
+  return { ...(isTypeImplied ? {} : { type }), ...Object.fromEntries(normalized), ...group };
 }
 
 function checkedMultiFields(name: string, given: unknown): JsonObject {
@@ -234,7 +235,7 @@ function overlaidGroup(below: JsonObject, above: JsonObject, path: string): Json
     fields.set(name, old === undefined ? field : overlaidField(old, field, path + name));
   }
   const properties = fields.size === 0 ? {} : { properties: Object.fromEntries(fields) };
-  return { ...below, ...above, ...joinedParts(below, above), ...properties };
+  return { ...below, ...above, ...joinedMetaAndTemplates(below, above), ...properties };
 }
 
 function overlaidField(old: JsonObject, field: JsonObject, path: string): JsonObject {
@@ -246,7 +247,7 @@ function overlaidField(old: JsonObject, field: JsonObject, path: string): JsonOb
   throw new MasterError("invalid_argument", text, { field: path });
 }
 
-function joinedParts(
+function joinedMetaAndTemplates(
   below: { readonly _meta?: unknown; readonly dynamic_templates?: unknown },
   above: { readonly _meta?: unknown; readonly dynamic_templates?: unknown },
 ): JsonObject {
@@ -254,7 +255,7 @@ function joinedParts(
   const { _meta: upperMeta, dynamic_templates: upper } = above;
   return {
     ...(isJsonObject(lowerMeta) && isJsonObject(upperMeta)
-      ? { _meta: withDefaults(upperMeta, lowerMeta) }
+      ? { _meta: mergedMeta(upperMeta, lowerMeta) }
       : {}),
     ...(Array.isArray(lower) && Array.isArray(upper)
       ? { dynamic_templates: joinedByName(lower, upper) }
@@ -271,10 +272,10 @@ function nameOf(named: unknown): string | undefined {
   return isJsonObject(named) ? Object.keys(named)[0] : undefined;
 }
 
-function withDefaults(value: unknown, defaults: unknown): unknown {
+function mergedMeta(value: unknown, defaults: unknown): unknown {
   if (isJsonObject(value) && isJsonObject(defaults)) {
     const both = Object.entries(defaults).map(([key, fallback]) => {
-      return [key, Object.hasOwn(value, key) ? withDefaults(value[key], fallback) : fallback];
+      return [key, Object.hasOwn(value, key) ? mergedMeta(value[key], fallback) : fallback];
     });
     return { ...value, ...(Object.fromEntries(both) as JsonObject) };
   }
@@ -284,7 +285,7 @@ function withDefaults(value: unknown, defaults: unknown): unknown {
   const named = new Map(items.map((item) => [nameOf(item), item]));
   for (const other of others) {
     const name = nameOf(other);
-    named.set(name, named.has(name) ? withDefaults(named.get(name), other) : other);
+    named.set(name, named.has(name) ? mergedMeta(named.get(name), other) : other);
   }
   return [...named.values()];
 }

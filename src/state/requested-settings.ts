@@ -3,6 +3,10 @@
  * that the masters do not use is accepted with a warning, unless its name can be mistaken for one
  * that they use. The state machine accepts more settings than these checks, because it must accept
  * what older releases stored. Clients can always remove a stored setting, even an invalid one.
+ *
+ * A row is the definition of a setting in settings-table.ts, and a family is a set of names that
+ * contain a node attribute. Some index settings are stored in fields of `IndexSettings`, and all
+ * others by name in its map `custom`.
  */
 import { assertDefined } from "../base/assert.js";
 import { nearestWord, type NearestWord } from "../base/edit-distance.js";
@@ -40,7 +44,7 @@ interface CheckedSetting {
   readonly key: string;
   /** Null resets the setting to its default. */
   readonly value: string | null;
-  /** Undefined for a name that is not in settings-table.ts. */
+  /** Undefined for a name of a family, or a name that the masters do not use. */
   readonly row: OwnedSetting | undefined;
   readonly hasEffect: boolean;
 }
@@ -181,16 +185,16 @@ function checkAll(changes: Changes, target: Target): readonly NamedSetting[] {
 function checkChange(name: string, value: string | null, target: Target): NamedSetting {
   const { scope, stored, featureVersion } = target;
   const checked = checkSetting(scope, name, value);
-  const isStored = value === null && Object.hasOwn(stored, name);
-  const asStored = { name, key: name, value, row: undefined, hasEffect: true };
+  const removesStored = value === null && Object.hasOwn(stored, name);
+  const removal = { name, key: name, value, row: undefined, hasEffect: true };
   if (typeof checked === "string") {
-    if (isStored) return asStored;
+    if (removesStored) return removal;
     throw settingError(checked, name);
   }
   const { key, row } = checked;
   // An older release stored this name in `custom`, where it has no effect. The request removes only
   // that entry, and must not reset the field of `IndexSettings` that the name now refers to.
-  if (isStored && isField(row)) return asStored;
+  if (removesStored && isField(row)) return removal;
   if (row?.isFixed === true && value === null) {
     throw settingError(`[${key}] is fixed when an index is created`, name);
   }
@@ -320,8 +324,8 @@ export function newIndexSettings(
 }
 
 /**
- * Converts requested settings to a patch. `stored` is undefined if this member does not know the
- * index.
+ * `stored` contains the current settings of the index, or is undefined if this master does not know
+ * the index.
  *
  * @throws MasterError for the first invalid setting.
  */
@@ -343,7 +347,7 @@ export function changedIndexSettings(
   const current = { ...before, ...direct };
   const { patch: flat, numberOfShards, warnings } = checkIndexSettings(named, current, state);
   requireAgreement(direct, flat);
-  const custom = { ...obsoleteRemovals(direct, before.custom), ...flat.custom };
+  const custom = { ...olderNameRemovals(direct, before.custom), ...flat.custom };
   const patch = {
     ...direct,
     ...flat,
@@ -355,7 +359,7 @@ export function changedIndexSettings(
 
 /**
  * Checks changes of index settings for a what-if plan, which shows how shards would be allocated
- * without applying the changes. Returns the changes by full name.
+ * without applying the changes.
  *
  * @throws MasterError for the first setting that is invalid or does not affect allocation.
  */
@@ -366,7 +370,7 @@ export function checkWhatIfSettings(
 ): Changes {
   const { featureVersion } = state;
   const checked = checkAll(changes, { scope: "index", stored: current.custom, featureVersion });
-  const supposed = checked.map(({ name, key, value, row }): [string, string | null] => {
+  const byFullName = checked.map(({ name, key, value, row }): [string, string | null] => {
     if (row === indexFields.numberOfReplicas) {
       const custom = Object.fromEntries(checked.map((one) => [one.key, one.value]));
       const { count } = defaultReplicas(state, withCustom(current, custom));
@@ -379,7 +383,7 @@ export function checkWhatIfSettings(
       name,
     );
   });
-  return Object.fromEntries(supposed);
+  return Object.fromEntries(byFullName);
 }
 
 export function requireShardCount({ name, settings }: IndexRecord, requested: number): void {
@@ -409,7 +413,7 @@ function olderNames(key: string, stored: Stored): string[] {
   return names.filter((name) => Object.hasOwn(stored, name));
 }
 
-function obsoleteRemovals(patch: IndexSettingsPatch, stored: Stored): Record<string, null> {
+function olderNameRemovals(patch: IndexSettingsPatch, stored: Stored): Record<string, null> {
   const { numberOfReplicas, refreshInterval, delayedTimeoutMs } = patch;
   const given = [
     ...(numberOfReplicas === undefined ? [] : [fieldRows.numberOfReplicas]),

@@ -34,7 +34,7 @@ const msPerUnit: Readonly<Record<string, number>> = {
   d: 86_400_000,
 };
 
-/** Other spellings of units, with the unit that a {@link SettingForm} knows. */
+/** Other spellings of units, each with the spelling that a {@link SettingForm} accepts. */
 const writtenUnits: readonly (readonly [written: RegExp, unit: string])[] = [
   [/^(ms|msecs?|millis|milliseconds?)$/, "ms"],
   [/^(s|secs?|seconds?)$/, "s"],
@@ -50,8 +50,8 @@ const writtenUnits: readonly (readonly [written: RegExp, unit: string])[] = [
 ];
 
 /**
- * Converts an amount such as `10 GiB`, `5 min` or `85 %` to the form that every release can parse.
- * Returns other texts unchanged.
+ * Converts an amount such as `10 GiB`, `5 min` or `85 %` to the short spelling (`10gb`, `5m`,
+ * `85%`) that every release can parse. Returns other texts unchanged.
  */
 export function plainAmount(text: string): string {
   const [, amount, written = ""] = /^\s*(\d+(?:\.\d+)?)\s*([a-z]+|%)\s*$/i.exec(text) ?? [];
@@ -72,7 +72,7 @@ export function wordForm<T extends string>(...words: readonly T[]): SettingForm<
   };
 }
 
-/** An integer of up to 9 digits. A negative `min` is the value for "no limit". */
+/** A negative `min` is the value for "no limit". */
 export function integerForm(min: number): SettingForm<number> {
   const allowed =
     min < 0
@@ -138,7 +138,7 @@ export function timeForm(maxMs: number): SettingForm<number> {
   };
 }
 
-/** A time in milliseconds, at least one second. 0 disables the feature. */
+/** A time in milliseconds that is either 0 or at least one second. */
 export function delayForm(maxMs: number): SettingForm<number> {
   const time = timeForm(maxMs);
   return {
@@ -168,7 +168,7 @@ function bytesOf(text: string): number | undefined {
   return Number.isSafeInteger(bytes) ? bytes : undefined;
 }
 
-/** Values by flat name. Null resets a setting to its default. */
+/** Values by flat name, such as `index.blocks.write`. Null resets a setting to its default. */
 export type FlatSettings = ReadonlyMap<string, string | null>;
 
 /**
@@ -193,6 +193,7 @@ export function indexSettingsOf(given: unknown, where: string): FlatSettings {
   return uniqueNames(named, where);
 }
 
+/** Converts to the form for requests about index settings, in which an empty text means null. */
 export function customOf(flat: FlatSettings): Record<string, string> {
   return Object.fromEntries([...flat].map(([name, value]) => [name, value ?? ""]));
 }
@@ -233,7 +234,7 @@ function textOf(value: unknown, name: string): string | null {
   return isPlain ? `${words.join(",")},` : JSON.stringify(words);
 }
 
-/** Returns a stored value as it was in the request: a list, an empty text or another text. */
+/** Converts a stored value back to the list or text that the request contained. */
 export function listOrText(text: string): string | readonly string[] {
   // An empty text is stored as a space, because "" resets a setting.
   if (text === " ") return "";

@@ -1,4 +1,7 @@
-/** Past changes of the cluster settings, and the settings that expire. */
+/**
+ * Past changes of the cluster settings, and the pending expiries at which temporary values return
+ * to their permanent ones.
+ */
 import {
   list,
   natural,
@@ -14,7 +17,7 @@ import {
 
 export interface Expiry {
   readonly atMs: number;
-  /** Value after the expiry. Null = the default. */
+  /** Permanent value, which the expiry restores. Null = the default. */
   readonly value: string | null;
 }
 

@@ -1,7 +1,7 @@
 /**
  * All settings that the masters use, with the names, values and defaults of OpenSearch where it has
- * them. Code reads a setting through its row, and requests are checked against the rows
- * (requested-settings.ts). docs/settings.md shows the table.
+ * them. Code reads a setting through its row (an {@link OwnedSetting}), and requests are checked
+ * against the rows (requested-settings.ts). docs/settings.md shows the table.
  */
 import { limits } from "./limits.js";
 import {
@@ -27,7 +27,7 @@ export interface OwnedSetting<T = unknown> {
   readonly help: string;
   /** The setting cannot change after the creation of an index. */
   readonly isFixed?: true;
-  /** The masters do not use the setting, except that they send it to data nodes. */
+  /** The masters only store the setting and send it to data nodes. */
   readonly isForNodes?: true;
   /** Warning for clients that set this setting, instead of the general "has no effect here". */
   readonly warning?: string;
@@ -51,7 +51,7 @@ export interface ClusterSettings {
   readonly allowRebalance: AllowRebalance;
   readonly clusterConcurrentRebalance: number;
   readonly clusterConcurrentRecoveries: number;
-  /** Default of the next two settings. */
+  /** Default of `nodeIncomingRecoveries` and `nodeOutgoingRecoveries`. */
   readonly nodeRecoveries: number;
   readonly nodeIncomingRecoveries: number;
   readonly nodeOutgoingRecoveries: number;
@@ -179,8 +179,8 @@ export const clusterSettings: SettingsTable<ClusterSettings> = {
 };
 
 /**
- * Cluster settings that are checked only in requests. `apply` accepts any value, as in older
- * releases.
+ * Cluster settings that are checked only in requests. The state machine accepts any value, as in
+ * older releases.
  */
 export const requestSettings: SettingsTable<{
   readonly namesRequired: boolean;

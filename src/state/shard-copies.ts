@@ -8,6 +8,9 @@
  * - The primary term increases whenever a copy becomes primary.
  *
  * The callers check whether a change is allowed. {@link isLegal} says which events a copy accepts.
+ *
+ * A slot is a number that identifies a copy within its shard. A superseded copy is one that has
+ * been replaced, so that its node may delete its files.
  */
 import { assert, assertDefined } from "../base/assert.js";
 import { sortedStrings } from "../base/sorted.js";
@@ -46,7 +49,7 @@ export const copyEvents = [
   /** The index is deleted, or gets fewer replicas. */
   "remove",
   "assign",
-  /** An operator forces a new primary, although the lost copies are still in-sync. */
+  /** An operator forces a new primary, although lost copies have documents that it may lack. */
   "force",
   /** The node of an unassigned copy has returned with the complete copy. */
   "resume",
@@ -68,7 +71,10 @@ export const copyEvents = [
 ] as const;
 export type CopyEvent = (typeof copyEvents)[number];
 
-/** The next stage by stage and event. Events that are not in the table are rejected. */
+/**
+ * Maps the current stage of a copy and an event to the next stage. Events that are not in the table
+ * are rejected.
+ */
 export const copyTable: Readonly<
   Record<CopyStage, Readonly<Partial<Record<CopyEvent, CopyStage>>>>
 > = {
@@ -150,15 +156,14 @@ export function stepTo(event: MoveEvent, copy: ShardCopy, fromNode: string): Ste
 }
 
 /**
- * Returns a step in which `copy` leaves its node. If a move is cancelled, `toNode` is the source
- * node, on which the shard stays.
+ * Returns a step in which `copy` leaves its node. If `copy` is the target of a cancelled move,
+ * `toNode` is the node of the move's source, on which the shard stays.
  */
 export function stepFrom(event: MoveEvent, copy: ShardCopy, toNode = ""): Step {
   const { slot, allocationId, nodeId } = copy;
   return { event, slot, allocationId, fromNode: nodeId, toNode };
 }
 
-/** Returns the steps of a loss: the cancelled move, the loss itself, and the new primary. */
 export function lossSteps(
   event: "lost" | "failed",
   copy: ShardCopy,
@@ -257,17 +262,13 @@ export function withCopy(shard: ShardRecord, copy: ShardCopy): ShardRecord {
   return { ...shard, copies: [...others, copy].toSorted((a, b) => a.slot - b.slot) };
 }
 
-/**
- * Removes a copy and records it as superseded, so that its node may delete the files. It must not
- * be the last in-sync copy.
- */
+/** Removes a copy and records it as superseded. The copy must not be the last in-sync copy. */
 export function withoutCopy(shard: ShardRecord, copy: ShardCopy): ShardRecord {
   const dropped = dropInSync(shard, copy.allocationId);
   const copies = dropped.copies.filter((other) => other.slot !== copy.slot);
   return withSuperseded({ ...dropped, copies }, copy);
 }
 
-/** Allows the node of a replaced copy to delete its files. */
 export function withSuperseded(shard: ShardRecord, copy: SupersededCopy): ShardRecord {
   const { nodeId, allocationId } = copy;
   if (nodeId === "" || allocationId === "") return shard;
@@ -305,20 +306,18 @@ function initializing(old: UnassignedCopy, to: NewCopy): InitializingCopy {
   };
 }
 
-/** Assigns a copy to a node, and marks the files of its previous assignment as superseded. */
 export function assignCopy(shard: ShardRecord, old: UnassignedCopy, to: NewCopy): ShardRecord {
   const dropped = dropInSync(shard, old.allocationId);
   assert(!dropped.inSync.includes(old.allocationId), "the last in-sync copy is never reassigned");
   const copy = initializing(old, to);
-  const term = old.role === "primary" ? 1 : 0;
-  const assigned = { ...withCopy(dropped, copy), primaryTerm: shard.primaryTerm + term };
+  const termIncrease = old.role === "primary" ? 1 : 0;
+  const assigned = { ...withCopy(dropped, copy), primaryTerm: shard.primaryTerm + termIncrease };
   return withSuperseded(assigned, old);
 }
 
 /**
- * Assigns a new primary although all in-sync copies are lost. They stay in-sync until the new
- * primary starts, and its field `former` records the lost primary. The shard must have no active
- * copy.
+ * Assigns a new primary although all in-sync copies are lost. The lost copies stay in-sync until
+ * the new primary starts, and the new primary's field `former` records the lost primary.
  *
  * Replicas that were being copied from the lost primary are cancelled, because they may have
  * documents that the new one lacks. If the new primary uses the existing files of its node, the
@@ -404,7 +403,7 @@ export function swapPrimary(shard: ShardRecord, replica: ShardCopy): ShardRecord
   return { ...promoted, primaryTerm: shard.primaryTerm + 1 };
 }
 
-/** Resets `failedAttempts` of all unassigned copies. Returns the same record if all are 0. */
+/** Returns the same record if no unassigned copy has failed attempts. */
 export function withoutFailedAttempts(shard: ShardRecord): ShardRecord {
   const hasFailed = (copy: ShardCopy): boolean =>
     copy.state === "UNASSIGNED" && copy.failedAttempts > 0;
@@ -426,7 +425,7 @@ export function cancelCopy(shard: ShardRecord, copy: InitializingCopy, nowMs: nu
   return loseCopy(shard, copy, { reason: "allocation_cancelled", nowMs, detail: "" });
 }
 
-/** Unassigns all active copies. The primary comes last, so that it stays in-sync. */
+/** The primary is unassigned after the active replicas, so that it stays in-sync. */
 export function withoutActive(shard: ShardRecord, loss: Loss): ShardRecord {
   const lost = activeReplicas(shard).reduce((rest, copy) => loseCopy(rest, copy, loss), shard);
   const primary = activePrimary(lost);
@@ -451,6 +450,7 @@ export function loseCopy(shard: ShardRecord, copy: ShardCopy, loss: Loss): Shard
     case "RELOCATING": {
       const target = assertDefined(copyInSlot(shard, copy.targetSlot), "a move has a target");
       assert(target.state === "INITIALIZING", "the target of a move is INITIALIZING");
+      // The target of a lost primary is removed, but that of a lost replica takes its place.
       if (copy.role === "primary") return loseActive(withoutCopy(shard, target), copy, loss);
       return withoutCopy(withCopy(shard, { ...target, relocatesSlot: -1 }), copy);
     }

@@ -1,7 +1,7 @@
 /**
  * Index templates as stored in the state. The body is stored as the client sent it. This file reads
- * only what links templates to each other and to index names. apply-templates.ts applies them to
- * new indices.
+ * only the outline of a template: its index patterns, priority and components. apply-templates.ts
+ * applies templates to new indices.
  */
 import { isJsonObject, parseCanonical, type JsonObject } from "../base/canonical-json.js";
 import { object, oneOf, string, withText, type Codec, type TextCodec } from "./codec.js";
@@ -40,7 +40,7 @@ export function templateKey(kind: TemplateKind, name: string): string {
 
 const outlines = new WeakMap<Template, TemplateOutline>();
 
-/** Returns the patterns, priority and components of a template. A component template has none. */
+/** A component template has no patterns, priority or components, so its outline is empty. */
 export function outlineOf(template: Template): TemplateOutline {
   const known = outlines.get(template);
   if (known !== undefined) return known;
@@ -74,15 +74,16 @@ export function bodyProblem(kind: TemplateKind, body: JsonObject): string | unde
   if (!isListOfStrings(patterns) || stringsOf(patterns).length === 0) {
     return "[index_patterns] must be a list of at least one pattern";
   }
-  if (kind === "legacy") return isInteger(order) ? undefined : "[order] must be an integer";
+  if (kind === "legacy") return isOptionalInteger(order) ? undefined : "[order] must be an integer";
   if (body["composed_of"] !== undefined && !isListOfStrings(body["composed_of"])) {
     return "[composed_of] must be a list of names of component templates";
   }
-  const isPriority = isInteger(priority) && (priority === undefined || Number(priority) >= 0);
+  const isPriority =
+    isOptionalInteger(priority) && (priority === undefined || Number(priority) >= 0);
   return isPriority ? undefined : "[priority] must be a non-negative integer";
 }
 
-function isInteger(value: unknown): boolean {
+function isOptionalInteger(value: unknown): boolean {
   return value === undefined || Number.isSafeInteger(value);
 }
 

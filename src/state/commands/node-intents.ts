@@ -11,7 +11,7 @@ import { done, rejected, rejection, type CommandResult, type Rejection } from ".
 import { firstOf, invalid, naturalProblem, nodeIdProblem, textProblem } from "../validation.js";
 import type { CommandTable } from "./definition.js";
 
-/** Sets an intent, or replaces the one of the same kind. */
+/** Sets an intent, or replaces the node's intent of the same kind. */
 export interface NodeIntentSet {
   readonly kind: "node.intent";
   readonly nodeId: string;
@@ -24,12 +24,11 @@ export interface NodeIntentSet {
   readonly expiresAtMs: number;
 }
 
-/** Removes an intent, and changes nothing if the node has no such intent. */
 export interface NodeIntentClear {
   readonly kind: "node.intentClear";
   readonly nodeId: string;
   readonly intent: NodeIntentKind;
-  /** If true, the intent is cleared only if it has expired. The leader sets this flag. */
+  /** Set by the leader's cleanup, which must not remove an intent that has not expired. */
   readonly onlyExpired: boolean;
   /**
    * Epoch (term) of the proposing leader, or 0 for an operator's command, valid under any leader.
@@ -37,7 +36,10 @@ export interface NodeIntentClear {
   readonly epoch: number;
 }
 
-/** Records the shard copies and bytes on a node when an intent begins, to measure its progress. */
+/**
+ * Records the shard copies and bytes on a node when an intent begins, as the baseline for measuring
+ * its progress.
+ */
 export interface NodeIntentNoted {
   readonly kind: "node.intentNoted";
   readonly epoch: number;
@@ -101,7 +103,10 @@ function replacementProblem(command: NodeIntentSet): Rejection | undefined {
   return invalid("replacement", `is node [${nodeId}] itself; name another node`);
 }
 
-/** If the same intent is set again, only the owner, the reason and the expiry change. */
+/**
+ * If the same intent is set again, only the owner, the reason and the expiry change. A new intent
+ * has a baseline of -1 until `node.intentNoted` records it.
+ */
 function setIntent(draft: Draft, command: NodeIntentSet): CommandResult {
   const { nowMs } = draft.context;
   const { nodeId, intent: kind, replacementId, owner, reason, expiresAtMs } = command;
@@ -110,7 +115,7 @@ function setIntent(draft: Draft, command: NodeIntentSet): CommandResult {
   const why =
     expiryProblem(command, nowMs) ??
     leavingReplacementProblem(draft, command) ??
-    (known === undefined ? countProblem(draft) : undefined);
+    (known === undefined ? intentLimitProblem(draft) : undefined);
   if (why !== undefined) return rejected(why);
   const isSame =
     known !== undefined && !hasExpired(known, nowMs) && known.replacementId === replacementId;
@@ -174,7 +179,7 @@ function leavingReplacementProblem(draft: Draft, command: NodeIntentSet): Reject
   return undefined;
 }
 
-function countProblem(draft: Draft): Rejection | undefined {
+function intentLimitProblem(draft: Draft): Rejection | undefined {
   const { size } = draft.before.intents;
   if (size < limits.intentsCountMax) return undefined;
   const text = `the cluster has ${String(size)} node intents, the maximum; clear one first`;

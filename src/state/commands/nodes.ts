@@ -1,7 +1,7 @@
 /**
- * Commands that register and unregister nodes, and record their status and dangling shards. The
- * code that proposes them decides whether a node may use an ID or address, and when a node counts
- * as lost.
+ * Commands that register and unregister nodes, and record their status and their dangling shards
+ * (shards on their disks that the cluster state does not know). The code that proposes these
+ * commands decides whether a node may use an ID or address, and when a node counts as lost.
  */
 import { assert } from "../../base/assert.js";
 import { sortedStrings } from "../../base/sorted.js";
@@ -74,6 +74,7 @@ export interface NodeUnregister {
  */
 export interface NodeVerdict {
   readonly kind: "node.verdict";
+  /** Epoch (term) of the proposing leader, which must still be the current one. */
   readonly epoch: number;
   readonly nodeId: string;
   readonly status: NodeStatus;
@@ -180,15 +181,15 @@ function danglingProblem({ nodeId, epoch, dangling }: NodeDangling): Rejection |
     if (indexName.length > max || indexUuid.length > max) {
       return invalid("dangling shard", `has a name longer than ${String(max)} characters`);
     }
-    const number = naturalProblem("dangling shard", shard);
-    if (number !== undefined) return number;
+    const numberProblem = naturalProblem("dangling shard", shard);
+    if (numberProblem !== undefined) return numberProblem;
   }
   return undefined;
 }
 
 /**
  * Each registration increases the incarnation, because it can come from a new process. The copies
- * of the node stay assigned until the reports of the process show which ones it has.
+ * of the node stay assigned until that process reports which of them it still has.
  */
 function register(draft: Draft, command: NodeRegister): CommandResult {
   const known = draft.node(command.nodeId);

@@ -24,8 +24,8 @@ export function rolloverProblem({ alias, indexName }: Rollover): Rejection | und
 }
 
 /**
- * Returns the index that receives the documents for an alias: the one that is marked as write
- * index, or the only index of the alias, unless its `isWriteIndex` is false.
+ * Returns the index that receives the documents for an alias: the index with `isWriteIndex: true`,
+ * or the alias's only index if that flag is unset.
  */
 export function writeIndexOf(state: ClusterState, alias: string): IndexRecord | undefined {
   const names = indexNamesOfAlias(state, alias);
@@ -41,20 +41,21 @@ interface WithAliases extends Pick<IndexRecord, "aliases"> {
   readonly aliasOptions?: Readonly<Record<string, AliasOptions>>;
 }
 
-interface RolledOver {
+interface AliasesAfter {
   readonly next: WithAliases;
   readonly previous: Pick<IndexRecord, "name" | "aliases" | "aliasOptions">;
 }
 
 /**
- * Gives the new index the alias, with its filter and options. If the previous index is marked as
- * write index, it keeps the alias for searches.
+ * Returns the aliases that the new index (`next`) and the previous write index have after the
+ * rollover. The new index gets the alias with its filter and options. The previous index keeps the
+ * alias for searches only if it has `isWriteIndex: true`.
  */
 export function rolledOver(
   state: ClusterState,
   next: WithAliases,
   { alias, indexName }: Rollover,
-): { readonly aliases: RolledOver } | { readonly why: Rejection } {
+): { readonly aliases: AliasesAfter } | { readonly why: Rejection } {
   const writer = writeIndexOf(state, alias);
   if (writer?.name !== indexName) {
     const text =
@@ -64,7 +65,7 @@ export function rolledOver(
   }
   const { aliases, aliasOptions = {} } = writer;
   const options = optionsOf(writer, alias);
-  const isMarked = options.isWriteIndex === true;
+  const keepsAlias = options.isWriteIndex === true;
   const readOnly = { ...aliasOptions, [alias]: { ...options, isWriteIndex: false } };
   const others = Object.entries(aliases).filter(([name]) => name !== alias);
   const otherOptions = Object.entries(aliasOptions).filter(([name]) => name !== alias);
@@ -76,8 +77,8 @@ export function rolledOver(
       },
       previous: {
         name: indexName,
-        aliases: isMarked ? aliases : Object.fromEntries(others),
-        aliasOptions: recordedOptions(isMarked ? Object.entries(readOnly) : otherOptions),
+        aliases: keepsAlias ? aliases : Object.fromEntries(others),
+        aliasOptions: recordedOptions(keepsAlias ? Object.entries(readOnly) : otherOptions),
       },
     },
   };

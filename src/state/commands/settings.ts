@@ -29,7 +29,10 @@ import {
 import { introducedBy, isEnabled, upgradeNeeded } from "../versions.js";
 import type { CommandTable } from "./definition.js";
 
-/** Sets cluster settings by flat name. Null removes a setting. */
+/**
+ * Sets cluster settings by flat name, such as `cluster.routing.rebalance.enable`. Null removes a
+ * setting.
+ */
 export interface ClusterSettingsUpdate {
   readonly kind: "cluster.settings";
   readonly changes: Readonly<Record<string, string | null>>;
@@ -51,7 +54,8 @@ export interface ClusterSettingsRevert {
 export interface ClusterSettingsExpire {
   readonly kind: "cluster.expireSettings";
   /**
-   * A setting expires if it is due both at this wall-clock time and at the time of the log entry.
+   * Expires the settings that are due by this wall-clock time, or by the time of the log entry if
+   * that is earlier.
    */
   readonly untilMs: number;
 }
@@ -134,7 +138,8 @@ function update(draft: Draft, command: ClusterSettingsUpdate): CommandResult {
   };
   for (const [key, value] of Object.entries(changes)) {
     add(key, value);
-    // The entry `transient.NAME` (transient-settings.ts) expires together with the setting.
+    // A transient setting has a second entry, the mark `transient.NAME` (transient-settings.ts),
+    // which must expire together with the setting.
     const mark = transientMarkOf(key);
     if (!Object.hasOwn(changes, mark)) add(mark, settingOf(draft.before, mark).value);
   }
@@ -158,6 +163,7 @@ function revert(draft: Draft, { version, author }: ClusterSettingsRevert): Comma
   const targets = new Map<string, Setting>();
   for (const { key, from, to, fromExpiry } of found.changes) {
     const isExpired = fromExpiry !== undefined && fromExpiry.atMs <= draft.context.nowMs;
+    // If the old value was temporary and has expired since, the permanent value is restored.
     const old = isExpired
       ? { ...fromExpiry, expiry: undefined }
       : { value: from, expiry: fromExpiry };
@@ -215,6 +221,7 @@ function edit(draft: Draft, { targets, ...about }: Edit): CommandResult {
   return done();
 }
 
+/** Checks the number of settings, and their conflicts now and after each pending expiry. */
 function conflictOf(
   settings: ClusterState["settings"],
   expiries: ReadonlyMap<string, Expiry>,
@@ -233,10 +240,10 @@ function conflictOf(
   for (const endMs of sortedNumbers(watermarks.map(([, { atMs }]) => atMs))) {
     const due = watermarks.filter(([, { atMs }]) => atMs <= endMs);
     const values = Object.fromEntries(due.map(([key, { value }]) => [key, value]));
-    const later = clusterSettingsConflict(patchRecord(settings, values) ?? settings);
-    if (later === undefined) continue;
+    const laterConflict = clusterSettingsConflict(patchRecord(settings, values) ?? settings);
+    if (laterConflict === undefined) continue;
     const names = due.map(([key]) => `[${key}]`).join(" and ");
-    return rejection("invalid_argument", `after the expiry of ${names}, ${later}`);
+    return rejection("invalid_argument", `after the expiry of ${names}, ${laterConflict}`);
   }
   return undefined;
 }
@@ -246,15 +253,16 @@ function isWatermark(key: string): boolean {
   return key.startsWith("cluster.routing.allocation.disk.watermark.");
 }
 
+/** Drops the oldest records that exceed the limits, but always keeps the newest record. */
 function trimHistory(records: readonly SettingsRecord[]): readonly SettingsRecord[] {
   const newest = records.slice(-limits.settingsRecordsCountMax);
   let length = 0;
-  const tooOld = newest.findLastIndex(({ changes }) => {
+  const lastToDrop = newest.findLastIndex(({ changes }) => {
     for (const { key, from, to, fromExpiry } of changes) {
       length += key.length + (from ?? "").length + (to ?? "").length;
       length += (fromExpiry?.value ?? "").length;
     }
     return length > limits.settingsRecordsLengthMax;
   });
-  return newest.slice(Math.min(tooOld + 1, newest.length - 1));
+  return newest.slice(Math.min(lastToDrop + 1, newest.length - 1));
 }

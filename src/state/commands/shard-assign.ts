@@ -1,8 +1,8 @@
 /**
- * The command `shard.assign`, which assigns, moves, cancels or promotes copies as the allocation
- * loop or an operator has decided. Each decision is checked against the current state: the version
- * of the shard that it is based on, the node, and the source of the documents. A decision names a
- * copy by its slot, a number that identifies the copy within its shard.
+ * The command `shard.assign`, which assigns, moves, cancels or promotes shard copies as the
+ * leader's allocation loop or an operator has decided. Each decision is checked against the current
+ * state: the version of the shard that it is based on, the node, and the source of the documents. A
+ * decision names a copy by its slot, a number that identifies the copy within its shard.
  */
 import { assert, assertDefined } from "../../base/assert.js";
 import { counted } from "../../base/counted.js";
@@ -119,13 +119,16 @@ export type Assignment =
    */
   | (ForceDecision & {
       readonly action: "stalePrimary";
-      /** If true, also replaces copies that are active or whose nodes may still have them. */
+      /**
+       * If true, the primary is forced even if copies are active, or if a healthy node may still
+       * have an in-sync copy.
+       */
       readonly replacesActive?: boolean;
     })
   /** Like `stalePrimary`, but without any documents. */
   | (ForceDecision & { readonly action: "emptyPrimary" });
 
-/** A batch of decisions. Each one is accepted or rejected separately. */
+/** Each decision of the batch is accepted or rejected separately. */
 export interface ShardAssign {
   readonly kind: "shard.assign";
   /**
@@ -210,6 +213,7 @@ function assignmentProblem(item: Assignment): Rejection | undefined {
   );
 }
 
+/** The changed shard with the events (`steps`) for its history, or the reason for a rejection. */
 type Decided =
   { readonly shard: ShardRecord; readonly steps: readonly Step[] } | { readonly why: Rejection };
 
@@ -316,7 +320,11 @@ function replicaSourceProblem(
   return recoveryProblem(subject, nodeId);
 }
 
-/** Assigns the copies of a new shard. A copy stays unassigned if its node is not allowed. */
+/**
+ * Assigns the copies of a new shard in the order of `places`, which must begin with the primary. A
+ * copy stays unassigned if its node is not allowed, and so do all replicas of an unassigned
+ * primary.
+ */
 export function placeNewCopies(
   subject: Subject,
   places: readonly NewCopyPlace[],
@@ -342,7 +350,10 @@ export function placeNewCopies(
   return { shard, steps };
 }
 
-/** A replica is created empty only before the shard has documents. */
+/**
+ * An empty replica is created without a recovery from the primary, which is safe only before the
+ * shard has documents.
+ */
 function emptyReplicaProblem(
   { draft, index, shard }: Subject,
   nodeId: string,
@@ -423,6 +434,7 @@ function decideCancel(subject: Subject, copy: ShardCopy): Decided {
   return { shard: cancelCopy(shard, copy, draft.context.nowMs), steps };
 }
 
+/** Forces a stale or empty primary: an operator's decision that accepts the loss of documents. */
 function decideForced(
   subject: Subject,
   item: AssignmentOf<"stalePrimary" | "emptyPrimary">,
@@ -434,16 +446,16 @@ function decideForced(
   const detail = `an operator chose the copy on node ${nodeId}`;
   const loss = { reason: "allocation_cancelled", nowMs: sinceMs, detail } as const;
   const shard = isReplacing ? withoutActive(before, loss) : before;
-  const after = { draft, index, shard };
+  const prepared = { draft, index, shard };
   const copy = copyInSlot(shard, item.slot);
   if (copy === undefined) return { why: noSlot(index, shard, item.slot) };
   const source = item.action === "stalePrimary" ? "stale" : "empty";
   const why =
     (item.acceptDataLoss ? undefined : consentMissing(subject)) ??
-    forceProblem(after, copy) ??
-    (isReplacing ? undefined : mayReturnProblem(after)) ??
+    forceProblem(prepared, copy) ??
+    (isReplacing ? undefined : mayReturnProblem(prepared)) ??
     targetNodeProblem(subject, item) ??
-    (source === "stale" ? staleProblem(after, nodeId) : undefined);
+    (source === "stale" ? staleFilesProblem(prepared, nodeId) : undefined);
   if (why !== undefined) return { why };
   assert(copy.state === "UNASSIGNED", "only an unassigned primary is forced");
   const to = { nodeId, allocationId, source, sinceMs } as const;
@@ -491,7 +503,10 @@ function mayReturnProblem({ draft, index, shard }: Subject): Rejection | undefin
   return shardRejection(index, shard, text);
 }
 
-function staleProblem({ draft, index, shard }: Subject, nodeId: string): Rejection | undefined {
+function staleFilesProblem(
+  { draft, index, shard }: Subject,
+  nodeId: string,
+): Rejection | undefined {
   if (!shard.everStarted) {
     return shardRejection(index, shard, "it never held documents, so no node has files of it");
   }

@@ -1,7 +1,7 @@
 /**
- * Commands that record what data nodes and the leader report about copies. Reports can be repeated
- * or late. A report of what the state already contains is accepted and changes nothing. A report
- * from an older primary term is rejected.
+ * Commands that record what data nodes and the leader report about shard copies. Reports can be
+ * repeated or late. A report whose result is already in the state is accepted and changes nothing.
+ * A report from an older primary term is rejected.
  */
 import {
   boolean,
@@ -98,14 +98,13 @@ export interface ShardStarted {
   readonly items: readonly ShardStartedItem[];
 }
 
-/** A copy that failed or is missing on its node. */
 export interface ShardFailedItem extends ShardRef {
   readonly allocationId: string;
   readonly reason: "allocation_failed" | "copy_missing" | "primary_failed";
   readonly detail: string;
   /**
-   * Primary that could not write to the replica. The report is rejected unless this is the current
-   * primary, in the current term.
+   * For the reason `primary_failed`, the primary that could not write to the replica. The report is
+   * rejected unless this is the current primary, in the current term.
    */
   readonly byPrimary?: { readonly allocationId: string; readonly primaryTerm: number };
   readonly process?: ReportingProcess;
@@ -141,7 +140,7 @@ export interface NoPlaceItem extends ShardRef {
 }
 
 /**
- * Marks new primaries for which the allocation rules allow no node, so that all members report the
+ * Marks new primaries for which the allocation rules allow no node, so that all masters report the
  * same health. The mark disappears when the copy is assigned, or when the leader removes it.
  */
 export interface ShardNoPlace {
@@ -249,7 +248,7 @@ export const shardReportCommands: CommandTable<
     apply: (draft, { epoch, items }) => {
       const stale = staleEpoch(draft, epoch);
       if (stale !== undefined) return rejected(stale);
-      return doneItems(items.map((item) => markPlace(draft, item)));
+      return doneItems(items.map((item) => updateNoPlace(draft, item)));
     },
     since: introducedBy("noPlace", "marking a copy as unallocatable"),
   },
@@ -282,8 +281,8 @@ function reporterProblem(
 }
 
 function start(draft: Draft, item: ShardStartedItem): ItemResult {
-  const stranger = reporterProblem(draft, item.process);
-  if (stranger !== undefined) return rejected(stranger);
+  const wrongReporter = reporterProblem(draft, item.process);
+  if (wrongReporter !== undefined) return rejected(wrongReporter);
   const found = findShard(draft, item);
   if (!found.found) return rejected(found.why);
   const { index, shard } = found;
@@ -294,6 +293,8 @@ function start(draft: Draft, item: ShardStartedItem): ItemResult {
     const text = `copy ${item.allocationId} is ${copy.state}, so it cannot start`;
     return rejected(shardRejection(index, shard, text));
   }
+  // A new primary may accept documents once an earlier log entry has started it, or at any time if
+  // its node lacks the capability `empty_replicas`.
   const wasStarted = shardBefore(draft, item)?.everStarted === true;
   const primaryId = primaryOf(shard)?.nodeId ?? "";
   const isLate = wasStarted || !hasCapabilityNow(draft, primaryId, "empty_replicas");
@@ -337,8 +338,9 @@ function startProblem(
 }
 
 /**
- * Cancels replicas that were created empty but did not start in the same log entry as their new
- * primary. The primary accepts documents from now on, so these replicas must be copied from it.
+ * Cancels replicas that were created empty (without a recovery from the primary) but did not start
+ * in the same log entry as their new primary. The primary accepts documents from now on, so these
+ * replicas must be copied from it.
  */
 function cancelLateReplicas(draft: Draft, item: ShardStartedItem): void {
   const found = findShard(draft, item);
@@ -353,8 +355,8 @@ function cancelLateReplicas(draft: Draft, item: ShardStartedItem): void {
 }
 
 function fail(draft: Draft, item: ShardFailedItem): ItemResult {
-  const stranger = reporterProblem(draft, item.process);
-  if (stranger !== undefined) return rejected(stranger);
+  const wrongReporter = reporterProblem(draft, item.process);
+  if (wrongReporter !== undefined) return rejected(wrongReporter);
   const found = findShard(draft, item);
   if (!found.found) return rejected(found.why);
   const { index, shard } = found;
@@ -413,6 +415,10 @@ function failureCause(copy: ShardCopy, { reason, detail }: ShardFailedItem): Cau
   return { reason: detail === "" ? text : `${text}: ${detail}`, plan: "", origin };
 }
 
+/**
+ * Records that a node has returned without its in-sync copy, or returns undefined if the report
+ * changes nothing.
+ */
 function missingOnReturn(
   shard: ShardRecord,
   copy: UnassignedCopy,
@@ -427,7 +433,6 @@ function noAllocation(index: IndexRecord, shard: ShardRecord, allocationId: stri
   return shardNotFound(index, shard.number, `no copy has allocation id ${allocationId}`);
 }
 
-/** Unknown copies and indices are ignored. */
 function clean(draft: Draft, command: ShardCleaned): CommandResult {
   const stale = staleEpoch(draft, command.epoch);
   if (stale !== undefined) return rejected(stale);
@@ -452,7 +457,7 @@ function clean(draft: Draft, command: ShardCleaned): CommandResult {
   return done();
 }
 
-function markPlace(draft: Draft, item: NoPlaceItem): ItemResult {
+function updateNoPlace(draft: Draft, item: NoPlaceItem): ItemResult {
   const found = findShard(draft, item);
   if (!found.found) return rejected(found.why);
   const { index, shard } = found;

@@ -26,7 +26,7 @@ export interface TemplateSet {
   readonly mustBeNew: boolean;
 }
 
-/** Deletes all of these templates, or none. */
+/** Deletes all named templates, or none if one is missing or still in use. */
 export interface TemplateDelete {
   readonly kind: "template.delete";
   readonly template: TemplateKind;
@@ -105,7 +105,7 @@ function deleteTemplates(draft: Draft, { template: kind, names }: TemplateDelete
     const text = `${kind} template [${missing}] missing`;
     return rejected(rejection("template_not_found", text, { template: missing }));
   }
-  const why = kind === "component" ? usageProblem(draft, new Set(names)) : undefined;
+  const why = kind === "component" ? stillInUseProblem(draft, new Set(names)) : undefined;
   if (why !== undefined) return rejected(why);
   for (const name of names) draft.setTemplate(templateKey(kind, name), undefined);
   return done();
@@ -122,7 +122,7 @@ function componentsProblem(draft: Draft, template: Template): Rejection | undefi
   return rejection("invalid_argument", text, { template: template.name });
 }
 
-function usageProblem(draft: Draft, names: ReadonlySet<string>): Rejection | undefined {
+function stillInUseProblem(draft: Draft, names: ReadonlySet<string>): Rejection | undefined {
   const users = draft.before.templates
     .sortedValues()
     .filter((template) => outlineOf(template).composedOf.some((name) => names.has(name)));

@@ -15,15 +15,18 @@ export interface TokenSet {
   readonly kind: "token.set";
   readonly name: string;
   readonly role: AccessRole;
+  /** SHA-256 of the new secret, which itself is never stored. */
   readonly hash: string;
   /** Wall-clock time at which the token expires, or 0 if it never expires. */
   readonly expiresAtMs: number;
   readonly createdBy: string;
-  /** Time until which the previous secret is also valid. 0 = it becomes invalid immediately. */
+  /**
+   * Time until which the former (replaced) secret is also valid. 0 = it becomes invalid
+   * immediately.
+   */
   readonly formerUntilMs: number;
 }
 
-/** Revokes a token and all its secrets. */
 export interface TokenDelete {
   readonly kind: "token.delete";
   readonly name: string;
@@ -83,7 +86,7 @@ function setToken(draft: Draft, command: TokenSet): CommandResult {
     known !== undefined && isCurrent(known, nowMs) && command.formerUntilMs > nowMs;
   const why =
     expiryProblem(command, nowMs) ??
-    secretProblem(draft, hash) ??
+    sameSecretProblem(draft, hash) ??
     (keepsFormerSecret && known.role !== role ? roleProblem(known, role) : undefined) ??
     (known === undefined ? evictExpiredIfFull(draft) : undefined);
   if (why !== undefined) return rejected(why);
@@ -92,7 +95,7 @@ function setToken(draft: Draft, command: TokenSet): CommandResult {
   return done();
 }
 
-/** An unknown token is an error, because the caller may have meant another one. */
+/** An unknown name is an error, because after a typo the intended token is still valid. */
 function deleteToken(draft: Draft, { name }: TokenDelete): CommandResult {
   if (!draft.before.tokens.has(name)) {
     const text = `there is no token [${name}]; \`quidditch-admin token list\` lists all tokens`;
@@ -102,7 +105,7 @@ function deleteToken(draft: Draft, { name }: TokenDelete): CommandResult {
   return done();
 }
 
-/** The previous secret stays valid until `formerUntilMs`, unless either secret expires earlier. */
+/** The former secret stays valid until `formerUntilMs`, unless either secret expires earlier. */
 function formerOf(known: AccessToken, next: TokenSet): NonNullable<AccessToken["former"]> {
   const ends = [known.expiresAtMs, next.expiresAtMs, next.formerUntilMs];
   return { hash: known.hash, expiresAtMs: Math.min(...ends.filter((endMs) => endMs !== 0)) };
@@ -115,7 +118,7 @@ function expiryProblem({ name, expiresAtMs }: TokenSet, nowMs: number): Rejectio
 }
 
 /** A secret identifies its token, so no two tokens can have the same secret. */
-function secretProblem(draft: Draft, hash: string): Rejection | undefined {
+function sameSecretProblem(draft: Draft, hash: string): Rejection | undefined {
   for (const token of draft.before.tokens.values()) {
     if (token.hash !== hash && token.former?.hash !== hash) continue;
     const text = `token [${token.name}] has the same secret; create another one`;
@@ -125,8 +128,8 @@ function secretProblem(draft: Draft, hash: string): Rejection | undefined {
 }
 
 /**
- * Both valid secrets of a token must have the same role, because the list of tokens shows only one
- * role for each token.
+ * A rotation that keeps the former secret valid must not change the role, because the list of
+ * tokens shows only one role for each token.
  */
 function roleProblem({ name, role }: AccessToken, newRole: string): Rejection {
   const text =
@@ -135,6 +138,7 @@ function roleProblem({ name, role }: AccessToken, newRole: string): Rejection {
   return rejection("wrong_state", text, { token: name, role });
 }
 
+/** At the token limit, deletes the token that expired first, or rejects if none has expired. */
 function evictExpiredIfFull(draft: Draft): Rejection | undefined {
   const { tokens } = draft.before;
   if (tokens.size < limits.tokensCountMax) return undefined;

@@ -28,6 +28,7 @@ export interface KnownSetting {
 
 interface KnownSettings {
   readonly byKey: ReadonlyMap<string, KnownSetting>;
+  /** Settings with `*` in their key, each of which stands for many names. */
   readonly families: readonly KnownSetting[];
 }
 
@@ -47,7 +48,7 @@ const tables: Readonly<Record<Scope, Partial<Record<SettingChanges, string>>>> =
   },
 };
 
-/** Tables are parsed at their first use, because a master can start without them. */
+/** Tables are parsed at their first use, because a master does not need them to start. */
 const parsed = new Map<Scope, KnownSettings>();
 
 export function knownSettingsOf(scope: Scope): KnownSettings {
@@ -67,7 +68,7 @@ function parse(scope: Scope): KnownSettings {
   return { byKey: new Map(all.map((setting) => [setting.key, setting])), families };
 }
 
-/** The tables of node settings have no column with the kind. */
+/** Parses a line `NAME KIND DEFAULT`, or `NAME DEFAULT` in the tables of node settings. */
 function settingOf(line: string, scope: Scope, changes: SettingChanges): KnownSetting {
   const [name = "", ...columns] = line.trim().split(" ");
   const hasKind = scope === "index" || changes === "dynamic";
