@@ -2,7 +2,8 @@
  * Persistent and transient settings of the cluster. The state has one record of settings, which
  * contains the values in effect. For a transient setting, the record has a second entry
  * `transient.NAME`, called its mark. The mark contains the persistent value that the transient
- * value overrides. Older releases treat a mark as an unknown setting: they store and ignore it.
+ * value overrides, or is empty if there is none. Older releases treat a mark as an unknown setting:
+ * they store and ignore it.
  */
 type Settings = Readonly<Record<string, string>>;
 type Changes = Readonly<Record<string, string | null>>;
@@ -16,14 +17,14 @@ const markPrefix = "transient.";
 /** Precedes the persistent value in a mark, to distinguish an empty value from a missing one. */
 const valuePrefix = "=";
 
-const layersOfSettings = new WeakMap<Settings, SettingLayers>();
+const layersCache = new WeakMap<Settings, SettingLayers>();
 
 export function settingLayers(settings: Settings): SettingLayers {
-  const known = layersOfSettings.get(settings);
+  const known = layersCache.get(settings);
   if (known !== undefined) return known;
   const marks = Object.keys(settings).filter((key) => key.startsWith(markPrefix));
   const layers = marks.length === 0 ? { persistent: settings, transient: {} } : split(settings);
-  layersOfSettings.set(settings, layers);
+  layersCache.set(settings, layers);
   return layers;
 }
 
@@ -31,11 +32,11 @@ function split(settings: Settings): SettingLayers {
   const persistent: [string, string][] = [];
   const transient: [string, string][] = [];
   for (const [key, value] of Object.entries(settings)) {
-    const mark = settings[`${markPrefix}${key}`];
+    const markValue = settings[`${markPrefix}${key}`];
     if (isMark(key)) continue;
-    if (mark === undefined) persistent.push([key, value]);
+    if (markValue === undefined) persistent.push([key, value]);
     else transient.push([key, value]);
-    if (mark?.startsWith(valuePrefix) === true) persistent.push([key, mark.slice(1)]);
+    if (markValue?.startsWith(valuePrefix) === true) persistent.push([key, markValue.slice(1)]);
   }
   return { persistent: Object.fromEntries(persistent), transient: Object.fromEntries(transient) };
 }
@@ -49,7 +50,10 @@ export function settingsInEffect(settings: Settings): Settings {
   return Object.keys(transient).length === 0 ? persistent : { ...persistent, ...transient };
 }
 
-/** Converts changes of persistent and transient settings to changes of the stored record. */
+/**
+ * Converts changes of persistent and transient settings to changes of the stored record, where null
+ * removes a key.
+ */
 export function layeredChanges(
   settings: Settings,
   changes: { readonly persistent: Changes; readonly transient: Changes },

@@ -1,7 +1,7 @@
 /**
- * Checks of single values in commands. Each function returns a rejection that names the value, the
- * problem and the solution, or undefined. Data nodes use index names as directory names without a
- * check, so no name that could be a path is accepted.
+ * Checks of single values in commands. Each check returns undefined for a valid value, and
+ * otherwise a rejection with the `label` of the value, the problem and the solution. Data nodes use
+ * index names as directory names without a check, so no name that could be a path is accepted.
  */
 import { counted } from "../base/counted.js";
 import { limits } from "./limits.js";
@@ -10,8 +10,8 @@ import { rejection, type Rejection } from "./outcome.js";
 
 const forbiddenInIndexNames = ["\\", "/", "*", "?", '"', "<", ">", "|", " ", ",", "#", ":"];
 
-export function invalid(where: string, problem: string): Rejection {
-  return rejection("invalid_argument", `${where} ${problem}`, { argument: where });
+export function invalid(label: string, problem: string): Rejection {
+  return rejection("invalid_argument", `${label} ${problem}`, { argument: label });
 }
 
 export function firstOf(
@@ -26,21 +26,21 @@ export function firstOf(
 
 /** Applies the rules of OpenSearch, and also forbids control characters and lone surrogates. */
 export function indexNameProblem(kind: "index" | "alias", name: string): Rejection | undefined {
-  const where = `${kind} name [${printable(name)}]`;
+  const label = `${kind} name [${printable(name)}]`;
   if (name === "") return invalid(`${kind} name`, "must not be empty");
-  if (name === "." || name === "..") return invalid(where, "must not be [.] or [..]");
-  if (/^[_\-+]/.test(name)) return invalid(where, "must not start with [_], [-] or [+]");
+  if (name === "." || name === "..") return invalid(label, "must not be [.] or [..]");
+  if (/^[_\-+]/.test(name)) return invalid(label, "must not start with [_], [-] or [+]");
   const forbidden = forbiddenInIndexNames.find((character) => name.includes(character));
-  if (forbidden !== undefined) return invalid(where, `must not contain [${forbidden}]`);
-  if (hasControl(name)) return invalid(where, "must not contain control characters");
-  if (!isWellFormed(name)) return invalid(where, "must not contain half a surrogate pair");
+  if (forbidden !== undefined) return invalid(label, `must not contain [${forbidden}]`);
+  if (hasControl(name)) return invalid(label, "must not contain control characters");
+  if (!isWellFormed(name)) return invalid(label, "must not contain half a surrogate pair");
   if (name !== name.toLowerCase()) {
-    return invalid(where, `must be lowercase; use [${printable(name.toLowerCase())}]`);
+    return invalid(label, `must be lowercase; use [${printable(name.toLowerCase())}]`);
   }
   const bytes = utf8Bytes(name);
   if (bytes <= limits.indexNameBytesMax) return undefined;
   const max = String(limits.indexNameBytesMax);
-  return invalid(where, `has ${String(bytes)} bytes in UTF-8; use at most ${max}`);
+  return invalid(label, `has ${String(bytes)} bytes in UTF-8; use at most ${max}`);
 }
 
 /**
@@ -90,91 +90,87 @@ export function batchProblem<T>(
 
 export function nodeIdProblem(nodeId: string): Rejection | undefined {
   if (nodeId === "") return invalid("node id", "must not be empty");
-  const where = `node id [${printable(nodeId)}]`;
-  const long = textProblem(where, nodeId, limits.nodeIdLengthMax);
+  const label = `node id [${printable(nodeId)}]`;
+  const long = textProblem(label, nodeId, limits.nodeIdLengthMax);
   if (long !== undefined) return long;
-  if (/[\\/]/.test(nodeId)) return invalid(where, "must not contain [/] or [\\]");
-  return nodeId === "__proto__" ? invalid(where, "is reserved; choose another") : undefined;
+  if (/[\\/]/.test(nodeId)) return invalid(label, "must not contain [/] or [\\]");
+  return nodeId === "__proto__" ? invalid(label, "is reserved; choose another") : undefined;
 }
 
-/**
- * Rejects a text that is too long, or contains control characters or half a surrogate pair. The
- * text can be empty.
- */
-export function textProblem(where: string, text: string, lengthMax: number): Rejection | undefined {
+export function textProblem(label: string, text: string, lengthMax: number): Rejection | undefined {
   if (text.length > lengthMax) {
     const length = String(text.length);
-    return invalid(where, `has ${length} characters; use at most ${String(lengthMax)}`);
+    return invalid(label, `has ${length} characters; use at most ${String(lengthMax)}`);
   }
-  if (hasControl(text)) return invalid(where, "must not contain control characters");
-  return isWellFormed(text) ? undefined : invalid(where, "must not contain half a surrogate pair");
+  if (hasControl(text)) return invalid(label, "must not contain control characters");
+  return isWellFormed(text) ? undefined : invalid(label, "must not contain half a surrogate pair");
 }
 
 /** Like {@link textProblem}, but the text must not be empty. */
-export function wordProblem(where: string, text: string, lengthMax: number): Rejection | undefined {
-  return text === "" ? invalid(where, "must not be empty") : textProblem(where, text, lengthMax);
+export function wordProblem(label: string, text: string, lengthMax: number): Rejection | undefined {
+  return text === "" ? invalid(label, "must not be empty") : textProblem(label, text, lengthMax);
 }
 
 export function allocationIdProblem(allocationId: string): Rejection | undefined {
   if (/^[A-Za-z0-9_-]+$/.test(allocationId)) {
     return textProblem("allocation id", allocationId, limits.allocationIdLengthMax);
   }
-  const where = `allocation id [${printable(allocationId)}]`;
-  return invalid(where, "must consist of letters, digits, [_] and [-]");
+  const label = `allocation id [${printable(allocationId)}]`;
+  return invalid(label, "must consist of letters, digits, [_] and [-]");
 }
 
 export function integerProblem(
-  where: string,
+  label: string,
   value: number,
   bounds: { readonly min: number; readonly max: number },
 ): Rejection | undefined {
   if (Number.isSafeInteger(value) && value >= bounds.min && value <= bounds.max) return undefined;
   const range = `${String(bounds.min)} to ${String(bounds.max)}`;
-  return invalid(where, `is ${String(value)}; use an integer from ${range}`);
+  return invalid(label, `is ${String(value)}; use an integer from ${range}`);
 }
 
-export function naturalProblem(where: string, value: number): Rejection | undefined {
-  return integerProblem(where, value, { min: 0, max: Number.MAX_SAFE_INTEGER });
+export function naturalProblem(label: string, value: number): Rejection | undefined {
+  return integerProblem(label, value, { min: 0, max: Number.MAX_SAFE_INTEGER });
 }
 
 /**
  * Checks the size, keys and values of a record, where a null value means the removal of its key.
  */
 export function recordProblem(
-  where: string,
+  label: string,
   record: Readonly<Record<string, string | null>>,
   max: { readonly count: number; readonly valueLength: number },
 ): Rejection | undefined {
   const entries = Object.entries(record);
   if (entries.length > max.count) {
     const text = `has ${counted(entries.length, "key")}; use at most ${String(max.count)}`;
-    return invalid(where, text);
+    return invalid(label, text);
   }
   for (const [key, value] of entries) {
-    const problem = keyProblem(where, key) ?? valueProblem(`${where} [${key}]`, value, max);
+    const problem = keyProblem(label, key) ?? valueProblem(`${label} [${key}]`, value, max);
     if (problem !== undefined) return problem;
   }
   return undefined;
 }
 
 /** Other programs read the record as a plain object, so `__proto__` is not allowed. */
-function keyProblem(where: string, key: string): Rejection | undefined {
-  if (key === "__proto__") return invalid(where, "must not have a key [__proto__]");
-  return wordProblem(`${where} key [${printable(key)}]`, key, limits.settingKeyLengthMax);
+function keyProblem(label: string, key: string): Rejection | undefined {
+  if (key === "__proto__") return invalid(label, "must not have a key [__proto__]");
+  return wordProblem(`${label} key [${printable(key)}]`, key, limits.settingKeyLengthMax);
 }
 
 /** Values can have several lines. */
 function valueProblem(
-  where: string,
+  label: string,
   value: string | null,
   max: { readonly valueLength: number },
 ): Rejection | undefined {
   if (value === null) return undefined;
   if (value.length > max.valueLength) {
     const length = String(value.length);
-    return invalid(where, `has ${length} characters; use at most ${String(max.valueLength)}`);
+    return invalid(label, `has ${length} characters; use at most ${String(max.valueLength)}`);
   }
-  return isWellFormed(value) ? undefined : invalid(where, "must not contain half a surrogate pair");
+  return isWellFormed(value) ? undefined : invalid(label, "must not contain half a surrogate pair");
 }
 
 export function settingsProblem(

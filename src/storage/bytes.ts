@@ -31,7 +31,7 @@ export function getUint64(view: DataView, offset: number): number {
   return high * wordRange + view.getUint32(offset, true);
 }
 
-/** CRC-32. For the same bytes, different seeds (initial values) never give the same checksum. */
+/** For the same bytes, different seeds (initial values) never give the same checksum. */
 export function checksum(bytes: Uint8Array | string, seed: number): number {
   return crc32(bytes, seed);
 }

@@ -32,13 +32,14 @@ export interface Identity {
   readonly createdMs: number;
   readonly replaces?: PreviousIdentity | undefined;
   /**
-   * Name of the directory below `set-aside/` from whose data this member must restart its cluster.
-   * Until that is done, everything else in the data directory is ignored.
+   * Set during a revival (the restart of a cluster from the data of one member) to the name of the
+   * directory below `set-aside/` with that data. Until the revival is done, everything else in the
+   * data directory is ignored.
    */
   readonly revives?: string | undefined;
   /**
-   * Set if this member has left its empty cluster of one to join other masters. It contacts these
-   * addresses while no peers are configured.
+   * Addresses of other masters, set if this member has left its empty cluster of one to form a
+   * cluster with them. It contacts these addresses while no peers are configured.
    */
   readonly founders?: readonly string[] | undefined;
   /**
@@ -86,7 +87,7 @@ export interface DataPaths {
   readonly boots: string;
   /** Exists while the data is not trusted. */
   readonly suspect: string;
-  /** Exists while the identity of the member is being replaced. */
+  /** File with the new identity, which exists while the old one is being replaced. */
   readonly rebirth: string;
   /** Data of previous identities. */
   readonly setAside: string;
@@ -206,6 +207,7 @@ export function isFormed(disk: Disk, directory: string): boolean {
   return disk.stat(formation) !== undefined;
 }
 
+/** Removes the data of an interrupted takeover from the Kubernetes API (`Identity.arrives`). */
 export async function removeUnfinishedCopy(disk: Disk, directory: string): Promise<void> {
   const paths = dataPaths(directory);
   assert(disk.stat(paths.formation) === undefined, "an unfinished copy has no formation file");
@@ -227,7 +229,7 @@ export function readFormation(disk: Disk, directory: string): Formation | undefi
   const paths = dataPaths(directory);
   const value = readSmallFile(disk, paths.formation, formationKind);
   if (value === undefined) {
-    const found = findMemberData(disk, paths);
+    const found = findMemberDataPath(disk, paths);
     if (found === undefined) return undefined;
     const text = `formation file ${paths.formation} is missing although ${found} exists; ${remedy}`;
     throw new FatalError(exitCode.dataRefused, text, { file: paths.formation });
@@ -304,10 +306,10 @@ export function holdsCluster(disk: Disk, directory: string): boolean {
   const marks = [formation, suspect, rebirth, setAside];
   const goPaths = goMasterLogs.map((name) => join(directory, name));
   if ([...marks, ...goPaths].some((path) => disk.stat(path) !== undefined)) return true;
-  return findMemberData(disk, paths) !== undefined;
+  return findMemberDataPath(disk, paths) !== undefined;
 }
 
-function findMemberData(disk: Disk, paths: DataPaths): string | undefined {
+function findMemberDataPath(disk: Disk, paths: DataPaths): string | undefined {
   if (holdsLog(disk, paths)) return paths.wal;
   return [paths.snapshots, paths.state].find((path) => disk.stat(path) !== undefined);
 }
@@ -321,7 +323,7 @@ function holdsLog(disk: Disk, { wal }: DataPaths): boolean {
 function refuseOrphanedData(disk: Disk, paths: DataPaths): void {
   assert(disk.stat(paths.identity) === undefined, "the identity is missing");
   const isFormed = disk.stat(paths.formation) !== undefined;
-  const found = isFormed ? paths.formation : findMemberData(disk, paths);
+  const found = isFormed ? paths.formation : findMemberDataPath(disk, paths);
   if (found === undefined) return;
   const text = `identity file ${paths.identity} is missing although ${found} exists; ${remedy}`;
   throw new FatalError(exitCode.dataRefused, text, { file: paths.identity });
@@ -361,7 +363,7 @@ function isMemberId(value: unknown): boolean {
 export function isIdentity(value: unknown): value is Identity {
   if (!isRecord(value)) return false;
   if (!isMemberId(value["memberId"]) || !Number.isSafeInteger(value["createdMs"])) return false;
-  if (value["replaces"] !== undefined && !isFormerSelf(value["replaces"])) return false;
+  if (value["replaces"] !== undefined && !isPreviousIdentity(value["replaces"])) return false;
   const { revives, founders, arrives } = value;
   if (arrives !== undefined && typeof arrives !== "boolean") return false;
   if (founders !== undefined && !isStringList(founders)) return false;
@@ -374,7 +376,7 @@ export function isSetAsideName(name: string): boolean {
   return /^[A-Za-z0-9-]+$/.test(name);
 }
 
-function isFormerSelf(value: unknown): value is PreviousIdentity {
+function isPreviousIdentity(value: unknown): value is PreviousIdentity {
   if (!isRecord(value) || !isMemberId(value["memberId"])) return false;
   const { reason, clusterUuid, addresses } = value;
   if (typeof reason !== "string" || typeof clusterUuid !== "string" || clusterUuid === "")

@@ -252,13 +252,13 @@ function createBackgroundDisk(): BackgroundDisk {
 }
 
 /**
- * A sequence of calls that runs on either kind of disk: synchronously with {@link workNow}, or
- * without blocking the main thread with {@link workInBackground}. Failures are thrown into the
- * generator, so that it can clean up.
+ * A generator that yields disk calls and receives their results, so that the same code can run
+ * synchronously with {@link workNow}, or without blocking the main thread with
+ * {@link workInBackground}. Failures are thrown into the generator, so that it can clean up.
  */
 export type DiskWork<T> = Generator<DiskCall, T, unknown>;
 
-/** One call on a disk. `R` is a plain result or a promise, depending on the kind of disk. */
+/** `R` is a plain result for a `Disk`, and a promise for a `BackgroundDisk`. */
 type DiskCall = <R>(disk: DiskCalls<R>) => R;
 
 interface DiskCalls<R> {

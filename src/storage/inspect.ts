@@ -1,8 +1,11 @@
 /**
  * Inspects a write-ahead log or a snapshot for the offline commands of quidditch-admin. It reports
- * the contents, the damage, and the decision that recovery would make. Unlike recovery, it
- * continues after a problem, because the data after the damage shows how much is missing. It never
- * writes.
+ * the contents, the damage, and the decision that recovery would make at startup. Unlike recovery,
+ * it continues after a problem, because the data after the damage shows how much is missing. It
+ * never writes.
+ *
+ * A log consists of segments (files), a segment of batches (synced writes of whole 512-byte
+ * sectors), and a batch of records.
  */
 import { basename, join } from "node:path";
 
@@ -40,7 +43,7 @@ export interface Finding {
   readonly offset: number;
   readonly expected: string;
   readonly actual: string;
-  /** Log positions that cannot be read. Undefined if unknown. */
+  /** Log positions that cannot be read. */
   readonly firstLogIndex?: number | undefined;
   readonly lastLogIndex?: number | undefined;
 }
@@ -92,6 +95,7 @@ export function inspectWal(
   return { ...verdict, directory, segments, tornCopies };
 }
 
+/** Like {@link inspectWal}, but without the lists of segments and `.torn` files. */
 export function verifyWal(
   disk: Disk,
   directory: string,
@@ -113,15 +117,16 @@ interface VerdictInput {
   readonly segments: readonly InspectedSegment[];
 }
 
-/** Returns the decision that recovery would make, and all problems, not only the first one. */
 function verdictOf(disk: Disk, { directory, claims, segments }: VerdictInput): WalVerdict {
   const scan = scanLog({ disk, directory, ...claims });
   const { decision, name } = decideRecovery(scan.facts);
   const findings = scan.problems.map((problem) => withLostRange(problem, segments));
+  // Adds the problems that `scanLog` omits, because it stops at the first damaged segment.
   for (const [order, segment] of segments.entries()) {
     const isLast = order === segments.length - 1;
     for (const problem of segment.problems) {
       const isTail = problem.fact === "tailWritten" || problem.fact === "laterWritten";
+      // All segments except the last one are sealed (complete), so none has an unfinished batch.
       const fact = isLast || problem.fact.startsWith("header") ? problem.fact : "sealedDamaged";
       const isKnown = findings.some(
         (known) => known.file === problem.file && (known.offset === problem.offset || isTail),
@@ -292,7 +297,7 @@ class SegmentInspector {
       const found = this.#batchAt(offset, next);
       if (found === undefined) {
         next = undefined;
-        offset = this.#skip(offset);
+        offset = this.#skipSector(offset);
         continue;
       }
       const { batchNo, isChained, bytes } = found.described;
@@ -307,7 +312,10 @@ class SegmentInspector {
     }
   }
 
-  /** Returns the batch at `offset`, whether it is the expected one or another. */
+  /**
+   * Returns the batch at `offset`: the expected one (`next`), or else any valid batch, which then
+   * counts as not chained.
+   */
   #batchAt(offset: number, next: BatchExpectation | undefined): FoundBatch | undefined {
     assertAligned(offset);
     assert(next === undefined || next.batchNo > 0, "batches are numbered from 1");
@@ -319,8 +327,8 @@ class SegmentInspector {
       const reading = readBatch(this.#reader, { sequence, offset, batchNo, prevChain });
       if (reading.kind === "batch") {
         const bytes = reading.sectorCount * sectorBytes;
-        const facts = { batchNo, offset, bytes, isChained: order === 0 };
-        return { described: describeBatch(reading.batch, facts), chain: reading.batch.chain };
+        const context = { batchNo, offset, bytes, isChained: order === 0 };
+        return { described: describeBatch(reading.batch, context), chain: reading.batch.chain };
       }
       if (reading.kind === "problem") {
         this.#report(reading.fact, offset, reading.expected, reading.actual);
@@ -329,7 +337,7 @@ class SegmentInspector {
     return undefined;
   }
 
-  #skip(offset: number): number {
+  #skipSector(offset: number): number {
     assertAligned(offset);
     const reading = readSector(this.#reader.sector(offset), { sequence: this.#sequence, offset });
     const nextOffset = offset + sectorBytes;
@@ -346,6 +354,7 @@ class SegmentInspector {
     return nextOffset;
   }
 
+  /** Records each kind of problem only once between two valid batches. */
   #report(fact: LogProblem["fact"], offset: number, expected: string, actual: string): void {
     const isNew = this.#problems.every(
       (known) => known.offset < (this.#batches.at(-1)?.offset ?? 0) || known.fact !== fact,
@@ -359,15 +368,15 @@ interface FoundBatch {
   readonly chain: number;
 }
 
-interface BatchFacts {
+interface BatchContext {
   readonly batchNo: number;
   readonly offset: number;
   readonly bytes: number;
   readonly isChained: boolean;
 }
 
-function describeBatch(batch: DecodedBatch, facts: BatchFacts): InspectedBatch {
-  assert(facts.bytes > 0, "a batch has sectors");
+function describeBatch(batch: DecodedBatch, context: BatchContext): InspectedBatch {
+  assert(context.bytes > 0, "a batch has sectors");
   const records = recordsOf(batch);
   const runs = records.flatMap(({ entries }) => (entries === undefined ? [] : [entries]));
   const [first] = runs;
@@ -375,9 +384,9 @@ function describeBatch(batch: DecodedBatch, facts: BatchFacts): InspectedBatch {
   const lastOf = <T>(pick: (record: WalRecord) => T | undefined): T | undefined =>
     records.map(({ record }) => pick(record)).findLast((value) => value !== undefined);
   return {
-    batchNo: facts.batchNo,
-    offset: facts.offset,
-    bytes: facts.bytes,
+    batchNo: context.batchNo,
+    offset: context.offset,
+    bytes: context.bytes,
     recordCount: batch.recordCount,
     lastLogIndex: batch.lastLogIndex,
     entries: first === undefined || last === undefined ? undefined : { ...first, ...endOf(last) },
@@ -385,7 +394,7 @@ function describeBatch(batch: DecodedBatch, facts: BatchFacts): InspectedBatch {
     commit: lastOf(({ commit }) => commit),
     snapshot: lastOf(({ snapshot }) => snapshot),
     floorLogIndex: lastOf(({ floorLogIndex }) => floorLogIndex),
-    isChained: facts.isChained,
+    isChained: context.isChained,
   };
 }
 
@@ -499,7 +508,7 @@ function clusterFindings(file: string, header: SnapshotHeader, uuid?: string): F
 function nameFindings(file: string, header: SnapshotHeader): Finding[] {
   const id = snapshotId(header);
   const name = basename(file);
-  const isOwnName = !/^[0-9a-f]{16}-[0-9a-f]{16}\.snap$/.test(name) || name === `${id}.snap`;
-  if (isOwnName) return [];
+  const isAccepted = !/^[0-9a-f]{16}-[0-9a-f]{16}\.snap$/.test(name) || name === `${id}.snap`;
+  if (isAccepted) return [];
   return [{ fact: "snapshotMisnamed", file, offset: 0, expected: name, actual: `${id}.snap` }];
 }

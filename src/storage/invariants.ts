@@ -15,6 +15,7 @@ export function assertSize(bytes: Uint8Array, bytesMax: number): void {
   assert(bytes.byteLength <= bytesMax, "the buffer is within its size limit");
 }
 
+/** `marker` is the last installed snapshot, and the log is truncated up to `floorLogIndex`. */
 export function assertWalState({ marker, floorLogIndex, lastLogIndex }: WalState): void {
   assert(marker.logIndex <= floorLogIndex, "entries up to an installed snapshot are not needed");
   assert(floorLogIndex <= lastLogIndex, "truncation stays within the log");

@@ -21,7 +21,8 @@ export async function openLevel(path: string, mode: KeyValueMode): Promise<KeyVa
     createIfMissing: mode !== "existing",
     errorIfExists: mode === "create",
     writeBufferSize: stateWriteBufferBytes,
-    // Lets a worker thread read the state store. The process lock must not be shared like this.
+    // Lets a worker thread read the state store, which is opened as "existing". The store that
+    // serves as the lock of the data directory (the process lock) must not be shared like this.
     multithreading: mode === "existing",
   });
   try {

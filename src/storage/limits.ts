@@ -1,6 +1,6 @@
 /**
  * Limits of the write-ahead log (WAL), snapshots and the state store. The WAL consists of files
- * called segments, a segment of batches that are synced as one, and a batch of records that hold
+ * called segments, a segment of batches (one synced write each), and a batch of records that hold
  * log entries.
  */
 import { assert } from "../base/assert.js";
@@ -11,7 +11,7 @@ import { assert } from "../base/assert.js";
  */
 export const sectorBytes = 512;
 
-/** Smallest size of a segment. Tests use it to start new segments often. */
+/** Tests use this size to start new segments often. */
 export const walSegmentBytesMin: number = 8 * sectorBytes;
 
 export const walBatchBytesMax: number = 16 * 1024 * 1024;
@@ -29,7 +29,7 @@ export const walEntryBytesMax: number = 3 * 1024 * 1024;
 /** Part of the next segment that is filled with zeros and synced in one step, between batches. */
 export const walPrepareStepBytes: number = 512 * 1024;
 
-/** Number of `.torn` files to keep. Each contains an incomplete batch that recovery cut off. */
+/** A torn copy is a `.torn` file with an incomplete batch that recovery cut off. */
 export const tornCopiesKeptCount = 8;
 
 export const walReadWindowBytes: number = 1024 * 1024;
@@ -70,6 +70,7 @@ export const stateBatchOperationsCountMax = 2000;
 /** Number of operations that are passed to LevelDB in one iteration of the event loop. */
 export const stateOperationsPerTurnCount = 500;
 
+/** Number of key-value pairs in each page that is read from the state store. */
 export const stateLoadPageCount = 2000;
 
 /** A larger state store is read in a separate thread. */

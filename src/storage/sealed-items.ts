@@ -36,9 +36,9 @@ export interface AppliedRecord {
   readonly count: number;
 }
 
-/** One read of all items in the store. */
+/** One pass over all items in the store. */
 export interface ItemPass {
-  /** Throws {@link failure} if the items cannot be read or are damaged. */
+  /** If the items are unreadable or damaged, throws an error and also stores it in `failure`. */
   pages(): AsyncIterable<readonly KeyValuePair[]>;
   readonly failure: unknown;
   /** The record under `appliedKey`, available after all items were read. */
@@ -60,8 +60,8 @@ export class ItemReading implements ItemPass {
   #isComplete = false;
   failure: unknown = undefined;
 
-  constructor(content: KeyValueStore, { isHashed }: { readonly isHashed: boolean }) {
-    this.#store = content;
+  constructor(store: KeyValueStore, { isHashed }: { readonly isHashed: boolean }) {
+    this.#store = store;
     this.#isHashed = isHashed;
   }
 

@@ -64,8 +64,8 @@ const rebirthKind: SmallFileKind = {
 /**
  * Returns the new path of the old data.
  *
- * @throws FatalError 79 if there are too many previous identities; 75 if the disk fails. If the
- *   plan was already written, the next start completes the replacement.
+ * @throws FatalError with exit status 79 if there are too many previous identities; 75 if the disk
+ * fails. If the plan was already written, the next start completes the replacement.
  */
 export function replaceIdentity(
   disk: Disk,
@@ -94,21 +94,21 @@ export function replaceIdentity(
  * Completes a plan after a crash, if there is one. Call this before anything else in the directory
  * is read.
  *
- * @throws FatalError 79 if the plan is damaged; 75 if a file cannot be moved.
+ * @throws FatalError with exit status 79 if the plan is damaged; 75 if a file cannot be moved.
  */
 export function finishIdentityReplacement(disk: Disk, directory: string): void {
   const paths = dataPaths(directory);
-  const rebirth = readPlan(disk, paths);
-  if (rebirth === undefined) return;
-  const target = join(paths.setAside, rebirth.name);
+  const plan = readPlan(disk, paths);
+  if (plan === undefined) return;
+  const target = join(paths.setAside, plan.name);
   disk.makeDirectory(target);
   disk.syncDirectory(directory);
   disk.syncDirectory(paths.setAside);
   for (const path of partsOf(paths)) moveInto(disk, path, target);
   disk.syncDirectory(target);
   disk.syncDirectory(directory);
-  const { memberId } = rebirth.identity;
-  if (disk.stat(paths.identity) === undefined) writeIdentity(disk, directory, rebirth.identity);
+  const { memberId } = plan.identity;
+  if (disk.stat(paths.identity) === undefined) writeIdentity(disk, directory, plan.identity);
   assert(readIdentity(disk, directory)?.memberId === memberId, "the new identity is in place");
   disk.unlink(paths.rebirth);
   disk.syncDirectory(directory);
@@ -175,9 +175,9 @@ function readPlan(disk: Disk, paths: DataPaths): StoredPlan | undefined {
 const suspicionReasons = [
   /** The log ends with bytes that a power cut cannot explain. */
   "suspect-tail",
-  /** A peer knows of later starts of this directory, so it is an older copy. */
+  /** A peer knows of later starts of this directory, so the directory is an older copy. */
   "boot-regress",
-  /** Most voters have a different state after the same entries. */
+  /** After the same entries, the state of most voters differs from that of this member. */
   "state-diverged",
   /** The file with the number of starts cannot be read. */
   "boots-damaged",
@@ -237,7 +237,7 @@ export interface OfflineMemberData {
 /**
  * Reads a data directory that no process uses.
  *
- * @throws FatalError 79 if it does not contain a member of a cluster.
+ * @throws FatalError with exit status 79 if it does not contain a member of a cluster.
  */
 export function readOfflineMemberData(disk: Disk, directory: string): OfflineMemberData {
   const identity = readIdentity(disk, directory);

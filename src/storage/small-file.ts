@@ -25,13 +25,10 @@ export interface SmallFileKind {
 
 const magic = "QDTSMALL";
 const headerBytes = 24;
+/** Byte offsets in the header, where `seed` holds the checksum of `SmallFileKind.name`. */
 const fields = { version: 8, length: 12, seed: 16, crc: 20 } as const;
 
-/**
- * Writes `value` as JSON, atomically and durably.
- *
- * @throws FatalError (temporary) if the disk has failed.
- */
+/** @throws FatalError (temporary) if the disk has failed. */
 export function writeSmallFile(
   disk: Disk,
   path: string,

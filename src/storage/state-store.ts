@@ -44,8 +44,8 @@ export type ItemSource =
   Iterable<readonly [string, string]> | AsyncIterable<readonly [string, string]>;
 
 /**
- * Reads all items page by page, and returns the hash of the state. The caller may use the items
- * only if {@link StateStore.load} accepts the items.
+ * A callback that reads all items page by page, and returns the hash of the state. The items must
+ * not be used unless {@link StateStore.load} then returns `loaded`.
  */
 export type GatherItems = (items: Pick<ItemPass, "pages" | "hash">) => Promise<string>;
 
@@ -99,6 +99,10 @@ export function knownAppliedLogIndex(place: StatePlace): number {
   }
 }
 
+/**
+ * `doubt` is the reason not to trust the store: it is trusted only if it was closed (`clean`), or
+ * if the machine has not rebooted since the store was last used.
+ */
 function readSession({ disk, directory, bootId }: StatePlace): {
   readonly logIndex: number;
   readonly doubt: string | undefined;
@@ -203,8 +207,7 @@ export class StateStore {
   }
 
   /**
-   * Writes changed items and the applied position as one batch. Keep batches below {@link
-   * stateBatchOperationsCountMax} operations if possible.
+   * Keep each change below {@link stateBatchOperationsCountMax} operations if possible.
    *
    * @throws FatalError (temporary) if the disk has failed. The process must exit.
    */
@@ -215,12 +218,12 @@ export class StateStore {
       "the applied position never decreases",
     );
     await this.#exclusively(async () => {
-      const content = assertDefined(this.#store, "a trusted store is open");
+      const store = assertDefined(this.#store, "a trusted store is open");
       try {
-        const count = this.#itemCount + (await countDelta(content, change));
+        const count = this.#itemCount + (await countDelta(store, change));
         const puts = sealedChange(change, count);
         const deletes = change.deletes.map((key) => itemPrefix + key);
-        await content.write({ puts, deletes }, { sync: options.sync });
+        await store.write({ puts, deletes }, { sync: options.sync });
         this.#itemCount = count;
         this.#applied = change.applied;
       } catch (error) {
@@ -254,19 +257,19 @@ export class StateStore {
    */
   async close(): Promise<void> {
     assert(!this.#isBusy, "a store in use is not closed");
-    const content = this.#store;
+    const store = this.#store;
     this.#store = undefined;
-    if (content === undefined) return;
+    if (store === undefined) return;
     const isTrusted = this.#distrustReason === undefined;
     try {
       if (isTrusted) {
         const record = sealedApplied(this.#applied, this.#itemCount);
-        await content.write({ puts: [[appliedKey, record]], deletes: [] }, { sync: true });
+        await store.write({ puts: [[appliedKey, record]], deletes: [] }, { sync: true });
       }
     } catch (error) {
       throw storeFailure(this.#options.directory, error);
     } finally {
-      await content.close();
+      await store.close();
     }
     if (isTrusted) await this.#writeSession({ clean: true });
   }
@@ -277,15 +280,15 @@ export class StateStore {
     const generation = this.#nextGeneration();
     const path = generationPath(directory, generation);
     let count: number;
-    let content: KeyValueStore | undefined;
+    let store: KeyValueStore | undefined;
     try {
       count = await fillGeneration(await openKeyValue(path, "create"), items, applied);
       await disk.background.syncDirectory(path);
       await disk.background.syncDirectory(directory);
-      content = await openKeyValue(path, "existing");
+      store = await openKeyValue(path, "existing");
       await replaceSmallFile(disk, join(directory, "current"), currentKind, { generation });
     } catch (error) {
-      await content?.close();
+      await store?.close();
       // On a full disk, an incomplete generation would prevent the next attempt.
       if (!this.#isCurrent(generation)) {
         await disk.background.remove(path).catch(() => undefined);
@@ -293,7 +296,7 @@ export class StateStore {
       throw error;
     }
     await this.#store?.close();
-    this.#store = content;
+    this.#store = store;
     this.#generation = generation;
     this.#itemCount = count;
     this.#applied = applied;
@@ -331,8 +334,8 @@ export class StateStore {
   }
 
   /**
-   * Opens the current generation. Returns the next `#distrustReason`: even after success, the store
-   * is not trusted until it is loaded.
+   * Returns the next `#distrustReason`: even after success, the store is not trusted until it is
+   * loaded.
    */
   async #openCurrent(): Promise<string> {
     const { directory, openKeyValue } = this.#options;
@@ -378,14 +381,14 @@ export class StateStore {
     return { kind: "rebuild", reason };
   }
 
-  #beginReading(content: KeyValueStore): ItemPass {
+  #beginReading(store: KeyValueStore): ItemPass {
     const { disk, directory, readLarge } = this.#options;
     assert(this.#isBusy, "reading requires exclusive access");
-    if (readLarge === undefined) return new ItemReading(content, { isHashed: false });
+    if (readLarge === undefined) return new ItemReading(store, { isHashed: false });
     const path = generationPath(directory, this.#generation);
     const sizes = disk.list(path).map((name) => disk.stat(join(path, name))?.bytes ?? 0);
     const isLarge = sizes.reduce((sum, bytes) => sum + bytes, 0) >= largeStateBytes;
-    return isLarge ? readLarge(path) : new ItemReading(content, { isHashed: false });
+    return isLarge ? readLarge(path) : new ItemReading(store, { isHashed: false });
   }
 
   /**
@@ -430,7 +433,7 @@ export class StateStore {
  * which makes LevelDB move the items from its own log to synced tables.
  */
 async function fillGeneration(
-  content: KeyValueStore,
+  store: KeyValueStore,
   items: ItemSource,
   applied: AppliedState,
 ): Promise<number> {
@@ -441,32 +444,32 @@ async function fillGeneration(
       puts.push(sealedItem(item));
       count += 1;
       if (puts.length < stateBatchOperationsCountMax) continue;
-      await content.write({ puts, deletes: [] }, { sync: false });
+      await store.write({ puts, deletes: [] }, { sync: false });
       puts = [];
     }
     puts.push([appliedKey, sealedApplied(applied, count)]);
-    await content.write({ puts, deletes: [] }, { sync: true });
+    await store.write({ puts, deletes: [] }, { sync: true });
     return count;
   } finally {
-    await content.close();
+    await store.close();
   }
 }
 
-async function countDelta(content: KeyValueStore, { puts, deletes }: StateChange): Promise<number> {
+async function countDelta(store: KeyValueStore, { puts, deletes }: StateChange): Promise<number> {
   const deleted = new Set(deletes);
   assert(!deletes.some((key) => puts.has(key)), "a key is put or deleted, not both");
-  const replacedCount = await countPresent(content, puts.keys());
-  const removedCount = await countPresent(content, deleted);
+  const replacedCount = await countPresent(store, puts.keys());
+  const removedCount = await countPresent(store, deleted);
   assert(replacedCount <= puts.size, "each put adds one item at most");
   assert(removedCount <= deleted.size, "each delete removes one item at most");
   return puts.size - replacedCount - removedCount;
 }
 
-async function countPresent(content: KeyValueStore, keys: Iterable<string>): Promise<number> {
+async function countPresent(store: KeyValueStore, keys: Iterable<string>): Promise<number> {
   let count = 0;
   let portion: string[] = [];
   const countPortion = async (): Promise<void> => {
-    const present = await content.hasMany(portion);
+    const present = await store.hasMany(portion);
     assert(present.length === portion.length, "the store returns one result per key");
     count += present.filter((isPresent) => isPresent).length;
     portion = [];

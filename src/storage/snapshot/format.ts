@@ -30,7 +30,6 @@ export interface SnapshotHeader {
   readonly clusterUuid: string;
   /** Position of the last log entry whose effects are included in the body. */
   readonly logIndex: number;
-  /** Term of the entry at this position. */
   readonly term: number;
   /** Metadata that the caller encodes, such as the members and the hash of the state. */
   readonly meta: Uint8Array;
@@ -94,7 +93,7 @@ export function snapshotHeaderBytes(prefix: Uint8Array): number | FormatProblem 
   return fixedHeaderBytes + clusterBytes + metaBytes + crcBytes;
 }
 
-/** `bytes` must have the length from {@link snapshotHeaderBytes}. */
+/** `bytes` must have the length that {@link snapshotHeaderBytes} computes from their prefix. */
 export function decodeSnapshotHeader(bytes: Uint8Array): SnapshotHeader | FormatProblem {
   assert(bytes.byteLength >= fixedHeaderBytes + crcBytes, "a whole header is decoded");
   const view = viewOf(bytes);

@@ -54,7 +54,6 @@ export async function verifySnapshot(disk: Disk, path: string): Promise<Snapshot
   }
 }
 
-/** Upper limit for one read: enough for a chunk, or for the header with its metadata. */
 const readBytesMax = snapshotChunkBytesMax + snapshotMetaBytesMax;
 
 class VerifyingSource {
@@ -123,6 +122,7 @@ class VerifyingSource {
   async #checkFooter(chunkCount: number, bodyBytes: number): Promise<void> {
     assert(bodyBytes >= chunkCount, "no chunk is empty");
     assert(this.#offset > bodyBytes, "the body was read");
+    // The extra byte reveals data after the footer.
     const bytes = await this.#peek(footerBytes + 1);
     const sha256 = this.#hash.digest();
     const problem = footerProblem(bytes, { chunkCount, bodyBytes, sha256 });

@@ -51,9 +51,7 @@ export interface SnapshotStoreOptions {
 
 const suffix = ".snap";
 const temporarySuffix = ".tmp";
-/** Two numbers with 16 digits, and a dash. */
 const idLength = 33;
-/** Upper limit for one write: enough for a chunk, or for the header with its metadata. */
 const appendBytesMax = snapshotMetaBytesMax + snapshotChunkBytesMax;
 
 export function snapshotId(position: { readonly term: number; readonly logIndex: number }): string {
@@ -99,9 +97,9 @@ export class SnapshotStore {
     const files: SnapshotFile[] = [];
     for (const name of disk.list(directory)) {
       const position = parseName(name);
-      const facts = disk.stat(join(directory, name));
-      if (position === undefined || facts === undefined) continue;
-      files.push({ ...position, id: snapshotId(position), bytes: facts.bytes });
+      const stats = disk.stat(join(directory, name));
+      if (position === undefined || stats === undefined) continue;
+      files.push({ ...position, id: snapshotId(position), bytes: stats.bytes });
     }
     assert(new Set(files.map(({ id }) => id)).size === files.length, "ids are unique");
     return files.sort((a, b) => b.logIndex - a.logIndex || b.term - a.term);
@@ -248,7 +246,10 @@ export class SnapshotStore {
     return { id, term: header.term, logIndex: header.logIndex, bytes: file.bytes };
   }
 
-  /** Deletes all usable snapshots except for the newest two. Keeps at most two unconfirmed ones. */
+  /**
+   * Keeps the two newest usable snapshots, and deletes all older files. Of the remaining
+   * unconfirmed snapshots, keeps only the newest two.
+   */
   async #deleteOld(): Promise<void> {
     const { disk, directory } = this.#options;
     const files = this.list();
@@ -368,7 +369,7 @@ class TemporaryFile {
     }
   }
 
-  /** Accepts an empty file from a peer, because the verification rejects it later. */
+  /** Syncs and closes the file, even an empty one from a peer, which `receive` then rejects. */
   async complete(): Promise<void> {
     assert(this.#isOpen, "a snapshot is completed once");
     try {

@@ -1,7 +1,7 @@
 /**
- * The write-ahead log that a Raft member uses in production. Batches are encoded on the calling
- * thread, and written and synced in the background with one system call each. At startup, a
- * separate thread reads the log, because that can take long.
+ * The write-ahead log that a Raft member uses in production. Batches (groups of appends) are
+ * encoded on the calling thread, and written and synced in the background with one system call
+ * each. At startup, a separate thread reads the log, because that can take long.
  */
 import { Worker } from "node:worker_threads";
 import { assert } from "../../base/assert.js";
@@ -63,17 +63,18 @@ function openInThread(options: WalOptions): Promise<OpeningReply> {
 }
 
 /**
- * Does the disk work of the log in the background, with at most one batch and one chore (a
- * maintenance step, see engine.ts) at a time.
+ * Does the disk work of the log in the background, with at most one batch and one chore at a time.
+ * A chore is a step of file maintenance, which deletes old segments (log files) or prepares the
+ * next one.
  */
 class BackgroundTransport implements WalTransport {
   readonly #engine: WalEngine;
   readonly #wal: TrackedWal;
   readonly #disk: BackgroundDisk;
-  #isCommitting = false;
-  #commits: Promise<void> = Promise.resolve();
+  #isWriting = false;
+  #writeLoop: Promise<void> = Promise.resolve();
   #isDoingChores = false;
-  #chores: Promise<void> = Promise.resolve();
+  #choreLoop: Promise<void> = Promise.resolve();
   /** True while the log is closing, or while a batch waits to start a new segment. */
   #mustChoresEnd = false;
 
@@ -87,22 +88,22 @@ class BackgroundTransport implements WalTransport {
   send(records: readonly Uint8Array[]): void {
     this.#engine.enqueue(records);
     assert(this.#engine.hasWork, "new records are in the queue");
-    if (this.#isCommitting) return;
-    this.#isCommitting = true;
-    this.#commits = this.#commitAll();
+    if (this.#isWriting) return;
+    this.#isWriting = true;
+    this.#writeLoop = this.#writeBatches();
   }
 
   async close(): Promise<void> {
-    await this.#commits;
+    await this.#writeLoop;
     this.#mustChoresEnd = true;
-    await this.#chores;
-    assert(!this.#isCommitting, "the last batch is written before the log is closed");
+    await this.#choreLoop;
+    assert(!this.#isWriting, "the last batch is written before the log is closed");
     assert(!this.#isDoingChores, "file maintenance ends before the log is closed");
     if (!this.#wal.hasFailed) await workInBackground(this.#disk, this.#engine.close());
   }
 
-  async #commitAll(): Promise<void> {
-    assert(this.#isCommitting, "one loop writes the batches");
+  async #writeBatches(): Promise<void> {
+    assert(this.#isWriting, "one loop writes the batches");
     try {
       while (this.#engine.hasWork && !this.#wal.hasFailed) {
         if (this.#engine.needsNewSegment) await this.#endChores();
@@ -113,20 +114,20 @@ class BackgroundTransport implements WalTransport {
     } catch (error) {
       this.#wal.fail(error);
     }
-    this.#isCommitting = false;
+    this.#isWriting = false;
   }
 
   #startChores(): void {
     assert(!this.#mustChoresEnd, "file maintenance starts after the new segment is renamed");
     if (this.#isDoingChores) return;
     this.#isDoingChores = true;
-    this.#chores = this.#doChores();
+    this.#choreLoop = this.#doChores();
   }
 
   async #endChores(): Promise<void> {
-    assert(this.#isCommitting, "only a batch that needs a new segment waits for file maintenance");
+    assert(this.#isWriting, "only a batch that needs a new segment waits for file maintenance");
     this.#mustChoresEnd = true;
-    await this.#chores;
+    await this.#choreLoop;
     assert(!this.#isDoingChores, "file maintenance ends before a new segment is started");
     this.#mustChoresEnd = false;
   }

@@ -2,6 +2,9 @@
  * Encodes and reads batches, the unit in which the write-ahead log is written and synced. A batch
  * has a header, records and a chain value. The chain value is a checksum that is seeded with the
  * chain value of the previous batch, so that a batch is valid only in its original place.
+ *
+ * A batch is stored in sectors of a segment (log file), each with a tag that contains the number of
+ * the batch, its count of sectors, and the index (`ordinal`) of the sector among them.
  */
 import { assert } from "../../base/assert.js";
 import { checksum, getUint64, hex32, putUint64, viewOf } from "../bytes.js";
@@ -110,7 +113,7 @@ function decodeBatch(
   return { kind: "batch", chain, lastLogIndex, recordCount, records };
 }
 
-function storedChain(content: Uint8Array): number {
+function prevChainOf(content: Uint8Array): number {
   assert(content.byteLength >= batchHeaderBytes, "a batch has a complete header");
   const chain = viewOf(content).getUint32(at.prevChain, true);
   return chain;
@@ -175,7 +178,7 @@ export function announcedBatch(
   assert(offset > 0, "the header has its own sector");
   const tag = tagAt(reader, sequence, offset);
   if (tag?.ordinal !== 0 || tag.batchNo === 0) return undefined;
-  return { batchNo: tag.batchNo, prevChain: storedChain(contentOf(reader.sectors(offset, 1))) };
+  return { batchNo: tag.batchNo, prevChain: prevChainOf(contentOf(reader.sectors(offset, 1))) };
 }
 
 function tagAt(reader: SegmentReader, sequence: number, offset: number): SectorTag | undefined {

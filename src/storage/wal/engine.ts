@@ -1,7 +1,7 @@
 /**
  * Group commit for the write-ahead log: all appends that arrive during a sync become the next
  * batch. Between batches, maintenance steps (chores) delete old segments (log files) and prepare
- * the next one. The transports in wal.ts and background-wal.ts decide when this work runs.
+ * the next one. The callers in wal.ts and background-wal.ts decide when this work runs.
  */
 import { assert } from "../../base/assert.js";
 import { assertWalState } from "../invariants.js";
@@ -35,6 +35,7 @@ export class WalEngine {
   readonly #mergedBytesMax: number;
   #queue: Uint8Array[] = [];
   #isWriting = false;
+  /** Position up to which the log was truncated (its floor) when segments were last deleted. */
   #deletedUpTo = 0;
 
   constructor(
@@ -73,7 +74,8 @@ export class WalEngine {
   }
 
   /**
-   * Writes as many records as fit in one batch.
+   * Writes and syncs as many queued records as fit in one batch (a group commit, not a Raft
+   * commit).
    *
    * @throws FatalError (temporary) if the disk has failed.
    */
@@ -93,9 +95,9 @@ export class WalEngine {
   }
 
   /**
-   * Runs one chore. Chores and batches share the disk, so while there are batches to write, the
-   * next segment is prepared only if it would otherwise be late. Returns true if there may be
-   * another chore.
+   * Chores and batches share the disk, so while there are batches to write, the next segment is
+   * prepared only if it would otherwise not be ready in time. Returns true if there may be another
+   * chore.
    */
   *choreStep(): DiskWork<boolean> {
     assertWalState(this.#writer.state);

@@ -46,7 +46,7 @@ export interface WalRecord {
   readonly commit: number | undefined;
   readonly snapshot: LogMarker | undefined;
   readonly floorLogIndex: number | undefined;
-  /** Position of the first entry. 0 if there are none. */
+  /** 0 if the record has no entries. */
   readonly firstLogIndex: number;
   readonly entryCount: number;
   readonly byteLength: number;
@@ -97,6 +97,7 @@ export function encodeFloor(floorLogIndex: number): Uint8Array {
   return encodeRecord({ seq: 0, floorLogIndex, entries: [] });
 }
 
+/** Encodes a record that replaces all entries of the log with a snapshot. */
 export function encodeReset(snapshot: LogMarker): Uint8Array {
   assert(snapshot.logIndex > 0, "the position of a snapshot is at least 1");
   return encodeRecord({ seq: 0, snapshot, entries: [] });
@@ -345,6 +346,7 @@ export function sectorsFor(contentBytes: number): number {
   return Math.ceil(contentBytes / sectorContentBytes);
 }
 
+/** Initial value of a sector's checksum, from its offset and its segment's number (`sequence`). */
 export function sectorSeed(sequence: number, offset: number): number {
   assert(offset % sectorBytes === 0, "sectors are aligned");
   const place = Math.imul(offset / sectorBytes + 1, 0x9e3779b1);

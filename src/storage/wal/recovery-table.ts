@@ -1,7 +1,8 @@
 /**
  * The table that decides at startup whether a write-ahead log is used, repaired or rejected. Each
- * combination of the facts from scan.ts matches exactly one row. A log consists of segments
- * (files), a segment of batches, and a batch of records, stored in 512-byte sectors.
+ * combination of facts (the true-or-false results of scan.ts) matches exactly one row. A log
+ * consists of segments (files), a segment of batches, and a batch of records, stored in 512-byte
+ * sectors.
  */
 import { assert, assertDefined } from "../../base/assert.js";
 
@@ -37,8 +38,8 @@ export type RecoveryFact = keyof RecoveryFacts;
 /**
  * `open`: use the log. `torn`: the last batch was never synced and is incomplete; save a copy of it
  * and cut it off the log. `suspect`: the end is missing or damaged, and a synced batch may be lost.
- * `refuse`: another part is damaged, or the log belongs to another member. `suspect` and `refuse`
- * change no file.
+ * `refuse`: another part is damaged, or the log belongs to another member. Both `suspect` and
+ * `refuse` reject the log and change no file.
  */
 export type RecoveryDecision = "open" | "torn" | "suspect" | "refuse";
 
@@ -71,6 +72,7 @@ const nothingRefuses: Partial<RecoveryFacts> = Object.fromEntries(
   refusingFacts.map((fact) => [fact, false]),
 );
 
+/** Each row requires the facts of all earlier rows to be false, so that only one row matches. */
 export const recoveryTable: readonly RecoveryRow[] = [
   ...refusingFacts.map((fact, order): RecoveryRow => {
     const before = refusingFacts.slice(0, order).map((earlier) => [earlier, false] as const);

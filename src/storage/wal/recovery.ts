@@ -1,6 +1,6 @@
 /**
  * Opens the write-ahead log at startup. Files are changed only after the whole log was scanned and
- * the table in recovery-table.ts has accepted it. A rejected log is never changed.
+ * the table in recovery-table.ts has accepted it.
  *
  * The last segment (log file) is always copied to a new, synced file, because after a failed sync,
  * the page cache can contain bytes that are not on the disk.
@@ -36,9 +36,9 @@ export interface OpenLogOptions extends WriterOptions {
   /** Positions that must be in the log, because they were durable according to other files. */
   readonly witnesses: readonly LogWitness[];
   /**
-   * The newest valid snapshot. If the process ended before the log recorded it, the log may lack
-   * its position, or have another term there. The log is then reset to the snapshot, because the
-   * log's later entries conflict with the snapshot.
+   * The newest valid snapshot. If the process ended before the log recorded this snapshot, the log
+   * may lack the snapshot's position, or have another term there. The log is then reset to the
+   * snapshot, because the log's later entries conflict with the snapshot.
    */
   readonly snapshot: LogMarker | undefined;
 }
@@ -82,13 +82,13 @@ function readAndOpen(options: OpenLogOptions): OpenedLog {
     throw refusal(options, scan, row);
   }
   removeLeftovers(disk, directory);
-  return adoptSnapshot(resumeLog(options, scan, row), options);
+  return resetToSnapshotIfNeeded(resumeLog(options, scan, row), options);
 }
 
 function refuseMissingLog(options: OpenLogOptions): void {
   const { snapshot } = options;
-  const claims = snapshot === undefined ? [] : [{ ...snapshot, source: "a snapshot" }];
-  const witness = [...options.witnesses, ...claims].find(({ logIndex }) => logIndex > 0);
+  const ofSnapshot = snapshot === undefined ? [] : [{ ...snapshot, source: "a snapshot" }];
+  const witness = [...options.witnesses, ...ofSnapshot].find(({ logIndex }) => logIndex > 0);
   if (witness === undefined) return;
   const text = `write-ahead log ${options.directory} is missing: ${witness.source} records position ${witness.logIndex}, but the log has no segments; nothing was changed: restore the directory, or replace this member with an empty one`;
   throw new FatalError(exitCode.dataRefused, text, {
@@ -160,7 +160,7 @@ function resumeLog(options: OpenLogOptions, scan: LogScan, row: RecoveryRow): Op
   return { position, recovered: { ...scan.state, entries: scan.entries, finding, segmentCount } };
 }
 
-function adoptSnapshot(opened: OpenedLog, options: OpenLogOptions): OpenedLog {
+function resetToSnapshotIfNeeded(opened: OpenedLog, options: OpenLogOptions): OpenedLog {
   const { recovered } = opened;
   const { disk, snapshot } = options;
   if (snapshot === undefined || snapshot.logIndex <= recovered.floorLogIndex) return opened;
@@ -182,13 +182,14 @@ function removeLeftovers(disk: Disk, directory: string): void {
   }
 }
 
+/** Copies the torn (incomplete) last batch to a `.torn` file, and returns the path of the copy. */
 function saveTornTail(disk: Disk, directory: string, last: ScannedSegment): string {
   assertAligned(last.end);
   assertAligned(last.writtenEnd);
   assert(last.end < last.writtenEnd, "the part to copy is not empty");
   const earlier = disk
     .list(directory)
-    .map((name) => tornOrder(name) ?? [])
+    .map((name) => tornSortKey(name) ?? [])
     .filter(([sequence, end]) => sequence === last.header.sequence && end === last.end)
     .map(([, , attempt = 0]) => attempt);
   const path = join(directory, tornName(last, 1 + Math.max(0, ...earlier)));
@@ -205,14 +206,14 @@ function saveTornTail(disk: Disk, directory: string, last: ScannedSegment): stri
   }
   disk.close(target);
   disk.syncDirectory(directory);
-  removeOldCopies(disk, directory, path);
+  removeOldTornCopies(disk, directory, path);
   return path;
 }
 
-function removeOldCopies(disk: Disk, directory: string, newest: string): void {
-  const names = disk.list(directory).filter((name) => tornOrder(name) !== undefined);
+function removeOldTornCopies(disk: Disk, directory: string, newest: string): void {
+  const names = disk.list(directory).filter((name) => tornSortKey(name) !== undefined);
   assert(names.includes(basename(newest)), "the newest copy exists");
-  names.sort((a, b) => compareOrders(tornOrder(a), tornOrder(b)));
+  names.sort((a, b) => compareSortKeys(tornSortKey(a), tornSortKey(b)));
   const excess = Math.max(0, names.length - tornCopiesKeptCount);
   for (const name of names.slice(0, excess)) {
     if (name !== basename(newest)) disk.unlink(join(directory, name));
@@ -221,14 +222,14 @@ function removeOldCopies(disk: Disk, directory: string, newest: string): void {
   assert(disk.stat(newest) !== undefined, "the newest copy remains");
 }
 
-function tornOrder(name: string): readonly number[] | undefined {
+function tornSortKey(name: string): readonly number[] | undefined {
   const match = /^(.*\.wal)-([0-9]{1,12})-([0-9]{1,6})\.torn$/.exec(name);
   const segment = match === null ? undefined : parseSegmentName(match[1] ?? "");
   if (match === null || segment === undefined) return undefined;
   return [segment.sequence, Number(match[2]), Number(match[3])];
 }
 
-function compareOrders(a: readonly number[] = [], b: readonly number[] = []): number {
+function compareSortKeys(a: readonly number[] = [], b: readonly number[] = []): number {
   assert(a.length === b.length, "the sort keys of copies have the same length");
   const at = a.findIndex((number, n) => number !== b[n]);
   return at === -1 ? 0 : (a[at] ?? 0) - (b[at] ?? 0);

@@ -26,7 +26,7 @@ const unknownEnd = Number.MAX_SAFE_INTEGER - 1;
 export interface SalvageOptions {
   readonly disk: Disk;
   readonly directory: string;
-  /** Segments of other members are skipped. */
+  /** Segments (log files) of other members are skipped. */
   readonly identity: WalIdentity;
 }
 
@@ -46,7 +46,7 @@ export interface Salvage {
  * Returns the entries after `base`, which must be committed: the position of a snapshot or of the
  * state store, or 0.
  *
- * @throws FatalError 79 if a newer release has written to the log.
+ * @throws FatalError with exit status 79 if a newer release has written to the log.
  */
 export function salvageLog(options: SalvageOptions, base: LogMarker): Salvage {
   const stretches = new StretchReader(options).read();
@@ -107,9 +107,10 @@ class History {
   }
 
   /**
-   * By the Log Matching property of Raft, equal terms at one position or at two consecutive ones
-   * prove that the stretch continues this history. Otherwise, both the stretch and this history
-   * must show that the position before the stretch is committed.
+   * By the Log Matching property of Raft, the stretch continues this history if both have the same
+   * term at one position, or if its first entry has the same term as the preceding entry of this
+   * history. Otherwise, both the stretch and this history must show that the position before the
+   * stretch is committed.
    */
   #isContinuedBy(held: readonly Entry[], first: Entry, committed: number): boolean {
     const shared = Math.max(first.logIndex, this.#base.logIndex);
@@ -121,6 +122,7 @@ class History {
     return first.term === term || Math.min(this.#committed, committed) >= before;
   }
 
+  /** Cuts off this history at the first position where the stretch (`held`) has another term. */
   #dropReplaced(held: readonly Entry[], first: Entry): void {
     assert(held[0] === first, "a salvaged range begins with its first entry");
     const at = this.#entries.findIndex(({ logIndex, term }) => {
@@ -165,15 +167,13 @@ class StretchReader {
     return this.#stretches;
   }
 
-  /**
-   * Skips segments of other members. A segment with an unreadable header counts as this member's.
-   */
+  /** A segment with an unreadable header counts as this member's. */
   #readSegment(reader: SegmentReader, sequence: number): void {
     if (reader.sectorsEnd < sectorBytes) return;
     const header = decodeHeader(reader.sectors(0, 1), sequence);
     if (!("kind" in header)) {
       if (!this.#isOwn(header)) return;
-      this.#begin(header);
+      this.#startStretchAfterGap(header);
     } else if (header.kind === "newerVersion") throw this.#newerFormatError();
     for (let offset = sectorBytes; offset < reader.sectorsEnd;) {
       const count = this.#takeBatch(reader, { sequence, offset });
@@ -188,7 +188,7 @@ class StretchReader {
     return header.memberId === identity.memberId && header.clusterHash === clusterHash(identity);
   }
 
-  #begin({ batchNo, prevChain, state }: SegmentHeader): void {
+  #startStretchAfterGap({ batchNo, prevChain, state }: SegmentHeader): void {
     assert(batchNo > 0, "batches are numbered from 1");
     const isNext = batchNo === this.#next.batchNo && prevChain === this.#next.prevChain;
     if (isNext && this.#stretches.length > 0) return;
@@ -202,6 +202,7 @@ class StretchReader {
     place: { readonly sequence: number; readonly offset: number },
   ): number {
     assertAligned(place.offset);
+    // The first candidate continues the current stretch, and the second one starts a new stretch.
     const candidates = [this.#next, announcedBatch(reader, place)];
     for (const [order, expected] of candidates.entries()) {
       if (expected === undefined) continue;

@@ -1,7 +1,8 @@
 /**
  * Reads a whole write-ahead log without changing it, for recovery and inspection. The result
- * contains the facts for recovery-table.ts, the first problem of each kind, and the entries. The
- * scan stops after the first segment (log file) with a problem.
+ * contains the facts (one flag for each kind of problem, defined in recovery-table.ts), the first
+ * problem of each kind, and the entries. The scan stops after the first segment (log file) with a
+ * problem.
  */
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
@@ -71,7 +72,10 @@ export interface ScanOptions {
   readonly witnesses: readonly LogWitness[];
 }
 
-/** Facts about the end of the last segment. The entries before it are still readable. */
+/**
+ * Facts about the end of the last segment. If only these are true, the earlier entries are still
+ * readable.
+ */
 const tailFacts: readonly RecoveryFact[] = ["tailWritten", "laterWritten", "foreignTail"];
 
 export function scanLog(options: ScanOptions): LogScan {
@@ -114,8 +118,8 @@ class LogScanner {
   }
 
   /**
-   * Reports a gap or a duplicate in the segment numbers. The scan still reads the segments before a
-   * gap, but neither of two segments with the same number.
+   * The scan still reads the segments before a gap in the numbers, but neither of two segments with
+   * the same number.
    */
   #checkSequence(sequences: readonly number[], order: number): void {
     const sequence = assertDefined(sequences[order], "each segment has a number");
@@ -163,6 +167,10 @@ class LogScanner {
     };
   }
 
+  /**
+   * Checks that the log reaches each claim: the log's own commit position, and each position that
+   * another file (a witness) records as durable.
+   */
   #checkClaims(state: WalState): void {
     const claims: LogWitness[] = [
       { source: "the log's own commit position", logIndex: state.hardState.commit },
@@ -182,7 +190,7 @@ class LogScanner {
     try {
       const header = this.#readHeader(reader, name);
       if (header === undefined) return;
-      const replay = (this.#replay ??= this.#begin(header));
+      const replay = (this.#replay ??= this.#beginReplay(header));
       if (this.#segments.length > 0) this.#checkSuccession(header, replay.state);
       if (this.#hasProblem()) return;
       this.#scanBatches(reader, { name, header, isLast });
@@ -191,7 +199,7 @@ class LogScanner {
     }
   }
 
-  #begin(header: SegmentHeader): Replay {
+  #beginReplay(header: SegmentHeader): Replay {
     assert(this.#replay === undefined, "the first segment begins the replay");
     assert(this.#segments.length === 0, "the first segment begins the replay");
     this.#batchNo = header.batchNo;
@@ -316,6 +324,7 @@ class LogScanner {
     return sectorCount;
   }
 
+  /** A literal `offset` from a caller is that of a field in the segment header (segment.ts). */
   #report(fact: RecoveryFact, offset: number, expected: string, actual: string): void {
     assert(expected !== "" && actual !== "", "a problem says what was expected and found");
     if (this.#problems.some((problem) => problem.fact === fact)) return;

@@ -163,10 +163,7 @@ function damagedHeader(offset: number, expected: string, actual: string): Header
   return { kind: "damaged", offset, expected, actual };
 }
 
-/**
- * Name of a segment that is being prepared. It contains no data, and is removed when the log is
- * opened.
- */
+/** The file with this name contains no log data yet, and is removed when the log is opened. */
 export const preparedName = "prepared.tmp";
 
 export interface NamedSegment {
@@ -204,8 +201,8 @@ export class PreparedSegment {
   }
 
   /**
-   * Fills the rest of the file, writes the header, syncs and renames the file, while a batch waits.
-   * If a write or the sync fails, the file is removed.
+   * Fills the rest of the file, writes the header, syncs and renames the file, while the first
+   * batch for this segment waits. If a write or the sync fails, the file is removed.
    */
   *finish(header: SegmentHeader): DiskWork<NamedSegment> {
     assertSegmentHeader(header);
@@ -295,18 +292,18 @@ export class SegmentReader {
     return this.#window.subarray(offset - start, offset - start + sectorBytes);
   }
 
-  /** Skips read windows that contain only zeros. Returns the next offset to examine, or the end. */
+  /** Returns the next offset to examine, or the end of the last whole sector (`sectorsEnd`). */
   skipZeroWindows(offset: number): number {
     assertAligned(offset);
     assert(offset <= this.sectorsEnd, "the offset is in the file");
     let at = offset;
     while (at < this.sectorsEnd) {
       this.sector(at);
-      const behind = Math.min(this.#windowOffset + walReadWindowBytes, this.sectorsEnd);
-      if (!isZero(this.#window.subarray(at - this.#windowOffset, behind - this.#windowOffset))) {
+      const windowEnd = Math.min(this.#windowOffset + walReadWindowBytes, this.sectorsEnd);
+      if (!isZero(this.#window.subarray(at - this.#windowOffset, windowEnd - this.#windowOffset))) {
         break;
       }
-      at = behind;
+      at = windowEnd;
     }
     return at;
   }

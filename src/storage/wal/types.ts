@@ -13,7 +13,10 @@ export interface LogMarker {
   readonly term: number;
 }
 
-/** One append. Several of them can share a batch on disk (batch.ts). */
+/**
+ * The argument of one call of `Wal.append`. It differs from a batch on disk (batch.ts), which is
+ * one synced write and can contain several appends.
+ */
 export interface WalBatch {
   /**
    * Increasing number from the caller. `Wal.onDurable` reports it when this append and all earlier
@@ -70,7 +73,7 @@ export type WalFinding =
   | {
       readonly kind: "torn";
       readonly file: string;
-      /** Start of the incomplete batch. */
+      /** Start of the incomplete batch, which recovery has cut off and saved in the file `copy`. */
       readonly offset: number;
       readonly bytes: number;
       readonly copy: string;

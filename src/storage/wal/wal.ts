@@ -1,7 +1,8 @@
 /**
- * The interface of the write-ahead log of a Raft member. Appends return immediately, and a callback
- * reports in order which ones are durable. Production uses background-wal.ts. Tests and the
- * simulator use {@link openInlineWal}, whose caller schedules the disk work.
+ * The interface of the write-ahead log of a Raft member. Appends return immediately, and are later
+ * written and synced in groups (batches). A callback reports in order which appends are durable.
+ * Production uses background-wal.ts. Tests and the simulator use {@link openInlineWal}, whose
+ * caller schedules the disk work.
  */
 import { assert } from "../../base/assert.js";
 import { FatalError, exitCode } from "../../base/errors.js";
@@ -65,7 +66,6 @@ export interface InlineOptions extends OpenLogOptions {
   /** Runs the work later, such as when a simulated disk would be done. */
   readonly schedule: (work: () => void) => void;
   readonly monotonicMs: () => number;
-  /** Overrides {@link walMergedBytesMax}. */
   readonly mergedBytesMax?: number;
 }
 
@@ -77,16 +77,16 @@ export function openInlineWal(options: InlineOptions): OpenedWal {
   const wal = new TrackedWal(
     monotonicMs,
     recovered.segmentCount,
-    (ledger) => new InlineTransport(engine, ledger, options),
+    (tracked) => new InlineTransport(engine, tracked, options),
     mergedBytesMax,
   );
   return { wal, recovered };
 }
 
 /**
- * The common part of both implementations: callbacks, metrics, and the appends that were not
- * reported yet. A {@link WalTransport} does the disk work, and calls `settle` after each batch, and
- * `fail` once if the log has failed.
+ * The common part of both implementations: callbacks, metrics, and the appends that were not yet
+ * reported as durable. A {@link WalTransport} does the disk work, and calls `settle` after each
+ * batch, and `fail` once if the log has failed.
  */
 export class TrackedWal implements Wal {
   readonly #monotonicMs: () => number;
@@ -111,14 +111,14 @@ export class TrackedWal implements Wal {
   constructor(
     monotonicMs: () => number,
     segmentCount: number,
-    connect: (wal: TrackedWal) => WalTransport,
+    createTransport: (wal: TrackedWal) => WalTransport,
     mergedBytesMax: number = walMergedBytesMax,
   ) {
     assert(segmentCount > 0, "an open log has a segment");
     this.#monotonicMs = monotonicMs;
     this.#segmentsCount = segmentCount;
     this.#mergedBytesMax = mergedBytesMax;
-    this.#transport = connect(this);
+    this.#transport = createTransport(this);
   }
 
   get hasFailed(): boolean {
@@ -227,10 +227,10 @@ class InlineTransport implements WalTransport {
   #isScheduled = false;
   #isClosed = false;
 
-  constructor(engine: WalEngine, ledger: TrackedWal, { disk, schedule }: InlineOptions) {
+  constructor(engine: WalEngine, tracked: TrackedWal, { disk, schedule }: InlineOptions) {
     assert(!engine.hasWork, "a log starts with an empty queue");
     this.#engine = engine;
-    this.#wal = ledger;
+    this.#wal = tracked;
     this.#disk = disk;
     this.#schedule = schedule;
   }
@@ -244,7 +244,7 @@ class InlineTransport implements WalTransport {
 
   close(): Promise<void> {
     assert(!this.#isClosed, "a log is closed once");
-    while (this.#engine.hasWork && !this.#wal.hasFailed) this.#work();
+    while (this.#engine.hasWork && !this.#wal.hasFailed) this.#writeBatch();
     this.#isClosed = true;
     if (!this.#wal.hasFailed) workNow(this.#disk, this.#engine.close());
     return Promise.resolve();
@@ -258,11 +258,11 @@ class InlineTransport implements WalTransport {
       assert(this.#isScheduled, "scheduled work runs once");
       this.#isScheduled = false;
       const isNeeded = this.#engine.hasWork && !this.#wal.hasFailed;
-      if (isNeeded && !this.#isClosed) this.#work();
+      if (isNeeded && !this.#isClosed) this.#writeBatch();
     });
   }
 
-  #work(): void {
+  #writeBatch(): void {
     assert(!this.#isClosed, "a closed log processes no writes");
     assert(!this.#wal.hasFailed, "a failed log processes no writes");
     let report: BatchReport;
@@ -273,10 +273,10 @@ class InlineTransport implements WalTransport {
       return;
     }
     this.#wal.settle(report);
-    this.#doChores();
+    this.#maintainFiles();
   }
 
-  #doChores(): void {
+  #maintainFiles(): void {
     if (this.#isClosed || this.#wal.hasFailed) return;
     try {
       while (workNow(this.#disk, this.#engine.choreStep()));

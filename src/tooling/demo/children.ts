@@ -21,7 +21,6 @@ export interface ChildPlan {
   readonly id: string;
   readonly program: string;
   readonly args: readonly string[];
-  /** File for stdout and stderr. */
   readonly logFile: string;
 }
 
@@ -33,13 +32,12 @@ interface Child {
 
 export class Children {
   readonly #children = new Map<string, Child>();
-  readonly #onExit: (id: string, how: string) => void;
+  readonly #onUnexpectedExit: (id: string, how: string) => void;
   #watchdog: ChildProcess | undefined;
   #stopping = false;
 
-  /** @param onExit Called for unexpected exits. */
-  constructor(onExit: (id: string, how: string) => void) {
-    this.#onExit = onExit;
+  constructor(onUnexpectedExit: (id: string, how: string) => void) {
+    this.#onUnexpectedExit = onUnexpectedExit;
     process.once("exit", () => {
       for (const child of this.#running()) child.process.kill("SIGKILL");
     });
@@ -58,7 +56,7 @@ export class Children {
     const ended = (how: string): void => {
       if (!child.running) return;
       child.running = false;
-      if (!this.#stopping) this.#onExit(plan.id, how);
+      if (!this.#stopping) this.#onUnexpectedExit(plan.id, how);
     };
     process.once("error", (error) => {
       ended(error.message);
@@ -143,7 +141,7 @@ async function stopAll(children: readonly Child[]): Promise<void> {
   clearTimeout(killTimer);
 }
 
-const script = fileURLToPath(
+const apiServerScript = fileURLToPath(
   new URL("../../../test/support/kubernetes/apiserver.sh", import.meta.url),
 );
 
@@ -188,10 +186,13 @@ export class ApiServer {
     await this.#run("stop");
   }
 
-  /** Runs the script in a separate process group, so that Ctrl-C leaves no server half started. */
+  /**
+   * Runs a command of apiserver.sh in a separate process group, so that Ctrl-C leaves no server
+   * half started.
+   */
   async #run(verb: string): Promise<void> {
     // The script stops etcd and the API server when the process in OWNER ends.
-    const args = [`OWNER=${String(process.pid)}`, script, verb, this.#directory];
+    const args = [`OWNER=${String(process.pid)}`, apiServerScript, verb, this.#directory];
     const child = spawn("env", args, { stdio: ["ignore", "ignore", "pipe"], detached: true });
     const stderrChunks: Buffer[] = [];
     child.stderr.on("data", (part: Buffer) => stderrChunks.push(part));
@@ -213,16 +214,16 @@ export interface HolderFiles {
 }
 
 export interface DemoTls {
-  /** Flags of a process, by its ID. */
+  /** Command-line flags that enable TLS, for each child by its ID. */
   readonly flags: ReadonlyMap<string, readonly string[]>;
-  /** Certificate of the user. */
+  /** Client certificate for the commands that the user runs against the demo. */
   readonly guest: HolderFiles;
   /** For calls of the demo itself. */
   readonly security: OutgoingSecurity;
 }
 
 const guestName = "guest";
-const daysCount = 30;
+const validDays = 30;
 
 /** Creates new certificates at each start. */
 export async function openDemoTls(
@@ -236,8 +237,8 @@ export async function openDemoTls(
     ? CertificateAuthority.open(folder, nowMs)
     : CertificateAuthority.create(folder, demoClusterName, nowMs);
   const issue = (role: "master" | "node" | "client", name: string): HolderFiles => {
-    const own = authority.issue({ role, name, hosts: [host], days: daysCount });
-    const path = (file: keyof typeof fileNames): string => join(own, fileNames[file]);
+    const issued = authority.issue({ role, name, hosts: [host], days: validDays });
+    const path = (file: keyof typeof fileNames): string => join(issued, fileNames[file]);
     return { ca: path("authority"), cert: path("certificate"), key: path("key") };
   };
   const flags = new Map<string, readonly string[]>();

@@ -9,9 +9,10 @@ import { credentialsOf, type OutgoingSecurity } from "../../net/protocol/securit
 import type { ClusterView, CopyView, ShardView } from "./cluster-view.js";
 import { callDeadlineMs, demoShards } from "./plan.js";
 
+/** The part of the displayed state that a master reports, without the list of child processes. */
 export type ClusterFacts = Omit<ClusterView, "masters" | "nodes">;
 
-/** Shown until a master responds. */
+/** Shown while no master responds. */
 export const unknownFacts: ClusterFacts = {
   leaderId: "",
   term: 0,

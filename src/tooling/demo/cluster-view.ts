@@ -37,7 +37,7 @@ export interface ClusterView {
   /** Empty without a leader. */
   readonly leaderId: string;
   readonly term: number;
-  /** GREEN, YELLOW or RED, or empty until a master responds. */
+  /** GREEN, YELLOW or RED, or empty while no master responds. */
   readonly status: string;
   readonly version: number;
   readonly registered: readonly NodeView[];
@@ -154,20 +154,19 @@ function copyText(copy: CopyView): string {
   return `${copy.role} is UNASSIGNED${copy.reason === "" ? "" : ` (${copy.reason})`}`;
 }
 
-/** @param files Certificates, if TLS is used. */
 export function exampleCommands(
   plan: DemoPlan,
   host: string,
   kubeconfig?: string,
-  files?: HolderFiles,
+  tlsFiles?: HolderFiles,
 ): string[] {
   const [first] = plan.masters;
   if (first === undefined) return [];
-  const shown = files === undefined ? "" : ` ${flagsOf(files).join(" ")}`;
-  const curl = `curl -s${shown.replace("--ca ", "--cacert ")}`;
-  const grpcurl = `grpcurl ${shown === "" ? "-plaintext" : shown.slice(1).replace("--ca ", "--cacert ")}`;
-  const http = `${shown === "" ? "http" : "https"}://${host}:${first.httpPort}`;
-  const endpoint = `--endpoint ${host}:${first.grpcPort}${shown}`;
+  const flags = tlsFiles === undefined ? "" : ` ${flagsOf(tlsFiles).join(" ")}`;
+  const curl = `curl -s${flags.replace("--ca ", "--cacert ")}`;
+  const grpcurl = `grpcurl ${flags === "" ? "-plaintext" : flags.slice(1).replace("--ca ", "--cacert ")}`;
+  const http = `${flags === "" ? "http" : "https"}://${host}:${first.httpPort}`;
+  const endpoint = `--endpoint ${host}:${first.grpcPort}${flags}`;
   return [
     `The dashboard is at ${http}/; Ctrl-C stops everything. Or try:`,
     `  dist/quidditch-admin status ${endpoint}`,

@@ -1,6 +1,7 @@
 /**
  * `npm start`: starts masters, data nodes and an index on this machine, and shows the leader and
- * the shards.
+ * the shards. The placement of a demo is its directory and its plan, which lists the ports of its
+ * processes.
  */
 import { existsSync } from "node:fs";
 import { mkdir, readFile, readdir, writeFile } from "node:fs/promises";
@@ -104,7 +105,7 @@ class Demo {
     this.#options = options;
     this.#placement = placement;
     const isRaft = placement.plan.mode === "raft";
-    this.#apiServer = isRaft ? undefined : new ApiServer(apiServerIn(placement));
+    this.#apiServer = isRaft ? undefined : new ApiServer(apiServerDirectory(placement));
     this.#tls = tls;
     this.#replicas = Math.min(1, options.nodes - 1);
     this.#client = new ClusterClient(this.#masterAddresses(), tls?.security);
@@ -119,7 +120,7 @@ class Demo {
         this.#stopping.abort();
       });
     }
-    // The parent process has ended, and cannot forward a signal.
+    // `disconnect` means that the parent process has ended, and cannot forward a signal.
     process.once("disconnect", () => {
       this.#stopping.abort();
     });
@@ -128,8 +129,8 @@ class Demo {
     try {
       if (this.#apiServer !== undefined) console.log("starting etcd and kube-apiserver");
       await this.#apiServer?.start();
-      for (const child of this.#plans()) this.#children.start(child);
-      await this.#follow();
+      for (const child of this.#childPlans()) this.#children.start(child);
+      await this.#watchCluster();
     } finally {
       this.#terminal.close();
       if (!this.#options.once) console.log("stopping");
@@ -150,13 +151,13 @@ class Demo {
   }
 
   /** Shows the cluster until the user stops it or, with `--once`, until it is green. */
-  async #follow(): Promise<void> {
+  async #watchCluster(): Promise<void> {
     const endMs = performance.now() + greenBudgetMs;
-    let created = false;
+    let hasIndex = false;
     while (!this.#isOver()) {
       const view = await this.#refreshView();
-      if (!created && isReady(view)) created = await this.#create();
-      const green = created && isAllGreen(view, this.#replicas);
+      if (!hasIndex && canCreateIndex(view)) hasIndex = await this.#createIndex();
+      const green = hasIndex && isAllGreen(view, this.#replicas);
       if (green && this.#options.once) {
         this.#terminal.say(`all ${view.shards.length} shards are started with all their copies`);
         return;
@@ -187,7 +188,7 @@ class Demo {
     return view;
   }
 
-  async #create(): Promise<boolean> {
+  async #createIndex(): Promise<boolean> {
     const problem = await this.#client.createIndex(this.#replicas);
     if (problem !== undefined) this.#terminal.say(`the index is not created yet: ${problem}`);
     return problem === undefined;
@@ -212,13 +213,13 @@ class Demo {
       return;
     }
     this.#terminal.say(`${id} exited with ${how}; it restarts in ${childRestartMs / 1000} s`);
-    const plan = this.#plans().find((child) => child.id === id);
+    const plan = this.#childPlans().find((child) => child.id === id);
     setTimeout(() => {
       if (plan !== undefined) this.#children.start(plan);
     }, childRestartMs).unref();
   }
 
-  #plans(): ChildPlan[] {
+  #childPlans(): ChildPlan[] {
     return childrenOf(this.#placement, { configFile: this.#apiServer?.configFile, tls: this.#tls });
   }
 
@@ -245,7 +246,7 @@ class Demo {
   }
 }
 
-function isReady(view: ClusterView): boolean {
+function canCreateIndex(view: ClusterView): boolean {
   return view.leaderId !== "" && view.nodes.every((node) => isHealthy(view, node.id));
 }
 
@@ -253,7 +254,7 @@ function isHealthy(view: ClusterView, id: string): boolean {
   return view.registered.some((node) => node.id === id && node.status === "HEALTHY");
 }
 
-function apiServerIn({ directory }: Placement): string {
+function apiServerDirectory({ directory }: Placement): string {
   return join(directory, "kubernetes");
 }
 
@@ -262,7 +263,7 @@ interface ChildrenOptions {
   readonly tls: DemoTls | undefined;
 }
 
-/** In Kubernetes mode, masters have no peers and no data directory. */
+/** In Kubernetes mode, masters get `configFile` instead of a list of peers. */
 function childrenOf(placement: Placement, { configFile, tls }: ChildrenOptions): ChildPlan[] {
   const { directory, plan } = placement;
   const program = (name: string): string =>

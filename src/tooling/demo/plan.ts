@@ -1,8 +1,8 @@
 /**
  * Parses the arguments of the demo, and chooses its directory and ports. The first process of each
  * kind gets the default port, and each further one a port that is higher by ten. If a port is in
- * use, a free one replaces it. The plan is stored with the data, because masters know each other by
- * address.
+ * use, a free one replaces it. The plan (the IDs and ports of all processes) is stored with the
+ * data, because masters know each other by address.
  */
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
@@ -35,6 +35,7 @@ export interface Ports {
   anyFree(): Promise<number>;
 }
 
+/** `foreign`: the directory contains files, but no valid plan of an earlier demo. */
 export type FolderContent =
   { readonly kind: "nothing" | "foreign" } | { readonly kind: "plan"; readonly plan: DemoPlan };
 
@@ -75,14 +76,13 @@ export function portsOf(plan: DemoPlan): readonly number[] {
 export interface Placement {
   readonly directory: string;
   readonly plan: DemoPlan;
-  /** True if the directory has data of an earlier run. */
   readonly reused: boolean;
 }
 
 /**
- * Chooses the directory and the ports. A directory is usable if it is empty, or has an earlier demo
- * with the same mode and size whose ports are free. Tries the requested name, then that name with
- * -2, -3 and so on, and returns undefined if none is usable.
+ * A directory is usable if it is empty, or has an earlier demo with the same mode and size whose
+ * ports are free. Tries the requested name, then that name with -2, -3 and so on, and returns
+ * undefined if none is usable.
  */
 export async function placeDemo(
   requested: DemoArguments,
@@ -251,7 +251,7 @@ export function createLoopbackPorts(): Ports {
   };
 }
 
-/** Returns undefined if the port is in use. */
+/** Returns the port that was bound (any free one for 0), or undefined if the port is in use. */
 function tryListen(port: number): Promise<number | undefined> {
   return new Promise((resolve) => {
     const server: Server = createServer();

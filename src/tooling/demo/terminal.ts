@@ -15,7 +15,7 @@ export interface Terminal {
   show(view: ClusterView, before: ClusterView | undefined): void;
   /** Adds a message line, which later calls of `show` do not replace. */
   say(line: string): void;
-  /** Replaces the lines below the view. */
+  /** Replaces the lines below the view (the state of the cluster) and the messages. */
   footer(lines: readonly string[]): void;
   close(): void;
 }
@@ -92,10 +92,7 @@ class Screen implements Terminal {
     this.#drawnLinesCount = lines.length;
   }
 
-  /**
-   * Returns the view, the recent messages and the footer. Omits lines that do not fit: a line that
-   * has scrolled away cannot be replaced.
-   */
+  /** Omits lines that do not fit: a line that has scrolled away cannot be replaced. */
   #linesThatFit(): string[] {
     // The cursor needs one line.
     const linesMax = (this.#output.rows ?? Infinity) - 1;

@@ -27,11 +27,11 @@ const programs = [
 ];
 
 /** Parameters of the function that wraps a bundle. run-bundle.cjs passes them. */
-const names = "exports, require, module, __filename, __dirname, __places";
+const wrapperParameters = "exports, require, module, __filename, __dirname, __places";
 
 /**
- * An esbuild plugin that replaces `import.meta.url` and `__dirname`, so that bundled modules still
- * find files relative to their original folders.
+ * An esbuild plugin that replaces `import.meta.url` and `__dirname` with calls of `__places`, so
+ * that bundled modules still find files relative to their original folders.
  */
 const places = {
   name: "places",
@@ -69,7 +69,7 @@ const { outputFiles, metafile } = await build({
   // classic-level contains native code, which cannot be bundled. The others are never loaded.
   external: ["classic-level", "@fastify/ajv-compiler", "@fastify/fast-json-stringify-compiler"],
   // ES modules always run in strict mode, so the CommonJS bundle must enable it.
-  banner: { js: `(function (${names}) { "use strict";` },
+  banner: { js: `(function (${wrapperParameters}) { "use strict";` },
   footer: { js: "})" },
   plugins: [places],
 });
@@ -77,15 +77,17 @@ const { outputFiles, metafile } = await build({
 for (const { path, text, contents } of outputFiles) {
   mkdirSync(dirname(path), { recursive: true });
   if (path.endsWith(".map")) {
-    writeFileSync(path.replace(/map$/, "lines"), linesOf(path, text));
+    writeFileSync(path.replace(/map$/, "lines"), lineTableOf(path, text));
     continue;
   }
   writeFileSync(path, contents);
+  // Stores a first V8 code cache for the bundle.
   keepCode(path, new Script(Buffer.from(contents).toString("latin1")));
 }
 writeFileSync(join(target, "licenses.txt"), licensesOf(Object.keys(metafile.inputs)));
 copyFileSync(join(root, "src/tooling/launcher/run-bundle.cjs"), join(target, "run-bundle.js"));
 writeFileSync(join(target, "package.json"), '{ "type": "commonjs" }\n');
+// The entry file of each program is a stub that runs its bundle.
 for (const name of programs) {
   const up = "../".repeat(name.split("/").length - 1);
   writeFileSync(join(target, `${name}.js`), `require("./${up}run-bundle.js").run(__filename);\n`);
@@ -112,7 +114,7 @@ function licensesOf(files) {
  * Returns the source file and line for each line of a bundle. `readLines` in run-bundle.cjs
  * describes the format.
  */
-function linesOf(path, text) {
+function lineTableOf(path, text) {
   const map = JSON.parse(text);
   const lineCount = map.mappings.split(";").length;
   const sources = map.sources.map((source) => relative(root, join(dirname(path), source)));

@@ -12,15 +12,15 @@ const { Script } = require("node:vm");
 const { isMainThread } = require("node:worker_threads");
 const { crc32 } = require("node:zlib");
 
-/** Runs the bundle of a program: if `started` is dist/main.js, runs dist/main.bundle.js. */
-exports.run = (started) => {
+/** Runs the bundle of a program: if `entryFile` is dist/main.js, runs dist/main.bundle.js. */
+exports.run = (entryFile) => {
   nameProcess();
-  const path = started.replace(/js$/, "bundle.js");
+  const path = entryFile.replace(/js$/, "bundle.js");
   const bundle = readFileSync(path);
   const cachedData = keptCode(path, bundle);
   // The bundle is ASCII, which V8 uses without a conversion.
   const script = new Script(bundle.latin1Slice(), { filename: path, cachedData });
-  nameSources(path);
+  mapStackTraces(path);
   const program = { exports: {} };
   const require = createRequire(path);
   // Original locations of the modules in a bundle: product modules are below dist/, others in their
@@ -80,7 +80,7 @@ function contentOf(path) {
 /**
  * Makes stack traces contain files and lines of the sources, which are read from the `.lines` file.
  */
-function nameSources(path) {
+function mapStackTraces(path) {
   const place = new RegExp(`${RegExp.escape(path)}:(\\d+):\\d+`);
   let lines;
   const sourceOf = (line) => {

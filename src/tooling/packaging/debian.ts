@@ -43,7 +43,10 @@ export function debianFileName({ manifest, arch }: DebianTarget): string {
   return `quidditch-master_${debianVersion(manifest.version)}_${architectures[arch] ?? arch}.deb`;
 }
 
-/** Adds the control files to `folder`, and builds the package `path` from it. */
+/**
+ * Adds the control files to `folder`, which already contains the files to install, and builds the
+ * package `path` from it.
+ */
 export function makeDebianPackage(path: string, folder: string, target: DebianTarget): void {
   const { root, manifest, seconds, isCompressed } = target;
   const units = readdirSync(join(folder, "usr/lib/systemd/system")).sort();

@@ -18,7 +18,7 @@ import {
 } from "./production-packages.js";
 import type { Manifest, StagedFile } from "./stage.js";
 import { type FlagHelp, flagHelps as daemonFlags } from "../../config/args.js";
-import { flagHelps as nodeFlags } from "../../devnode/options.js";
+import { flagHelps as devnodeFlags } from "../../devnode/options.js";
 
 const program = "usr/lib/quidditch-master";
 const documents = "usr/share/doc/quidditch-master";
@@ -33,12 +33,13 @@ export function installedFiles(
   const from = (path: string, source: string): StagedFile => ({ path, from: join(root, source) });
   const packages = productionPackages(root);
   const parts = [node, ...packages.map((part) => ({ part, folder: join(root, part.path) }))];
-  const own = ["dist", "proto"].flatMap((folder) => filesBelow(root, folder));
-  // The bundles contain the code of all packages except this native one and its dependencies.
-  const loaded = neededBy("node_modules/classic-level", packages);
+  const projectFiles = ["dist", "proto"].flatMap((folder) => filesBelow(root, folder));
+  // The programs in dist/ bundle all npm packages except this native one and its dependencies.
+  const unbundled = withDependencies("node_modules/classic-level", packages);
   return [
-    ...own
+    ...projectFiles
       .filter((path) => isListed(path, manifest.files))
+      // A V8 code cache is valid only for one architecture.
       .filter((path) => !path.endsWith(".cache") || path.endsWith(`.${arch}.cache`))
       .map((path) => ({
         ...from(`${program}/${path}`, path),
@@ -46,7 +47,7 @@ export function installedFiles(
       })),
     ...packages.flatMap(({ path }) =>
       runtimeFiles(join(root, path), arch)
-        .filter((file) => loaded.has(path) || /^package\.json$|\.proto$/.test(file))
+        .filter((file) => unbundled.has(path) || /^package\.json$|\.proto$/.test(file))
         .map((file) => from(`${program}/${path}/${file}`, `${path}/${file}`)),
     ),
     from(`${program}/package.json`, "package.json"),
@@ -70,8 +71,7 @@ export function installedFiles(
 
 const launchers = ["quidditch-master", "quidditch-admin", "quidditch-devnode"];
 
-/** Returns the directories of a package and of all its dependencies. */
-function neededBy(
+function withDependencies(
   path: string,
   packages: readonly ProductionPackage[],
   found: Set<string> = new Set(),
@@ -79,7 +79,7 @@ function neededBy(
   if (found.has(path)) return found;
   found.add(path);
   const needs = packages.find((one) => one.path === path)?.needs ?? [];
-  for (const need of needs) neededBy(need, packages, found);
+  for (const need of needs) withDependencies(need, packages, found);
   return found;
 }
 
@@ -108,7 +108,7 @@ function manualFiles(version: string): readonly StagedFile[] {
   const pages = {
     "quidditch-master": masterPage(version),
     "quidditch-admin": manualPage(version),
-    "quidditch-devnode": nodePage(version),
+    "quidditch-devnode": devnodePage(version),
   };
   return Object.entries(pages).map(([name, text]) => ({
     path: `usr/share/man/man1/${name}.1.gz`,
@@ -165,11 +165,11 @@ function masterPage(version: string): string {
   ]);
 }
 
-function nodePage(version: string): string {
+function devnodePage(version: string): string {
   return page(version, "quidditch-devnode", "reference data node of a Quidditch search cluster", [
     ...[".SH SYNOPSIS", ".B quidditch\\-devnode", "[flags]"],
     ".SH FLAGS",
-    ...nodeFlags.flatMap(([flags, text]) => entry(flags, `${capitalized(text)}.`)),
+    ...devnodeFlags.flatMap(([flags, text]) => entry(flags, `${capitalized(text)}.`)),
   ]);
 }
 

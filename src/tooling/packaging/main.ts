@@ -16,15 +16,15 @@ const usage = `usage: npm run package -- [--arch x64|arm64]... [--out DIR] [--un
 const root = fileURLToPath(new URL("../../../", import.meta.url));
 
 /**
- * Returns the time of the last commit in seconds since 1970. Without Git, returns the start of
- * 1980, the earliest time that ZIP supports.
+ * Returns the modification time for all packaged files: the time of the last commit, in seconds
+ * since 1970. Without Git, returns the start of 1980, the earliest time that ZIP supports.
  */
 function sourceSeconds(): number {
   const result = spawnSync("git", ["log", "-1", "--format=%ct"], { cwd: root, encoding: "utf8" });
   return result.status === 0 ? Number(result.stdout) : Date.UTC(1980, 0) / 1000;
 }
 
-async function makeFor(
+async function makePackages(
   arch: string,
   out: string,
   isCompressed: boolean,
@@ -75,7 +75,7 @@ async function main(): Promise<void> {
   mkdirSync(values.out, { recursive: true });
   for (const arch of values.arch) {
     try {
-      for (const path of await makeFor(arch, values.out, !values.uncompressed)) {
+      for (const path of await makePackages(arch, values.out, !values.uncompressed)) {
         say(`${path} (${Math.round(statSync(path).size / 1e6)} MB)`);
       }
     } catch (error) {

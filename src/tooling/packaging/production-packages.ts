@@ -31,7 +31,10 @@ interface LockEntry {
 
 type LockEntries = Readonly<Record<string, LockEntry>>;
 
-/** Omits Node.js, which has a separate npm package for each platform. */
+/**
+ * Omits the project itself (the empty path), development packages, and Node.js, which has a
+ * separate npm package for each platform (`os`).
+ */
 export function productionPackages(root: string): readonly ProductionPackage[] {
   const entries = lockEntries(root);
   return Object.entries(entries)
@@ -47,6 +50,7 @@ export function nodePackage(root: string, arch: string): ProductionPackage {
   return packageAt(path, entry, entries);
 }
 
+/** Lists the files of a package that are needed at run time on Linux with glibc and `arch`. */
 export function runtimeFiles(folder: string, arch: string, below = ""): readonly string[] {
   return readdirSync(join(folder, below), { withFileTypes: true })
     .sort((a, b) => (a.name < b.name ? -1 : 1))
@@ -64,7 +68,7 @@ export function runtimeFiles(folder: string, arch: string, below = ""): readonly
 const codeSuffixes: ReadonlySet<string> = new Set([
   ...[".js", ".cjs", ".mjs", ".json", ".node", ".proto"],
 ]);
-/** Folders that are not needed at run time. Nested dependencies are listed as separate packages. */
+/** Includes `node_modules`, because nested dependencies are listed as separate packages. */
 const unneededFolders: ReadonlySet<string> = new Set([
   ...["node_modules", "deps", "docs", ".github", ".husky"],
   ...["test", "tests", "bench", "benchmark", "benchmarks", "integration", "example", "examples"],
