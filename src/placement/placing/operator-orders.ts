@@ -239,7 +239,7 @@ function mandatoryRejection(
   const isMandatory = (code: DeciderCode): boolean =>
     // Old files on the node block only an empty primary, because a stale primary uses them.
     mandatoryRules.includes(code) || (kind === "emptyPrimary" && code === "stale_files");
-  return answers.find(({ decision }) => decision.verdict === "no" && isMandatory(decision.code))
+  return answers.find(({ decision }) => decision.verdict !== "yes" && isMandatory(decision.code))
     ?.decision;
 }
 

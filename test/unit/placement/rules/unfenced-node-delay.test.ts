@@ -1,7 +1,8 @@
 import { describe, expect, it } from "vitest";
+import { OperatorOrderChecker } from "../../../../src/placement/placing/operator-orders.js";
 import { decideUnfencedNodeDelay } from "../../../../src/placement/rules/throttle.js";
 import type { LeaderStats } from "../../../../src/placement/view/leader-stats.js";
-import { askNode, said } from "../../../support/placement/questions.js";
+import { askCopy, askNode, said } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/pictures.js";
 import { nodeOffline } from "../../../support/state/commands.js";
 import { TestCluster } from "../../../support/state/test-cluster.js";
@@ -21,6 +22,22 @@ describe("held_back", () => {
     const order = "n1 may still carry out an order of the previous leader";
     const expected = nodeId === "n1" && nowMs < 50 ? `throttle held_back: ${order} @50` : "yes";
     expect(said(decideUnfencedNodeDelay(askNode(cluster, nodeId, { leaderStats })))).toBe(expected);
+  });
+
+  it.each(["stalePrimary", "emptyPrimary"] as const)("delays an operator's order %s", (kind) => {
+    const cluster = TestCluster.withNodes(2);
+    cluster.startedIndex("logs", 0);
+    cluster.ok(nodeOffline("n1"));
+    const resultAt = (nowMs: number): ReturnType<OperatorOrderChecker["judge"]> => {
+      const stats = { nowMs, unfencedUntilMs: (): number => 50 };
+      const { view, leaderStats } = askCopy(cluster, { leaderStats: stats });
+      const target = { indexName: "logs", shard: 0, nodeId: "n2" };
+      const order = { ...target, kind, acceptDataLoss: true, replacesActive: false };
+      return new OperatorOrderChecker(view, leaderStats, () => "new").judge(order);
+    };
+    expect(resultAt(49).assignment).toBeUndefined();
+    expect(resultAt(49).text).toBe("n2 may still carry out an order of the previous leader");
+    expect(resultAt(50).assignment).toMatchObject({ action: kind, nodeId: "n2" });
   });
 
   it("asks about the place of this very copy", () => {
