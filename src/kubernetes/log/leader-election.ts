@@ -239,8 +239,7 @@ export class Lease {
   }
 
   /**
-   * Transfers the Lease to `successor`, or releases it if the name is empty. The previous holder
-   * notices at its next renewal.
+   * Transfers the Lease to `successor`. The previous holder notices at its next renewal.
    *
    * @throws MasterError `no_leader`.
    */
@@ -253,7 +252,12 @@ export class Lease {
   async resign(): Promise<void> {
     const wasMine = this.isMine;
     this.stop();
-    if (wasMine) await this.give("");
+    if (!wasMine) return;
+    do {
+      await this.read();
+      // Another master may have transferred the Lease since the last renewal.
+      if (this.#spec.holderIdentity !== this.#options.identity) return;
+    } while (!(await this.#write({ ...this.#spec, holderIdentity: "" })));
   }
 
   stop(): void {

@@ -1,0 +1,35 @@
+/** A master that stops releases the Lease only if it still holds it. */
+import { expect, it } from "vitest";
+import { createRandom } from "../../../../src/base/random.js";
+import { Lease } from "../../../../src/kubernetes/log/leader-election.js";
+import { VirtualTime } from "../../../support/devnode/virtual-time.js";
+import { ModelClient } from "../../../support/kubernetes/model-client.js";
+import { ModelServer } from "../../../support/kubernetes/model-server.js";
+
+const times = { durationMs: 15_000, renewMs: 10_000, retryMs: 2_000 };
+
+it.each([
+  { successor: undefined, isHeld: false },
+  { successor: "m2", isHeld: true },
+])("after a transfer to $successor, a resignation leaves a holder: $isHeld", async (row) => {
+  const clock = new VirtualTime();
+  const server = new ModelServer(() => clock.wallMs());
+  const leaseOf = (identity: string): Lease => {
+    const kube = new ModelClient({ server, clock, random: createRandom(1) });
+    const callbacks = { onLook: (): void => undefined, onFatal: (): void => expect.unreachable() };
+    const deps = { kube, clock, position: (): number => 0, mayHold: (): boolean => true };
+    const options = { namespace: "default", name: "leader", identity, times };
+    return new Lease({ ...deps, ...callbacks }, options);
+  };
+  const settle = async (call: Promise<void>): Promise<void> => {
+    await Promise.all([call, clock.passUntil(() => false, 100)]);
+  };
+  const [holder, other] = [leaseOf("m1"), leaseOf("m2")];
+  holder.start();
+  expect(await clock.passUntil(() => holder.isMine, 100)).toBe(true);
+  if (row.successor !== undefined) await settle(other.give(row.successor));
+  expect(holder.isMine).toBe(true);
+  await settle(holder.resign());
+  await settle(other.read());
+  expect(other.isHeld).toBe(row.isHeld);
+});
