@@ -169,9 +169,9 @@ function withLostRange(problem: LogProblem, segments: readonly InspectedSegment[
   const base = before?.lastLogIndex ?? segment.startLogIndex;
   const later = segments.slice(order + 1).flatMap(({ batches }) => batches);
   const following = [...segment.batches.filter(({ offset }) => offset > problem.offset), ...later];
-  const next = firstEntry(following) ?? segments[order + 1]?.startLogIndex;
+  const next = firstEntry(following);
   if (base === undefined) return problem;
-  const last = next === undefined ? undefined : next - 1;
+  const last = next === undefined ? segments[order + 1]?.startLogIndex : next - 1;
   if (last !== undefined && last <= base) return problem;
   return { ...problem, firstLogIndex: base + 1, lastLogIndex: last };
 }

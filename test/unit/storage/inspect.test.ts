@@ -142,6 +142,24 @@ describe("inspecting a log", () => {
     expect(finding).toMatchObject({ file: path, firstLogIndex: 4, lastLogIndex: 6 });
   });
 
+  it("names the lost positions up to the start of the next segment if no entry follows", () => {
+    const { segments } = inspected(writtenDisk());
+    const ends = segments.slice(0, -1).flatMap(({ file, batches }, order) => {
+      const last = batches.at(-1);
+      return last?.entries === undefined ? [] : [{ file, order, ...last }];
+    });
+    expect(ends.length).toBeGreaterThan(0);
+    for (const { file, order, offset, lastLogIndex } of ends) {
+      const disk = writtenDisk();
+      disk.damage(file, (bytes) => bytes.fill(7, offset + 20, offset + 30));
+      for (const later of segments.slice(order + 1)) {
+        disk.damage(later.file, (bytes) => bytes.fill(0, sector));
+      }
+      const finding = inspected(disk).findings.find((one) => one.file === file);
+      expect(finding).toMatchObject({ offset, lastLogIndex });
+    }
+  });
+
   it("finds the damage in several segments, not only the first", () => {
     const disk = writtenDisk();
     for (const order of [0, 2]) {
