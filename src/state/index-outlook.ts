@@ -258,7 +258,8 @@ function eligibleNodes(
 ): { readonly nodes: readonly NodeRecord[]; readonly why: string } {
   const { filters, awarenessAttributes } = allocationSettings(state.settings);
   const own = indexAllocationSettings(ofIndex);
-  const tier = own.tiers.find((one) => dataNodes.some((node) => tierOf(node) === one));
+  const [nodeOfTier] = nodesOfIndexTier(state, { settings: ofIndex }).nodes;
+  const tier = nodeOfTier && tierOf(nodeOfTier);
   const objections = new Set<string>();
   const nodes = dataNodes.filter((node) => {
     const missing = awarenessAttributes.find((label) => labelOf(node, label) === undefined);

@@ -7,6 +7,7 @@ import { createRandom, type Random } from "../../../src/base/random.js";
 import {
   hasEligibleNode,
   newIndexWarnings,
+  replicaWarnings,
   requireNodeWithoutOldFiles,
 } from "../../../src/state/index-outlook.js";
 import { hasCapability, type ClusterState, type Tombstone } from "../../../src/state/model.js";
@@ -113,6 +114,8 @@ it.each([
   cluster.nodes.set("n2", { ...assertDefined(cluster.nodes.get("n2"), "the node"), dangling });
   const settings = indexSettings(tiers);
   expect(hasEligibleNode(cluster.state, { name: "metrics", settings })).toBe(true);
+  const replicated = { name: "metrics", settings: { ...settings, numberOfReplicas: 1 } };
+  expect(replicaWarnings(cluster.state, replicated).join()).toContain("[n1] has tier [warm]");
   expect(() => {
     requireNodeWithoutOldFiles(cluster.state, { name: "logs", settings });
   }).toThrow("because [n2] held shards");
