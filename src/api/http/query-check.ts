@@ -240,7 +240,8 @@ class QueryCheck {
 }
 
 function subqueriesOf(name: string, body: JsonObject): readonly JsonObject[] {
-  const keys = name === "bool" ? ["must", "filter", "should", "must_not"] : subqueryKeys[name];
+  const keys =
+    name === "bool" ? ["must", "filter", "should", "must_not", "mustNot"] : subqueryKeys[name];
   return (keys ?? []).flatMap((key) => [body[key] ?? []].flat() as JsonObject[]);
 }
 
