@@ -112,7 +112,7 @@ export class NodeRoster {
       if (!isRelocationTarget(copy)) continue;
       const targetRemains = after?.copies.some((other) => other.allocationId === copy.allocationId);
       if (targetRemains === true) continue;
-      this.#deps.trackers.get(copy.nodeId)?.refusals.set(shardKey(indexName, shard), untilMs);
+      this.#deps.trackers.get(copy.nodeId)?.refuseUntil(shardKey(indexName, shard), untilMs);
     }
   }
 

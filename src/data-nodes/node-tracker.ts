@@ -317,7 +317,12 @@ export class NodeTracker {
     this.#failures.set(key, { times, atMs: nowMs });
     if (times === 1) return;
     const waitMs = Math.min(limits.brokenRetryMs * 2 ** (times - 2), limits.refusalMs);
-    this.refusals.set(key, nowMs + waitMs);
+    this.refuseUntil(key, nowMs + waitMs);
+  }
+
+  /** Keeps a shard off this node until `untilMs`, unless an earlier refusal lasts longer. */
+  refuseUntil(key: string, untilMs: number): void {
+    this.refusals.set(key, Math.max(untilMs, this.refusals.get(key) ?? untilMs));
   }
 
   /** Marks a shard as recovering, so that the leader requests the next report within `delayMs`. */

@@ -177,7 +177,7 @@ export class OrderSender {
           { event: "order-refused", order: order.kind, detail: outcome.detail, ...shard },
           "data node rejected an order",
         );
-        tracker.refusals.set(key, outcome.lasting ? Infinity : nowMs + limits.refusalMs);
+        tracker.refuseUntil(key, outcome.lasting ? Infinity : nowMs + limits.refusalMs);
         if (order.kind === "create") this.#fail(order, outcome.detail);
         return;
       case "fenced":
@@ -211,7 +211,7 @@ export class OrderSender {
         { event: "order-given-up", nodeId: tracker.nodeId, index, shard, tries, detail },
         "data node did not create a copy",
       );
-      tracker.refusals.set(key, clock.monotonicMs() + limits.refusalMs);
+      tracker.refuseUntil(key, clock.monotonicMs() + limits.refusalMs);
       this.#fail(order, detail);
     }
     // A report shows whether the node has the shard after all.
