@@ -177,7 +177,7 @@ export interface ServerDeps {
   /** Present only on Kubernetes, where all masters share one log. */
   readonly logAdmin?: LogAdmin | undefined;
   /** Called when a data node tries to register, even if there is no leader. */
-  readonly onArrival?: (node: NodeRegister) => void;
+  readonly onRegistration?: (node: NodeRegister) => void;
   readonly backups?: BackupAdmin;
   readonly moveAdmin?: MoveAdmin;
 }

@@ -123,7 +123,7 @@ export const clusterCommands: readonly Command[] = [
       "automatically.",
     ],
     read: (line) => ({ path: line.operand(0), acceptDataLoss: line.has("accept-data-loss") }),
-    run: async (options, context) => (await import("./revive.js")).reviveHere(options, context),
+    run: async (options, context) => (await import("./revive.js")).runRevive(options, context),
   }),
   online({
     group: "cluster",

@@ -41,7 +41,7 @@ interface ReviveOptions {
   readonly acceptDataLoss: boolean;
 }
 
-export function reviveHere(
+export function runRevive(
   options: ReviveOptions,
   { clock, terminal, isConfirmed }: RunContext,
 ): Promise<ExitCode> {

@@ -41,11 +41,11 @@ export function openKubernetesMember(config: MasterConfig, deps: ModeDeps): Open
       kubernetesFigures: () => member.status(),
     },
     // Startup does not wait for the Kubernetes API, because probes check readiness over HTTP.
-    takePart: (listening) => ({
+    joinCluster: (listening) => ({
       ready: Promise.resolve(),
       joined: listening.then(() => member.join()),
     }),
-    endCare: () => undefined,
+    stopBackgroundTasks: () => undefined,
   };
 }
 

@@ -262,11 +262,11 @@ export interface OpenedMember {
    * Joins the cluster once `listening` resolves, which means that the servers accept connections.
    * Called once.
    */
-  readonly takePart: (listening: Promise<unknown>) => JoinProgress;
+  readonly joinCluster: (listening: Promise<unknown>) => JoinProgress;
   /**
    * Stops the background tasks of the member. Called at shutdown, before the leadership transfer.
    */
-  readonly endCare: () => void;
+  readonly stopBackgroundTasks: () => void;
 }
 
 export interface JoinProgress {
@@ -281,7 +281,7 @@ export interface ModeDeps {
   readonly soon: (callback: () => void) => void;
   readonly advertiseHost: string;
   /** Compares a restored state with the shard copies on the data nodes, and corrects the state. */
-  readonly takeStock: OpenDeps["compareWithDataNodes"];
+  readonly compareWithDataNodes: OpenDeps["compareWithDataNodes"];
   /** Called if the member cannot continue. The callback must end the process. */
   readonly onFatal: (error: unknown) => void;
   /** Called when this master stops serving clients, shortly before `onFatal`. */

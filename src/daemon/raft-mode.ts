@@ -29,7 +29,7 @@ export interface RaftModeDeps extends ModeDeps {
    * Called if other masters invite this one to form a cluster, because their `peers` list it. The
    * callback must close the member and open it again with `founders` as its peers.
    */
-  readonly onCalled: (founders: readonly string[]) => void;
+  readonly onInvited: (founders: readonly string[]) => void;
   readonly tls: DaemonTls;
 }
 
@@ -54,13 +54,13 @@ export async function openRaftMember(
     moveAdmin: move,
     electionTimeoutMs: running.config.raft.electionTimeoutMs,
     figures: { memberStatus: status, raftStatus: status },
-    takePart: (listening) => {
+    joinCluster: (listening) => {
       const joining = joinCluster(member, listening);
       watchdog = startWalWatchdog(member, running, deps);
       move.start();
       return joining;
     },
-    endCare: () => {
+    stopBackgroundTasks: () => {
       watchdog?.close();
       move.close();
     },
@@ -93,7 +93,7 @@ function startWalWatchdog(
 }
 
 function openDeps(deps: RaftModeDeps): OpenDeps {
-  const { log, random, soon, onFatal, onUnserving, onCalled, onWriteStage, tls, takeStock } = deps;
+  const { log, random, soon, onFatal, onUnserving, onInvited, onWriteStage, tls, compareWithDataNodes } = deps;
   return {
     disk: createDisk(),
     clock: systemClock,
@@ -107,9 +107,9 @@ function openDeps(deps: RaftModeDeps): OpenDeps {
     security: tls.of("raft"),
     onFatal,
     onQuarantine: onUnserving,
-    onCalled,
+    onInvited,
     onWriteStage,
-    ...(takeStock && { compareWithDataNodes: takeStock }),
+    ...(compareWithDataNodes && { compareWithDataNodes }),
   };
 }
 

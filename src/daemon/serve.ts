@@ -181,7 +181,7 @@ async function run(
       .then(() => run(founders, started, deps))
       .catch(fail);
   };
-  const daemon = await startDaemon(running, log, { mode, tls, audit, peers, onCalled: onInvited });
+  const daemon = await startDaemon(running, log, { mode, tls, audit, peers, onInvited });
   started.daemon = daemon;
   await daemon.ready;
   await notifier.ready();
@@ -229,7 +229,7 @@ interface Daemon extends JoinProgress {
 async function startDaemon(
   running: RunningConfig,
   log: ProcessLogger,
-  options: Pick<RaftModeDeps, "onCalled" | "peers" | "tls"> & {
+  options: Pick<RaftModeDeps, "onInvited" | "peers" | "tls"> & {
     readonly mode: Mode;
     readonly audit: AuditLog | undefined;
   },
@@ -251,7 +251,7 @@ async function startDaemon(
       servers.http?.setStopping();
     },
     onWriteStage: metrics.writeStage,
-    takeStock: (cluster, leader, waiting) =>
+    compareWithDataNodes: (cluster, leader, waiting) =>
       reconcileRestoredCluster(cluster, leader, waiting, {
         ...{ clock, log, arrivals },
         dialDataNode: (address, name) => createDataNodeClient(address, options.tls.toNode(name)),
@@ -293,7 +293,7 @@ async function startDaemon(
   // Not awaited yet, so that another thread can read the replicated log from disk while the main
   // thread creates the HTTP routes.
   const listening = http.bind();
-  const joining = opened.takePart(listening);
+  const joining = opened.joinCluster(listening);
   await listening;
   grpc.setServing(true);
   deps.monitor.start();
@@ -369,7 +369,7 @@ function depsOfServers(
     upgradeAdmin: member.upgrade,
     logAdmin: member.log,
     backups: member.backups,
-    onArrival: (node) => {
+    onRegistration: (node) => {
       arrivals.note(node);
     },
     moveAdmin,
@@ -425,14 +425,14 @@ function startController(
 }
 
 /**
- * Stops background tasks (`endCare`), transfers the leadership (`handOver`), rejects new calls,
+ * Stops background tasks (`stopBackgroundTasks`), transfers the leadership (`handOver`), rejects new calls,
  * finishes running ones, and writes remaining data.
  */
 async function stopDaemon(daemon: Daemon): Promise<void> {
   const { opened, grpc, http, controller, kubectl, monitor } = daemon;
   const { member } = opened;
   monitor.close();
-  opened.endCare();
+  opened.stopBackgroundTasks();
   http.setStopping();
   grpc.setServing(false);
   await member.handOver(handOverWaitMs);

@@ -50,7 +50,7 @@ export interface LeaderQueries {
    * Copies that the node reports of the shard with this `shardKey`, or undefined while the node
    * does not respond.
    */
-  shownShards(nodeId: string, key: string): readonly NodeReportedCopy[] | undefined;
+  reportedCopies(nodeId: string, key: string): readonly NodeReportedCopy[] | undefined;
   /** Number of data nodes by software version. */
   versionCounts(): ReadonlyMap<string, number>;
 }
@@ -99,7 +99,7 @@ export function createController(options: ControllerOptions, deps: ControllerDep
       moves: () => current()?.moves,
       nodeFigures: (nodeId) => current()?.nodeFigures(nodeId),
       recoveredBytes: (nodeId, copy) => current()?.recoveredBytes(nodeId, copy),
-      shownShards: (nodeId, key) => current()?.shownShards(nodeId, key),
+      reportedCopies: (nodeId, key) => current()?.reportedCopies(nodeId, key),
       versionCounts: () => current()?.versionCounts() ?? new Map<string, number>(),
     }),
     stats: () => ({ epoch: current()?.epoch ?? 0, session: current()?.stats() }),

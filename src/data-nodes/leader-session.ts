@@ -176,7 +176,7 @@ export class LeaderSession {
     return copy?.phase === "initializing" ? copy.sizeBytes : undefined;
   }
 
-  shownShards(nodeId: string, key: string): readonly NodeReportedCopy[] | undefined {
+  reportedCopies(nodeId: string, key: string): readonly NodeReportedCopy[] | undefined {
     const tracker = this.#session.trackers.get(nodeId);
     return tracker?.liveness.reachable === true ? tracker.held?.of(key) : undefined;
   }

@@ -128,7 +128,7 @@ export class OrderDriver {
     const keys = marks.take(countMax, () => tracker.keys(view));
     for (const key of keys) this.#checkShard(tracker, key, { context, cleaned });
     if (marks.hasDue) return keys.length;
-    const hasCheckedAll = marks.takeWhole();
+    const hasCheckedAll = marks.takeFullCheckEnded();
     const reviewedCount = this.#review(tracker, context, countMax - keys.length);
     // Deletions are not recorded until a node with `fencing` has accepted this leader's epoch,
     // because a late order of an earlier leader could recreate a shard.

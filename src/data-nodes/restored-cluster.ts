@@ -58,7 +58,7 @@ export type ReportsByNode = ReadonlyMap<string, readonly ReportedShard[]>;
  * The state with which the cluster continues, the number of shards that differ from the old state,
  * and the number of shards for which an operator must choose a copy.
  */
-export interface SettledState {
+export interface CorrectedState {
   readonly cluster: ClusterState;
   readonly changedCount: number;
   readonly undecidedCount: number;
@@ -79,7 +79,7 @@ export function* reconcileRestoredState(
   cluster: ClusterState,
   reports: ReportsByNode,
   { nowMs, isComplete }: { readonly nowMs: number; readonly isComplete: boolean },
-): Generator<number, SettledState> {
+): Generator<number, CorrectedState> {
   // A node that is not in the state is assumed to have `peer_recovery`. If it does not, its shards
   // have no allocation IDs and are skipped below.
   const hasPeerRecovery = (nodeId: string): boolean => {

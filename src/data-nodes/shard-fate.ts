@@ -74,7 +74,7 @@ export function shardDispositionOf(context: NodeContext, entry: ReportedShard): 
     );
     if (copy !== undefined && !predatesOrder(context, entry, { shard, copy }))
       return { kind: "copy", copy };
-    if (mayBeForeign(node, entry)) return { kind: "dangling" };
+    if (mayBeDangling(node, entry)) return { kind: "dangling" };
     if (isFormerPrimary(context, entry, shard)) return { kind: "keep" };
     const old = shard.superseded.find(
       (candidate) =>
@@ -86,7 +86,7 @@ export function shardDispositionOf(context: NodeContext, entry: ReportedShard): 
       return supersededFate(context, { index, shard }, cancelled);
     }
   }
-  if (mayBeForeign(node, entry)) return { kind: "dangling" };
+  if (mayBeDangling(node, entry)) return { kind: "dangling" };
   const deletion = context
     .tombstonesOf(entry.indexName)
     .find(
@@ -137,7 +137,7 @@ function predatesOrder(
   { shard, copy }: { readonly shard: ShardRecord; readonly copy: ShardCopy },
 ): boolean {
   if (entry.allocationId !== "" || shard.inSync.includes(copy.allocationId)) return false;
-  if (mayBeForeign(context.node, entry)) return true;
+  if (mayBeDangling(context.node, entry)) return true;
   return copy.state === "INITIALIZING" && !context.maybeOrdered(copy.allocationId);
 }
 
@@ -145,7 +145,7 @@ function predatesOrder(
  * Returns true if a shard without an index UUID may be dangling: it is in the node's list of
  * dangling shards, or that list is full and so may omit it.
  */
-export function mayBeForeign({ dangling }: NodeRecord, entry: ReportedShard): boolean {
+export function mayBeDangling({ dangling }: NodeRecord, entry: ReportedShard): boolean {
   if (entry.indexUuid !== "") return false;
   if (isFull(dangling)) return true;
   return dangling.some(

@@ -87,7 +87,7 @@ export class ShardMarks {
   }
 
   /** Returns true once after {@link markAll}, when all shards have been checked. */
-  takeWhole(): boolean {
+  takeFullCheckEnded(): boolean {
     const isFinished = this.#isFullCheckRunning && !this.hasDue;
     if (isFinished) this.#isFullCheckRunning = false;
     return isFinished;

@@ -34,7 +34,7 @@ import {
   shardDispositionOf,
   fits,
   isNameListed,
-  mayBeForeign,
+  mayBeDangling,
   type NodeContext,
 } from "./shard-fate.js";
 
@@ -216,7 +216,7 @@ function hasConflictingFiles(
   if (hasCapability(node, "peer_recovery")) return false;
   const entries = held.of(shardKey(index.name, shard.number));
   const wasTried = !shard.everStarted && shard.superseded.some((old) => old.nodeId === node.nodeId);
-  return entries.some((entry) => !wasTried || mayBeForeign(node, entry));
+  return entries.some((entry) => !wasTried || mayBeDangling(node, entry));
 }
 
 function createIfPossible(

@@ -12,13 +12,13 @@ const checks: Readonly<Record<string, (value: unknown, name: string) => unknown>
   _routing: nonDefaultFlags({ required: false }),
   _size: (value) => value,
   _source: sourceOf,
-  date_detection: flagIn,
+  date_detection: parseFlagSetting,
   derived: objectOf,
   dynamic: (value) => dynamicOf(value, "dynamic"),
   dynamic_date_formats: dateFormatsOf,
   dynamic_templates: dynamicTemplatesOf,
-  enabled: flagIn,
-  numeric_detection: flagIn,
+  enabled: parseFlagSetting,
+  numeric_detection: parseFlagSetting,
 };
 
 /**
@@ -26,7 +26,7 @@ const checks: Readonly<Record<string, (value: unknown, name: string) => unknown>
  *
  * @throws MasterError for an invalid parameter
  */
-export function checkedDocument(given: JsonObject): JsonObject {
+export function checkedRootParameters(given: JsonObject): JsonObject {
   const unknown = Object.entries(given).filter(([name]) => {
     return name !== "properties" && !Object.hasOwn(checks, name);
   });
@@ -60,11 +60,11 @@ export function dynamicOf(value: unknown, name: string): string {
   const text = String(value);
   return ["strict", "strict_allow_templates"].includes(text)
     ? text
-    : String(flagIn(value, `${name}.dynamic`));
+    : String(parseFlagSetting(value, `${name}.dynamic`));
 }
 
 /** Parses a boolean parameter, whose path `name` appears in the error. @throws MasterError */
-export function flagIn(value: unknown, name: string): boolean {
+export function parseFlagSetting(value: unknown, name: string): boolean {
   try {
     return booleanOf(value);
   } catch (thrown) {

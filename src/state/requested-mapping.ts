@@ -6,7 +6,7 @@
 import { canonicalJson, isJsonObject, type JsonObject } from "../base/canonical-json.js";
 import { MasterError } from "../base/errors.js";
 import { checkedField, isFieldType, mappingError, textOf, unsupported } from "./field-types.js";
-import { checkedDocument, dynamicOf, flagIn } from "./document-parameters.js";
+import { checkedRootParameters, dynamicOf, parseFlagSetting } from "./document-parameters.js";
 import { limits } from "./limits.js";
 import {
   isGroup,
@@ -30,7 +30,7 @@ export function parseMapping(given: unknown): string {
     const max = String(limits.mappingDepthMax);
     throw mappingError(`mappings nest too deep; use at most ${max} levels`);
   }
-  const text = mappingText({ ...checkedDocument(given), ...checkedGroup(given, true) });
+  const text = mappingText({ ...checkedRootParameters(given), ...checkedGroup(given, true) });
   if (text === undefined) throw mappingError("a field name has too many dots");
   return text;
 }
@@ -143,7 +143,7 @@ function checkedObject(name: string, type: string, given: JsonObject): JsonObjec
   const normalized = Object.entries(given).flatMap(([key, value]): [string, unknown][] => {
     if (key === "dynamic") return [[key, dynamicOf(value, name)]];
     if (!objectParameters.includes(key)) return [];
-    const flag = flagIn(value, `${name}.${key}`);
+    const flag = parseFlagSetting(value, `${name}.${key}`);
     if (key === "enabled") return flag ? [] : [[key, flag]];
     return flag && type === "nested" ? [[key, flag]] : [];
   });

@@ -92,7 +92,7 @@ export function checkSetting(
  * Returns false if neither the masters nor OpenSearch have a setting with this name. Returns true
  * for an invalid value or a likely misspelling, because {@link checkSetting} explains those.
  */
-export function isKnownSetting(scope: SettingScope, name: string, value: string | null): boolean {
+export function isAcceptedSetting(scope: SettingScope, name: string, value: string | null): boolean {
   const checked = checkSetting(scope, name, value);
   if (typeof checked === "string" || checked.row !== undefined || checked.hasEffect) return true;
   return scope === "cluster" ? isClusterName(name) : isIndexName(name);
@@ -111,7 +111,7 @@ function checkValue(row: OwnedSetting, given: string | null): CheckedSetting | s
   if (value !== null && form.parse(value) === undefined) {
     return `setting [${key}] does not take [${value}]; use ${form.allowed}`;
   }
-  return { key, value, row, hasEffect: row.isForNodes !== true };
+  return { key, value, row, hasEffect: row.isStoredOnly !== true };
 }
 
 function nameProblem(scope: SettingScope, key: string): string | undefined {

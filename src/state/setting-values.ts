@@ -194,7 +194,7 @@ export function indexSettingsOf(given: unknown, where: string): FlatSettings {
 }
 
 /** Converts to the form for requests about index settings, in which an empty text means null. */
-export function customOf(flat: FlatSettings): Record<string, string> {
+export function withEmptyForNull(flat: FlatSettings): Record<string, string> {
   return Object.fromEntries([...flat].map(([name, value]) => [name, value ?? ""]));
 }
 

@@ -28,7 +28,7 @@ export interface OwnedSetting<T = unknown> {
   /** The setting cannot change after the creation of an index. */
   readonly isFixed?: true;
   /** The masters only store the setting and send it to data nodes. */
-  readonly isForNodes?: true;
+  readonly isStoredOnly?: true;
   /** Warning for clients that set this setting, instead of the general "has no effect here". */
   readonly warning?: string;
 }
@@ -287,7 +287,7 @@ export const indexSettings: SettingsTable<{
   ),
   readBlock: {
     ...row("index.blocks.read", switchForm, false, "stored only: masters do not block searches"),
-    isForNodes: true,
+    isStoredOnly: true,
     warning: "does not block searches: masters only store it",
   },
   metadataBlock: {
@@ -297,7 +297,7 @@ export const indexSettings: SettingsTable<{
       false,
       "stored only: use roles to protect settings and mappings",
     ),
-    isForNodes: true,
+    isStoredOnly: true,
     warning: "does not protect settings and mappings: give callers roles that cannot change them",
   },
   totalPrimariesPerNode: {
@@ -307,7 +307,7 @@ export const indexSettings: SettingsTable<{
       -1,
       "stored only: `total_shards_per_node` limits the copies for each node",
     ),
-    isForNodes: true,
+    isStoredOnly: true,
     warning: `does not limit allocation: use ${indexAllocation}.total_shards_per_node`,
   },
   existingShardsAllocator: {
@@ -317,7 +317,7 @@ export const indexSettings: SettingsTable<{
       "gateway_allocator",
       "stored only: there is one allocator",
     ),
-    isForNodes: true,
+    isStoredOnly: true,
     warning: "does not change allocation: there is one allocator",
   },
   delayedTimeout: row(
@@ -365,7 +365,7 @@ export const indexFields: SettingsTable<{
       "",
       "time until searches find a new document",
     ),
-    isForNodes: true,
+    isStoredOnly: true,
   },
   compressionCodec: {
     ...row(
@@ -374,7 +374,7 @@ export const indexFields: SettingsTable<{
       "",
       "compression of documents",
     ),
-    isForNodes: true,
+    isStoredOnly: true,
   },
   compressionLevel: {
     ...row(
@@ -383,7 +383,7 @@ export const indexFields: SettingsTable<{
       0,
       "compression level, if the codec has levels",
     ),
-    isForNodes: true,
+    isStoredOnly: true,
   },
 };
 

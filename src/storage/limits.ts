@@ -71,7 +71,7 @@ export const stateBatchOperationsCountMax = 2000;
 export const stateOperationsPerTurnCount = 500;
 
 /** Number of key-value pairs in each page that is read from the state store. */
-export const stateLoadPageCount = 2000;
+export const statePagePairsCount = 2000;
 
 /** A larger state store is read in a separate thread. */
 export const largeStateBytes: number = 8 * 1024 * 1024;

@@ -6,7 +6,7 @@
 import { assert, assertDefined } from "../base/assert.js";
 import { checksum } from "./bytes.js";
 import type { KeyValuePair, KeyValueStore } from "./key-value.js";
-import { stateLoadPageCount } from "./limits.js";
+import { statePagePairsCount } from "./limits.js";
 
 export interface AppliedState {
   readonly logIndex: number;
@@ -74,7 +74,7 @@ export class ItemReading implements ItemPass {
     assert(!this.#isComplete, "an item scan runs once");
     assert(this.#count === 0, "a scan begins with the first item");
     try {
-      for await (const page of this.#store.pages(stateLoadPageCount)) yield this.#decodePage(page);
+      for await (const page of this.#store.pages(statePagePairsCount)) yield this.#decodePage(page);
       this.#end();
     } catch (error) {
       this.failure = error;

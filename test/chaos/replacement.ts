@@ -21,8 +21,8 @@ export async function replace(old: Member, context: FaultContext): Promise<strin
   const place = cluster.sparePlace();
   if (place === undefined) return undefined;
   const newcomer = cluster.join(place);
-  const goesOn = (tookMs: number): boolean => tookMs < replaceWithinMs && !over.aborted;
-  const why = await askUntilListed({ old, newcomer, cluster, goesOn });
+  const shouldContinue = (tookMs: number): boolean => tookMs < replaceWithinMs && !over.aborted;
+  const why = await askUntilListed({ old, newcomer, cluster, shouldContinue });
   if (why === undefined) return finish(old, newcomer, context);
   // An answer that was lost may still have been a yes.
   await settleUnanswered();
@@ -52,11 +52,11 @@ export async function replaceWiped(
   const ended = `${old.nodeId} with a wiped disk ends for good`;
   await eventually(ended, () => (wiped.gone ? true : undefined), healWithinMs);
   if (cluster.hasLog(wiped)) cluster.addFinding(`${old.nodeId} took part after its disk was wiped`);
-  const goesOn = (tookMs: number): boolean => {
+  const shouldContinue = (tookMs: number): boolean => {
     calm.wanted = tookMs > calmAfterMs;
     return tookMs < healWithinMs;
   };
-  const why = await askUntilListed({ old: wiped, newcomer, cluster, goesOn });
+  const why = await askUntilListed({ old: wiped, newcomer, cluster, shouldContinue });
   calm.wanted = false;
   if (why !== undefined) throw new Error(`${old.nodeId}, wiped, was never replaced: ${why}`);
   return finish(wiped, newcomer, context);
@@ -67,12 +67,12 @@ async function askUntilListed(replacement: {
   readonly old: Member;
   readonly newcomer: Member;
   readonly cluster: ChaosCluster;
-  readonly goesOn: (tookMs: number) => boolean;
+  readonly shouldContinue: (tookMs: number) => boolean;
 }): Promise<string | undefined> {
-  const { old, newcomer, cluster, goesOn } = replacement;
+  const { old, newcomer, cluster, shouldContinue } = replacement;
   const startMs = performance.now();
   let why = "the members could not be listed";
-  while (goesOn(performance.now() - startMs)) {
+  while (shouldContinue(performance.now() - startMs)) {
     const members = await listed(cluster);
     if (members?.some((member) => member.node_id === newcomer.nodeId) === true) return undefined;
     const record = members?.find((member) => member.node_id === old.nodeId);

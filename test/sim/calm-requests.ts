@@ -26,7 +26,7 @@ export class CalmRequests {
   }
 
   /** What was served so far no longer counts. */
-  beginAnew(): void {
+  startOver(): void {
     this.#asked.clear();
   }
 

@@ -337,7 +337,7 @@ class Simulation {
     const all = (): SimMaster[] => this.#masters.filter((one) => this.#isIn(one));
     await this.#until("everybody finds a leader", () => this.#leader(all()) !== undefined);
     await this.#isolateLeader();
-    this.#calmRequests.beginAnew();
+    this.#calmRequests.startOver();
     this.#clients.keepWatching(placesOf(all()));
     await this.#until("every member serves", () => this.#serve(all()));
     await this.#until("the members are settled", () => this.#isSettled());

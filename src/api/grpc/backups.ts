@@ -37,7 +37,7 @@ export function readBackup(deps: ServerDeps, gate: Gate): (call: BackupCall) => 
   return (call) => {
     const startedMs = deps.clock.monotonicMs();
     const context = contextOf(call, deps);
-    gate.watchOver?.(call, context);
+    gate.endOnTokenExpiry?.(call, context);
     const done = (status: number): void => {
       const seconds = (deps.clock.monotonicMs() - startedMs) / 1000;
       deps.metrics.grpcCall({ method, status: statusName(status), seconds });

@@ -101,9 +101,9 @@ export type Methods = Readonly<Record<string, Handler<never, unknown>>>;
 /** State of the server that all calls share, and that decides if and when they may proceed. */
 export interface Gate {
   stopping: boolean;
-  readonly largeAnswers: Pick<LargeAnswers, "turnOf">;
+  readonly largeAnswers: Pick<LargeAnswers, "waitToSend">;
   /** Ends a streaming call if the client's token becomes invalid: see {@link tokenExpiryGuard}. */
-  readonly watchOver?: TokenGuard;
+  readonly endOnTokenExpiry?: TokenGuard;
 }
 
 /** `NativeServer` (net/grpc/server.ts) sets `metadataBytes` without decoding the metadata. */
@@ -351,7 +351,7 @@ function deliver<Response>(
   const callers = apart?.map((one) => ({ respond: one.respond, signal: signalOf(one) }));
   for (const caller of callers ?? [{ respond, signal: context.signal }]) {
     const { signal } = caller;
-    const turn = gate.largeAnswers.turnOf(message, { origin: call.getPeer(), signal });
+    const turn = gate.largeAnswers.waitToSend(message, { origin: call.getPeer(), signal });
     const sendNow = (): void => {
       send(caller.respond, 1);
     };

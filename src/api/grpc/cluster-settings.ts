@@ -30,7 +30,7 @@ import {
 } from "../../state/transient-settings.js";
 import type { Author } from "../../state/settings-history.js";
 import { isEnabled, upgradeNeeded } from "../../state/versions.js";
-import { clusterBarredWarnings, writeOptions } from "./indices.js";
+import { excludedNodeWarnings, writeOptions } from "./indices.js";
 import { requireText, toPrecondition } from "./convert.js";
 
 /** Returns all settings that this release defines, and any others that have a stored value. */
@@ -130,7 +130,7 @@ function respond(
   return {
     cluster_version: write.version,
     settings: toSettings(keys, state),
-    warnings: [...write.warnings, ...clusterBarredWarnings(state, write.before.settings)],
+    warnings: [...write.warnings, ...excludedNodeWarnings(state, write.before.settings)],
   };
 }
 

@@ -1,7 +1,7 @@
 /**
  * Handlers of AdoptIndex and DiscardIndex. They act on dangling shards, which are on data nodes but
  * not in the cluster state. AdoptIndex creates an index from them, and DiscardIndex deletes them.
- * `shownShards(nodeId, key)` returns the copies of one shard that a node has reported to the
+ * `reportedCopies(nodeId, key)` returns the copies of one shard that a node has reported to the
  * leader. It returns undefined if the node does not respond or has not reported yet, and a call
  * with an empty key tests only for that.
  */
@@ -56,7 +56,7 @@ export async function adoptIndex(
   const given = request.settings === null ? undefined : toRequestedSettings(request.settings);
   const { settings } = newIndexSettings(given ?? { fields: {}, named: {} }, view.state);
   await waitForFirstReports(request.node_ids, context, deps);
-  const shownShards = deps.leaderQueries.shownShards.bind(deps.leaderQueries);
+  const reportedCopies = deps.leaderQueries.reportedCopies.bind(deps.leaderQueries);
   const requested = {
     name,
     uuid: request.index_uuid,
@@ -64,7 +64,7 @@ export async function adoptIndex(
     shardsCount: request.settings?.number_of_shards ?? 0,
     acceptDataLoss: request.accept_data_loss,
   };
-  const found = findIndex(requested, { state: view.state, shownShards, newId: deps.newId });
+  const found = findIndex(requested, { state: view.state, reportedCopies, newId: deps.newId });
   const command: IndexAdopt = {
     kind: "index.adopt",
     name,
@@ -97,7 +97,7 @@ async function waitForFirstReports(
   const endMs = Math.min(clock.monotonicMs() + firstReportWaitMs, deadlineMs);
   const isPending = (nodeId: string): boolean =>
     leaderQueries.nodeFigures(nodeId)?.isReachable === true &&
-    leaderQueries.shownShards(nodeId, "") === undefined;
+    leaderQueries.reportedCopies(nodeId, "") === undefined;
   while ([...new Set(nodeIds)].some(isPending) && clock.monotonicMs() < endMs && !signal.aborted) {
     await pause(clock, firstReportRetryMs);
   }
@@ -144,7 +144,7 @@ interface FoundIndex {
   readonly shards: readonly FoundShard[];
 }
 
-interface Sources extends Pick<LeaderQueries, "shownShards"> {
+interface Sources extends Pick<LeaderQueries, "reportedCopies"> {
   readonly state: ClusterState;
   readonly newId: () => string;
 }
@@ -176,14 +176,14 @@ function findIndex(requested: RequestedIndex, sources: Sources): FoundIndex {
 }
 
 /** Returns the UUID that data nodes report for the index, or "" if they report none. */
-function uuidOf({ name, nodeIds }: RequestedIndex, { state, shownShards }: Sources): string {
+function uuidOf({ name, nodeIds }: RequestedIndex, { state, reportedCopies }: Sources): string {
   const uuids = new Set<string>();
   for (const node of state.nodes.values()) {
     const { nodeId, dangling } = node;
     if (nodeIds.length > 0 && !nodeIds.includes(nodeId)) continue;
     for (const one of dangling) if (one.indexName === name) uuids.add(one.indexUuid);
     for (const shard of unlistedShardNumbers(node)) {
-      for (const one of shownShards(nodeId, shardKey(name, shard)) ?? []) uuids.add(one.indexUuid);
+      for (const one of reportedCopies(nodeId, shardKey(name, shard)) ?? []) uuids.add(one.indexUuid);
     }
   }
   uuids.delete("");
@@ -198,7 +198,7 @@ function uuidOf({ name, nodeIds }: RequestedIndex, { state, shownShards }: Sourc
 function findOnNode(
   requested: RequestedIndex,
   { nodeId, shard }: { readonly nodeId: string; readonly shard: number },
-  { state, shownShards, newId }: Sources,
+  { state, reportedCopies, newId }: Sources,
 ): FoundShard {
   const where = `shard [${requested.name}][${String(shard)}]`;
   const node = state.nodes.get(nodeId);
@@ -207,7 +207,7 @@ function findOnNode(
     const text = `${where}: node [${nodeId}] is not registered; start it, or register it`;
     throw new MasterError("node_not_found", text, details);
   }
-  const reported = shownShards(nodeId, shardKey(requested.name, shard));
+  const reported = reportedCopies(nodeId, shardKey(requested.name, shard));
   if (reported !== undefined) {
     const copy = reported.find((one) => isUsableCopyOf(one, requested));
     if (copy !== undefined) return toFoundShard({ node, copy }, newId);
@@ -226,7 +226,7 @@ function findOnAllNodes(requested: RequestedIndex, sources: Sources): FoundShard
   for (const node of sources.state.nodes.sortedValues()) {
     const listed = node.dangling.filter(({ indexName }) => indexName === requested.name);
     for (const shard of [...listed.map((one) => one.shard), ...unlistedShardNumbers(node)]) {
-      const copies = sources.shownShards(node.nodeId, shardKey(requested.name, shard)) ?? [];
+      const copies = sources.reportedCopies(node.nodeId, shardKey(requested.name, shard)) ?? [];
       const copy = copies.find((one) => isUsableCopyOf(one, requested));
       const known = byShard.get(shard) ?? [];
       if (copy === undefined || known.some((one) => one.node === node)) continue;
@@ -236,7 +236,7 @@ function findOnAllNodes(requested: RequestedIndex, sources: Sources): FoundShard
   if (byShard.size === 0) return [];
   const count = shardsCountOf(requested, [...byShard.keys()]);
   const unresponsive = [...sources.state.nodes.sortedValues()].filter(
-    ({ nodeId, dangling }) => dangling.length > 0 && sources.shownShards(nodeId, "") === undefined,
+    ({ nodeId, dangling }) => dangling.length > 0 && sources.reportedCopies(nodeId, "") === undefined,
   );
   return Array.from({ length: count }, (_, shard) => {
     const best = newestCopy(requested, shard, byShard.get(shard) ?? []);
@@ -379,7 +379,7 @@ interface DanglingCopy {
 function discardCommand(
   { index, nodeIds }: DiscardTarget,
   state: ClusterState,
-  queries: Pick<LeaderQueries, "shownShards">,
+  queries: Pick<LeaderQueries, "reportedCopies">,
 ): IndexDiscard {
   const named = [...state.nodes.sortedValues()]
     .filter(({ nodeId }) => nodeIds.length === 0 || nodeIds.includes(nodeId))
@@ -421,10 +421,10 @@ function isInUse({ node, dangling }: DanglingCopy, { indices }: ClusterState): b
 
 function toShardToDelete(
   { node: { nodeId }, dangling }: DanglingCopy,
-  queries: Pick<LeaderQueries, "shownShards">,
+  queries: Pick<LeaderQueries, "reportedCopies">,
 ): StrayShard {
   const { indexName, indexUuid, shard } = dangling;
-  const reported = queries.shownShards(nodeId, shardKey(indexName, shard));
+  const reported = queries.reportedCopies(nodeId, shardKey(indexName, shard));
   const copy = reported?.find((one) => one.indexUuid === indexUuid);
   if (copy !== undefined) return { nodeId, shard, allocationId: copy.allocationId };
   const where = `shard [${indexName}][${String(shard)}]`;

@@ -40,7 +40,7 @@ import type { ClusterState } from "../../state/model.js";
 import type { UnservedCopy__Output as UnservedCopy } from "../../net/protocol/gen/quidditch/master/UnservedCopy.js";
 
 interface ExplainDeps extends Pick<AllocationDeps, "clock"> {
-  readonly leaderQueries: Pick<LeaderQueries, "shownShards">;
+  readonly leaderQueries: Pick<LeaderQueries, "reportedCopies">;
 }
 
 export async function explainShard(
@@ -218,11 +218,11 @@ function toAtRisk({ indexName, shard, why }: ShardAtRisk): ShardAtRiskMessage {
 function danglingCopies(
   { indexName, indexUuid, shard, primaryNode }: ShardExplanation,
   { nodes }: ClusterState,
-  queries: Pick<LeaderQueries, "shownShards">,
+  queries: Pick<LeaderQueries, "reportedCopies">,
 ): UnservedCopy[] {
   const key = shardKey(indexName, shard.number);
   const docsOn = (nodeId: string): number | undefined =>
-    queries.shownShards(nodeId, key)?.find((one) => one.indexUuid === indexUuid)?.docsCount;
+    queries.reportedCopies(nodeId, key)?.find((one) => one.indexUuid === indexUuid)?.docsCount;
   const holders = [...nodes.values()].filter(({ dangling }) =>
     dangling.some((one) => one.indexUuid === indexUuid && one.shard === shard.number),
   );

@@ -398,7 +398,7 @@ function hasUnplaceablePrimary(index: IndexRecord): boolean {
  * Warns about data nodes that no longer get copies after a change of cluster settings. A filter
  * that matches no node is valid, so the operator would not notice otherwise.
  */
-export function clusterBarredWarnings(
+export function excludedNodeWarnings(
   { settings, nodes }: ClusterState,
   before: ClusterState["settings"],
 ): string[] {

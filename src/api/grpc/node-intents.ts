@@ -269,7 +269,7 @@ export class DrainWatches {
     const { clock, metrics, controlPlane } = this.#deps;
     const startedMs = clock.monotonicMs();
     const context = contextOf(call, this.#deps);
-    this.#gate.watchOver?.(call, context);
+    this.#gate.endOnTokenExpiry?.(call, context);
     const done = (status: number): void => {
       const seconds = (clock.monotonicMs() - startedMs) / 1000;
       metrics.grpcCall({ method, status: statusName(status), seconds });

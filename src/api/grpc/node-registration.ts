@@ -87,7 +87,7 @@ async function tryToRegister(
   const command = toRegister(request, context, deps);
   requireValid(command);
   requireUsable(request, command);
-  deps.onArrival?.(command);
+  deps.onRegistration?.(command);
   requireTlsSupport(command, deps);
   const tls = command.capabilities.includes("tls") && ({ tls: true } as const);
   const address = { host: command.bindAddr, port: command.grpcPort, ...tls };

@@ -99,8 +99,8 @@ export function createGrpcServer(options: GrpcServerOptions, deps: GrpcServerDep
     if (local) local.cut(peer);
   });
   // Ends a streaming call when its token expires or is revoked.
-  const watchOver = tokenExpiryGuard(deps.admission, deps.clock);
-  const gate: Gate = { stopping: false, largeAnswers, watchOver };
+  const endOnTokenExpiry = tokenExpiryGuard(deps.admission, deps.clock);
+  const gate: Gate = { stopping: false, largeAnswers, endOnTokenExpiry };
   const fragments = new Fragments();
   const forwarder = new HeartbeatForwarder(deps.clock, security);
   const watches = new Watches(deps, gate);

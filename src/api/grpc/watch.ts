@@ -58,7 +58,7 @@ export class Watches {
   serve(call: WatchCall): void {
     const startedMs = this.#deps.clock.monotonicMs();
     const context = contextOf(call, this.#deps);
-    this.#gate.watchOver?.(call, context);
+    this.#gate.endOnTokenExpiry?.(call, context);
     const watcher = new Watcher(call, context, this.#deps, (status) => {
       if (this.#hostByWatcher.delete(watcher)) this.#deps.metrics.watchers(-1);
       const seconds = (this.#deps.clock.monotonicMs() - startedMs) / 1000;

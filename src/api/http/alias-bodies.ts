@@ -13,7 +13,7 @@ import {
   parseFailure,
   parseObject,
   textsField,
-  wordField,
+  textOrNumberField,
 } from "./object-parser.js";
 
 /** The names of indices and aliases can be patterns. */
@@ -37,7 +37,7 @@ export type RequestedAction =
     }
   | { readonly kind: "removeIndex"; readonly indices: readonly string[] };
 
-const routingFields = { routing: wordField, index_routing: wordField, search_routing: wordField };
+const routingFields = { routing: textOrNumberField, index_routing: textOrNumberField, search_routing: textOrNumberField };
 
 const fieldsOfActions: Readonly<Record<string, Fields>> = {
   add: {

@@ -96,7 +96,7 @@ function unchanged(value: unknown): unknown {
 
 export const anyObject: Field = { kinds: ["object"], parse: unchanged };
 
-export const wordField: Field = { kinds: ["text", "number"], parse: String };
+export const textOrNumberField: Field = { kinds: ["text", "number"], parse: String };
 
 /** A list of strings, where a single string counts as a list of one. */
 export const textsField: Field = {

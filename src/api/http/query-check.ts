@@ -16,7 +16,7 @@ import {
   illegalArgument,
   parseFailure,
   parseObject,
-  wordField,
+  textOrNumberField,
 } from "./object-parser.js";
 
 const queryNames: ReadonlySet<string> = new Set(
@@ -109,10 +109,10 @@ class QueryCheck {
       mustNot: clauses,
       should: clauses,
       filter: clauses,
-      minimum_should_match: wordField,
+      minimum_should_match: textOrNumberField,
       adjust_pure_negative: flagField,
-      boost: wordField,
-      _name: wordField,
+      boost: textOrNumberField,
+      _name: textOrNumberField,
     };
   }
 

@@ -1,11 +1,11 @@
 /**
  * Checks settings in requests by the rules of OpenSearch. `knownSetting` finds only OpenSearch's
- * settings, while `isKnownSetting` also accepts those of masters and plugins. The latter settings
+ * settings, while `isAcceptedSetting` also accepts those of masters and plugins. The latter settings
  * pass these checks, and state/requested-settings.ts checks their values.
  */
 import { nearestWord } from "../../base/edit-distance.js";
 import { globOf } from "../../base/glob.js";
-import { isKnownSetting } from "../../state/requested-settings.js";
+import { isAcceptedSetting } from "../../state/requested-settings.js";
 import { knownSetting, knownSettingsOf } from "../../state/opensearch/known-settings.js";
 import { valueProblem, type ValueProblem } from "../../state/opensearch/setting-kinds.js";
 import type { FlatSettings } from "../../state/setting-values.js";
@@ -80,7 +80,7 @@ function indexSettingProblem(name: string, value: string | null): ValueProblem |
   if (known !== undefined) {
     return value === null ? undefined : valueProblem(name, known.kind, value);
   }
-  if (!name.includes("*") && isKnownSetting("index", name, value)) return undefined;
+  if (!name.includes("*") && isAcceptedSetting("index", name, value)) return undefined;
   return { reason: `unknown setting [${name}] ${adviceFor(name)}` };
 }
 
@@ -150,7 +150,7 @@ function requireChangeable(name: string, value: string | null, destination: Sett
   if (isAllowedIfStored && stored.includes(name)) return;
   if (known === undefined) {
     const isAccepted =
-      !name.includes("*") && !isArchived(name) && isKnownSetting(scope, name, value);
+      !name.includes("*") && !isArchived(name) && isAcceptedSetting(scope, name, value);
     if (isAccepted) return;
     throw invalid({ reason: `${kind} setting [${name}], not recognized` });
   }

@@ -8,7 +8,7 @@ import { MasterError } from "../../base/errors.js";
 import { asInteger, isJsonNumber, parseJson } from "../../base/exact-number.js";
 import { limits } from "../../state/limits.js";
 import { parseAlias, parseAliases } from "../../state/requested-aliases.js";
-import { customOf, indexSettingsOf } from "../../state/setting-values.js";
+import { withEmptyForNull, indexSettingsOf } from "../../state/setting-values.js";
 import type { Template, TemplateKind } from "../../state/template.js";
 import { shownAlias } from "./alias-bodies.js";
 import { objectAt, parseError, requireKnown, shown } from "./body.js";
@@ -170,7 +170,7 @@ export function shownTemplate({ kind, body }: Template, query: Query): JsonObjec
   }
   const shown = shownPart(stored);
   if (!flagOf(query, "flat_settings")) return shown;
-  return { ...shown, settings: customOf(indexSettingsOf(stored["settings"] ?? {}, "settings")) };
+  return { ...shown, settings: withEmptyForNull(indexSettingsOf(stored["settings"] ?? {}, "settings")) };
 }
 
 /** Normalizes the aliases, because older releases stored them exactly as the client sent them. */

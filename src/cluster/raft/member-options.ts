@@ -83,7 +83,7 @@ export interface OpenDeps {
    * Runs if other masters call (invite) this member to form a cluster. The callback must reopen the
    * member with these peers. If absent, the member stays in its cluster of one.
    */
-  readonly onCalled?: (founders: readonly string[]) => void;
+  readonly onInvited?: (founders: readonly string[]) => void;
   readonly onWriteStage?: (stage: "log" | "commit" | "apply", seconds: number) => void;
   /**
    * Follows a cluster on the Kubernetes API and takes it over when it moves. If absent, the member

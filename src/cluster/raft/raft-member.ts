@@ -155,8 +155,8 @@ export class RaftMember implements ClusterMember {
     this.#invitations = new FounderInvitations({
       probe: (...args) => this.#transport.probe(...args),
       ...{ logger: deps.logger, onFatal: deps.onFatal },
-      givesWay: () => this.#canLeaveOwnCluster && !this.#isStopped(),
-      follow: (founders) => deps.onCalled?.(founders),
+      leavesIfInvited: () => this.#canLeaveOwnCluster && !this.#isStopped(),
+      follow: (founders) => deps.onInvited?.(founders),
     });
     this.#existing = new ExistingCluster(clock, options.clusterUuid);
     this.#quarantine = this.#createQuarantine();
@@ -530,14 +530,14 @@ export class RaftMember implements ClusterMember {
       featureVersion: this.#featureVersion,
       zone: this.#options.zone,
       takesEmptyDisks: replica !== undefined && takesEmptyDisks(replica.local(true).state),
-      givesWay: this.#canLeaveOwnCluster,
+      leavesIfInvited: this.#canLeaveOwnCluster,
       probedBy: this.#formation === undefined ? this.#existing.known?.clusterUuid : undefined,
     };
   }
 
   /**
-   * True if this member would leave its empty cluster of one (`givesWay`) when other founders
-   * invite it (`onCalled`).
+   * True if this member would leave its empty cluster of one (`leavesIfInvited`) when other founders
+   * invite it (`onInvited`).
    */
   get #canLeaveOwnCluster(): boolean {
     const state = this.#running?.machine.state;
@@ -561,11 +561,11 @@ export class RaftMember implements ClusterMember {
         if (this.#openedDir.ledger?.admits(memberId, boot) === false) return "bootRegress";
         return this.#running?.upgrades.admits(hello) === false ? "outdated" : undefined;
       },
-      onCalled: (founders) => {
+      onInvited: (founders) => {
         const { nodeId, peerAddress: address, clusterUuid } = this.#options;
         const { memberId } = this.#identity;
         const self = { nonce: this.#nonce, memberId, nodeId, address, clusterUuid };
-        this.#invitations.onCalled(founders, self);
+        this.#invitations.onInvited(founders, self);
       },
       onProbedBy: this.#existing.onProbed,
       onRefused: (member, code) => {

@@ -166,7 +166,7 @@ export class KubernetesControlPlane implements ControlPlane {
         ...{ kube, clock, onFatal },
         position: () => this.follower.position,
         mayHold: () => this.follower.damage === undefined,
-        onLook: () => {
+        onChecked: () => {
           this.#election.onLease();
           this.#snapshotKeeper.onTick();
         },

@@ -143,7 +143,7 @@ interface LeaseDeps {
   /** Returns false while this member must not take or renew the Lease, because of log damage. */
   readonly mayHold: () => boolean;
   /** Called after each attempt to read or renew the Lease. */
-  readonly onLook: () => void;
+  readonly onChecked: () => void;
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -227,7 +227,7 @@ export class Lease {
       )
       .then((retryAfterMs) => {
         if (this.#isStopped) return;
-        this.#deps.onLook();
+        this.#deps.onChecked();
         // A rejected renewal is sent again as soon as the server allows it.
         const { retryMs } = this.#options.times;
         const delayMs = retryAfterMs > 0 ? Math.min(retryAfterMs, retryMs) : retryMs;

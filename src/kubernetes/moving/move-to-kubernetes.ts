@@ -239,11 +239,11 @@ export class MoveToKubernetes implements MoveAdmin {
     // recorded entry.
     const recording = side.record();
     const state = side.state();
-    const goesOn = (): boolean => this.#isRequested && this.#mayContinue(epoch);
+    const shouldContinue = (): boolean => this.#isRequested && this.#mayContinue(epoch);
     try {
       this.#report("copying the state");
       const copy = await log.begin(found, state);
-      if (!(await this.#copyUntilReady(log, copy, { recording, goesOn }))) return;
+      if (!(await this.#copyUntilReady(log, copy, { recording, shouldContinue }))) return;
       this.#report("closing the Raft log");
       const closedAtMs = this.#deps.clock.monotonicMs();
       await this.#propose("kubernetes", epoch, "move");
@@ -267,13 +267,13 @@ export class MoveToKubernetes implements MoveAdmin {
   async #copyUntilReady(
     log: ApiLog,
     copy: LogCopy,
-    { recording, goesOn }: { readonly recording: Recording; readonly goesOn: () => boolean },
+    { recording, shouldContinue }: { readonly recording: Recording; readonly shouldContinue: () => boolean },
   ): Promise<boolean> {
     let hasReader = false;
-    while (goesOn()) {
+    while (shouldContinue()) {
       const entries = recording.take();
-      if (entries === undefined || !(await copy.write(entries, goesOn))) return false;
-      if (hasReader && entries.length <= tailEntriesMax) return goesOn();
+      if (entries === undefined || !(await copy.write(entries, shouldContinue))) return false;
+      if (hasReader && entries.length <= tailEntriesMax) return shouldContinue();
       // Stop before the copy wraps around the ring of log objects (see api-log.ts). The next
       // attempt starts a new copy at a higher position.
       if (copy.length > log.ring.size / 2) return false;

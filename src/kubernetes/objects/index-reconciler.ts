@@ -296,7 +296,7 @@ export class IndexReconciler {
     }
     // The index is kept if the namespace or the CRD is being deleted, because uninstalling must not
     // delete documents.
-    const why = await writer.whyClosed(object.name, { shards: 1 });
+    const why = await writer.terminationReason(object.name, { shards: 1 });
     if (why !== undefined) {
       log.warn(
         { event: "index-retained", index: indexName, why },

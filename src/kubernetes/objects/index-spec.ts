@@ -4,7 +4,7 @@
  */
 import {
   changedIndexSettings,
-  isKnownSetting,
+  isAcceptedSetting,
   newIndexSettings,
   type RequestedFields,
   requireShardCount,
@@ -119,7 +119,7 @@ function namedSettingsOf(
   for (const [name, value] of Object.entries(settings)) {
     const key = settingKey(name, stored);
     if (named.has(key)) throw wrongSetting(key, `setting [${key}] is given twice`);
-    if (!Object.hasOwn(stored, key) && !isKnownSetting("index", key, value)) {
+    if (!Object.hasOwn(stored, key) && !isAcceptedSetting("index", key, value)) {
       throw wrongSetting(key, `unknown setting [${key}]: correct its name in spec.settings`);
     }
     named.set(key, value);

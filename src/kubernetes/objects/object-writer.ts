@@ -153,7 +153,7 @@ export class KindWriter {
    * namespace or CRD is being deleted. The check is a dry run of a create request, for which `spec`
    * must be valid.
    */
-  async whyClosed(name: string, spec: object): Promise<string | undefined> {
+  async terminationReason(name: string, spec: object): Promise<string | undefined> {
     const answer = await this.#write("POST", "?dryRun=All", this.#bodyOf(name, {}, spec));
     if (answer === undefined) return undefined;
     const { status, body } = answer;

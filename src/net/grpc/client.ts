@@ -171,11 +171,11 @@ export class UnaryClient<Failure> implements ClientConnectionOwner, CallOwner {
   }
 
   #retryOnce(call: ClientCall, details: string): void {
-    if (call.hasGoneAgain || this.#isClosed) {
+    if (call.wasRetried || this.#isClosed) {
       call.end({ code: grpcCodes.UNAVAILABLE, details });
       return;
     }
-    call.hasGoneAgain = true;
+    call.wasRetried = true;
     this.#sendOrQueue(call);
   }
 
@@ -257,7 +257,7 @@ class ClientCall implements AnswerListener {
   connection: ClientConnection | undefined;
   stream: ClientStream | undefined;
   /** True once the call has used its one retry. */
-  hasGoneAgain = false;
+  wasRetried = false;
   isOver = false;
   bagPosition = -1;
   #reader: MessageReader | undefined;
@@ -311,7 +311,7 @@ class ClientCall implements AnswerListener {
     this.#finish(statusIn(fields) ?? noStatus);
   }
 
-  onBreach(failure: RequestFailure): void {
+  onConnectionFailure(failure: RequestFailure): void {
     this.stream = undefined;
     if (failure.kind === "unserved") this.#owner.onUnserved(this, failure);
     else this.end(statusOfRequestFailure(failure));

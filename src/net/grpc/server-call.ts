@@ -41,7 +41,7 @@ export interface CallServer {
   readonly clock: Pick<Clock, "wallMs" | "after">;
   readonly requestBytesMax: number;
   readonly answerBytesMax: number;
-  readonly gathering: EqualCallFinder;
+  readonly equalCallFinder: EqualCallFinder;
   readonly onThrown: (method: string, thrown: unknown) => void;
 }
 
@@ -215,7 +215,7 @@ export class Call implements StreamListener, ServedCall {
     if (isLast && this.#reader === undefined && this.#method.isShared) {
       // The whole request is in these bytes, so the call can join an identical one and share its
       // response.
-      this.#equalCalls = this.#server.gathering.join(this, bytes);
+      this.#equalCalls = this.#server.equalCallFinder.join(this, bytes);
       if (this.#equalCalls !== undefined) return;
       this.#body = bytes;
     }
@@ -281,7 +281,7 @@ export class Call implements StreamListener, ServedCall {
   }
 
   #begin(): void {
-    if (this.#body !== undefined) this.#equalCalls = this.#server.gathering.begin(this, this.#body);
+    if (this.#body !== undefined) this.#equalCalls = this.#server.equalCallFinder.begin(this, this.#body);
     const served = this.#equalCalls ?? this;
     try {
       this.#method.begin(this, served);

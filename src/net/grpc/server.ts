@@ -70,8 +70,8 @@ export class NativeServer {
     const { clock, requestBytesMax, answerBytesMax, onThrown, onMisbehaviour } = options;
     // Almost all calls end before their deadline, so they share a timer.
     const timer = new SharedTimer(clock);
-    const gathering = new EqualCallFinder();
-    this.#callServer = { clock: timer, requestBytesMax, answerBytesMax, gathering, onThrown };
+    const equalCallFinder = new EqualCallFinder();
+    this.#callServer = { clock: timer, requestBytesMax, answerBytesMax, equalCallFinder, onThrown };
     // A complete request must fit into the window of a stream.
     const streamWindowBytes = requestBytesMax + prefixBytes;
     const limits = { ...options.connection, streamWindowBytes };

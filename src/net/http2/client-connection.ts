@@ -41,7 +41,7 @@ export type RequestFailure =
   | { readonly kind: "reset"; readonly code: number };
 
 /**
- * The last callback for a request is one with `isLast`, or `onTrailers`, or `onBreach` if the
+ * The last callback for a request is one with `isLast`, or `onTrailers`, or `onConnectionFailure` if the
  * request has failed.
  */
 export interface AnswerListener {
@@ -49,7 +49,7 @@ export interface AnswerListener {
   /** A part of the body. The next read overwrites it. */
   onData(bytes: Buffer, isLast: boolean): void;
   onTrailers(fields: readonly HeaderField[]): void;
-  onBreach(failure: RequestFailure): void;
+  onConnectionFailure(failure: RequestFailure): void;
 }
 
 /** `connect` of node:net accepts this object as options. */
@@ -356,7 +356,7 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
 
   #failStream(stream: ClientStream, failure: RequestFailure): void {
     this.#end(stream);
-    stream.listener.onBreach(failure);
+    stream.listener.onConnectionFailure(failure);
   }
 
   #end(stream: ClientStream): void {

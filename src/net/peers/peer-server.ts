@@ -267,7 +267,7 @@ export class PeerServer {
     const { handlers } = this.#context;
     try {
       const { founders = [], cluster } = decodeNotice(request);
-      if (founders.length > 0) handlers.onCalled(founders);
+      if (founders.length > 0) handlers.onInvited(founders);
       if (cluster !== undefined) handlers.onProbedBy(cluster);
     } catch (thrown) {
       callback({ code: status.INVALID_ARGUMENT, details: MasterError.from(thrown).message });

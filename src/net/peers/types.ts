@@ -69,7 +69,7 @@ export interface ProbeAnswer {
    * True if the member has founded an empty cluster alone, and would leave that cluster if other
    * founders invite it.
    */
-  readonly givesWay: boolean;
+  readonly leavesIfInvited: boolean;
   /** UUID of a cluster that has recently probed this member while this member had no cluster. */
   readonly probedBy?: string | undefined;
   readonly zone?: string | undefined;
@@ -296,7 +296,7 @@ export interface PeerHandlers {
    * Called when founders that list this member as a peer invite ("call") it to leave its one-member
    * cluster and join theirs.
    */
-  onCalled(founders: readonly string[]): void;
+  onInvited(founders: readonly string[]): void;
   onProbedBy(cluster: KnownCluster): void;
   /** Undefined if the snapshot no longer exists. */
   openSnapshot(snapshot: SnapshotId): AsyncIterable<Uint8Array> | undefined;

@@ -140,7 +140,7 @@ class Balancer {
     for (let tier = 0; tier < tiersCount; tier += 1) {
       const nodes = this.#nodes.filter((node) => int(tierOf, node) === tier);
       draft.spent += nodes.length;
-      gainBound = Math.max(gainBound, draft.reachAmong(nodes));
+      gainBound = Math.max(gainBound, draft.gainBoundAmong(nodes));
     }
     return gainBound;
   }

@@ -189,7 +189,7 @@ export class IndexColumns {
   }
 
   /** Resets the planned node of a copy to its current one. */
-  resetWanted(at: number): void {
+  resetPlanned(at: number): void {
     const cells = this.#cells;
     const current = int(cells, at + currentNodeAt);
     const planned = int(cells, at + plannedNodeAt);

@@ -213,7 +213,7 @@ export class PlacementDraft {
    * Upper bound of the gain of a move between these nodes, excluding `crowding` (the cost of many
    * copies of one index on a node).
    */
-  reachAmong(nodes: readonly number[]): number {
+  gainBoundAmong(nodes: readonly number[]): number {
     const copies = nodes.map((node) => int(this.copies, node));
     const load = nodes.map((node) => num(this.load, node));
     const unevenness = largest(load) - least(load);

@@ -139,7 +139,7 @@ export class Planner {
       index.spread?.primaries.add(to, -1);
       index.spread?.primaries.add(from, 1);
     }
-    for (const { index, at } of draft.relocations) index.resetWanted(at);
+    for (const { index, at } of draft.relocations) index.resetPlanned(at);
     for (const index of this.#model.indices) {
       if (index.unassignedCount > 0) resetUnassigned(index);
     }
@@ -151,7 +151,7 @@ export class Planner {
 function resetUnassigned(index: IndexColumns): void {
   for (let shard = index.nextUnassigned(0); shard >= 0; shard = index.nextUnassigned(shard + 1)) {
     const begin = index.begin(shard);
-    for (let at = begin; at < begin + index.stride; at += cellWidth) index.resetWanted(at);
+    for (let at = begin; at < begin + index.stride; at += cellWidth) index.resetPlanned(at);
   }
 }
 

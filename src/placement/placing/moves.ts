@@ -125,7 +125,7 @@ export class DesiredMoves {
       const key = shardKey(move.indexName, move.shard);
       const copy = copyToReserve(scope, key, slot);
       if (copy?.state !== "UNASSIGNED" || view.reserved.of(key, slot) !== undefined) continue;
-      if (loads.holds(nodeId, key) || view.reserved.isMeantFor(key, nodeId)) continue;
+      if (loads.holds(nodeId, key) || view.reserved.isReservedFor(key, nodeId)) continue;
       loads.reserve({ key, slot, nodeId });
     }
   }

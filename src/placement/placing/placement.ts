@@ -286,7 +286,7 @@ function exchangePlaces(
     const place = placeOf(key);
     const copy = place?.shard.copies.find((one) => one.slot === slot);
     if (place === undefined || copy === undefined) continue;
-    if (view.reserved.isMeantFor(key, better)) continue;
+    if (view.reserved.isReservedFor(key, better)) continue;
     effort.units += 1;
     const { verdict } = decideNode({ ...question, ...place, key, copy, node });
     if (verdict !== "yes" && verdict !== "throttle") continue;

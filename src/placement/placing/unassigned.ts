@@ -24,7 +24,7 @@ import type { CopyQuestion } from "../rules/decision.js";
 import type { LeaderStats } from "../view/leader-stats.js";
 import { limits } from "../limits.js";
 import { Loads, type Placement } from "../view/loads.js";
-import { anyRecovery, anyRoom, type Parking } from "../view/pending-shards.js";
+import { anyRecovery, anyCapacity, type Parking } from "../view/pending-shards.js";
 import { newShard } from "../../state/shard-copies.js";
 
 export interface PlanScope {
@@ -205,7 +205,7 @@ function parkingOf(task: ShardTask, waits: readonly PlaceFound[]): Parking {
     const { decision, node } = wait;
     if (decision.atMs !== undefined) atMs = Math.min(atMs ?? Infinity, decision.atMs);
     else if (node !== undefined) waitsFor.add(blockerOf(task, node.nodeId));
-    else if (lacksCapacity(wait)) waitsFor.add(anyRoom);
+    else if (lacksCapacity(wait)) waitsFor.add(anyCapacity);
   }
   return { waitsFor: [...waitsFor], atMs };
 }

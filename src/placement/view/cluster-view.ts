@@ -24,7 +24,7 @@ import { type LoadOrder, LoadOrders } from "./load-order.js";
 import { LostNodes } from "./lost-nodes.js";
 import {
   anyRecovery,
-  anyRoom,
+  anyCapacity,
   PendingShards,
   NodeReservations,
   type Urgency,
@@ -447,7 +447,7 @@ export class ClusterView {
       const source = primaryOf(before)?.nodeId ?? copy.nodeId;
       if (source !== copy.nodeId) this.pending.release(source);
     }
-    if (hasFreedCapacity) this.pending.release(anyRoom);
+    if (hasFreedCapacity) this.pending.release(anyCapacity);
   }
 
   #forgetShard(key: string): void {

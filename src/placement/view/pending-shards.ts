@@ -9,7 +9,7 @@ import { TimeQueue } from "./time-queue.js";
 /** Conditions under which the allocator checks a parked (waiting) shard again. */
 export interface Parking {
   /**
-   * Events that each cause another check. An entry is {@link anyRoom}, {@link anyRecovery}, or the
+   * Events that each cause another check. An entry is {@link anyCapacity}, {@link anyRecovery}, or the
    * ID of a node on which a recovery must end.
    */
   readonly waitsFor: readonly string[];
@@ -18,7 +18,7 @@ export interface Parking {
 }
 
 /** In {@link Parking.waitsFor}: any node must free some capacity. */
-export const anyRoom = "";
+export const anyCapacity = "";
 
 /** In {@link Parking.waitsFor}: any recovery in the cluster must end. */
 export const anyRecovery = "*";
@@ -291,7 +291,7 @@ export class NodeReservations {
   }
 
   /** True if the node is reserved for a copy of the shard. */
-  isMeantFor(key: string, nodeId: string): boolean {
+  isReservedFor(key: string, nodeId: string): boolean {
     return this.#nodes.get(nodeId)?.indices.get(indexNameOf(key))?.has(key) === true;
   }
 
@@ -313,7 +313,7 @@ export class NodeReservations {
   }
 
   set(key: string, slot: number, nodeId: string): void {
-    assert(!this.isMeantFor(key, nodeId), "a node is reserved for one copy of a shard");
+    assert(!this.isReservedFor(key, nodeId), "a node is reserved for one copy of a shard");
     assert(this.of(key, slot) === undefined, "a copy has one reservation");
     const slots = this.#nodeBySlot.get(key);
     if (slots === undefined) this.#nodeBySlot.set(key, new Map([[slot, nodeId]]));

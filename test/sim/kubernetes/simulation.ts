@@ -260,7 +260,7 @@ class KubernetesSimulation {
     for (const master of this.#masters) master.start();
     await this.#until("everybody finds a leader", () => this.#leader(this.#masters) !== undefined);
     await this.#isolateLeader();
-    this.#calmRequests.beginAnew();
+    this.#calmRequests.startOver();
     this.#clients.keepWatching(placesOf(this.#masters));
     await this.#until("every master serves", () => this.#serve(this.#masters));
     await this.#until("everybody agrees", () => this.#agree(this.#masters));

@@ -69,7 +69,7 @@ type Handler = (call: object, done: (error: ServiceError | null, value?: object)
 export function createDirectService(given: DirectServiceDeps): DirectCall {
   const self = { nodeId: "", version: "", grpcAddress: "", httpAddress: "" };
   const deps = { ...given, whatIf: inlineWhatIf, self: { ...self, dataDirectory: undefined } };
-  const gate = { stopping: false, largeAnswers: { turnOf: () => undefined } };
+  const gate = { stopping: false, largeAnswers: { waitToSend: () => undefined } };
   const fragments = new Fragments();
   const reader = new Reader(deps, () => {
     deps.metrics.staleRead();

@@ -59,7 +59,7 @@ export class FakeLeaderQueries implements LeaderQueries {
     return this.recovered.get(`${nodeId} ${key}`);
   }
 
-  shownShards(nodeId: string, key: string): readonly NodeReportedCopy[] | undefined {
+  reportedCopies(nodeId: string, key: string): readonly NodeReportedCopy[] | undefined {
     const shown = this.shown.get(nodeId);
     return shown === undefined ? undefined : (shown[key] ?? []);
   }

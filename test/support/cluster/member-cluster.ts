@@ -289,7 +289,7 @@ export class MemberCluster {
         onFatal: (error) => {
           this.fatal.push(error);
         },
-        onCalled: (peers) => {
+        onInvited: (peers) => {
           this.#calling = this.#calling
             .then(() => this.stop(at))
             .then(() => this.restart(at, { ...more, peers }));

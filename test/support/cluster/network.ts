@@ -279,7 +279,7 @@ export class MemoryTransport implements Transport {
     if (other === undefined || !this.#network.areConnected(this, other)) {
       return Promise.reject(new MasterError("internal", "no answer"));
     }
-    if (founders.length > 0) other.handlers.onCalled(founders);
+    if (founders.length > 0) other.handlers.onInvited(founders);
     if (cluster !== undefined) other.handlers.onProbedBy(cluster);
     return Promise.resolve(probeThroughWire(other.handlers.describe()));
   }

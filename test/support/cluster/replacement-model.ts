@@ -166,8 +166,8 @@ export class ReplacementModel {
     const self = { ...process, nonce: newMemberId, peers, joining: false, clusterUuid: undefined };
     const step = decideFormation(founders.map(probe), self, this.directory.members.map(probe));
     this.formationSteps.push(step);
-    if (step.kind !== "wait" || step.keptPlace === undefined) return;
-    const { memberId, reason } = step.keptPlace;
+    if (step.kind !== "wait" || step.memberToReplace === undefined) return;
+    const { memberId, reason } = step.memberToReplace;
     const request = {
       kind: "rejoin",
       memberId,
@@ -194,7 +194,7 @@ export class ReplacementModel {
     const { memberId, nodeId } = running;
     const empty = {
       ...{ nonce: memberId, memberId, nodeId, formation: undefined, joining: false },
-      ...{ replaces: undefined, members: [], removed: [], leaderEpoch: 0, givesWay: false },
+      ...{ replaces: undefined, members: [], removed: [], leaderEpoch: 0, leavesIfInvited: false },
       ...{ wantedClusterUuid: undefined, featureVersion: this.featureVersion },
       peers: this.#formation.members.map((one) => one.address),
     };

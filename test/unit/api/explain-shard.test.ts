@@ -6,7 +6,7 @@ import { TickingClock } from "../../support/api/ticking-clock.js";
 
 it("looks for advice between other work", async () => {
   const clock = new TickingClock();
-  const leaderQueries = { shownShards: () => undefined };
+  const leaderQueries = { reportedCopies: () => undefined };
   clock.ticks = true;
   const worlds = Array.from({ length: 20 }, (_, seed) => stuckWorld(seed));
   let turnsCount = 0;

@@ -30,7 +30,7 @@ function fail(): never {
 /** An answer to a call of `origin`; gives how the call ends. */
 function answer(origin: string, bytes = large): () => void {
   const call = new AbortController();
-  const went = answers.turnOf(bytes, { origin, signal: call.signal });
+  const went = answers.waitToSend(bytes, { origin, signal: call.signal });
   went?.then(() => {
     if (!call.signal.aborted) gone.push(origin);
   }, fail);
@@ -46,9 +46,9 @@ async function turn(): Promise<void> {
 describe("large answers", () => {
   it("do not keep small ones, and what is no bytes, waiting", () => {
     const call = { origin: "a", signal: new AbortController().signal };
-    expect(answers.turnOf(Buffer.alloc(largeAnswerBytes - 1), call)).toBeUndefined();
-    expect(answers.turnOf({ acknowledged: true }, call)).toBeUndefined();
-    expect(answers.turnOf(large, { ...call, signal: AbortSignal.abort() })).toBeUndefined();
+    expect(answers.waitToSend(Buffer.alloc(largeAnswerBytes - 1), call)).toBeUndefined();
+    expect(answers.waitToSend({ acknowledged: true }, call)).toBeUndefined();
+    expect(answers.waitToSend(large, { ...call, signal: AbortSignal.abort() })).toBeUndefined();
   });
 
   it("leave one in a turn, and past connections that have not read theirs", async () => {

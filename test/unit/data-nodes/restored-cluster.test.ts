@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { emptyReport, type ReportedShard } from "../../../src/data-nodes/data-node.js";
 import {
   reconcileRestoredState,
-  type SettledState,
+  type CorrectedState,
   type ReportsByNode,
 } from "../../../src/data-nodes/restored-cluster.js";
 import { checkState } from "../../support/state/invariants.js";
@@ -12,7 +12,7 @@ import { primaryOf } from "../../../src/state/model.js";
 import { indexCreate } from "../../support/state/commands.js";
 import { TestCluster } from "../../support/state/test-cluster.js";
 
-function settled({ state }: TestCluster, stock: ReportsByNode, isComplete = true): SettledState {
+function settled({ state }: TestCluster, stock: ReportsByNode, isComplete = true): CorrectedState {
   const steps = reconcileRestoredState(state, stock, { nowMs: 1, isComplete });
   for (;;) {
     const step = steps.next();

@@ -117,10 +117,10 @@ describe("a setting", () => {
         if (outcome.refused) continue;
         accepted.add(row.key);
         const { warned, changed } = outcome;
-        const isForNodes = row.isForNodes === true;
-        expect([row.key, value, warned]).toEqual([row.key, value, isForNodes]);
-        if (isForNodes || !isDefault(row, value)) {
-          expect([row.key, value, changed]).toEqual([row.key, value, !isForNodes]);
+        const isStoredOnly = row.isStoredOnly === true;
+        expect([row.key, value, warned]).toEqual([row.key, value, isStoredOnly]);
+        if (isStoredOnly || !isDefault(row, value)) {
+          expect([row.key, value, changed]).toEqual([row.key, value, !isStoredOnly]);
         }
       }
     }

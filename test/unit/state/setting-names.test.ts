@@ -1,7 +1,7 @@
 /** Every index setting of OpenSearch 2.19 is accepted, or is known to be managed by the master. */
 import { describe, expect, it } from "vitest";
 
-import { isKnownSetting, checkSetting } from "../../../src/state/requested-settings.js";
+import { isAcceptedSetting, checkSetting } from "../../../src/state/requested-settings.js";
 
 /** Without `index.` */
 const names = `
@@ -69,7 +69,7 @@ describe("a setting of an index", () => {
     for (const spelling of [`index.${name}`, name]) {
       const judged = checkSetting("index", spelling, null);
       expect(typeof judged === "string" ? judged : "", spelling).toBe("");
-      expect(isKnownSetting("index", `index.${name}`, null), spelling).toBe(true);
+      expect(isAcceptedSetting("index", `index.${name}`, null), spelling).toBe(true);
     }
   });
 
@@ -79,6 +79,6 @@ describe("a setting of an index", () => {
     "index.blocks.reed",
   ])("%s is not", (name) => {
     const isRefused = typeof checkSetting("index", name, null) === "string";
-    expect(isRefused || !isKnownSetting("index", name, null)).toBe(true);
+    expect(isRefused || !isAcceptedSetting("index", name, null)).toBe(true);
   });
 });

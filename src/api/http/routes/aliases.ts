@@ -11,7 +11,7 @@ import {
   aliasNamesIn,
   missingAliasNames,
   requireAliasName,
-  requireNoIndex,
+  requireNoIndexNamed,
 } from "../alias-checks.js";
 import { resolveNames } from "../date-math.js";
 import { RestError } from "../errors.js";
@@ -242,7 +242,7 @@ function requireValidActions(actions: readonly AliasAction[], state: ClusterStat
     }
     if (one.action === "remove") continue;
     requireAliasName(one.alias, state);
-    if (!removed.has(one.alias)) requireNoIndex(one.alias, state);
+    if (!removed.has(one.alias)) requireNoIndexNamed(one.alias, state);
     requireFilter(one.alias, one.filter, () => toMappingTree(index.mappings));
     filters.push(one.filter);
   }

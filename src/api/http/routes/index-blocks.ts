@@ -10,7 +10,7 @@ import {
 } from "../index-selection.js";
 import { changeRoute, type ApiRoute, type ChangeRequest, type HttpDeps } from "../route.js";
 import { flag, listOf, object, responseBody, text } from "../schema.js";
-import { noSettings } from "./index-settings.js";
+import { unchangedSettings } from "./index-settings.js";
 
 const blocks = ["delete", "metadata", "read", "read_only", "write"] as const;
 
@@ -44,7 +44,7 @@ async function addBlock(change: ChangeRequest, deps: HttpDeps): Promise<unknown>
   const indices = selected.filter(({ settings }) => settings.custom[key] !== "true");
   const warnings = new Set<string>();
   await changeEach(indices, async ({ name, uuid }) => {
-    const settings = { ...noSettings, custom: { [key]: "true" } };
+    const settings = { ...unchangedSettings, custom: { [key]: "true" } };
     const request = { index_name: name, expected_index_uuid: uuid, settings };
     const answer = await deps.api.call("UpdateIndexSettings", request, change.context);
     for (const one of answer.warnings) warnings.add(one);

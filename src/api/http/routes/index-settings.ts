@@ -2,7 +2,7 @@
 import { isJsonObject } from "../../../base/canonical-json.js";
 import { changedIndexSettings } from "../../../state/requested-settings.js";
 import { MasterError } from "../../../base/errors.js";
-import { customOf, type FlatSettings, indexSettingsOf } from "../../../state/setting-values.js";
+import { withEmptyForNull, type FlatSettings, indexSettingsOf } from "../../../state/setting-values.js";
 import type { IndexRecord } from "../../../state/model.js";
 import { parseError } from "../body.js";
 import {
@@ -106,7 +106,7 @@ function readableTexts({ createdAtMs }: IndexRecord): Readonly<Record<string, st
  * Base of the `settings` in an `UpdateIndexSettings` request: all fields other than `custom`, with
  * values that change nothing.
  */
-export const noSettings = {
+export const unchangedSettings = {
   number_of_shards: 0,
   refresh_interval: "",
   compression: null,
@@ -132,14 +132,14 @@ async function updateSettings(change: ChangeRequest, deps: HttpDeps): Promise<un
   if (!isChangeOfBlock(given)) requireUnblocked(indices, "write");
   requireClosed(indices, nonDynamicSettingNames(given));
   const changes = indices.map((index) => {
-    const custom = customOf(settingsFor(given, index, keepsExisting));
+    const custom = withEmptyForNull(settingsFor(given, index, keepsExisting));
     // Validates all changes before it applies the first one.
     const { patch } = changedIndexSettings({ fields: {}, named: custom }, index.settings, state);
     requireEnoughCopies(custom, patch.numberOfReplicas ?? index.settings.numberOfReplicas);
     return {
       index_name: index.name,
       expected_index_uuid: index.uuid,
-      settings: { ...noSettings, custom },
+      settings: { ...unchangedSettings, custom },
     };
   });
   const warnings = new Set<string>();

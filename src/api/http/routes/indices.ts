@@ -1,7 +1,7 @@
 /** `/{index}`: reads, creates, deletes, opens and closes indices. */
 import type { JsonObject } from "../../../base/canonical-json.js";
 import { MasterError } from "../../../base/errors.js";
-import { customOf, indexSettingsOf } from "../../../state/setting-values.js";
+import { withEmptyForNull, indexSettingsOf } from "../../../state/setting-values.js";
 import { parseAliases, requireExactFilters } from "../../../state/requested-aliases.js";
 import { mappingText, toFieldMappings, toMappingTree } from "../../../state/mapping.js";
 import { indexNamesOfAlias } from "../../../state/health.js";
@@ -295,7 +295,7 @@ function requireIndexFields(body: unknown): JsonObject {
 export function indexBodyOf(body: unknown, state: ClusterState): RequestedIndex {
   const { settings = {}, mappings = {}, aliases = {} } = requireIndexFields(body);
   const flat = indexSettingsOf(settings, "settings");
-  const named = customOf(newSettings(flat));
+  const named = withEmptyForNull(newSettings(flat));
   const parsedAliases = parseAliases(objectAt(aliases ?? {}, "aliases"));
   requireExactFilters(Object.values(parsedAliases.aliases), state);
   return {

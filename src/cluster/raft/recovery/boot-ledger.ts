@@ -92,7 +92,7 @@ export class BootLedger {
    * Replaces a damaged file and restarts the count at 1. Call it only if there is no other member
    * that could remember a higher count.
    */
-  static beginAnew(
+  static startOver(
     directory: string,
     nonce: number,
     deps: { readonly disk: Disk; readonly onError: (error: unknown) => void },

@@ -83,7 +83,7 @@ export function openDataDirectory(
       const text =
         "reset the data directory's damaged start counter to 1, because no other member depends on it";
       deps.logger.warn({ event: "boots-damaged", detail }, text);
-      const ledger = BootLedger.beginAnew(dataDir, nonce, ledgerDeps);
+      const ledger = BootLedger.startOver(dataDir, nonce, ledgerDeps);
       return { identity, boot: ledger.own, ledger, suspicion: undefined };
     }
     const suspicion: Suspicion = { reason: "boots-damaged", detail };

@@ -8,7 +8,7 @@
  *
  * If the cluster does not include this member, the start fails, because the member may have lost
  * its disk. The member waits to be added instead if --join is set, or if that cluster never had a
- * second member. A peer that is alone in an empty cluster (`givesWay`) counts as having no cluster,
+ * second member. A peer that is alone in an empty cluster (`leavesIfInvited`) counts as having no cluster,
  * and is invited to found the new one (single-member-cluster.ts).
  */
 import { pause } from "../../../host/pause.js";
@@ -53,7 +53,7 @@ export type FormationStep =
       /** True to wait until the cluster adds this member. */
       readonly joins?: boolean;
       /** Member that this one must request to replace: its previous identity or a placeholder. */
-      readonly keptPlace?: PreviousIdentity;
+      readonly memberToReplace?: PreviousIdentity;
       /**
        * Existing cluster to which this member requests admission if it is a spare (standby
        * learner).
@@ -113,7 +113,7 @@ interface MemberWithAddresses extends FormingMember {
 
 function verdictsOf(probed: readonly ProbedAddress[], self: MemberWithAddresses): PeerVerdict[] {
   return probed.flatMap(({ address, answer }): PeerVerdict[] => {
-    if (answer?.formation === undefined || (answer.givesWay && !self.joining)) return [];
+    if (answer?.formation === undefined || (answer.leavesIfInvited && !self.joining)) return [];
     const { formation } = answer;
     return [
       { address, formation, step: decideForCluster(address, { ...answer, formation }, self) },
@@ -153,7 +153,7 @@ function decideBetween(verdicts: readonly PeerVerdict[], self: FormingMember): F
     return severalClusters(verdicts);
   }
   if (adopted !== undefined) return adopted.step;
-  const offered = verdicts.find(({ step }) => step.kind === "wait" && step.keptPlace !== undefined);
+  const offered = verdicts.find(({ step }) => step.kind === "wait" && step.memberToReplace !== undefined);
   const waiting = verdicts.find(({ step }) => step.kind === "wait");
   return assertDefined(offered ?? waiting ?? verdicts[0], "a member of a cluster answered").step;
 }
@@ -258,14 +258,14 @@ function findPlaceholder(
   if (placeholder === undefined) return undefined;
   const { clusterUuid } = formation;
   const addresses = members.map((member) => member.address);
-  const keptPlace = {
+  const memberToReplace = {
     memberId: placeholder.memberId,
     reason: restoreReason,
     clusterUuid,
     addresses,
   };
   const why = `cluster ${clusterUuid} was restored from a backup and is adding this member`;
-  return { kind: "wait", why, keptPlace };
+  return { kind: "wait", why, memberToReplace };
 }
 
 /** Finds a member with the same name and address, whose disk was probably erased. */
@@ -282,9 +282,9 @@ function findPreviousIdentity(
   const { memberId } = former;
   const { clusterUuid } = formation;
   const addresses = members.map((member) => member.address);
-  const keptPlace = { memberId, reason: emptyDiskReason, clusterUuid, addresses };
+  const memberToReplace = { memberId, reason: emptyDiskReason, clusterUuid, addresses };
   const why = `waiting to take the place of ${nodeId}, whose data is missing here`;
-  return { kind: "wait", why, keptPlace };
+  return { kind: "wait", why, memberToReplace };
 }
 
 /**
@@ -355,7 +355,7 @@ function decideFounding(probed: readonly ProbedAddress[], self: FormingMember): 
   if (duplicate !== undefined) {
     return { kind: "refuse", exit: exitCode.config, text: duplicate };
   }
-  const alone = probed.filter(({ answer }) => answer?.givesWay === true);
+  const alone = probed.filter(({ answer }) => answer?.leavesIfInvited === true);
   if (alone.length > 0) return inviteLoneMembers(alone);
   members.sort((a, b) => compareNumbers(a.memberId, b.memberId));
   // Members that wait to be added do not found a cluster.
@@ -382,7 +382,7 @@ function reasonNotToFoundWith(
   if (answer.probedBy !== undefined) {
     return `${address} was probed by a member of cluster ${answer.probedBy}`;
   }
-  if (!answer.givesWay && !areSameAddresses(answer.peers, self.peers)) {
+  if (!answer.leavesIfInvited && !areSameAddresses(answer.peers, self.peers)) {
     const [theirs, own] = [answer.peers, self.peers].map((list) => sortedStrings(list).join(","));
     return `${address} has different peers: ${theirs ?? ""}; here: ${own ?? ""}`;
   }
@@ -567,7 +567,7 @@ export async function findCluster(
       deps.onWait(step);
       return;
     }
-    if (step.keptPlace !== undefined) rejoin(step.keptPlace);
+    if (step.memberToReplace !== undefined) rejoin(step.memberToReplace);
     if (step.cluster !== undefined && options.joinsAsSpare === true) {
       // A member that is starting reports no addresses yet.
       const addresses = [...new Set([...peers, ...step.cluster.addresses])];

@@ -1,7 +1,7 @@
 /**
  * Lets a member leave a cluster of one to form a cluster with others. The member must have founded
  * the cluster only because no peers were configured, and the cluster must never have stored
- * anything. The member leaves when it restarts with peers, or when it is invited (`onCalled`) by
+ * anything. The member leaves when it restarts with peers, or when it is invited (`onInvited`) by
  * founders: masters that form a new cluster and have this member in their `peers`. It moves all
  * data aside, takes a new ID and continues like a member with an empty directory.
  *
@@ -67,7 +67,7 @@ export interface FounderInvitationsDeps {
   readonly probe: Transport["probe"];
   readonly logger: Logger;
   /** True if this member can leave its cluster now, to accept an invitation. */
-  readonly givesWay: () => boolean;
+  readonly leavesIfInvited: () => boolean;
   /** Accepts the invitation by restarting the member with `founders` as its peers. */
   readonly follow: (founders: readonly string[]) => void;
   readonly onFatal: (error: unknown) => void;
@@ -82,8 +82,8 @@ export class FounderInvitations {
     this.#deps = deps;
   }
 
-  onCalled(founders: readonly string[], self: Omit<FormingMember, "peers" | "joining">): void {
-    if (this.#isBusy || !this.#deps.givesWay()) return;
+  onInvited(founders: readonly string[], self: Omit<FormingMember, "peers" | "joining">): void {
+    if (this.#isBusy || !this.#deps.leavesIfInvited()) return;
     this.#isBusy = true;
     this.#check(founders, self).catch(this.#deps.onFatal);
   }
@@ -93,10 +93,10 @@ export class FounderInvitations {
     founders: readonly string[],
     self: Omit<FormingMember, "peers" | "joining">,
   ): Promise<void> {
-    const { probe, logger, givesWay, follow } = this.#deps;
+    const { probe, logger, leavesIfInvited, follow } = this.#deps;
     const probed = await probeAll(founders, { transport: { probe } });
     const step = decideFormation(probed, { ...self, peers: founders, joining: false });
-    if (step.kind === "wait" && step.invites !== undefined && givesWay()) {
+    if (step.kind === "wait" && step.invites !== undefined && leavesIfInvited()) {
       follow(founders);
       return;
     }

@@ -55,7 +55,7 @@ function newcomer(memberId: number, more: Partial<ProbeAnswer> = {}): ProbeAnswe
     removed: [],
     leaderEpoch: 0,
     wantedClusterUuid: undefined,
-    givesWay: false,
+    leavesIfInvited: false,
     ...more,
   };
 }

@@ -107,7 +107,7 @@ describe("scenarios", () => {
     const others = model.directory.members.filter(({ spare }) => spare);
     expect(others.map(({ nodeId }) => nodeId)).toEqual(["m1", "m2"]);
     expect(model.formationSteps).toMatchObject(
-      [1, 2, 3].map((memberId) => ({ kind: "wait", keptPlace: { memberId, clusterUuid: "c" } })),
+      [1, 2, 3].map((memberId) => ({ kind: "wait", memberToReplace: { memberId, clusterUuid: "c" } })),
     );
   });
 
@@ -185,7 +185,7 @@ describe("scenarios", () => {
     const view = { directory: model.directory, selfId: 1, clusterUuid: "c", featureVersion: 9 };
     const newcomer = {
       ...{ nonce: 1, memberId: 6, nodeId: "m6", peers: [], formation: undefined, joining: true },
-      ...{ replaces: undefined, members: [], removed: [], leaderEpoch: 0, givesWay: false },
+      ...{ replaces: undefined, members: [], removed: [], leaderEpoch: 0, leavesIfInvited: false },
       ...{ wantedClusterUuid: undefined, featureVersion: 9 },
     };
     const request = { kind: "replace", memberId: 3, peerAddress: "h6:1" } as const;

@@ -9,7 +9,7 @@ import { ThreadedReading } from "../../../../src/cluster/raft/persistence/restor
 import { hashItems } from "../../../../src/state/hash.js";
 import { createDisk } from "../../../../src/storage/disk.js";
 import { openLevel } from "../../../../src/storage/level-key-value.js";
-import { largeStateBytes, stateLoadPageCount } from "../../../../src/storage/limits.js";
+import { largeStateBytes, statePagePairsCount } from "../../../../src/storage/limits.js";
 import { openStateStore } from "../../../../src/storage/state-store.js";
 import { scratchDirectory } from "../../../support/storage/scratch.js";
 
@@ -20,7 +20,7 @@ function manyItems(): ReadonlyMap<string, string> {
   const random = createRandom(7);
   const parts = Array.from({ length: 10_000 }, () => random.below(2 ** 32).toString(36));
   const noise = parts.join("");
-  const count = stateLoadPageCount * (pagesAheadCountMax + 2);
+  const count = statePagePairsCount * (pagesAheadCountMax + 2);
   const bytes = Math.ceil((1.1 * largeStateBytes) / count);
   return new Map(
     Array.from({ length: count }, (_, n) => {

@@ -67,7 +67,7 @@ async function heal(disk: MemoryDisk, { identity, suspicion }: OpenedDirectory):
     removed: [],
     leaderEpoch: 3,
     wantedClusterUuid: undefined,
-    givesWay: false,
+    leavesIfInvited: false,
   };
   const healing = healDirectory({ identity, suspicion, nonce: 1 }, options, {
     disk,

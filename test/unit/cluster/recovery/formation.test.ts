@@ -37,7 +37,7 @@ function answer(memberId: number, more: Partial<ProbeAnswer> = {}): ProbeAnswer 
     removed: [],
     leaderEpoch: 0,
     wantedClusterUuid: undefined,
-    givesWay: false,
+    leavesIfInvited: false,
   };
   return { nonce: 100 + memberId, memberId, nodeId, peers, ...nothing, ...more };
 }
@@ -223,7 +223,7 @@ describe("one round of probes", () => {
   });
 
   it("calls those who founded a cluster alone that holds nothing, once all others agree", () => {
-    const alone = answer(3, { formation: formationOf(3), peers: [], givesWay: true });
+    const alone = answer(3, { formation: formationOf(3), peers: [], leavesIfInvited: true });
     expect(decideFormation(probes(answer(1), answer(2), alone), self)).toMatchObject({
       kind: "wait",
       invites: ["c:1"],
@@ -336,7 +336,7 @@ describe("one round of probes", () => {
       [offering, lagging],
     ]) {
       const step = decideFormation(probes(answer(1), ...both), self);
-      expect(step).toMatchObject({ kind: "wait", keptPlace: { memberId: 9 } });
+      expect(step).toMatchObject({ kind: "wait", memberToReplace: { memberId: 9 } });
     }
   });
 

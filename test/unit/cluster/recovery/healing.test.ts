@@ -32,7 +32,7 @@ function at(address: string, answer: Partial<ProbeAnswer> = {}): ProbedAddress {
       removed: [],
       leaderEpoch: 0,
       wantedClusterUuid: undefined,
-      givesWay: false,
+      leavesIfInvited: false,
       formation: { clusterUuid: "c", members },
       ...answer,
     },

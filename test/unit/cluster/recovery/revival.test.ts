@@ -420,7 +420,7 @@ describe("from what the others answer", () => {
       removed: [],
       leaderEpoch: 0,
       wantedClusterUuid: undefined,
-      givesWay: false,
+      leavesIfInvited: false,
       formation: { clusterUuid: "c", members: founders },
       ...answer,
     },

@@ -50,7 +50,7 @@ const probe: fc.Arbitrary<ProbeAnswer> = fc.record({
   leaderEpoch: at,
   wantedClusterUuid: fc.option(fc.string({ minLength: 1, maxLength: 20 }), { nil: undefined }),
   featureVersion,
-  givesWay: fc.boolean(),
+  leavesIfInvited: fc.boolean(),
 });
 const report: fc.Arbitrary<StateReport> = fc.record({
   term: at,
@@ -168,7 +168,7 @@ describe("what members say about members", () => {
     removed: [],
     leaderEpoch: 0,
     wantedClusterUuid: undefined,
-    givesWay: false,
+    leavesIfInvited: false,
   };
   const long = "x".repeat(memberTextCharsMax + 1);
   const many = Array.from({ length: membersCountMax + 1 }, (_, n) => n + 1);

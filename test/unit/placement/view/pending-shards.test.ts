@@ -1,7 +1,7 @@
 /** Which shards come up when, and that what waits costs nothing. */
 import { describe, expect, it } from "vitest";
 import { limits } from "../../../../src/placement/limits.js";
-import { anyRoom, PendingShards } from "../../../../src/placement/view/pending-shards.js";
+import { anyCapacity, PendingShards } from "../../../../src/placement/view/pending-shards.js";
 import { createRandom } from "../../../../src/base/random.js";
 
 const asleep = { waitsFor: [], atMs: undefined };
@@ -65,8 +65,8 @@ describe("pending shards", () => {
       keys.slice(limits.releasedPerRoomCountMax, 2 * limits.releasedPerRoomCountMax),
     );
     pending.touch("x/0", 1);
-    pending.park("x/0", { waitsFor: [anyRoom], atMs: undefined });
-    pending.release(anyRoom);
+    pending.park("x/0", { waitsFor: [anyCapacity], atMs: undefined });
+    pending.release(anyCapacity);
     expect(drain(pending)).toEqual(["x/0"]);
   });
 
