@@ -1,6 +1,6 @@
 /** Helpers for files: error messages, permissions and block sizes. */
 
-export const missingFile = "there is no such file; correct the path, or create the file";
+export const missingFile = "there is no such file; correct the path";
 
 const reasons: ReadonlyMap<string, string> = new Map([
   ["ENOENT", missingFile],

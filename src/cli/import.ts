@@ -78,7 +78,7 @@ function finish(report: ImportReport, { terminal }: Pick<RunContext, "terminal">
     return;
   }
   const all = counted(report.indices.length, "index", "indices");
-  const text = `cannot import ${String(refused)} of ${all}`;
+  const text = refused === 0 ? "cannot import" : `cannot import ${String(refused)} of ${all}`;
   throw new FatalError(refusedExit, [`${text}:`, ...problems.map((one) => `- ${one}`)].join("\n"));
 }
 

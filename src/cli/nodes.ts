@@ -344,7 +344,7 @@ function renderIntents(statuses: readonly NodeIntentStatus__Output[]): string[] 
   if (statuses.length === 0) return ["no intents"];
   const rows = statuses.flatMap(({ intent, is_registered: isRegistered, progress }) => {
     if (intent === null) return [];
-    const until = intent.expires_at_ms === 0 ? "cancelled" : timeText(intent.expires_at_ms);
+    const until = intent.expires_at_ms === 0 ? "no expiry" : timeText(intent.expires_at_ms);
     return [
       [
         `${intent.node_id}${isRegistered ? "" : " (absent)"}`,

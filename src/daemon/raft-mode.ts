@@ -93,7 +93,17 @@ function startWalWatchdog(
 }
 
 function openDeps(deps: RaftModeDeps): OpenDeps {
-  const { log, random, soon, onFatal, onUnserving, onInvited, onWriteStage, tls, compareWithDataNodes } = deps;
+  const {
+    log,
+    random,
+    soon,
+    onFatal,
+    onUnserving,
+    onInvited,
+    onWriteStage,
+    tls,
+    compareWithDataNodes,
+  } = deps;
   return {
     disk: createDisk(),
     clock: systemClock,

@@ -95,7 +95,7 @@ export async function openPort(
     };
   } catch (thrown) {
     const why = thrown instanceof Error ? thrown.message : String(thrown);
-    const text = `cannot listen on ${hostPortText({ host, port })}: ${why}`;
+    const text = `cannot listen on ${hostPortText({ host, port })}: ${why}; choose another --grpc-port`;
     throw new FatalError(exitCode.config, text);
   }
 }

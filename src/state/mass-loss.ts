@@ -5,6 +5,7 @@
  * does not use this file, so its rules may differ between releases.
  */
 import { allocationSettings } from "./allocation-settings.js";
+import { unregisteredDetail } from "./commands/nodes.js";
 import { indexHealth } from "./health.js";
 import {
   type ClusterState,
@@ -22,8 +23,6 @@ const windowMs = 60_000;
 const massLossDivisor = 5;
 /** One lost node is never a mass loss, even if it is a fifth of the cluster or a whole zone. */
 const lostCountMin = 2;
-/** Text that `node.unregister` stores in `detail` of the copies that were still on the node. */
-const unregisteredDetail = "the node unregistered";
 
 /** Time and detail of the loss of a node, taken from its most recently unassigned copy. */
 export type NodeLoss = Pick<UnassignedCopy, "sinceMs" | "detail">;

@@ -92,7 +92,11 @@ export function checkSetting(
  * Returns false if neither the masters nor OpenSearch have a setting with this name. Returns true
  * for an invalid value or a likely misspelling, because {@link checkSetting} explains those.
  */
-export function isAcceptedSetting(scope: SettingScope, name: string, value: string | null): boolean {
+export function isAcceptedSetting(
+  scope: SettingScope,
+  name: string,
+  value: string | null,
+): boolean {
   const checked = checkSetting(scope, name, value);
   if (typeof checked === "string" || checked.row !== undefined || checked.hasEffect) return true;
   return scope === "cluster" ? isClusterName(name) : isIndexName(name);

@@ -15,6 +15,7 @@ import { sortedStrings } from "../base/sorted.js";
 import { type Disk, systemCode, writeFailure } from "./disk.js";
 import {
   damaged,
+  headerBytes,
   isRecord,
   readSmallFile,
   replaceSmallFile,
@@ -167,7 +168,7 @@ export function readIdentity(disk: Disk, directory: string): Identity | undefine
     return undefined;
   }
   if (!isIdentity(value))
-    throw damaged(paths.identity, identityKind, 24, "a field has an invalid value");
+    throw damaged(paths.identity, identityKind, headerBytes, "a field has an invalid value");
   assert(value.memberId > 0, "a member id is positive");
   return value;
 }
@@ -235,7 +236,7 @@ export function readFormation(disk: Disk, directory: string): Formation | undefi
     throw new FatalError(exitCode.dataRefused, text, { file: paths.formation });
   }
   if (!isFormation(value))
-    throw damaged(paths.formation, formationKind, 24, "a field has an invalid value");
+    throw damaged(paths.formation, formationKind, headerBytes, "a field has an invalid value");
   return value;
 }
 

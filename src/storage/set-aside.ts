@@ -27,6 +27,7 @@ import {
 import { setAsideCountMax } from "./limits.js";
 import {
   damaged,
+  headerBytes,
   isRecord,
   readSmallFile,
   type SmallFileKind,
@@ -158,11 +159,11 @@ function readPlan(disk: Disk, paths: DataPaths): StoredPlan | undefined {
   const value = readSmallFile(disk, paths.rebirth, rebirthKind);
   if (value === undefined) return undefined;
   if (!isRecord(value) || !isIdentity(value["identity"])) {
-    throw damaged(paths.rebirth, rebirthKind, 24, "a field has an invalid value");
+    throw damaged(paths.rebirth, rebirthKind, headerBytes, "a field has an invalid value");
   }
   const { name, identity } = value;
   if (typeof name !== "string" || !isSetAsideName(name)) {
-    throw damaged(paths.rebirth, rebirthKind, 24, "its target directory name is invalid");
+    throw damaged(paths.rebirth, rebirthKind, headerBytes, "its target directory name is invalid");
   }
   assert(identity.memberId > 0, "a member id is positive");
   return { name, identity };

@@ -24,7 +24,7 @@ export interface SmallFileKind {
 }
 
 const magic = "QDTSMALL";
-const headerBytes = 24;
+export const headerBytes = 24;
 /** Byte offsets in the header, where `seed` holds the checksum of `SmallFileKind.name`. */
 const fields = { version: 8, length: 12, seed: 16, crc: 20 } as const;
 

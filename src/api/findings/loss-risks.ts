@@ -188,6 +188,7 @@ function harmText({ destroyedCount, unplacedCount, isCut }: LossRisk): string {
 
 function adviceFor({ label, destroyedCount, isExpected }: LossRisk): string {
   if (isExpected) return "";
-  if (destroyedCount === 0) return "Add data nodes, delete data, or raise the limit";
+  if (destroyedCount === 0)
+    return "Add data nodes, delete data, or raise the limit that rejects the copies";
   return `Spread the copies of each shard: add ${label} to cluster.routing.allocation.awareness.attributes`;
 }

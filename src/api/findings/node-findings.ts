@@ -365,7 +365,7 @@ function intentFinding(facts: ClusterFacts, intent: NodeIntent): Finding {
         : []),
     ],
     advice: needsAction
-      ? `This was requested ${durationText(ageMs)} ago. If the node should stay in the cluster, cancel the request`
+      ? `This was requested ${durationText(ageMs)} ago. If the node should stay in the cluster, cancel the intent`
       : "",
     commands: [isEmptying ? `node undrain ${nodeId}` : `node include ${nodeId}`],
     startedMs: sinceMs,

@@ -183,7 +183,8 @@ function uuidOf({ name, nodeIds }: RequestedIndex, { state, reportedCopies }: So
     if (nodeIds.length > 0 && !nodeIds.includes(nodeId)) continue;
     for (const one of dangling) if (one.indexName === name) uuids.add(one.indexUuid);
     for (const shard of unlistedShardNumbers(node)) {
-      for (const one of reportedCopies(nodeId, shardKey(name, shard)) ?? []) uuids.add(one.indexUuid);
+      for (const one of reportedCopies(nodeId, shardKey(name, shard)) ?? [])
+        uuids.add(one.indexUuid);
     }
   }
   uuids.delete("");
@@ -236,7 +237,8 @@ function findOnAllNodes(requested: RequestedIndex, sources: Sources): FoundShard
   if (byShard.size === 0) return [];
   const count = shardsCountOf(requested, [...byShard.keys()]);
   const unresponsive = [...sources.state.nodes.sortedValues()].filter(
-    ({ nodeId, dangling }) => dangling.length > 0 && sources.reportedCopies(nodeId, "") === undefined,
+    ({ nodeId, dangling }) =>
+      dangling.length > 0 && sources.reportedCopies(nodeId, "") === undefined,
   );
   return Array.from({ length: count }, (_, shard) => {
     const best = newestCopy(requested, shard, byShard.get(shard) ?? []);

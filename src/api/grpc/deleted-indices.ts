@@ -114,7 +114,7 @@ async function findDeleted(
   if (first !== undefined) return [first, ...others];
   const reason = state.indices.has(index)
     ? "an index with this name exists and is not deleted"
-    : "it was purged, or was never on a data node";
+    : "the name is wrong, or it was purged, or no data node ever had it";
   const text =
     `deleted index not found: ${index}; ${reason}; to list the deleted indices: ` +
     "`quidditch-admin index deleted`";

@@ -63,7 +63,10 @@ export class LargeAnswers {
    * small or the call has ended. The response counts as read when the call ends, which aborts
    * `signal`.
    */
-  waitToSend(answer: unknown, { origin: peer, signal }: LargeAnswerCall): Promise<void> | undefined {
+  waitToSend(
+    answer: unknown,
+    { origin: peer, signal }: LargeAnswerCall,
+  ): Promise<void> | undefined {
     if (!isLarge(answer)) return undefined;
     if (signal.aborted) return undefined;
     const bytes = answer.length;

@@ -446,7 +446,7 @@ export async function removeNode(
   requireOffline(node);
   requireNoLastCopy(leader.view, nodeId);
   if (await deps.nodeReports.answers(nodeId))
-    throw stillAliveError(nodeId, "it answers at its address");
+    throw stillAliveError(nodeId, "it responds at its address");
   const { incarnation, processUuid } = node;
   const { state } = leader.view;
   const command = {

@@ -59,7 +59,7 @@ export async function applyPlan(
   const planId = requireText(request.plan_id, "plan_id");
   const plan = deps.plans.find(planId);
   if (plan === undefined) {
-    const text = `there is no plan ${planId}: the leader keeps plans for half an hour. Create it again`;
+    const text = `there is no plan ${planId}: the leader keeps plans for half an hour. Create a new plan`;
     throw new MasterError("wrong_state", text, { planId });
   }
   const application = applicationOf(leader.view, plan, deps.newId);

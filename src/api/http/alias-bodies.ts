@@ -37,7 +37,11 @@ export type RequestedAction =
     }
   | { readonly kind: "removeIndex"; readonly indices: readonly string[] };
 
-const routingFields = { routing: textOrNumberField, index_routing: textOrNumberField, search_routing: textOrNumberField };
+const routingFields = {
+  routing: textOrNumberField,
+  index_routing: textOrNumberField,
+  search_routing: textOrNumberField,
+};
 
 const fieldsOfActions: Readonly<Record<string, Fields>> = {
   add: {

@@ -22,7 +22,10 @@ export function requireAliasName(
 }
 
 /** Rejects an alias with the name of an index. @throws RestError `invalid_alias_name_exception` */
-export function requireNoIndexNamed(alias: string, { indices }: Pick<ClusterState, "indices">): void {
+export function requireNoIndexNamed(
+  alias: string,
+  { indices }: Pick<ClusterState, "indices">,
+): void {
   const index = indices.get(alias);
   if (index === undefined) return;
   const text = `Invalid alias name [${alias}], an index exists with the same name as the alias`;

@@ -170,7 +170,10 @@ export function shownTemplate({ kind, body }: Template, query: Query): JsonObjec
   }
   const shown = shownPart(stored);
   if (!flagOf(query, "flat_settings")) return shown;
-  return { ...shown, settings: withEmptyForNull(indexSettingsOf(stored["settings"] ?? {}, "settings")) };
+  return {
+    ...shown,
+    settings: withEmptyForNull(indexSettingsOf(stored["settings"] ?? {}, "settings")),
+  };
 }
 
 /** Normalizes the aliases, because older releases stored them exactly as the client sent them. */

@@ -267,7 +267,10 @@ export class MoveToKubernetes implements MoveAdmin {
   async #copyUntilReady(
     log: ApiLog,
     copy: LogCopy,
-    { recording, shouldContinue }: { readonly recording: Recording; readonly shouldContinue: () => boolean },
+    {
+      recording,
+      shouldContinue,
+    }: { readonly recording: Recording; readonly shouldContinue: () => boolean },
   ): Promise<boolean> {
     let hasReader = false;
     while (shouldContinue()) {

@@ -281,7 +281,8 @@ export class Call implements StreamListener, ServedCall {
   }
 
   #begin(): void {
-    if (this.#body !== undefined) this.#equalCalls = this.#server.equalCallFinder.begin(this, this.#body);
+    if (this.#body !== undefined)
+      this.#equalCalls = this.#server.equalCallFinder.begin(this, this.#body);
     const served = this.#equalCalls ?? this;
     try {
       this.#method.begin(this, served);

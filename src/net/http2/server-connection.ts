@@ -294,8 +294,7 @@ export class Connection implements EndpointOwner<Http2Stream> {
     const { start, end } = withoutPadding(frame);
     const isLast = (flags & frameFlag.endStream) !== 0;
     if (end === start && !isLast) this.#endpoint.counts.add("emptyData");
-    const problem =
-      this.#countHeld(stream, frameBytes) ?? checkLength(stream, end - start, isLast);
+    const problem = this.#countHeld(stream, frameBytes) ?? checkLength(stream, end - start, isLast);
     if (problem !== undefined) {
       this.reset(stream, problem);
       return;

@@ -326,7 +326,7 @@ export interface Transport {
   join(cluster: ClusterPeers): void;
   /** Call it only after {@link join}. */
   setPeers(peers: PeerSet): void;
-  /** Drops and counts messages to unknown or slow peers. */
+  /** Drops messages to unknown or slow peers, and counts those to slow peers. */
   send(messages: readonly Message[]): void;
   sendReport(report: StateReport): void;
   forward(to: MemberId, request: ForwardRequest, timeoutMs: number): Promise<ForwardResult>;

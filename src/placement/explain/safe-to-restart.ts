@@ -17,9 +17,7 @@ export interface ShardAtRisk {
   readonly shard: number;
   readonly why:
     /** Other copies are not started, or their nodes are not reliable. */
-    | "last_in_sync_copy"
-    | "no_replicas"
-    | "already_down";
+    "last_in_sync_copy" | "no_replicas" | "already_down";
 }
 
 /** Result for one node that restarts alone. */

@@ -74,7 +74,10 @@ export class WhatIfThreads {
     signal: CancelSignal,
   ): Promise<LossReport> {
     if (this.#operatorThreadsCount > 0 || this.#lossCheck !== undefined) {
-      throw new MasterError("overloaded", "a plan is running; try again later");
+      throw new MasterError(
+        "overloaded",
+        "another placement calculation is running; try again later",
+      );
     }
     const { state, leaderStats, history } = request;
     const ending = new AbortController();
@@ -124,7 +127,7 @@ export class WhatIfThreads {
   ): Promise<Answer> {
     return new Promise((resolve, reject) => {
       const onAbort = (): void => {
-        reject(new MasterError("cancelled", "cancelled by the caller"));
+        reject(new MasterError("cancelled", "the calculation was cancelled"));
       };
       signal.addEventListener("abort", onAbort, { once: true });
       worker.on("message", resolve);

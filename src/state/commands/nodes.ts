@@ -43,6 +43,9 @@ import {
 } from "../validation.js";
 import type { CommandTable } from "./definition.js";
 
+/** Text that `node.unregister` stores in `detail` of the copies that were still on the node. */
+export const unregisteredDetail = "the node unregistered";
+
 /** Adds a node, or replaces its earlier registration. */
 export interface NodeRegister {
   readonly kind: "node.register";
@@ -225,7 +228,7 @@ function unregister(draft: Draft, command: NodeUnregister): CommandResult {
   if ((command.processUuid ?? node.processUuid) !== node.processUuid) return done();
   draft.setNode(nodeId, undefined);
   const cause = { reason: `node ${nodeId} unregistered`, plan: "", origin: `node ${nodeId}` };
-  loseCopiesOf(draft, nodeId, { detail: "the node unregistered", cause });
+  loseCopiesOf(draft, nodeId, { detail: unregisteredDetail, cause });
   return done();
 }
 

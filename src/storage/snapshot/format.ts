@@ -54,7 +54,7 @@ function encodeSnapshotHeader(header: SnapshotHeader): Uint8Array {
     cluster.byteLength > 0 && cluster.byteLength <= clusterUuidBytesMax,
     "a cluster has an id",
   );
-  assert(header.meta.byteLength <= snapshotMetaBytesMax, "membership size is limited");
+  assert(header.meta.byteLength <= snapshotMetaBytesMax, "metadata size is limited");
   const end = fixedHeaderBytes + cluster.byteLength + header.meta.byteLength;
   const bytes = new Uint8Array(end + crcBytes);
   const view = viewOf(bytes);

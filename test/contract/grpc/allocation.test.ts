@@ -309,7 +309,7 @@ describe("a node that is gone", () => {
     expect(await refused("n2")).toContain("[logs][0]");
     harness.controlPlane.accept({ kind: "index.delete", name: "books" });
     harness.deps.nodeReports.alive.add("n1");
-    expect(await refused("n1")).toContain("it answers at its address");
+    expect(await refused("n1")).toContain("it responds at its address");
     harness.deps.nodeReports.alive.clear();
     await client.ok("RemoveNode", { node_id: "n1" });
     expect([...harness.controlPlane.state.nodes.keys()].sort()).toEqual(["n2", "n3"]);

@@ -139,6 +139,6 @@ export const unknownNames: readonly (readonly [line: string, says: RegExp])[] = 
   ["token revoke nope", /^refused: there is no token \[nope\].*token list/],
   ["snapshot verify {scratch}/nope", /^there is no file/],
   ["wal verify {scratch}/nope", /nope/],
-  ["plan apply nope", /^refused: there is no plan nope: .* Create it again/],
+  ["plan apply nope", /^refused: there is no plan nope: .* Create a new plan/],
   ["backup restore {scratch}/a.backup {scratch}/c", /^a master of this cluster answers at/],
 ];

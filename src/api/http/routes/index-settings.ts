@@ -2,7 +2,11 @@
 import { isJsonObject } from "../../../base/canonical-json.js";
 import { changedIndexSettings } from "../../../state/requested-settings.js";
 import { MasterError } from "../../../base/errors.js";
-import { withEmptyForNull, type FlatSettings, indexSettingsOf } from "../../../state/setting-values.js";
+import {
+  withEmptyForNull,
+  type FlatSettings,
+  indexSettingsOf,
+} from "../../../state/setting-values.js";
 import type { IndexRecord } from "../../../state/model.js";
 import { parseError } from "../body.js";
 import {

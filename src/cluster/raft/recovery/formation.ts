@@ -153,7 +153,9 @@ function decideBetween(verdicts: readonly PeerVerdict[], self: FormingMember): F
     return severalClusters(verdicts);
   }
   if (adopted !== undefined) return adopted.step;
-  const offered = verdicts.find(({ step }) => step.kind === "wait" && step.memberToReplace !== undefined);
+  const offered = verdicts.find(
+    ({ step }) => step.kind === "wait" && step.memberToReplace !== undefined,
+  );
   const waiting = verdicts.find(({ step }) => step.kind === "wait");
   return assertDefined(offered ?? waiting ?? verdicts[0], "a member of a cluster answered").step;
 }

@@ -107,7 +107,10 @@ describe("scenarios", () => {
     const others = model.directory.members.filter(({ spare }) => spare);
     expect(others.map(({ nodeId }) => nodeId)).toEqual(["m1", "m2"]);
     expect(model.formationSteps).toMatchObject(
-      [1, 2, 3].map((memberId) => ({ kind: "wait", memberToReplace: { memberId, clusterUuid: "c" } })),
+      [1, 2, 3].map((memberId) => ({
+        kind: "wait",
+        memberToReplace: { memberId, clusterUuid: "c" },
+      })),
     );
   });
 

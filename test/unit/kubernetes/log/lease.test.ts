@@ -16,7 +16,10 @@ it.each([
   const server = new ModelServer(() => clock.wallMs());
   const leaseOf = (identity: string): Lease => {
     const kube = new ModelClient({ server, clock, random: createRandom(1) });
-    const callbacks = { onChecked: (): void => undefined, onFatal: (): void => expect.unreachable() };
+    const callbacks = {
+      onChecked: (): void => undefined,
+      onFatal: (): void => expect.unreachable(),
+    };
     const deps = { kube, clock, position: (): number => 0, mayHold: (): boolean => true };
     const options = { namespace: "default", name: "leader", identity, times };
     return new Lease({ ...deps, ...callbacks }, options);

@@ -67,7 +67,7 @@ describe("the simulation of losses", () => {
           expect.stringMatching(/^For example, \w+ would use 86.7 % of its 100.0 GiB disk, above/),
           "Other losses that would put shards at risk: zone b and zone c",
         ],
-        advice: "Add data nodes, delete data, or raise the limit",
+        advice: "Add data nodes, delete data, or raise the limit that rejects the copies",
         commands: ["plan --remove-zone zone=a", "node list"],
       },
     ]);

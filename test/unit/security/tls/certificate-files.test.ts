@@ -123,7 +123,7 @@ const mistakes: readonly (readonly [string, RegExp, () => void])[] = [
   ],
   [
     "a key that is not there",
-    /m1\/tls\.key \(tls\.key_file\): there is no such file; correct the path, or create/,
+    /m1\/tls\.key \(tls\.key_file\): there is no such file; correct the path/,
     () => {
       rmSync(certificates.path("m1", "key"));
     },
