@@ -74,11 +74,11 @@
 # Origins of web pages that can use the HTTP API. An origin has the form https://tools.example.org.
 #http_cors_origins: []
 
-# Address of the coordination nodes, for clients that send documents or searches to a master.
-# Masters do not connect to it. Errors for such requests contain it. Default: none.
+# Address of the coordination nodes, shown in the error when a master rejects a search or a document
+# request. Masters do not connect to it. Default: none.
 #http.coordination_url: http://search.example.org:9200
 
-# Accepted for older configurations, without effect.
+# Ignored; accepted only so that older configurations still work.
 #grpc_server: native
 
 # == TLS ==
@@ -99,8 +99,9 @@
 # Serial numbers of revoked certificates.
 #tls.revoked_file: /etc/quidditch/tls/revoked.txt
 
-# Roles of clients without a certificate or token; only used with TLS. Default: coordination and
-# node in TLS mode "optional", reader in mode "required".
+# Roles of clients that still connect in plain text after you enable TLS. If tls.grpc.mode is
+# optional, the default is [coordination, node]. If it is required, only HTTP can still accept plain
+# text, and the default is [reader]. Default: depends on tls.grpc.mode.
 #security.plain_text_roles: [coordination, node]
 
 # == Audit log ==

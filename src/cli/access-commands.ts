@@ -17,6 +17,13 @@ import {
 /** Default of `cluster_name` in the configuration of the masters. */
 const clusterNameDefault = "quidditch-cluster";
 
+const rolesText = [
+  "",
+  "Roles: reader can read the state and metrics. coordination, for the nodes that route searches",
+  "and writes, can also change indices. operator can also manage data nodes, copies and the",
+  "leader. admin can do everything, and metrics can only read metrics.",
+];
+
 export const accessCommands: readonly Command[] = [
   local({
     group: "tls",
@@ -44,6 +51,7 @@ export const accessCommands: readonly Command[] = [
       "KIND is master, node (a data node) or client. For a data node, NAME must be its node ID.",
       "The files are written to the subdirectory NAME of the CA directory. Copy them to the",
       "machine that uses the certificate. After a renewal, the old one is valid until it expires.",
+      ...rolesText,
     ],
     read: (line) => ({ directory: directoryOf(line), request: certificateOf(line) }),
     run: async (options, context) =>
@@ -86,6 +94,7 @@ export const accessCommands: readonly Command[] = [
       "Prints the secret, which is not shown again. Save it in a file that only its user can",
       "read. If the token exists, its old secret stays valid for the time in --overlap. A token",
       "with the role node is valid only for the data node NAME.",
+      ...rolesText,
     ],
     read: (line) => {
       const role = line.text("role");

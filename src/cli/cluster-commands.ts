@@ -109,7 +109,7 @@ export const clusterCommands: readonly Command[] = [
     flagTexts: {
       "accept-data-loss": "revive this member; changes that only the others have are lost",
     },
-    summary: "Restart a cluster from the data of one member",
+    summary: "Prepare one member to restart the cluster from its data",
     details: [
       "Use this if most voters lost their data. DIR is the data directory of a stopped member.",
       "Run the command as the owner of DIR.",
@@ -203,7 +203,7 @@ export const clusterCommands: readonly Command[] = [
       endpoint: "more masters to check, besides those in the backup; repeatable",
       timeout: "maximum time for a master to respond; less than 3s may be too short (3s)",
     },
-    summary: "Restart a lost cluster from a backup",
+    summary: "Restore a backup into the data directory of a master",
     details: [
       "Use this if all masters lost their data. Stop all masters. Run the command on the machine",
       "of one master, as the system user that runs this master. DIR is its empty data directory",

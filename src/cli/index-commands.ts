@@ -210,14 +210,14 @@ export const indexCommands: readonly Command[] = [
     flags: ["shards", "replicas", "accept-data-loss", "yes", "dry-run"],
     flagTexts: {
       shards: "number of shards that the index had (required)",
-      replicas: "number of replicas of each shard (1; 0 if no data node can copy shards)",
+      replicas: "number of replicas of each shard (1; 0 if no node supports peer recovery)",
       "accept-data-loss": "continue if it is unknown which copy has all documents",
     },
     summary: "Create an index from dangling shards",
     details: [
-      "Dangling shards are copies on data nodes that the cluster does not use. To list them, run",
-      "'api get /_dangling'. Use this command if their index is not in the cluster. The new index",
-      "has their documents, but not the previous settings, mappings and aliases.",
+      "Dangling shards are copies that the cluster does not use, but a node still has. To list",
+      "them, run 'api get /_dangling'. Use this command if their index is not in the cluster. The",
+      "new index has their documents, but not the previous settings, mappings and aliases.",
     ],
     read: (line) => {
       const shardsCount = line.count("shards");
@@ -245,9 +245,9 @@ export const indexCommands: readonly Command[] = [
     },
     summary: "Delete the dangling shards of an index",
     details: [
-      "Dangling shards are copies on data nodes that the cluster does not use. To list them, run",
-      "'api get /_dangling'. INDEX is a name, or a UUID if several indices had this name. With",
-      "NODE, the command deletes only the shards on these nodes.",
+      "Dangling shards are copies that the cluster does not use, but a node still has. To list",
+      "them, run 'api get /_dangling'. INDEX is a name, or a UUID if several indices had this",
+      "name. With NODE, the command deletes only the shards on these nodes.",
       "",
       "An existing index can also have dangling shards, for example on a node that returned late.",
       "The command deletes such a copy only if another copy has every document. It never deletes",

@@ -9,7 +9,7 @@ import { timeoutMsMax, timeoutMsMin } from "./limits.js";
 
 const peerPortDefault = 9300;
 const waitingFlagTexts = { timeout: "maximum time for the command (10m; 10s with --no-wait)" };
-const namedMember = "MEMBER is a node ID or member ID from 'member list'.";
+const namedMember = "MEMBER is the name (NODE) or the ID of a master in 'member list'.";
 
 export const memberCommands: readonly Command[] = [
   online({
@@ -42,9 +42,8 @@ export const memberCommands: readonly Command[] = [
     summary: "Add a master that was started with --join",
     details: [
       "ADDRESS is the Raft address of the new master, host:port (default port: 9300). The new",
-      "member starts as a learner, without a vote. It becomes a voter after it has caught up,",
-      "even if you stop this command. With --spare, it stays a learner, ready to replace a lost",
-      "voter.",
+      "member starts as a learner, without a vote. Unless you use --learner or --spare, it",
+      "becomes a voter after it has caught up, even if you stop this command.",
     ],
     read: (line) => {
       const spare = line.has("spare");
@@ -85,9 +84,9 @@ export const memberCommands: readonly Command[] = [
     summary: "Remove a member permanently",
     details: [
       namedMember,
-      "Its master exits with status 79, and the member ID cannot be used again. To bring the",
-      "machine back, empty its data directory and add it as a new member. Fails if too few of the",
-      "remaining voters are up.",
+      "The process of the removed master exits with status 79, and its ID cannot be used again.",
+      "To bring the machine back, empty its data directory and add it as a new member. Fails if",
+      "too few of the remaining voters are up.",
     ],
     read: (line) => ({ name: "remove" as const, member: line.operand(0) }),
     run: async (options, context) => (await import("./members.js")).changeMembers(options, context),

@@ -21,21 +21,23 @@ const primaryTexts = {
     summary: "Restore a lost primary from an old copy on a node",
     details: [
       "Use this only if the lost copies cannot return: documents that only they have are lost",
-      "permanently. A stopped node with a complete copy does not block the command. The",
-      "confirmation prompt and --dry-run list such nodes: start them instead.",
-      "Fails if the primary is assigned, unless you use --replace-active.",
+      "permanently. If a stopped node has a complete copy, start that node instead. The prompt",
+      "and --dry-run only warn about such nodes. Without --replace-active, the command fails if",
+      "the primary is assigned.",
       "",
-      "Use --replace-active if NODE returned after another copy became the primary. To compare",
-      "the two copies first, run 'shard explain'.",
+      "--replace-active discards the copies in use, and all documents that only they have. Use it",
+      "only if NODE has better data, never after a normal failover. Example: NODE was down during",
+      "a restore from a backup, so an older copy became the primary. Run 'shard explain' first:",
+      "it must list the copy on NODE as dangling (on disk, but unused). It also shows the",
+      "document counts of both copies.",
     ],
   },
   "allocate-empty-primary": {
     summary: "Replace a lost primary with an empty one",
     details: [
-      "Use this only if no copy can return: all documents of the shard are lost permanently. A",
-      "stopped node with a complete copy does not block the command. The confirmation prompt and",
-      "--dry-run list such nodes: start them instead.",
-      "Fails if the primary is assigned.",
+      "Use this only if no copy can return: all documents of the shard are lost permanently. If a",
+      "stopped node has a complete copy, start that node instead. The confirmation prompt and",
+      "--dry-run only warn about such nodes. Fails if the primary is assigned.",
     ],
   },
 } as const;
@@ -62,7 +64,7 @@ export const shardCommands: readonly Command[] = [
     summary: "Explain where the copies of a shard are, and why",
     details: [
       "SHARD is a shard number (default: all). Without INDEX, the command explains a shard with",
-      "an unassigned copy, and fails if there is none. A shard without a primary comes first.",
+      "an unassigned copy, and fails if there is none. It prefers a shard without a primary.",
     ],
     read: (line) => ({
       shards: shardsOf(line),

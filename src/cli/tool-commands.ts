@@ -69,13 +69,13 @@ export const toolCommands: readonly Command[] = [
     flagTexts: {
       timeout: "maximum time for the command (10s; no limit with --follow)",
       json: "print one JSON document per line",
-      since: "show only changes after this cluster version (the last 100 versions)",
+      since: "show only changes after this version (default: the last 100 versions)",
     },
     summary: "Show changes to indices, shards, nodes and settings",
     details: [
-      "Each line shows the cluster version and the change. Masters keep up to 20,000 versions.",
-      "With --follow, the command continues if the leader changes. To see why a copy was moved,",
-      "run 'shard moves'.",
+      "Each line shows a version of the cluster state and its change. Masters keep up to 20,000",
+      "versions. With --follow, the command continues if the leader changes. To see why a copy",
+      "was moved, run 'shard moves'.",
     ],
     read: (line) => ({ since: line.count("since"), follow: line.has("follow") }),
     run: async (options, context) => (await import("./events.js")).showEvents(options, context),

@@ -92,6 +92,17 @@ ${flagLines([configFlag, ...settingFlags])}
 flags of health, besides --config, --bind-addr, --grpc-port and --http-port:
 ${flagLines(healthFlags)}
 
+--control-plane-mode: raft stores the cluster state on the disks of the masters, and kubernetes
+stores it in the Kubernetes API. auto chooses raft with --peers, --join or --from-kubernetes, or if
+the data directory has a Raft cluster. Otherwise, auto chooses kubernetes in a pod or if a
+kubernetes_* setting is set, and raft in all other cases.
+
+--plain-text-roles: the setting tls.mode enables TLS; tls.grpc.mode and tls.http.mode override it
+for one port. A port in the mode "optional" also accepts plain text, and these roles limit what such
+clients can do. The default is coordination,node (change indices, act as a data node) if gRPC is
+"optional", and reader if only HTTP accepts plain text. Without TLS, every client is an admin.
+
+Defaults are in parentheses.
 Each setting can also come from a QUIDDITCH_* variable or the configuration file. Flags override
 variables, and variables override the file. Times and sizes have a unit, such as 500ms or 64MB.
 64MB, 64M and 64MiB all mean 64 x 1024 x 1024 bytes.

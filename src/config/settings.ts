@@ -136,7 +136,7 @@ export const settings: SettingsTable = {
     flagValue: "KIND",
     parse: grpcServerKind,
     fallback: "native",
-    help: "accepted for older configurations, without effect",
+    help: "ignored; accepted only so that older configurations still work",
   },
   httpPort: {
     keys: ["http_port", "metrics_port"],
@@ -224,9 +224,12 @@ export const settings: SettingsTable = {
     flagValue: "LIST",
     parse: plainTextRoleList,
     show: (roles) => `[${roles.join(", ")}]`,
-    without: '`coordination` and `node` in TLS mode "optional", `reader` in mode "required"',
+    without: "depends on `tls.grpc.mode`",
     example: "[coordination, node]",
-    help: "roles of clients without a certificate or token; only used with TLS",
+    help: "roles of clients that still connect in plain text after you enable TLS",
+    more:
+      "If `tls.grpc.mode` is `optional`, the default is `[coordination, node]`. If it is " +
+      "`required`, only HTTP can still accept plain text, and the default is `[reader]`.",
   },
 };
 
@@ -292,8 +295,10 @@ export const httpSettings: {
     parse: serverUrl,
     without: "none",
     example: "http://search.example.org:9200",
-    help: "address of the coordination nodes, for clients that send documents or searches to a master",
-    more: "Masters do not connect to it. Errors for such requests contain it.",
+    help:
+      "address of the coordination nodes, shown in the error when a master rejects a search or " +
+      "a document request",
+    more: "Masters do not connect to it.",
   },
 };
 

@@ -70,7 +70,7 @@ export const flagHelps: readonly (readonly [flags: string, text: string])[] = [
   ["--recovery-bytes-per-sec SIZE", "maximum speed of a recovery; 0 means no limit (0)"],
   ["--count N", "run N nodes, ID-1 to ID-N, on consecutive ports (one node, ID)"],
   ["--zones ZONE,...", "zones of these nodes, assigned in rotation"],
-  ["--mode MODE", "'reference' or 'go'; 'go' imitates the Go data node (reference)"],
+  ["--mode MODE", "reference: full protocol; go: like the older Go node (reference)"],
   ["--log-level LEVEL", "minimum log level, one of debug, info, warn, error (info)"],
   ["--help, -h", "show this help"],
 ];
