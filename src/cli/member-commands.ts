@@ -9,7 +9,7 @@ import { timeoutMsMax, timeoutMsMin } from "./limits.js";
 
 const peerPortDefault = 9300;
 const waitingFlagTexts = { timeout: "maximum time for the command (10m; 10s with --no-wait)" };
-const namedMember = "MEMBER is the name (NODE) or the ID of a master in 'member list'.";
+const namedMember = "MEMBER is the name or the ID of a master in 'member list'.";
 
 export const memberCommands: readonly Command[] = [
   online({

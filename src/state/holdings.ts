@@ -1,8 +1,8 @@
 /**
  * A lookup table from each node to its shards, so that the loss of a node does not require a scan
- * of all shards. The code that applies the log passes the changes of each applied entry to
- * `follow`. The state machine (`apply` in commands.ts) gets the same result without the table, but
- * more slowly. A copy needs one small integer, so a million copies take a few megabytes.
+ * of all shards. The owner of the table passes the changes of each applied log entry to `follow`.
+ * The table is optional: without it, `apply` (commands.ts) returns the same result, but more
+ * slowly. A copy needs one small integer, so a million copies take a few megabytes.
  */
 import { assert, assertDefined } from "../base/assert.js";
 import { compareStrings } from "../base/sorted.js";

@@ -230,7 +230,7 @@ function tornSortKey(name: string): readonly number[] | undefined {
 }
 
 function compareSortKeys(a: readonly number[] = [], b: readonly number[] = []): number {
-  assert(a.length === b.length, "the sort keys of copies have the same length");
+  assert(a.length === b.length, "the sort keys of saved torn segments have the same length");
   const at = a.findIndex((number, n) => number !== b[n]);
   return at === -1 ? 0 : (a[at] ?? 0) - (b[at] ?? 0);
 }
