@@ -1,5 +1,6 @@
 /**
- * Authenticates and authorizes each request of the gRPC and HTTP servers, before its body is read.
+ * Authenticates and authorizes each request of the gRPC and HTTP servers, before its body is read,
+ * and limits the rate at which each client can request changes.
  */
 import type { Duplex } from "node:stream";
 

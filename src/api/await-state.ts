@@ -81,7 +81,8 @@ export function awaitState<T>(
       },
     });
     evaluate(deps.controlPlane.local().state);
-    // If the wait ended before the subscription or the timer was stored, `settle` has missed it.
+    // If the wait ended before the subscription or the timer was stored, `settle` could not release
+    // them, so this is done here.
     if (!wait.settled) return;
     wait.subscription.close();
     wait.timer.cancel();

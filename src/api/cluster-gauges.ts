@@ -1,8 +1,8 @@
 /**
  * Prometheus gauges about the cluster and this member, computed from the applied state for each
- * scrape. The number of series is limited: indices, shards and versions above the limit share the
- * label `_other`. Gauges with thousands of series yield to the event loop, so that a scrape does
- * not block it.
+ * scrape. The number of series has a limit: the indices, shards and node versions that exceed it
+ * are added up under the label `_other`. Gauges with thousands of series yield to the event loop,
+ * so that a scrape does not block it.
  */
 import { Gauge } from "prom-client";
 
@@ -460,7 +460,7 @@ function gauge(options: GaugeOptions, value: () => number): void {
 type KubernetesDeps = Pick<ServerDeps, "memberStatus" | "metrics"> &
   Required<Pick<ServerDeps, "kubernetesFigures">>;
 
-/** There are no values before the member takes part in the cluster. */
+/** These gauges have no value until this member takes part in the cluster. */
 function exposeKubernetes({ memberStatus, kubernetesFigures, metrics }: KubernetesDeps): void {
   const registers = [metrics.registry];
   const of = (name: string, help: string, value: (figures: KubernetesFigures) => number): void => {
@@ -505,7 +505,8 @@ function exposeKubernetes({ memberStatus, kubernetesFigures, metrics }: Kubernet
  */
 function oldestFirst({ indices }: ClusterState, countMax: number): readonly IndexRecord[] {
   const all = [...indices.values()];
-  // Sorting only the numbers is fast enough for thousands of indices.
+  // Finds the latest creation time among the `countMax` oldest indices by sorting only the
+  // timestamps, which is fast even for thousands of indices.
   const times = Float64Array.from(all, ({ createdAtMs }) => createdAtMs).sort();
   const limitMs = times[countMax - 1] ?? Infinity;
   const early = all.filter(({ createdAtMs }) => createdAtMs <= limitMs);

@@ -1,7 +1,7 @@
 /**
- * Everything that the gRPC and HTTP servers need from the rest of the process. In this file, "on
- * Kubernetes" means that the masters (also called members) store their log in the Kubernetes API
- * instead of using Raft.
+ * Everything that the gRPC and HTTP servers need from the rest of the process. In this file,
+ * "Kubernetes mode" means that the masters (also called members) store their log in the Kubernetes
+ * API instead of using Raft.
  */
 import type { CancelSignal } from "../base/cancel-signal.js";
 import type { LeaderStats } from "../placement/view/leader-stats.js";
@@ -49,7 +49,10 @@ export interface WhatIfRunner {
     },
     signal: CancelSignal,
   ): Promise<WhatIfAnswer>;
-  /** Returns the moves that would balance the named indices, or all indices if there is no name. */
+  /**
+   * Returns the moves that would balance the indices in `indexNames`, or all indices if that list
+   * is empty.
+   */
   rebalance(
     question: { readonly state: ClusterState; readonly indexNames: readonly string[] },
     signal: CancelSignal,
@@ -84,7 +87,7 @@ export interface MemberStatus {
   readonly waitsBecause: string | undefined;
   /**
    * Results of a Raft member's checks of its disk, its state and the lag of its followers.
-   * Undefined on Kubernetes, and before the member has joined.
+   * Undefined in Kubernetes mode, and before the member has joined.
    */
   readonly care: SelfCheckFigures | undefined;
 }
@@ -102,7 +105,7 @@ export interface KubernetesFigures {
   readonly writes: WriteFigures;
 }
 
-/** Performance of the log's disk since the process started. */
+/** Statistics of Raft's write-ahead log (WAL) since the process started. */
 export interface WalFigures {
   readonly batchesCount: number;
   readonly writtenBytes: number;
@@ -115,11 +118,11 @@ export interface WalFigures {
 export interface SelfView {
   readonly nodeId: string;
   readonly version: string;
-  /** host:port for other machines. */
+  /** host:port at which other machines reach the gRPC API. */
   readonly grpcAddress: string;
-  /** host:port for other machines. */
+  /** host:port at which other machines reach the HTTP API. */
   readonly httpAddress: string;
-  /** Undefined on Kubernetes. */
+  /** Undefined in Kubernetes mode. */
   readonly dataDirectory: string | undefined;
 }
 
@@ -165,16 +168,15 @@ export interface ServerDeps {
   readonly certificateLeftMs?: () => number;
   readonly logLevels?: LogLevels;
   readonly newRequestId?: () => string;
-  /** Returns a new allocation ID. */
   readonly newId: () => string;
   readonly memberStatus: () => MemberStatus;
-  /** Omitted on Kubernetes. */
+  /** Omitted in Kubernetes mode. */
   readonly raftStatus?: () => RaftStatus;
   /** Omitted in a Raft cluster. Returns undefined before the member takes part in the cluster. */
   readonly kubernetesFigures?: () => KubernetesFigures | undefined;
   readonly memberAdmin?: MemberAdmin;
   readonly upgradeAdmin?: UpgradeAdmin;
-  /** Present only on Kubernetes, where all masters share one log. */
+  /** Present only in Kubernetes mode, where all masters share one log. */
   readonly logAdmin?: LogAdmin | undefined;
   /** Called when a data node tries to register, even if there is no leader. */
   readonly onRegistration?: (node: NodeRegister) => void;

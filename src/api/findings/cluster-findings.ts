@@ -79,9 +79,9 @@ const dayMs = 24 * hourMs;
 /** A backup is overdue after this multiple of the usual interval between backups. */
 const overdueIntervalsCount = 3;
 /**
- * The usual interval counts as at least a day until this many intervals between backups are known,
- * and as at least an hour afterwards. The first backups are often manual, and say little about the
- * schedule.
+ * While fewer intervals between backups than this are known, the usual interval is assumed to be at
+ * least a day, instead of at least an hour. The first backups are often manual, and say little
+ * about the schedule.
  */
 const reliableIntervalsCountMin = 10;
 
@@ -116,8 +116,8 @@ export function backupFindings({
 }
 
 /**
- * Uses the 90th percentile, so that rare long gaps do not count. The median would be too short if
- * several masters create backups shortly after each other.
+ * Uses the 90th percentile of the intervals between backups, so that rare long gaps do not count.
+ * The median would be too short if several masters create backups shortly after each other.
  */
 function usualIntervalMs(times: readonly number[]): number {
   const intervals = times.slice(1).map((atMs, at) => atMs - (times[at] ?? atMs));

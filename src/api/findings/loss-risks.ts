@@ -17,11 +17,11 @@ const dayMs = 24 * hourMs;
 /** Delay of the first check. A new leader has more urgent work, and no shard sizes yet. */
 const firstCheckMs = 5 * minuteMs;
 /**
- * While a risk is reported, checks repeat at this interval, or less often if they would exceed
- * `recheckShare`, so that the finding disappears soon after a repair.
+ * Interval between checks while a risk is reported, so that the finding disappears soon after a
+ * repair.
  */
 const recheckMs = 5 * minuteMs;
-/** Maximum share of one CPU core for these rechecks. */
+/** If rechecks would use more than this share of one CPU core, they run less often. */
 const recheckShare = 0.01;
 /**
  * Maximum time for which a check is postponed while lost data nodes may still return. A simulation

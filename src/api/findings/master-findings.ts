@@ -1,8 +1,9 @@
 /**
  * Findings (problems that `status` shows, with advice) about the masters: a missing leader, lost
- * masters, and what each master reports about itself (`own`). If `home` is `kubernetes`, the
- * masters store their log in the Kubernetes API, so they need no majority. A spare is a Raft
- * learner that is kept to replace a lost voter automatically.
+ * masters, and the problems that each master reports about itself (`own`), some of which make it
+ * unsafe to stop other masters. If `home` is `kubernetes`, the masters store their log in the
+ * Kubernetes API, so they need no majority. A spare is a Raft learner that is kept to replace a
+ * lost voter automatically. `silence` is the reason why a master's API does not answer.
  */
 import type { Finding } from "../../base/finding.js";
 import { compareStrings } from "../../base/sorted.js";
@@ -158,7 +159,7 @@ function lostMasterFindings(facts: ClusterFacts): Finding[] {
 
 /**
  * Returns findings about the automatic replacement of lost masters, but only while a master does
- * not answer. `member list` shows the status of the replacement at all times.
+ * not answer.
  */
 function replacementFindings({
   leaderId,
@@ -281,7 +282,7 @@ function silentApiFindings({ masters }: ClusterFacts): Finding[] {
     }));
 }
 
-/** Merges identical findings of several masters into one. */
+/** Returns the findings that the masters report about themselves, merging identical ones. */
 function reportedFindings({ masters }: ClusterFacts): Finding[] {
   const groups = new Map<string, { readonly finding: Finding; readonly names: string[] }>();
   for (const { nodeId, own } of masters) {

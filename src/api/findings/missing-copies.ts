@@ -24,7 +24,8 @@ import {
 
 /**
  * `node_lost`: the copy was on a node that is not healthy. `recovering`: the copy is being built or
- * was unassigned less than 10 s ago. `unassigned`: the rules of placement allow no node.
+ * became unassigned less than 10 s ago. `unassigned`: the placement rules allow no node, or the
+ * copy has waited for at least 10 s and no other cause applies.
  */
 export type Cause =
   | "node_lost"
@@ -60,7 +61,7 @@ export interface OtherIndices {
   unusableCount: number;
   /** Indices in which some shards have no usable copy. */
   partlyUsableCount: number;
-  /** Indices that lack copies, not counting the primaries of shards without a usable copy. */
+  /** Indices in which a copy is missing that is not the primary of an unusable shard. */
   incompleteCount: number;
   missingCopiesCount: number;
 }
@@ -88,8 +89,8 @@ export interface CauseGroup {
 }
 
 /**
- * Maximum number of indices that a group lists. The list is processed without yielding to the event
- * loop, and a finding names only a few indices.
+ * Maximum number of indices that a group lists. A longer list would block the event loop while it
+ * is processed, and is not needed, because a finding names only a few indices.
  */
 export const indicesListedMax = 1_000;
 
@@ -216,8 +217,8 @@ function failureOf(
     return hasFailed ? { ...base, nodeId, detail: copy.detail, sinceMs } : undefined;
   }
   if (copy.failedAttempts === 0) return undefined;
-  // The copy is being built again, so only the shard's history in `state.moves`, a list that is
-  // linked from newest to oldest, has the reason.
+  // The copy is being built again, and no longer holds the error, so this loop searches the shard's
+  // history in `state.moves`, from newest to oldest, for the last failure of this copy.
   let seq = shard.lastMoveSeq;
   for (let step = 0; step < searchedMovesMax && seq > 0; step += 1) {
     const move = state.moves.get(moveKey(seq));

@@ -2,7 +2,7 @@
  * Collects the facts (the cluster state and the health of masters and data nodes) and computes the
  * findings (problems that `status` shows) from them. The leader does this, and followers fetch its
  * report. Without a leader, each member computes a report from its own state. Periodic checks
- * record when each problem began.
+ * record when each problem began, and start the simulation of node and zone losses when it is due.
  */
 import { Cache } from "../../base/cache.js";
 import type { TimerHandle } from "../../base/clock.js";
@@ -96,16 +96,16 @@ export class FindingsMonitor {
       };
       this.losses.tick().catch(onError);
       const { isSelf, nodeId } = controlPlane.leader();
-      // Followers fetch the findings on demand.
+      // A follower computes no periodic report, because it fetches the leader's on demand.
       if (isSelf || nodeId === "") this.report(false).catch(onError);
     });
   }
 
   /** @param isForwarded True if the caller is another member that assumes that this one leads. */
   report(isForwarded: boolean): Promise<FindingsReport> {
-    // A forwarded call must not wait for a pending entry of the cache (whose only key is ""),
-    // because the entry may be a request from this member to the caller. The two members would then
-    // wait for each other.
+    // A forwarded call must not wait for a report that the cache (whose only key is "") is still
+    // loading, because this member may be fetching that report from the caller. The two members
+    // would then wait for each other.
     if (isForwarded && !this.#reports.isFresh("")) return this.#compute();
     return this.#reports.get("", () => this.#fetchOrCompute());
   }
@@ -184,8 +184,8 @@ export class FindingsMonitor {
   }
 
   /**
-   * Runs the placement rules for one shard of each group of missing copies whose cause the cluster
-   * state alone does not show.
+   * Runs the placement rules for the example shard of a few groups of missing copies, if the
+   * cluster state alone does not show the reason or the remedy.
    */
   async #advice(missing: readonly CauseGroup[]): Promise<ReadonlyMap<CauseGroup, ShardAdvice>> {
     const { advisor } = this.#deps;
@@ -256,7 +256,8 @@ export class FindingsMonitor {
     const { spare = false, promotes } = member;
     const silentMs = home === "kubernetes" ? kubernetesMasterSilentMs : memberSilentMs;
     const isReporting = "findings" in report;
-    // Only the leader's list of members, which has no `seenBy`, has the time of the last contact.
+    // Only the leader's list of members (`seenBy` is undefined) has the time of the last contact,
+    // so with any other list, a response to the request for findings counts as contact.
     const hasRecentContact =
       seenBy === undefined ? (lastContactMs ?? Infinity) < silentMs : isReporting;
     const isAnswering = isSelf || hasRecentContact || (isLeader && seenBy === undefined);
@@ -329,7 +330,8 @@ export class StartTimes {
   }
 
   /**
-   * `isOlder` marks problems that the first check has found, because they may have begun earlier.
+   * Adds a start time to each finding, and sets `isOlder` on problems that already existed at the
+   * first check, because they may have begun earlier.
    */
   stamp(findings: readonly Finding[], nowMs: number): TimedFinding[] {
     const before = this.#seen;

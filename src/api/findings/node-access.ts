@@ -177,7 +177,10 @@ function refusalFindings(
   });
 }
 
-/** One finding for each pair of data nodes, whichever of them cannot connect. */
+/**
+ * Returns one finding for each pair of data nodes in which one cannot connect to the other,
+ * according to their own reports or to the errors of failed recoveries.
+ */
 function copyAccessFindings(facts: NodeAccessFacts): Finding[] {
   const nodes = dataNodesOf(facts).filter(({ status }) => status !== "offline");
   const byAddress = new Map(nodes.map((node) => [addressOf(node), node]));

@@ -55,7 +55,8 @@ function lostNodeFindings(facts: ClusterFacts): Finding[] {
     ({ cause, nodeId }) => cause === "node_lost" && !state.nodes.has(nodeId),
   );
   if (removed.length === 0) return findings;
-  // A node that shuts down gracefully unregisters, even if it has a restart intent.
+  // A node that shuts down gracefully unregisters, even if it has a restart intent, so restarting
+  // nodes must be separated from those that have left the cluster.
   const restarting = removed.filter(({ nodeId }) => restartIntentOf(facts, nodeId) !== undefined);
   const others = removed.filter((group) => !restarting.includes(group));
   const groups = [...restarting.map((group) => [group]), ...(others.length === 0 ? [] : [others])];
@@ -89,7 +90,7 @@ function massLossFindings({ state, missing, massLossEndsMs, nowMs }: ClusterFact
 function adviceToEndDelay(state: ClusterState): Pick<Finding, "advice" | "commands"> {
   const { key } = requestSettings.massLossDelay;
   const advice = "If the nodes will not return, end the delay now";
-  // Settings cannot expire until an upgrade has enabled this feature.
+  // `--expires` is not available until an upgrade has enabled the history of settings.
   if (!isEnabled(state, "settingsHistory")) {
     const later = `When the copies are built, restore it with 'quidditch-admin settings unset ${key}'`;
     return { advice: `${advice}. ${later}`, commands: [`settings set ${key}=0`] };
@@ -329,7 +330,8 @@ export function intentFindings(facts: ClusterFacts): Finding[] {
   return [...facts.state.intents.values()].flatMap((intent) => {
     const { nodeId, kind } = intent;
     const node = facts.state.nodes.get(nodeId);
-    // The finding about a lost node already mentions its restart.
+    // Skips nodes that `lostNodeFindings` reports: unhealthy nodes, and nodes that have
+    // unregistered for a restart and whose copies are missing.
     const isLost = facts.missing.some((group) => group.nodeId === nodeId);
     const isReported =
       node === undefined ? kind === "restart" && isLost : node.status !== "healthy";

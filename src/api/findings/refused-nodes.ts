@@ -65,9 +65,9 @@ export class RefusedNodes {
   }
 
   /**
-   * Records a refused TLS connection, unless its certificate names a role other than data node.
-   * `subject` is the identity URI in the peer's certificate, or the X.509 subject if the
-   * certificate has no such URI or is not trusted.
+   * Records a connection that the gRPC port has refused because of TLS, unless its certificate
+   * names a role other than data node. `subject` is the identity URI in the peer's certificate, or
+   * the X.509 subject if the certificate has no such URI or is not trusted.
    */
   addConnection(refused: {
     readonly listener: string;
@@ -142,7 +142,7 @@ function findingFor(refusal: RefusedNode, nodes: readonly NodeRecord[]): Finding
   };
 }
 
-/** Without a certificate, only the address identifies the peer, which may be another program. */
+/** Without a certificate, only the address identifies the peer, which may not be a data node. */
 function anonymousPeerFinding(
   { cause, host, reason, remedy }: RefusedNode,
   nodes: readonly NodeRecord[],
@@ -181,7 +181,7 @@ interface Sources {
 /**
  * Starts to record the connections and calls that this master refuses. The returned `ownFindings`
  * lists them together with the problems of this master's certificates. `recordDenial` writes a
- * denied call to the audit log, and is undefined without one.
+ * denied call to the audit log, and is undefined if there is no audit log.
  */
 export function refusalsOf(
   { clock, controlPlane, tls }: Sources,

@@ -58,7 +58,7 @@ export class ShardAdvisor {
     return this.#deps.controlPlane.local().state.nodes.size > fastNodesMax;
   }
 
-  /** Returns undefined if no copy of the shard is unassigned, or if there is no leader. */
+  /** Returns undefined if ExplainShard fails, for example because there is no leader. */
   async of(shard: Shard, signal?: AbortSignal): Promise<ShardAdvice | undefined> {
     const { controlPlane, api, clock } = this.#deps;
     const request = { index_name: shard.indexName, shard_id: shard.shard, nodes_max: 1 };

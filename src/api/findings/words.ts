@@ -2,13 +2,15 @@
 
 const namesMax = 5;
 
+/** Unlike `counted` in base/counted.ts, this function separates thousands: `1,200 shards`. */
 export function counted(count: number, one: string, many: string = `${one}s`): string {
   return `${count.toLocaleString("en-US")} ${count === 1 ? one : many}`;
 }
 
 /**
- * `a`, `a and b`, `a, b and c`, or the first five and the number of the others. `othersCount` is
- * the number of further names that the caller has left out of `names`.
+ * Joins names as `a`, `a and b` or `a, b and c`, and shortens a longer list to its first five names
+ * and a count of the rest. `othersCount` is the number of further names that the caller has left
+ * out of `names`.
  */
 export function listed(names: readonly string[], othersCount: number = 0): string {
   const shown = names.slice(0, namesMax);

@@ -1,7 +1,7 @@
 /**
  * Handlers of the gRPC service AdminService, with which `quidditch-admin` manages the masters:
- * membership, upgrades, backups, tokens, log levels and findings (problems that `status` shows).
- * Every member accepts these calls.
+ * membership, upgrades, backups, tokens, log levels, moving the cluster state between Raft and
+ * Kubernetes, and findings (problems that `status` shows). Every member accepts these calls.
  */
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 

@@ -148,8 +148,8 @@ function fixText({ text, changes, why }: Extract<Advice, { kind: "fix" }>, ref: 
 }
 
 /**
- * `return_node` normally advises starting a node. A node that has refused the shard is already
- * running, so in that case the text advises reading its log.
+ * A change of the kind `return_node` normally advises starting a node. A node that has refused the
+ * shard is already running, so in that case the text advises reading its log.
  */
 function changeText(change: Change, { indexName }: ShardName, why: Decision): string {
   const isRefusal =

@@ -16,7 +16,7 @@ import type { Clock } from "../../base/clock.js";
 export interface AllocationDeps extends WriteDeps {
   readonly leaderCalls: LeaderCalls;
   readonly plans: PlanCache;
-  /** Caches the progress of each drain of a data node, separately for each elected leader. */
+  /** Recently computed progress of each node drain, which is not reused after an election. */
   readonly progress: Cache<DrainProgress>;
 }
 

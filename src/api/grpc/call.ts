@@ -106,7 +106,10 @@ export interface Gate {
   readonly endOnTokenExpiry?: TokenGuard;
 }
 
-/** `NativeServer` (net/grpc/server.ts) sets `metadataBytes` without decoding the metadata. */
+/**
+ * `metadataBytes` is the size of the metadata, which `NativeServer` (net/grpc/server.ts) provides
+ * so that the size can be checked without decoding the metadata.
+ */
 interface MetadataCall {
   readonly metadata: Metadata;
   readonly metadataBytes?: number;
@@ -214,7 +217,6 @@ export function contextOf(
   return new ServedContext(call, limits, deps.newRequestId);
 }
 
-/** Returns the same call with another deadline or signal, for a part of its work. */
 export function withLimits(
   context: CallContext,
   limits: Partial<Pick<CallContext, "deadlineMs" | "signal">>,
@@ -351,13 +353,13 @@ function deliver<Response>(
   const callers = apart?.map((one) => ({ respond: one.respond, signal: signalOf(one) }));
   for (const caller of callers ?? [{ respond, signal: context.signal }]) {
     const { signal } = caller;
-    const turn = gate.largeAnswers.waitToSend(message, { origin: call.getPeer(), signal });
+    const ready = gate.largeAnswers.waitToSend(message, { origin: call.getPeer(), signal });
     const sendNow = (): void => {
       send(caller.respond, 1);
     };
-    if (turn === undefined) sendNow();
+    if (ready === undefined) sendNow();
     // The promise never rejects: it resolves when the response can be sent, or when the call ends.
-    else turn.then(sendNow, () => undefined);
+    else ready.then(sendNow, () => undefined);
   }
 }
 
@@ -370,7 +372,6 @@ async function runHandler<Request, Response>(
   return handler(call.request, context);
 }
 
-/** @throws MasterError if a data node calls in the name of another one. */
 function requireOwnNode(request: unknown, caller: Caller): void {
   const { node_id: nodeId = "" } = request as { readonly node_id?: string };
   if (nodeId === "" || mayActAsNode(caller, nodeId)) return;
@@ -408,8 +409,8 @@ type TokenGuard = (
 ) => void;
 
 /**
- * Ends long calls when the token of the client expires or is revoked. Calls with a certificate end
- * with their connection.
+ * Ends long calls when the token of the client expires or is revoked. Calls that use a certificate
+ * are not checked here, and end when their connection closes.
  */
 export function tokenExpiryGuard(
   admission: Pick<Admission, "isValid">,
@@ -445,7 +446,6 @@ export function tokenExpiryGuard(
 
 const errorCodeTrailer = "quidditch-error-code";
 const errorDetailsTrailer = "quidditch-error-details";
-/** Trailer with the host:port of the leader, if known. */
 const leaderTrailer = "quidditch-leader";
 /** Marks a response from this member's local state, which no leader has confirmed as current. */
 export const staleTrailer = "quidditch-stale";

@@ -1,7 +1,8 @@
 /**
  * Handlers of GetClusterState and GetIndexMetadata. Clients call them for every search and every
  * document, so responses are assembled from fragments, the cached encodings of single indices and
- * nodes.
+ * nodes. A `view` is the state that a read has returned, and is `stale` if no leader has confirmed
+ * that it is the newest.
  */
 import { Metadata } from "@grpc/grpc-js";
 
@@ -149,8 +150,8 @@ interface CacheEntry {
   readonly leader: LeaderView;
   /**
    * Wall clock time of the encoding in units of `lastSeenStepMs`, or 0 if the response lists no
-   * nodes. The `last_seen` times of nodes have this precision, so the entry expires with the next
-   * step.
+   * nodes. The `last_seen` times of nodes have this precision, so the entry expires when this
+   * number changes.
    */
   readonly step: number;
   readonly answer: Promise<Buffer>;
@@ -184,7 +185,8 @@ export class StateAnswers {
   /**
    * Returns an encoded ClusterStateResponse.
    *
-   * @throws MasterError `limit_exceeded` if it is too large for existing clients.
+   * @throws MasterError `limit_exceeded` if it is larger than the largest message that clients
+   *   accept.
    */
   async answer(view: ReadView, query: StateQuery): Promise<Buffer> {
     if (query.names.length > 0 || query.pageAfter !== undefined) return this.#encode(view, query);
@@ -202,7 +204,8 @@ export class StateAnswers {
   }
 
   /**
-   * Also caches a failure to encode, because the next attempt with the same state would fail, too.
+   * Caches the entry even if its encoding fails, because the next attempt with the same state would
+   * fail, too.
    */
   #store(key: number, entry: CacheEntry): void {
     this.#cachedBytes -= this.#cache.get(key)?.bytes ?? 0;
@@ -219,7 +222,7 @@ export class StateAnswers {
     );
   }
 
-  /** The newest response always fits into the cache. */
+  /** Removes the oldest responses, but never the newest, because one response always fits. */
   #evict(): void {
     for (const [key, entry] of this.#cache) {
       if (this.#cachedBytes <= answerCacheBytesMax) return;

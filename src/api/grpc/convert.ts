@@ -312,7 +312,6 @@ export const capabilityNames: readonly Capability[] = [
   "index_uuids",
 ];
 
-/** Ignores capabilities of later releases. */
 export function toCapabilities(names: readonly string[]): Capability[] {
   return capabilityNames.filter((known) => names.includes(known)).sort();
 }

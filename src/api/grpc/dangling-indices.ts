@@ -2,8 +2,8 @@
  * Handlers of AdoptIndex and DiscardIndex. They act on dangling shards, which are on data nodes but
  * not in the cluster state. AdoptIndex creates an index from them, and DiscardIndex deletes them.
  * `reportedCopies(nodeId, key)` returns the copies of one shard that a node has reported to the
- * leader. It returns undefined if the node does not respond or has not reported yet, and a call
- * with an empty key tests only for that.
+ * leader. It returns undefined if the node does not respond or has not reported yet, so a call with
+ * an empty key tests whether the node's report is available.
  */
 import { MasterError } from "../../base/errors.js";
 import type {
@@ -155,8 +155,9 @@ interface ReportedCopy {
 }
 
 /**
- * Chooses a copy for each shard: the one with the highest primary term. If several copies have that
- * term, the operator must accept that documents may be missing.
+ * Chooses a copy for each shard: the one on the requested node or, if the request names no nodes,
+ * the one with the highest primary term. If several copies have that term, the operator must accept
+ * that documents may be missing.
  *
  * @throws MasterError if a shard is missing or ambiguous.
  */
@@ -215,6 +216,8 @@ function findOnNode(
     const text = `${where} is not on node [${nodeId}], so its documents cannot be adopted from there`;
     throw new MasterError("wrong_state", text, details);
   }
+  // Older data nodes, which lack this capability, never report allocation IDs, so their copy can be
+  // adopted under a new ID even without a report.
   if (!hasCapability(node, "peer_recovery")) {
     return { nodeId, allocationId: newId(), primaryTerm: 0, isAway: true };
   }
@@ -247,7 +250,6 @@ function findOnAllNodes(requested: RequestedIndex, sources: Sources): FoundShard
   });
 }
 
-/** Rejects the adoption if a node that does not respond may have a newer copy. */
 function requireHoldersRespond(
   { name, uuid, acceptDataLoss }: RequestedIndex,
   shard: number,

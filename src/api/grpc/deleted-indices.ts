@@ -41,7 +41,7 @@ export async function undeleteIndex(
   // deleted its files, which they could mistake for those of the restored index.
   const isPurgeDone = (state: ClusterState): true | undefined => {
     const later = laterIndexOf(state, uuid);
-    // An index with `kept` can still be restored, so it is not being purged.
+    // If `kept` is set, the newer index can still be restored, so there is no purge to wait for.
     return later === undefined || later.kept !== undefined || undefined;
   };
   const deadlineMs = Math.min(deps.clock.monotonicMs() + purgeWaitMs, context.deadlineMs);

@@ -1,6 +1,7 @@
 /**
- * Encodes records of the cluster state for responses, and caches the bytes with each record.
- * Records are immutable, so after a change only the changed record is encoded again.
+ * Encodes records of the cluster state for responses, partly by writing Protobuf bytes directly,
+ * and caches the bytes with each record. Records are immutable, so after a change only the changed
+ * record is encoded again.
  */
 import type { IndexRecord, NodeRecord } from "../../state/model.js";
 import { messages } from "../../net/protocol/load.js";
@@ -22,7 +23,7 @@ const keyTag = 0x0a;
 /** Protobuf tag of field number 1: IndexMetadataResponse.metadata. */
 const metadataTag = 0x0a;
 
-/** A process needs only one instance of this cache. */
+/** Cache of the encoded records that responses are assembled from, needed once per process. */
 export class Fragments {
   readonly #metadata = new WeakMap<IndexRecord, Buffer>();
   readonly #fullMetadata = new WeakMap<IndexRecord, Buffer>();
@@ -148,6 +149,8 @@ export function routingEntryBytes(record: IndexRecord): Buffer {
   const name = Buffer.from(record.name);
   const valueBytes = fieldSize(name.length) + shardsBytes;
   const entryBytes = fieldSize(name.length) + fieldSize(valueBytes);
+  // The key of the map entry is the index name, and its value is an IndexRoutingTable with the name
+  // again and one entry per shard.
   const out = Buffer.allocUnsafe(fieldSize(entryBytes));
   let at = writeHead(out, tag.second, entryBytes, 0);
   at = writeText(out, name, at);

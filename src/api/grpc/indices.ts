@@ -1,6 +1,7 @@
 /**
  * Handlers of CreateIndex, DeleteIndex and UpdateIndexSettings. This file also defines
- * {@link Writer}, through which handlers propose commands to the cluster.
+ * {@link Writer}, through which handlers propose commands to the cluster, and the warnings about
+ * settings that exclude data nodes.
  */
 import type { CancelSignal } from "../../base/cancel-signal.js";
 import { counted } from "../../base/counted.js";
@@ -239,7 +240,10 @@ export function writeOptions(context: CallContext): WriteOptions & { readonly de
   return { origin, deadlineMs, signal, changeFacts };
 }
 
-/** Accepts the number of shards in an update if it is unchanged: old clients send all settings. */
+/**
+ * Rejects a number of shards in an update only if it differs from the current one, because old
+ * clients send all settings.
+ */
 async function requireSameShards(
   index: { readonly name: string; readonly count: number },
   context: CallContext,
@@ -283,10 +287,10 @@ export class Writer {
   }
 
   /**
-   * Waits until the command is applied on this member.
+   * Proposes the command, and waits until this member has applied it.
    *
-   * @throws MasterError if the command is invalid, `check` fails, the cluster rejects the
-   *   command, or the outcome is not known before the deadline.
+   * @throws MasterError if the command is invalid, `check` fails, the cluster rejects the command,
+   *   or the outcome is not known before the deadline.
    */
   async write(command: Command, options: WriteOptions, check?: StateCheck): Promise<Committed> {
     requireValid(command);
@@ -396,7 +400,7 @@ function hasUnplaceablePrimary(index: IndexRecord): boolean {
 
 /**
  * Warns about data nodes that no longer get copies after a change of cluster settings. A filter
- * that matches no node is valid, so the operator would not notice otherwise.
+ * that matches no node is valid, so without this warning the operator would not notice the mistake.
  */
 export function excludedNodeWarnings(
   { settings, nodes }: ClusterState,
@@ -414,7 +418,6 @@ export function excludedNodeWarnings(
   return [`no copies are allowed on ${names}: ${first.why}`];
 }
 
-/** Warns if the filters of an index exclude all data nodes. */
 function indexFilterWarnings(
   { indices, nodes }: ClusterState,
   name: string,

@@ -52,7 +52,6 @@ export class LargeAnswers {
   /** Size of the responses that were sent in this iteration of the event loop. */
   #iterationBytes = 0;
 
-  /** `disconnect` closes the connection of a client, given as host:port. */
   constructor(clock: Clock, disconnect: (peer: string) => void) {
     this.#clock = clock;
     this.#disconnect = disconnect;

@@ -1,6 +1,7 @@
 /**
  * Runs API calls on the leader: locally while this member leads, otherwise by forwarding them over
- * gRPC. During an election, a call waits for the next leader until its deadline.
+ * gRPC. During an election, a call waits for the next leader until its deadline. This file also
+ * forwards the heartbeats of data nodes.
  */
 import { Metadata, type MethodDefinition } from "@grpc/grpc-js";
 
@@ -117,10 +118,11 @@ export class LeaderCalls {
         throw new MasterError(code, message, details);
       }
       if (leader.isSelf) {
-        const leader = await this.leader(context);
-        if (leader !== undefined) return call.serve(leader);
+        const leaderContext = await this.leader(context);
+        if (leaderContext !== undefined) return call.serve(leaderContext);
       } else if (isForwarded(context)) {
-        // Forwarded only once, because two members can each assume that the other one leads.
+        // A call is forwarded at most once, because two members can each assume that the other one
+        // leads.
         throw new MasterError("not_leader", "this master is not the leader: try again");
       } else if (leader.grpcAddress !== "") {
         const response = await this.#forward(leader.grpcAddress, call, isRetry);
@@ -154,7 +156,7 @@ export class LeaderCalls {
     return { message };
   }
 
-  /** Returns undefined unless a quorum confirms that this member is the leader. */
+  /** Returns the placement data if a quorum confirms that this member leads, or else undefined. */
   async leader(context: CallContext): Promise<LeaderContext | undefined> {
     const { leaderQueries, controlPlane, reader } = this.#deps;
     const { signal } = context;
@@ -172,9 +174,10 @@ export class LeaderCalls {
   }
 
   /**
-   * Sends the call to the leader, and returns undefined if `run` should try again. A retry of a
-   * repeatable call that times out also returns undefined: earlier attempts without a leader have
-   * used up the time, so the client should get `no_leader` instead of `deadline`.
+   * Sends the call to the leader, and returns undefined if `run` should try again. If a retry of a
+   * repeatable call times out, the result is also undefined, and `run` then finds no time left and
+   * throws `no_leader`. That error fits better than `deadline`, because earlier attempts without a
+   * leader have used up the time.
    */
   async #forward<Request, Response>(
     address: string,
@@ -189,7 +192,7 @@ export class LeaderCalls {
     this.#pendingCount += 1;
     try {
       const response = await this.#link.ask(address, call);
-      // The leader has audited the call, so this member must not record it again.
+      // The leader has audited the call, and `isElsewhere` keeps this member from auditing it too.
       changeFacts.isElsewhere = true;
       return response;
     } catch (thrown) {
@@ -198,6 +201,8 @@ export class LeaderCalls {
       const mayRepeat = unchangedCodes.includes(error.code) || call.isRepeatable;
       const isLate = isRetry && error.code === "deadline";
       if (mayRepeat && (isLate || isTransient)) return undefined;
+      // Any error except a timeout or a transient one counts as a rejection that the leader has
+      // already audited.
       if (error.code !== "deadline" && !isTransient) changeFacts.isElsewhere = true;
       throw error;
     } finally {

@@ -357,7 +357,7 @@ export async function listMoves(
   requireShard(state.indices, ref);
   const found = movesOfShard(state, ref, pageSize);
   const moves = (found?.moves ?? []).filter((move) => move.version > since);
-  // If the filter has dropped an older move, the list reaches back to `since`.
+  // If the history had a move at or before the version `since`, no later move can be missing.
   const isComplete = moves.length < (found?.moves.length ?? 0) || found?.truncated === "no";
   const summary = { ...common, is_truncated: !isComplete };
   return encodedParts(moveParts(moves, summary), encodeMoves, clock);

@@ -73,7 +73,6 @@ export function masterService(deps: ServiceDeps, gate: Gate): UntypedServiceImpl
   };
 }
 
-/** The HTTP API uses these methods, too. */
 export function indexMethods(deps: WriteDeps & Pick<ServiceDeps, "leaderCalls">): Methods {
   return memberMethods(
     {
@@ -96,6 +95,8 @@ export function firstFields(message: Buffer, countMax: number): Buffer {
     if (count >= countMax) return message.subarray(0, at);
     const wireType = (message[at] ?? 0) & 7;
     const valueAt = afterVarint(message, at);
+    // Skips the value, whose wire type is 0 (varint), 1 (8 bytes), 2 (length and data) or 5 (4
+    // bytes).
     switch (wireType) {
       case 0:
         at = afterVarint(message, valueAt);

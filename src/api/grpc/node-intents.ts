@@ -341,8 +341,8 @@ export class DrainWatches {
   }
 
   /**
-   * A missing drain is an error if the leader has not answered before (`isFirst`), and later means
-   * that the drain has ended.
+   * If the node is not being drained, the leader's first answer (`isFirst`) causes an error,
+   * whereas a later answer means that the drain has ended.
    */
   async #pollEvent(
     nodeId: string,
@@ -386,7 +386,6 @@ function eventOf(nodeId: string, progress: DrainProgress | undefined): WatchDrai
   return { event: "EVENT_EMPTY", progress, text: `node ${nodeId} holds no copies` };
 }
 
-/** Waits until the connection can take the next event. */
 async function write(
   call: DrainCall,
   event: WatchDrainResponse,
