@@ -1,8 +1,8 @@
 /**
  * Handlers of the calls with which nodes join, leave and send heartbeats, and of RemoveNode, with
  * which an operator removes a lost node. A node reports capabilities (optional functions, such as
- * `tls`) when it registers. The cluster stores a new kind of capability only after an upgrade of
- * all masters has raised its feature version.
+ * `tls`) when it registers. The cluster stores a new kind of capability only when its feature
+ * version, a number that rises after all masters are upgraded, is high enough.
  */
 import { isIPv4, isIPv6 } from "node:net";
 
@@ -115,8 +115,8 @@ async function tryToRegister(
 }
 
 /**
- * Rejects a missing node type or a malformed address, which the cluster state would accept and old
- * data nodes would not notice.
+ * Rejects a missing node type or a malformed address. The state machine would accept both, and old
+ * data nodes would not notice their mistake.
  */
 function requireUsable(request: RegisterNodeRequest__Output, { bindAddr }: NodeRegister): void {
   if (request.node_type === "NODE_TYPE_UNKNOWN") {
@@ -176,10 +176,10 @@ async function register(
 }
 
 /**
- * Removes from a registration the capabilities that masters of an older release cannot decode.
- * After the upgrade, the node registers again: see {@link LateCapabilities}. The feature version
- * shows whether the upgrade is finished. The read of that version is linearizable, because the
- * local state of a new member does not have it yet.
+ * Removes from a registration the capabilities that the cluster's feature version does not allow
+ * yet, because masters of an older release cannot decode them. After the upgrade, the node
+ * registers again: see {@link LateCapabilities}. The read is linearizable, because the local state
+ * of a new member does not have the feature version yet.
  */
 async function withDecodableCapabilities(
   command: NodeRegister,
@@ -188,13 +188,13 @@ async function withDecodableCapabilities(
 ): Promise<NodeRegister> {
   if (!command.capabilities.some((name) => featureByCapability.has(name))) return command;
   const { state } = await reader.read("linearizable", options);
-  // The feature version is unknown until the first leader sets it together with the UUID.
+  // The feature version is unknown until the first leader sets it together with the cluster UUID.
   if (state.clusterUuid === "") throw new MasterError("no_leader", "the cluster is being formed");
   const capabilities = command.capabilities.filter((name) => isDecodable(state, name));
   return { ...command, capabilities };
 }
 
-/** Capabilities that are omitted until their feature is enabled. */
+/** The feature that must be enabled before the cluster stores each of these capabilities. */
 const featureByCapability: ReadonlyMap<string, Feature> = new Map([
   ["empty_replicas", "emptyReplicas"],
   ["index_uuids", "undelete"],
@@ -206,7 +206,8 @@ function isDecodable(state: Pick<ClusterState, "featureVersion">, capability: st
 }
 
 /**
- * Does nothing if the node has registered again with another process, or if it is not registered.
+ * Unregisters a node, unless a process other than the caller has since registered with its ID. An
+ * unknown node is not an error.
  */
 export async function unregisterNode(
   request: UnregisterNodeRequest__Output,
@@ -366,8 +367,10 @@ interface HostCandidates {
 }
 
 /**
- * Returns the host at which others can reach the node. Existing nodes send their listen address,
- * which is a wildcard by default. In that case, the source address of the connection is used.
+ * Returns the host at which others can reach the node. Nodes send their listen address, which can
+ * be a wildcard such as 0.0.0.0. A wildcard is replaced by the source address of the connection, or
+ * by `advertiseHost` if the source is loopback and `advertiseHost` is neither loopback nor a
+ * wildcard.
  */
 export function resolveNodeHost(hosts: HostCandidates): string {
   const claimed = bareHost(hosts.claimed);
@@ -431,7 +434,7 @@ export class LateCapabilities {
 
 const namedShardsMax = 10;
 
-/** Removes a lost node, unless it still responds or has the last complete copy of a shard. */
+/** Removes a lost node, unless it still responds or has the last in-sync copy of a shard. */
 export async function removeNode(
   request: RemoveNodeRequest__Output,
   { context, leader }: AtLeader,
@@ -475,7 +478,10 @@ function stillAliveError(nodeId: string, how: string): MasterError {
   return new MasterError("wrong_state", text, { nodeId });
 }
 
-/** The cluster must not forget where the last complete copy of a shard is. */
+/**
+ * Rejects the removal of a node that has the last in-sync (complete) copy of a shard, because the
+ * cluster would forget where that copy is.
+ */
 function requireNoLastCopy(view: ClusterView, nodeId: string): void {
   const shards: string[] = [];
   for (const key of view.load(nodeId).returning) {

@@ -50,7 +50,10 @@ export async function planAllocation(
   return { plan: { ...toPlan(answer.plan, leaderStats.nowMs), changes } };
 }
 
-/** Applies the drains and settings that the plan assumed, and starts its first round of moves. */
+/**
+ * Applies the drains and settings that the plan assumed, and starts the plan's first round (batch)
+ * of moves.
+ */
 export async function applyPlan(
   request: ApplyPlanRequest__Output,
   { context, leader }: AtLeader,
@@ -71,8 +74,7 @@ export async function applyPlan(
   }
   const answers: RerouteAnswer[] = [];
   let acceptedCount = 0;
-  // Starts only the first round of moves. Later rounds depend on its result, so the leader plans
-  // them automatically.
+  // Later rounds depend on the result of the first, so the leader plans them automatically.
   const [first] = application.batches;
   if (first !== undefined) {
     const { reason, assignments } = first;
@@ -207,7 +209,10 @@ function toHypothetical(given: Hypothetical__Output | null): Hypothetical {
   };
 }
 
-/** Validates the settings that the plan assumes, and converts their names to the full form. */
+/**
+ * Validates the settings that the plan assumes, and expands short names, such as
+ * `number_of_replicas` to `index.number_of_replicas`.
+ */
 function withCheckedSettings(
   given: Hypothetical,
   state: LeaderContext["view"]["state"],
@@ -296,8 +301,8 @@ function toPlan(plan: WhatIfPlan, nowMs: number): AllocationPlan {
 }
 
 /**
- * Returns the settings and drains that remain after the plan is applied, each with the command that
- * undoes it. Clients show them in the preview and in the result.
+ * Lists the settings that the plan changes and the drains that it starts, each with the CLI command
+ * that undoes it. Clients show the list before and after they apply the plan.
  */
 function lastingChanges(
   { settings, indexSettings: ofIndices, drain }: Hypothetical,

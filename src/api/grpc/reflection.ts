@@ -27,8 +27,8 @@ interface Reflection {
 }
 
 /**
- * Adds both versions of the service. The descriptors are indexed at the first call, because
- * reflection is rare and startup must be fast.
+ * Adds the reflection service in the versions v1 and v1alpha. The library parses the descriptors
+ * only at the first reflection call, because such calls are rare and startup must be fast.
  *
  * @throws FatalError if `file`, the descriptor set from the build, is missing or invalid.
  */
@@ -57,7 +57,10 @@ export function addReflection(server: Server, file: string, names: readonly stri
   }
 }
 
-/** Returns the methods that the library would add to a server, by path. */
+/**
+ * Returns the methods of @grpc/reflection by gRPC path, by letting that library add them to a
+ * stand-in for a server.
+ */
 function reflectionsOf(
   files: readonly Buffer[],
   services: string[],

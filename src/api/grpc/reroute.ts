@@ -160,8 +160,8 @@ function requireShort(text: string, field: string): string {
 }
 
 /**
- * Returns a warning for each complete copy that forcing a stale or empty primary would discard,
- * although the node of that copy can still return.
+ * Returns a warning for each in-sync (complete) copy that forcing a stale or empty primary would
+ * discard, although the node of that copy can still return.
  */
 function dataLossWarnings(order: Order, state: ClusterState, wallMs: number): readonly string[] {
   if (order.kind !== "stalePrimary" && order.kind !== "emptyPrimary") return [];

@@ -83,7 +83,7 @@ interface GrpcServerDeps extends AllocationDeps {
   readonly admission: Admission;
 }
 
-/** The server can start before there is a leader. Calls then wait. */
+/** The server can start before there is a leader: calls that need one wait for it. */
 export function createGrpcServer(options: GrpcServerOptions, deps: GrpcServerDeps): GrpcServer {
   const server = nativeServer(options, deps);
   const { security } = options;
@@ -179,8 +179,8 @@ function nativeServer({ networkClock }: GrpcServerOptions, deps: GrpcServerDeps)
       disconnects.add(peer, reason);
     },
     onThrown: (where, thrown) => {
-      // A bug must end the process. An error in a callback of `setImmediate` reaches the crash
-      // handler.
+      // A failed assertion must end the process, so it is thrown again from `setImmediate`, where
+      // only the crash handler catches it.
       if (thrown instanceof AssertionError) {
         setImmediate(() => {
           throw thrown;
@@ -207,7 +207,10 @@ async function bind(listener: BoundedListener, options: GrpcServerOptions): Prom
   }
 }
 
-/** Only logs a failure, because clients can still use the ports. */
+/**
+ * If the Unix socket cannot be opened, logs a warning and continues, because clients can still use
+ * the TCP ports.
+ */
 async function openLocalSocket(
   local: LocalListener,
   { localSocket: path }: GrpcServerOptions,
@@ -242,6 +245,7 @@ function shutDown(
 
 type Admit = (call: ArrivingCall) => Caller;
 
+/** Returns the function that authenticates and authorizes a call before its request is read. */
 function admissionCheck(
   deps: Pick<ServerDeps, "metrics" | "controlPlane" | "log" | "newRequestId"> & {
     readonly admission: Admission;
@@ -286,7 +290,7 @@ interface LastLogLine {
  */
 export class DisconnectLog {
   readonly #deps: Pick<ServerDeps, "clock" | "log">;
-  /** The host with the latest log line is last. */
+  /** Last log line of each host, oldest first. */
   readonly #lines = new Map<string, LastLogLine>();
 
   constructor(deps: Pick<ServerDeps, "clock" | "log">) {

@@ -139,7 +139,8 @@ function requirePlacement(
 }
 
 /**
- * Ignores the preferred node if it cannot take the copy, or if the copy is already on another node.
+ * Plans the placement on the preferred node, or without a preference if that node cannot take the
+ * copy or the copy is already on another node.
  */
 function preferredOrBest(
   leader: LeaderContext,
@@ -214,7 +215,7 @@ export async function reportShardStarted(
   return { message: { acknowledged: true, cluster_version: version } };
 }
 
-/** The node of the copy or the node of its primary can report the failure. */
+/** The node of the copy or the node of the shard's primary can report the failure. */
 export async function reportShardFailed(
   request: ReportShardFailedRequest__Output,
   context: CallContext,
@@ -232,6 +233,7 @@ export async function reportShardFailed(
   let item: Pick<ShardFailedItem, "reason" | "byPrimary">;
   let check: ((state: ClusterState) => void) | undefined;
   if (byPrimary === undefined) {
+    // The copy's own node reports the failure.
     const { state } = await deps.reader.read("linearizable", writeOptions(context));
     item = { reason: failureReason(state, { nodeId, ...report }) };
   } else {

@@ -86,7 +86,7 @@ export class Slicer {
     if (this.#clock.monotonicMs() >= lastStartMs) await this.pause();
   }
 
-  /** Other tasks may run between any two steps. */
+  /** Runs `steps` to its end, and pauses between two steps whenever the slice is used up. */
   async runAll<Result>(steps: Iterator<undefined, Result>): Promise<Result> {
     for (;;) {
       const step = steps.next();
@@ -133,8 +133,9 @@ function isWriteRecent(): boolean {
 /**
  * Schedules the next slice. In two cases, a short delay (a "rest") comes before that slice:
  *
- * - During a major garbage collection, until it ends or the maximum number of rests is reached. For
- *   every 64 KiB of new objects, the main thread must help the collector for some milliseconds.
+ * - During a major garbage collection, until it ends or the maximum number of rests is reached. A
+ *   slice would be slow then: for every 64 KiB that it allocates, V8 makes the main thread work
+ *   for the collector for some milliseconds.
  * - During writes and for some time after them. The garbage that long tasks leave behind is
  *   collected in pauses, which would delay writes.
  */
@@ -159,7 +160,7 @@ function resumeNext(): void {
   if (waitingTasks.length > 0) scheduleNext();
 }
 
-/** Position of the task with the fewest slices. If there are several, the oldest one counts. */
+/** Position of the oldest task among those with the fewest slices. */
 function leastServedPosition(): number {
   let leastServed = 0;
   let fewestSlicesCount = Infinity;
@@ -179,8 +180,8 @@ let collectionObserver: PerformanceObserver | undefined;
 
 /**
  * True during a major garbage collection, which takes some tenths of a second about once a minute.
- * Most of it runs on other threads, and the rest blocks the event loop. The first call starts the
- * observer.
+ * Most of the collection runs on other threads, but parts of it block the event loop. The first
+ * call starts observing collections.
  */
 export function isCollectingGarbage(): boolean {
   collectionObserver ??= observeCollections();

@@ -116,6 +116,7 @@ function encodeGroups(
   return parts.map((part, at) => encodeEvent({ version, ...part, last: at === parts.length - 1 }));
 }
 
+/** Returns the pieces with the new state, and one with readable differences if there are any. */
 function piecesOf(change: Change, delta: PastDelta): TypedPiece[] {
   const typedPieces = statePieces(change, delta.after);
   const differences = [...differencesOf(change, delta)];
@@ -260,7 +261,7 @@ function splitBySize(pieces: readonly Buffer[]): Buffer[][] {
   return chunks;
 }
 
-/** Protocol Buffers decode concatenated pieces as one merged message. */
+/** Pieces can be concatenated, because a protobuf decoder merges them into one message. */
 function encodeChange(change: ClusterStateChange): Buffer {
   return messages.ClusterStateChange.serialize(change);
 }
@@ -386,7 +387,7 @@ function describeDifferences(subject: string, before: Values, after: Values): st
   return moreCount === 0 ? lines : [...lines, `${subject}${String(moreCount)} more changed`];
 }
 
-/** Settings whose values may be secrets. Clients can store any setting here. */
+/** Matches the names of values that may be secrets, which clients can store in any setting. */
 const secretName =
   /secret|passw|passphrase|credential|private|(access|api|auth)[._-]?key|(^|[._-])token($|[._-])/i;
 

@@ -76,7 +76,7 @@ export class Watches {
     });
   }
 
-  /** Ends all watches, which clients then resume on another member from their last version. */
+  /** Clients then resume their watches on another member, from their last version. */
   endAll(): void {
     for (const watcher of [...this.#hostByWatcher.keys()]) {
       watcher.fail(
@@ -104,7 +104,7 @@ export class Watches {
     // There is no reason to wait for a version of another cluster.
     if (!this.#isOtherCluster(uuid)) await this.#waitForVersion(fromVersion, context);
     if (context.signal.aborted) return;
-    // From version 0, the watch starts with a snapshot.
+    // A client with a version of another cluster starts from 0, so it gets a snapshot.
     watcher.run(this.#isOtherCluster(uuid) ? 0 : fromVersion);
   }
 
@@ -146,7 +146,7 @@ type QueuedWork =
       readonly delta: PastDelta;
       /**
        * Estimated size of the events. It is 0 for a version from before the start of the watch,
-       * because the history keeps that version in memory anyway.
+       * because the master's history of recent changes keeps that version in memory anyway.
        */
       readonly weightBytes: number;
     }
@@ -164,7 +164,7 @@ class Watcher {
   #subscription: Subscription | undefined;
   #ended = false;
   #scheduled = false;
-  /** Versions that are not encoded yet, in order. */
+  /** Versions and snapshots that are not encoded yet, in order. */
   #waiting: QueuedWork[] = [];
   #waitingBytes = 0;
   /** Number of waiting versions that were applied after the watch began. */
@@ -250,8 +250,8 @@ class Watcher {
   }
 
   /**
-   * The state machine calls this while it applies an entry, so the work is deferred to the next
-   * iteration of the event loop.
+   * Defers `#flush` to the next iteration of the event loop, because new versions arrive while the
+   * state machine applies a log entry.
    */
   #schedule(): void {
     if (this.#scheduled) return;
@@ -313,8 +313,8 @@ class Watcher {
   }
 
   /**
-   * Sends the encoded events, but only one snapshot event per iteration of the event loop, because
-   * those are encoded here.
+   * Sends the events in `#ready`, then at most one event of the snapshot, because
+   * `#snapshot.next()` encodes that event and so blocks the event loop.
    */
   #write(): void {
     while (!this.#ended && this.#inFlightBytes < watcherInFlightBytesMax) {

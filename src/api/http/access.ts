@@ -1,8 +1,8 @@
 /**
  * Access control of the HTTP port: checks the origin and the permission of each request, and
  * records changes in the audit log. Without TLS and tokens, the port accepts changes only from its
- * own host, unless the operator enables `http_writes`. The reason is that the port was read-only in
- * earlier releases, so operators have opened it to their monitoring.
+ * own host, unless the operator enables `http_writes`. The port was read-only in earlier releases,
+ * so operators have opened it to monitoring hosts, which must not gain write access.
  */
 import { isIP } from "node:net";
 import type { FastifyInstance, FastifyRequest } from "fastify";
@@ -30,7 +30,7 @@ declare module "fastify" {
 export interface HttpAccessOptions {
   /** True if other hosts may send changes without TLS or a token (`http_writes`). */
   readonly takesWrites: boolean;
-  /** The setting `http_cors_origins`. */
+  /** Origins of other web pages that may send requests (`http_cors_origins`). */
   readonly corsOrigins: readonly string[];
   readonly advertiseHost: string;
 }
@@ -112,8 +112,8 @@ interface RecordedRequest extends ChangeFacts {
 }
 
 /**
- * Records changes and denied requests in the audit log. `Admission` (admission.ts), which
- * authenticates and authorizes callers, records the requests that it rejects itself.
+ * Records changes and denied requests in the audit log. Requests that fail authentication or
+ * authorization are not recorded here, but by `Admission` (admission.ts).
  */
 export function auditChanges(app: FastifyInstance, audit: Audit | undefined): void {
   if (audit === undefined) return;

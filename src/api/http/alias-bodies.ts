@@ -22,7 +22,6 @@ export type RequestedAction =
       readonly kind: "add";
       readonly indices: readonly string[];
       readonly aliases: readonly string[];
-      /** Options of the alias, as sent. */
       readonly options: JsonObject;
     }
   | {
@@ -123,6 +122,7 @@ function unsupportedField(name: string): Field {
   return { kinds: textsField.kinds, parse };
 }
 
+/** Defines a field for one name and a field for several, both of which parse to a list. */
 function nameFields(one: string, many: string): Fields {
   const requireNotEmpty = (name: string): void => {
     if (name === "") throw illegalArgument(`[${one}] can't be empty string`);

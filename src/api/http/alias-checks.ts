@@ -21,7 +21,7 @@ export function requireAliasName(
   throw invalidName(`Invalid alias name [${alias}]: it ${text}`);
 }
 
-/** Rejects an alias with the name of an index. @throws RestError `invalid_alias_name_exception` */
+/** @throws RestError `invalid_alias_name_exception` */
 export function requireNoIndexNamed(
   alias: string,
   { indices }: Pick<ClusterState, "indices">,
@@ -63,7 +63,8 @@ export function requireNewAliases(
 /**
  * Converts an error of the state machine to OpenSearch's error if an alias would have several write
  * indices, or would be hidden on only some of its indices. Returns undefined for errors that are
- * not about an alias. Callers have already checked for all other alias errors.
+ * not about an alias. Any error about an alias is taken for one of these two conflicts, because
+ * callers check for the other alias errors before they write.
  */
 export function aliasConflictOf(thrown: unknown): RestError | undefined {
   if (!(thrown instanceof MasterError) || thrown.details["alias"] === undefined) return undefined;

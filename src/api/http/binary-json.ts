@@ -58,7 +58,7 @@ function scalarBytes(value: unknown, encoding: BinaryEncoding): Uint8Array {
 
 const endsEarly = "unexpected end of data; send the whole body";
 
-/** All methods that read throw a RestError if the request body is invalid. */
+/** Reads a binary request body, and throws a RestError if it is invalid or ends early. */
 export class ByteReader {
   readonly #bytes: Buffer;
   readonly #formatName: string;
@@ -106,7 +106,7 @@ export class ByteReader {
     }
   }
 
-  /** Returns an error for the last byte that was read. */
+  /** Returns a parse error that names the position of the last byte read. */
   fault(reason: string): Error {
     const at = String(Math.max(this.#at - 1, 0));
     const text = `the request body is not ${this.#formatName}: byte ${at}: ${reason}`;

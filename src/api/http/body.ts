@@ -20,8 +20,9 @@ import { formatOfMediaType, type DataFormat } from "./response-format.js";
 import { smileToJson } from "./smile.js";
 
 /**
- * Registers the body parser for all routes. Until all masters support the feature `exactNumbers`,
- * the parser does not keep the spelling of numbers: 1.0 becomes 1, as in older releases.
+ * Registers the body parser for all routes. Until all masters are upgraded to support the feature
+ * `exactNumbers`, numbers are parsed as plain JavaScript numbers, as in older releases: 1.0 becomes
+ * 1.
  */
 export function acceptBodies(
   app: FastifyInstance,
@@ -235,7 +236,7 @@ const decoders = {
 } as const;
 
 /**
- * Stops when the result exceeds the maximum size.
+ * Decompresses the body, and fails as soon as the result exceeds `httpBodyBytesMax`.
  *
  * @throws RestError with status 400, 413 or 415
  */

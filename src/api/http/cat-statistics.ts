@@ -118,8 +118,8 @@ const columnsByTopic = {
 } as const;
 
 /**
- * Returns the columns of these topics, with cells that show zero, or nothing if `isActive` returns
- * false for the row.
+ * Returns the columns of these topics, whose cells show zero in rows for which `isActive` returns
+ * true, and are empty in other rows.
  */
 export function statisticColumns<T>(
   topics: readonly (keyof typeof columnsByTopic)[],

@@ -36,8 +36,8 @@ export type Row = Readonly<Record<string, Cell>>;
 export type Rows<T = Row> = () => Iterable<T | undefined>;
 
 /**
- * A column for rows of type `T`. `cellOf` is called only if the client shows the column or sorts by
- * it.
+ * A column for rows of type `T`. `cellOf` is called only if the response shows the column or sorts
+ * by it.
  */
 export interface Column<T> {
   readonly name: string;
@@ -45,16 +45,15 @@ export interface Column<T> {
   readonly description: string;
   readonly isRightAligned: boolean;
   /**
-   * True for a column that OpenSearch does not have. Clients must name it: patterns do not match
-   * it, and `help` does not list it.
+   * True for a column that OpenSearch does not have. Clients must request it by name: patterns do
+   * not match it, and `help` does not list it.
    */
   readonly isExtra?: true;
   readonly cellOf: (row: T) => Cell | undefined;
 }
 
 /**
- * Defines a left-aligned column. `text` has the form `name alias alias: description`. Without
- * `cellOf`, the cell is the property of the row that has the name of the column.
+ * `text` has the form `name alias alias: description`. Without `cellOf`, the cell is `row[name]`.
  */
 export function left<T>(text: string, cellOf?: Column<T>["cellOf"]): Column<T> {
   const end = text.includes(": ") ? text.indexOf(": ") : text.length;

@@ -16,6 +16,7 @@ const breakByte = 0xff;
 function headOf(kind: number, count: bigint): Buffer {
   const first = kind << 5;
   if (count < 24n) return Buffer.of(first | Number(count));
+  // The number follows in 2 ** power bytes: the fewest of 1, 2, 4 or 8 that can hold it.
   const power = [8n, 16n, 32n].filter((bits) => count >> bits > 0n).length;
   const bytes = Buffer.alloc(8);
   bytes.writeBigUInt64BE(count);
@@ -133,7 +134,7 @@ function countOf(reader: ByteReader, info: number): bigint {
   return BigInt(`0x${reader.take(2 ** (info - 24)).toString("hex")}`);
 }
 
-/** Returns a text or byte string, which can consist of several parts. */
+/** Returns a text or byte string, which consists of several chunks if its length is indefinite. */
 function stringOf(reader: ByteReader, kind: number, info: number): Buffer {
   if (info !== indefinite) return reader.take(Number(countOf(reader, info)));
   const parts: Buffer[] = [];

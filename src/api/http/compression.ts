@@ -13,6 +13,7 @@ type Coding = "gzip" | "deflate";
  */
 const options = { level: 3 } as const;
 
+/** Returns the coding with the higher weight in `Accept-Encoding`, or gzip if they are equal. */
 export function acceptedCoding(header: string | undefined): Coding | undefined {
   if (header === undefined) return undefined;
   const weights = new Map(header.toLowerCase().split(",").map(weightOf));

@@ -34,7 +34,10 @@ export function textField(value: unknown, path: string): string | undefined {
   throw contentError(`[${path}] must be a string, not ${shown(value)}`);
 }
 
-/** Fractions are cut off, as in OpenSearch. @throws RestError unless it is a number or absent */
+/**
+ * Fractions are cut off, as in OpenSearch. @throws RestError unless the value is a number, an
+ * integer in a string, or absent
+ */
 export function integerField(value: unknown, path: string): number | undefined {
   if (value === undefined) return undefined;
   const reason = `[${path}] must be a number, not ${shown(value)}`;
@@ -47,7 +50,7 @@ export function integerField(value: unknown, path: string): number | undefined {
   throw contentError(reason, { type: "number_format_exception", reason });
 }
 
-/** @throws RestError unless the value is true, false, one of these as a text, or absent */
+/** @throws RestError unless the value is a boolean, "true", "false", or absent */
 export function flagField(value: unknown, path: string): boolean | undefined {
   if (value === undefined || typeof value === "boolean") return value;
   if (value === "true" || value === "false") return value === "true";

@@ -105,8 +105,8 @@ const letterSynonyms: Readonly<Record<string, string>> = { L: "M", Q: "q", c: "e
 /**
  * Formats a date with a pattern such as `yyyy.MM.dd`, or with a named format of OpenSearch.
  *
- * @throws RestError `parse_exception` for words such as month names. They contain capital letters,
- * which are not allowed in index names.
+ * @throws RestError `parse_exception` for a pattern that produces words, such as month names,
+ * because index names cannot contain their capital letters.
  */
 function formatDate(time: ZonedTime, format: string): string {
   const name = format.replace(/^strict_/, "");
@@ -156,10 +156,9 @@ type DateUnit = "y" | "M" | "w" | "d" | "h" | "m" | "s";
 const unitMs: Readonly<Partial<Record<DateUnit, number>>> = { h: 3_600_000, m: 60_000, s: 1_000 };
 const dayMs = 86_400_000;
 
-/** Read {@link local} with the `getUTC` methods of `Date`. */
 class ZonedTime {
   readonly #zone: string;
-  /** Local date and time, stored as if the time zone were UTC. */
+  /** Local date and time, stored as if the zone were UTC, so read it with the `getUTC` methods. */
   readonly local: Date;
 
   private constructor(zone: string, localMs: number) {

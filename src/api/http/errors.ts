@@ -38,7 +38,7 @@ export interface ErrorCause extends ErrorText {
 interface Details {
   readonly [name: string]: unknown;
   readonly caused_by?: ErrorCause;
-  /** The innermost cause. Default: the error itself. */
+  /** The innermost cause, which replaces the default in the response: the error itself. */
   readonly root_cause?: readonly ErrorText[];
 }
 
@@ -49,7 +49,7 @@ interface ErrorBody {
 
 /**
  * Returns the error for a request that needs documents, which only coordination nodes (the nodes
- * that route searches and writes) serve. `url` is the address of these nodes.
+ * that route searches and writes) serve. `url` is the address of the coordination nodes, if known.
  */
 export function coordinationError(what: string, url: string | undefined): RestError {
   const address = url === undefined ? "" : `; send this request to ${url}`;
@@ -69,7 +69,7 @@ function errorBody(status: number, error: ErrorText, details: Details = {}): Err
   };
 }
 
-/** Hides the reason of an internal error from the client. The log contains it. */
+/** If the code is `internal`, the reason is hidden from the client and appears only in the log. */
 function masterErrorBody(error: MasterError, requestId: string): ErrorBody {
   const { http, type } = errorTable[error.code];
   if (error.code === "internal") {

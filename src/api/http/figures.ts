@@ -60,8 +60,8 @@ export class ClusterFigures {
   }
 
   /**
-   * Returns the caller's context with a separate deadline and abort signal, because other requests
-   * share the result of the call.
+   * Replaces the deadline and abort signal of the caller's context, because other requests wait for
+   * the same call to the leader and must not fail when this caller cancels.
    */
   #contextOf(callerContext: CallContext): CallContext {
     const deadlineMs = this.#deps.clock.monotonicMs() + figuresWaitMs;
@@ -243,7 +243,7 @@ export interface KnownFigures {
   readonly nowMs: number;
 }
 
-/** Time after its creation during which an index without a report is shown as empty. */
+/** A new index without a report is shown as empty for this long after its creation. */
 const firstReportMs: number = 2 * figuresKeptMs;
 const emptyFigures: CopyFigures = { docsCount: 0, bytes: 0 };
 
@@ -260,7 +260,10 @@ export function shownTotals(index: IndexRecord, known: KnownFigures): IndexTotal
   );
 }
 
-/** A shard without a report has zeros while the index is new, and is undefined later. */
+/**
+ * Returns a function that gives the statistics of a shard. For a shard without a report, it gives
+ * zeros while the index is new, and undefined later.
+ */
 export function shownFigures(
   index: IndexRecord,
   known: KnownFigures,

@@ -147,6 +147,10 @@ function filterBelow({ included, excluded }: Filter, name: string): Filter {
   return { included: included && pathsBelow(included, name), excluded: pathsBelow(excluded, name) };
 }
 
+/**
+ * Returns the remainder of each path whose first step matches `name`; a path that starts with `**`
+ * is also kept whole, so that it can match more levels.
+ */
 function pathsBelow(paths: Iterable<Path>, name: string): Set<Path> {
   const next = new Set<Path>();
   for (const path of paths) {

@@ -39,7 +39,7 @@ const exceptions: ReadonlyMap<string, string | undefined> = new Map([
 ]);
 
 function readableMember(name: string, value: number): Member | undefined {
-  // The names are swapped here: the one with `_in_bytes` has the readable form.
+  // For this field, OpenSearch puts the readable form under the name with `_in_bytes`.
   if (name === "total_indexing_buffer") return [`${name}_in_bytes`, sizeText(value)];
   const [, baseName, unit] = /^(.+?)(?:_in)?_(bytes|millis|nanos)$/.exec(name) ?? [];
   if (baseName === undefined || (unit === "nanos" && !name.endsWith("_in_nanos"))) return undefined;

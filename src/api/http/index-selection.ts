@@ -93,7 +93,7 @@ export async function changeEach<T>(
 }
 
 /**
- * Selects indices by name or alias. Yields so that other work can run.
+ * Selects indices by name, alias or pattern, and yields so that other work can run.
  *
  * @throws MasterError or RestError
  */
@@ -107,7 +107,7 @@ export function* selectIndices(
 
 /**
  * Selects indices by their own names, for requests that delete them. Aliases are rejected, and
- * patterns do not match them.
+ * patterns do not match aliases.
  *
  * @throws MasterError or RestError
  */
@@ -146,7 +146,8 @@ function* select(
   const parts = partsOf(expression);
   const expandsPatterns = kinds.has("open") || kinds.has("closed");
   const names = expandsPatterns ? yield* expandPatterns(parts, rules) : parts;
-  // As in OpenSearch, `allow_no_indices` decides for one name, `ignore_unavailable` for several.
+  // As in OpenSearch, a missing index is skipped if `allow_no_indices` is true (for an expression
+  // with one part) or if `ignore_unavailable` is true (for several parts).
   const isMissingAllowed = parts.length === 1 ? allowsNone : skipsMissing;
   const selected = new Set<string>();
   for (const name of names) {
@@ -389,7 +390,7 @@ const blocks: readonly Block[] = [
   { key: "index.blocks.delete", description: "FORBIDDEN/index delete (api)", rejects: ["delete"] },
 ];
 
-/** @throws RestError `cluster_block_exception` for the first index with a block. */
+/** @throws RestError `cluster_block_exception` for the first index that blocks `access`. */
 export function requireUnblocked(indices: readonly IndexRecord[], access: Access): void {
   const rejecting = blocks.filter(({ rejects }) => rejects.includes(access));
   for (const { name, settings } of indices) {

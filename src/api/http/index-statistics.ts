@@ -167,7 +167,7 @@ export class IndexStatistics {
   }
 }
 
-/** Returns the active copies, sorted by node as in OpenSearch. */
+/** Sorted by node ID, as in OpenSearch. */
 export function activeCopiesByNode({ copies }: ShardRecord): readonly ShardCopy[] {
   return sortedBy(copies.filter(isActive), ({ nodeId }) => nodeId);
 }

@@ -1,6 +1,6 @@
 /**
- * Helpers for large statistics responses. They encode several members (properties of a JSON object)
- * at once, for speed.
+ * Helpers that speed up large statistics responses: they build objects of zeros, and encode several
+ * members (properties of a JSON object) at once, as a `TextRun`.
  */
 import { compactText, TextRun, type Member, type Piece } from "./lazy-json.js";
 

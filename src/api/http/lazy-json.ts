@@ -65,7 +65,10 @@ export function* jsonPieces(value: unknown, pretty: boolean): Generator<Piece, u
   return undefined;
 }
 
-/** Uses an explicit stack, because with recursion every piece would pass through each level. */
+/**
+ * Writes nested values with a stack of the objects and arrays that are still open (`levels`).
+ * Recursive generators would be slower, because each piece would pass through all of them.
+ */
 function* lazyJsonPieces(whole: LazyJson, lineStart: string): Generator<Piece, undefined> {
   const levels = [levelOf(whole, lineStart)];
   /** Punctuation before the next value. */
@@ -147,7 +150,7 @@ export function* yamlPieces(value: unknown): Generator<string, undefined> {
 interface YamlPosition {
   /** Line break and indentation of the lines below the value. */
   readonly lineStart: string;
-  /** True if the first member is on the line of the dash. */
+  /** True for a list item, whose first member is on the line of its `-`. */
   readonly isInList: boolean;
 }
 

@@ -39,6 +39,7 @@ export class LongResponses {
   /** @throws MasterError `overloaded` */
   async send(reply: FastifyReply, { type, pieces }: ResponseText): Promise<FastifyReply> {
     const chunks = chunksOf(pieces, this.#clock);
+    // The body is streamed only if it has a second chunk.
     const { value: first = "" } = await chunks.next();
     const second = await chunks.next();
     reply.type(type);
@@ -68,8 +69,8 @@ export class LongResponses {
   }
 
   /**
-   * Takes one of the `longAnswersMax` slots for streamed responses, and waits until one is free or
-   * the client has disconnected.
+   * Waits until one of the `longAnswersMax` slots for streamed responses is free or the client
+   * disconnects, then takes a slot.
    */
   #acquireSlot({ raw }: FastifyReply): Promise<void> {
     if (this.#streamsCount < longAnswersMax) {

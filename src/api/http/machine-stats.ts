@@ -118,6 +118,7 @@ function numberIn(text: string, name: string): number {
   return Number(new RegExp(`^${name}:?\\s+(\\d+)`, "m").exec(text)?.[1] ?? 0);
 }
 
+/** Finds the mount and the block device of `directory` by its major and minor device number. */
 async function volumeOf(directory: string): Promise<Volume> {
   const { volume: unknown } = unknownMachine;
   const found = await stat(directory).catch(() => undefined);

@@ -48,6 +48,10 @@ export class MappingStats {
   }
 }
 
+/**
+ * Counts the field types of one index, the types of the analysis components that it defines, and
+ * its uses of built-in components.
+ */
 function countsOf(index: IndexRecord): CountsByList {
   const lists = new Map<ListName, Counts>();
   const add = (list: ListName, name: string): void => {

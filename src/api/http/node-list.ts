@@ -40,7 +40,7 @@ export function attributesOf(node: NodeRecord | undefined): Readonly<Record<stri
 
 type Deps = Pick<ServerDeps, "memberAdmin" | "self">;
 
-/** OpenSearch has two names for the role. Older clients only know the first. */
+/** OpenSearch has two names for the master role, and older clients only know `master`. */
 const masterRoles: readonly string[] = ["master", "cluster_manager"];
 
 const rolesOf: Readonly<Record<NodeType, readonly string[]>> = {

@@ -289,6 +289,10 @@ export const nodeMetrics: readonly string[] = [
 
 const dataNodeMetrics: readonly string[] = ["os", "process", "fs"];
 
+/**
+ * Builds the selected sections for this master (`ofSelf`), which measures all `measuredSections`,
+ * or for another node (`ofOther`), where only `dataNodeMetrics` vary.
+ */
 export class NodeStatistics {
   readonly #timestamp: number;
   readonly #measured: readonly (readonly [name: string, section: Section])[];

@@ -119,10 +119,7 @@ export const flagField: Field = {
   },
 };
 
-/**
- * An integer, as a JSON number or as a string. Digits after the point are dropped, as in
- * OpenSearch.
- */
+/** Accepts a JSON number or a string, and drops digits after the point, as OpenSearch does. */
 export const integerField: Field = {
   kinds: ["number", "text"],
   parse: (given) => {

@@ -27,9 +27,8 @@ export interface Master {
   readonly disk: "unknown" | "room" | "low" | "full";
 }
 
-/** A period with one leader, or without any. */
+/** A period with one leader, or without a leader if `nodeId` is empty. */
 export interface Leadership {
-  /** Empty if there was no leader. */
   readonly nodeId: string;
   readonly sinceMs: number;
 }
@@ -65,7 +64,7 @@ export interface Overview {
    */
   readonly figuresAtMs: number | null;
   readonly masters: readonly Master[];
-  /** Numbers of copies, of which `wantedCount` is the configured total. */
+  /** Numbers of indices and of shard copies. `wantedCount` is the configured total of copies. */
   readonly shards: {
     readonly indicesCount: number;
     readonly wantedCount: number;
@@ -79,7 +78,7 @@ export interface Overview {
 
 export interface Page<Row> {
   readonly nowMs: number;
-  /** Position of the first row, from 0. */
+  /** Position of this page's first row in the whole list, from 0. */
   readonly from: number;
   readonly size: number;
   /** Number of matching rows on all pages. */
@@ -180,7 +179,7 @@ export interface MoveRow {
 export interface UnassignedGroup {
   readonly role: "primary" | "replica";
   readonly reason: string;
-  /** Last failure of the first copy in the group, or empty. */
+  /** Explanation for the first copy in the group, such as its last failure, or empty. */
   readonly detail: string;
   readonly copiesCount: number;
   readonly sinceMs: number;

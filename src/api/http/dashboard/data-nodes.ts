@@ -130,10 +130,7 @@ const orders: Readonly<Record<NodeOrder, (row: DataNodeRow) => number>> = {
   name: () => 0,
 };
 
-/**
- * Sorts rows that are already sorted by node ID, and keeps that order among rows with the same
- * rank.
- */
+/** `rows` must be sorted by node ID, and rows with the same rank keep that order. */
 export function orderedNodes(rows: readonly DataNodeRow[], order: NodeOrder): DataNodeRow[] {
   const rankOf = orders[order];
   return [...rows].sort((a, b) => rankOf(a) - rankOf(b));

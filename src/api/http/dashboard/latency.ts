@@ -135,6 +135,7 @@ export function quantileMs(buckets: Buckets, share: number): number | null {
   const total = sorted.at(-1)?.[1] ?? 0;
   if (total <= 0) return null;
   const rank = total * share;
+  // Lower bound of the current bucket, and the number of events up to that bound.
   let [lowSeconds, below] = [0, 0];
   for (const [bound, count] of sorted) {
     if (count >= rank) {

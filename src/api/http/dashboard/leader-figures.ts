@@ -1,7 +1,7 @@
 /**
- * Requests and caches the dashboard data that only the leader has: members, data nodes, recoveries,
- * and intents (plans of operators for a data node, such as a drain). This lets every master show
- * the data. Without a leader, the last data stays available.
+ * Requests and caches the dashboard data that only the leader has, so that every master can show
+ * it: members, data nodes, recoveries, and intents (plans of operators for a data node, such as a
+ * drain). Without a leader, the last data stays available.
  */
 import { Metadata } from "@grpc/grpc-js";
 

@@ -39,7 +39,7 @@ export const leaderBudgetMs: number = 1_500;
  */
 export const leaderLoadPercentMax = 5;
 
-/** Interval of latency samples. With `samplesKeptCount`, they cover half an hour. */
+/** Interval at which latencies are sampled, so that `samplesKeptCount` samples cover 30 minutes. */
 export const sampleIntervalMs: number = 5_000;
 export const samplesKeptCount = 360;
 /**

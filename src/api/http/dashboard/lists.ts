@@ -70,7 +70,7 @@ class SmallestValues<T> {
   readonly #countMax: number;
   readonly #compare: (a: T, b: T) => number;
   #values: T[] = [];
-  /** Undefined until there are `countMax` values. */
+  /** Largest value that the last sort kept, once a sort has found `countMax` values. */
   #largestKept: T | undefined;
 
   constructor(countMax: number, compare: (a: T, b: T) => number) {
@@ -143,7 +143,10 @@ function toCell(copy: ShardCopy, { copies }: ShardRecord): CopyCell {
   }
 }
 
-/** Lists all running recoveries, not only moves, or just their number without a leader's report. */
+/**
+ * Lists running recoveries, including those that are not moves. Without a report from the leader,
+ * the page has no rows, only their number.
+ */
 export function movePage(
   report: ListRecoveriesResponse__Output | undefined,
   state: ClusterState,

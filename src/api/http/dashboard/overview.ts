@@ -1,7 +1,9 @@
 /**
  * The overview of the dashboard: health, findings (problems of the cluster), masters and totals.
  * The page long-polls it: each version of the overview has a tag, and a request with the current
- * tag waits for a change, such as a new leader. All waiting requests share one overview.
+ * tag waits for a change, such as a new leader. All waiting requests share one overview. The file
+ * also records earlier leaders ({@link LeadersSeen}), and provides the dashboard's clock ({@link
+ * onClusterTime}).
  */
 import type { CancelSignal } from "../../../base/cancel-signal.js";
 import { MasterError } from "../../../base/errors.js";
@@ -105,7 +107,8 @@ export class OverviewFeed {
   }
 
   async #build(startedMs: number): Promise<TaggedContent> {
-    // Set before `#collect`, so that a leader change during that call marks the result as stale.
+    // Set before `#collect`, so that a leader change during that call can reset the time, which
+    // marks the result as stale.
     this.#builtAtMs = startedMs;
     const content = await this.#collect();
     const text = JSON.stringify(content);
@@ -160,9 +163,9 @@ export class OverviewFeed {
   }
 
   /**
-   * Requests new findings, and normally waits for them at most `overviewLeaderWaitMs`. It waits
-   * until they arrive if there are no findings yet. It also does so if the cluster is red or has no
-   * leader, unless a previous finding is already critical (heading "act now").
+   * Requests new findings, and waits for them at most `overviewLeaderWaitMs`. The wait has no limit
+   * if there are no findings yet, or if the cluster is red or has no leader but the previous
+   * findings do not show a critical problem (heading "act now").
    */
   async #updateFindings(): Promise<void> {
     const update = this.#deps.findings(false).then(({ findings }) => {
