@@ -104,10 +104,6 @@ const routeParameters: Readonly<Record<string, Parameter>> = {
   wait_for_removal: flag(ignored),
 };
 
-/**
- * A name in neither `commonParameters` nor `routeParameters` is described as accepted, but without
- * effect.
- */
 export function describedParameter(name: string): Parameter {
   return commonParameters[name] ?? routeParameters[name] ?? text(ignored);
 }
@@ -115,7 +111,7 @@ export function describedParameter(name: string): Parameter {
 /**
  * Validates the parameters that fastify has parsed from `url`.
  *
- * @throws MasterError `invalid_argument` for a parameter that is not in `known`.
+ * @throws MasterError `invalid_argument` for a parameter that is neither common nor in `known`.
  *
  * @throws RestError for an invalid escape sequence, or a flag that is neither true nor false
  */
@@ -182,11 +178,11 @@ function unrecognizedError(
 
 function isSimilar(known: string, given: string): boolean {
   const { length } = known.length > given.length ? known : given;
-  // A very long name cannot be similar, and comparing it would take long.
+  // Skips very long names, because comparing them is slow.
   return length < 100 && editDistance(known, given) < length / 2;
 }
 
-/** Returns undefined if the parameter is absent. @throws MasterError `invalid_argument` */
+/** @throws MasterError `invalid_argument` if the value is not one of `values` */
 export function choiceOf<T extends string>(
   query: Query,
   name: string,

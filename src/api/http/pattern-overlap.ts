@@ -2,8 +2,8 @@
 
 export function doOverlap(one: string, other: string): boolean {
   if (!canPrefixesMatch(one, other) || !canSuffixesMatch(one, other)) return false;
-  // `reached` holds each position in `other` at which the text before it can match the same name as
-  // the part of `one` that was read so far.
+  // Reads `one` character by character. `reached` holds the length of each prefix of `other` that
+  // can match the same text as the characters read so far.
   let reached = skipStars(new Set([0]), other);
   for (const character of one) {
     const next =
@@ -13,6 +13,10 @@ export function doOverlap(one: string, other: string): boolean {
   return reached.has(other.length);
 }
 
+/**
+ * A `*` in the other pattern can consume any part of `pattern`, so the result has every position
+ * from the lowest of `positions` to the end.
+ */
 function afterStar(positions: ReadonlySet<number>, pattern: string): Set<number> {
   const first = Math.min(...positions, pattern.length + 1);
   return new Set(Array.from({ length: pattern.length + 1 - first }, (_, more) => first + more));

@@ -40,7 +40,7 @@ export interface ProcessStats {
   readonly disk: { readonly totalBytes: number; readonly freeBytes: number } | undefined;
 }
 
-/** Number and total duration since the start of the process. */
+/** Number and total duration of garbage collections since the start of the process. */
 interface GarbageCollections {
   readonly count: number;
   readonly ms: number;

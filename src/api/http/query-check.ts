@@ -1,6 +1,7 @@
 /**
- * Checks the filters of aliases, with OpenSearch's errors. Coordination nodes, which run searches,
- * would reject every search in an alias with an invalid filter.
+ * Checks that the filter of an alias is a valid query, and reports the same errors as OpenSearch.
+ * Coordination nodes, which run searches, would reject every search in an alias with an invalid
+ * filter.
  */
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import { parseJson } from "../../base/exact-number.js";
@@ -90,7 +91,6 @@ function queryOf(filter: string): JsonObject {
   throw illegalArgument(`a filter must be a query as a JSON object, not ${shown(filter)}`);
 }
 
-/** All methods throw a RestError for an invalid query. */
 class QueryCheck {
   readonly #text: string;
   readonly #boolFields: Fields;
@@ -224,7 +224,7 @@ class QueryCheck {
     const unknown = Object.keys(fields).find((key) => !known.includes(key));
     if (unknown === undefined) return;
     const text = `[${name}] query does not support [${unknown}]; use [${known.join(", ")}]`;
-    // Only the errors of `match_all` and `match_none` have a cause.
+    // Only the errors of `match_all` and `match_none` have a `caused_by`.
     if (!name.startsWith("match_")) throw this.#parsingError(unknown, text);
     const { type, message: reason } = parseFailure(text);
     throw this.#parsingError(unknown, text, { type, reason });

@@ -1,8 +1,8 @@
 /**
- * Lists the recovery of each assigned copy, for `/_recovery` and `/_cat/recovery`. A running
- * recovery is read from the copy itself. A completed one is reconstructed from the shard history
- * (`state.moves`), whose size is limited, so the recovery disappears when newer events overwrite
- * its records.
+ * Lists the recovery of each assigned shard copy, for `/_recovery` and `/_cat/recovery`. A running
+ * recovery is read from the copy's record in the cluster state. A completed one is reconstructed
+ * from the shard history (`state.moves`), whose size is limited, so the recovery disappears when
+ * newer events overwrite its records.
  */
 import { sortedBy } from "../../base/sorted.js";
 import {
@@ -33,7 +33,7 @@ export interface Recovery {
   readonly index: string;
   readonly shard: number;
   readonly isPrimary: boolean;
-  /** OpenSearch's name of the recovery source. */
+  /** OpenSearch's name for the kind of recovery source, such as `PEER`. */
   readonly type: string;
   readonly isDone: boolean;
   readonly startMs: number;
@@ -42,7 +42,7 @@ export interface Recovery {
    * nodes. For any other completed recovery, this equals `startMs`.
    */
   readonly stopMs: number;
-  /** Undefined if no data is copied. */
+  /** Node that sends the data, or undefined if no data is copied. */
   readonly source: RecoveryNode | undefined;
   readonly target: RecoveryNode;
   /** Size of the shard, if the statistics from data nodes (`figures`) include it. */

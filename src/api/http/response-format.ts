@@ -56,7 +56,7 @@ export function encoded(value: unknown, format: DataFormat, isPretty: boolean): 
   return { type: mediaTypes[format], pieces: piecesOf(value, format, isPretty) };
 }
 
-/** Encodes without pauses, so it is only for small responses. */
+/** Blocks the event loop until the whole value is encoded, so use it only for small responses. */
 export function encodedWhole(value: unknown, format: DataFormat, isPretty: boolean): Buffer {
   const pieces = [...piecesOf(value, format, isPretty)];
   return Buffer.concat(pieces.map((piece) => Buffer.from(piece)));

@@ -20,7 +20,7 @@ interface Condition {
 
 interface RolloverBody {
   readonly conditions: readonly Condition[];
-  /** Body of the request that creates the index. */
+  /** Settings, mappings and aliases of the new index. */
   readonly index: JsonObject;
 }
 

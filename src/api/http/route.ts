@@ -29,7 +29,6 @@ import { encoded, requestedFormat, responseFormat, type DataFormat } from "./res
 import type { RequestBody, ResponseBody } from "./schema.js";
 import type { TextCache } from "./text-cache.js";
 
-/** Shared by all handlers of a server. */
 export interface HttpDeps extends Omit<AllocationDeps, "findings">, WithFindings {
   readonly api: LocalApi;
   readonly figures: ClusterFigures;
@@ -51,7 +50,7 @@ export interface Route<Deps = HttpDeps> {
   readonly methods: readonly HTTPMethods[];
   readonly paths: readonly string[];
   readonly permission: Permission;
-  /** Undefined if a body is ignored. */
+  /** Undefined if the route ignores the request body. */
   readonly body?: RequestBody;
   readonly handler: (deps: Deps) => Handler;
 }
@@ -201,8 +200,9 @@ export function readRoute({
 }
 
 /**
- * Returns "local" if the client sets `local`, or if the cluster state has moved to the other
- * backend (Raft or Kubernetes), after which the masters of the old backend have no leader.
+ * Returns "local" if the client sets `local`, or if the cluster state has been migrated between
+ * Raft and Kubernetes. After a migration, the old masters have no leader, which a linearizable read
+ * needs.
  */
 export function readModeOf(
   query: Query,
@@ -218,7 +218,10 @@ export interface ChangeRequest extends RouteRequest {
   readonly read: () => Promise<ReadView>;
 }
 
-/** Unlike in the other builders, `respond` returns only the body of the response. */
+/**
+ * Builds a route that changes the cluster state, and whose `respond` returns only the response
+ * body, not a {@link RouteResponse}.
+ */
 export function changeRoute({
   respond,
   parameters = [],
@@ -232,7 +235,7 @@ export function changeRoute({
     ...route,
     parameters: [...parameters, "timeout"],
     respond: (deps) => async (request) => {
-      // Only validates `timeout`, which does not limit the wait for the commit of the change.
+      // `timeout` is only validated: it does not limit the wait for the change to be committed.
       durationMsOf(request.query, "timeout");
       const warnings: string[] = [];
       const warn = (texts: readonly string[]): void => {

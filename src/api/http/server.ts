@@ -48,7 +48,7 @@ export interface HttpServerOptions {
   readonly host: string;
   /** 0 selects a free port. */
   readonly port: number;
-  /** TLS for incoming connections. If undefined, the port serves plain HTTP. */
+  /** If undefined, the port serves plain HTTP instead of TLS. */
   readonly security?: IncomingSecurity | undefined;
   /**
    * Access rules, which by default accept changes only from this host, and reject requests from web
@@ -60,7 +60,7 @@ export interface HttpServerOptions {
 }
 
 export interface HttpServer {
-  /** Returns the port. @throws FatalError if the port is not available. */
+  /** Starts listening and returns the port. @throws FatalError if the port is not available. */
   bind(): Promise<number>;
   /** Makes `/ready` fail. Other requests are still served. */
   setStopping(): void;
@@ -157,7 +157,7 @@ function addResponseHeaders(app: FastifyInstance, phase: { readonly stopping: bo
   });
   app.addHook("onSend", (request, reply, _payload, done) => {
     if (request.routeOptions.url === "/") reply.header("vary", "Accept");
-    // HTTP/1.1 has no GOAWAY frame, so only a response can announce that a connection will close.
+    // In HTTP/1.1, only a response can announce that the connection will close.
     if (phase.stopping) reply.header("connection", "close");
     done();
   });

@@ -1,4 +1,4 @@
-/** `/_alias` and `/_aliases`: the aliases of indices. */
+/** `/_alias` and `/_aliases`: lists, adds and removes the aliases of indices. */
 import { type AliasAction, optionsOf } from "../../../state/commands/aliases.js";
 import { toMappingTree } from "../../../state/mapping.js";
 import type { ClusterState, IndexRecord } from "../../../state/model.js";
@@ -202,6 +202,7 @@ async function updateAliases(
     requireUnblocked(indices, request.kind === "removeIndex" ? "delete" : "write");
     actions.push(...indices.flatMap((index) => actionsFor(request, index)));
   }
+  // A request that only removes aliases fails if it matches none, unless `must_exist` is false.
   const allowsNoActions = requests.some(
     (request) => request.kind !== "remove" || request.mustExist === false,
   );

@@ -251,7 +251,7 @@ function unassignedBody(copy: CopyExplanation__Output, explainContext: ExplainCo
   const reasons = texts.filter((text) => text !== undefined && text !== "");
   const isDelayed = verdict === "allocation_delayed";
   const index = state.indices.get(explained.index_name);
-  // A delay applies to the copy, so it is not listed for each node.
+  // Each node also lists the decision that applies to all nodes, unless that decision is a delay.
   const shared = isDelayed || copyDecision === null ? [] : [copyDecision];
   return {
     can_allocate: verdict,
@@ -264,7 +264,7 @@ function unassignedBody(copy: CopyExplanation__Output, explainContext: ExplainCo
           : (index?.settings.delayedTimeoutMs ?? 0),
       remaining_delay_in_millis: waiting?.next_try_in_ms ?? 0,
     }),
-    ...nodeDecisions(copy, explainContext, (node) => {
+    ...nodeDecisionsBody(copy, explainContext, (node) => {
       const decisions = [...shared, ...node.answers];
       const words = [decisionWordOf(node.decision), ...shared.map(decisionWordOf)];
       const decision = words.includes("NO")
@@ -296,7 +296,7 @@ function startedBody(copy: CopyExplanation__Output, explainContext: ExplainConte
     ...targetBody(copy, explainContext.nodes),
     can_remain_on_current_node: mayRemain ? "yes" : "no",
     ...decisions,
-    ...nodeDecisions(copy, explainContext, (node) => {
+    ...nodeDecisionsBody(copy, explainContext, (node) => {
       const isTarget = next?.kind === "move" && next.node_id === node.node_id;
       const allowed = isTarget || !mayRemain ? "yes" : "worse_balance";
       const decision = { YES: allowed, THROTTLE: "throttled", NO: "no" }[
@@ -332,11 +332,7 @@ function rebalanceBody(copyDecision: Decision | null, state: ClusterState): obje
   };
 }
 
-/**
- * Returns the field `node_allocation_decisions`, or no field if the list is empty, as in
- * OpenSearch.
- */
-function nodeDecisions(
+function nodeDecisionsBody(
   copy: CopyExplanation__Output,
   { nodes, withYes }: ExplainContext,
   decide: (node: NodeExplanation__Output) => {

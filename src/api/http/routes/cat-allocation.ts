@@ -1,5 +1,6 @@
 /**
- * `/_cat/allocation`: copies of the data nodes, and the disk usage (`figures`) that they report.
+ * `/_cat/allocation`: the number of shard copies on each data node, and the disk usage (`figures`)
+ * that the node reports.
  */
 import { clusterHealth } from "../../../state/health.js";
 import { isActive } from "../../../state/model.js";
@@ -66,7 +67,8 @@ function* usageByNode(
   { view: { state } }: ReadRequest,
   figures: ShardFiguresByIndex,
 ): Generator<undefined, ReadonlyMap<string, NodeUsage>> {
-  // Stores the sums in arrays, because V8 updates a number in an array without allocating memory.
+  // The sums of a node are in two arrays, at the index that `positions` has for the node, because
+  // V8 updates a number in an array without allocating memory.
   const positions = new Map<string, number>();
   const copiesCounts: number[] = [];
   const bytes: number[] = [];

@@ -48,7 +48,7 @@ const statistics: readonly Column<IndexRow>[] = [
   ...statisticColumns<IndexRow>(["memory"], () => true),
 ];
 
-function ofPrimaries(column: Column<IndexRow>): Column<IndexRow> {
+function primariesColumn(column: Column<IndexRow>): Column<IndexRow> {
   const { name, description } = column;
   return { ...column, name: `pri.${name}`, aliases: [], description: `${description} (primaries)` };
 }
@@ -74,7 +74,7 @@ export const indicesTable: Pick<Table<IndexRow>, "columns" | "defaultColumns" | 
     }),
     right("store.size ss storeSize: size of all copies", ({ totals }) => sizeOf(totals?.total)),
     right("pri.store.size: size of the primaries", ({ totals }) => sizeOf(totals?.primaries)),
-    ...statistics.flatMap((column) => [column, ofPrimaries(column)]),
+    ...statistics.flatMap((column) => [column, primariesColumn(column)]),
     left("search.throttled sth: whether searches are throttled", () => "false"),
   ],
   defaultColumns: [

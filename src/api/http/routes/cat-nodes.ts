@@ -26,7 +26,7 @@ interface NodeRow {
    * does not know.
    */
   readonly figures: DataNode__Output | undefined;
-  /** Statistics of this process. Undefined in the rows of other nodes. */
+  /** Defined only in the row of the responding master. */
   readonly own: ProcessStats | undefined;
   readonly self: HttpDeps["self"];
   /** Current cluster time: the wall clock that the timestamps in the state use. */

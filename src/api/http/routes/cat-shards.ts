@@ -37,7 +37,7 @@ interface ShardRow {
   readonly known: TableContext;
 }
 
-/** Size of a shard, which is shown for each copy that can serve documents. */
+/** Document count and size of a shard, which the row of each active copy repeats. */
 interface SizeCells {
   readonly docs: number | null;
   readonly store: Quantity | null;
@@ -91,7 +91,8 @@ export const shardsTable: Pick<Table<ShardRow>, "columns" | "defaultColumns"> = 
       ],
       hasStatistics,
     ),
-    // Data nodes do not report these, so they have OpenSearch's values of an empty shard.
+    // Data nodes do not report sequence numbers, so these are OpenSearch's values for an empty
+    // shard.
     right("seq_no.max sqm maxSeqNo: highest sequence number", ifHasStats(-1)),
     right("seq_no.local_checkpoint sql localCheckpoint: local checkpoint", ifHasStats(-1)),
     right("seq_no.global_checkpoint sqg globalCheckpoint: global checkpoint", ifHasStats(-1)),

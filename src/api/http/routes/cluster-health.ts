@@ -250,7 +250,7 @@ interface NamedIndices {
    * pattern.
    */
   readonly required: ReadonlySet<string>;
-  /** True if no index matches despite `allow_no_indices=false`, which makes the status red. */
+  /** True if no index matches and `allow_no_indices` is false, which makes the status red. */
   readonly isForbidden: boolean;
 }
 
@@ -268,12 +268,13 @@ function* scopeOf(
   if (kinds.has("all") && (expression === "_all" || expression === "*")) return undefined;
   const lenient = { ignore_unavailable: "true", expand_wildcards: [...kinds].join(",") };
   const found = yield* selectIndices(expression, lenient, state);
-  // Skips exclusions, which is safe because no index name begins with `-`.
+  // A name that begins with `-` is an exclusion, never the name of an index.
   const given = plainNames(expression)
     .filter((name) => !name.startsWith("-"))
     .flatMap((name) => (state.indices.has(name) ? name : aliasIndicesOrName(state, name)));
   const missing = given.filter((name) => !state.indices.has(name));
-  // As in OpenSearch, all counts are 0 if an index is missing and `ignore_unavailable` is false.
+  // As in OpenSearch, if an index is missing and `ignore_unavailable` is false, the existing
+  // indices are left out, so all shard counts are 0.
   const isStrict = query["ignore_unavailable"] === "false" && missing.length > 0;
   const names = isStrict ? missing : [...found.map(({ name }) => name), ...missing].sort();
   const required = new Set(names.filter((name) => given.includes(name)));
@@ -363,8 +364,8 @@ function* totalsOf(state: ClusterState, scope: Scope): Generator<undefined, Shar
 }
 
 /**
- * Counts the replicas whose allocation is delayed, because their node may return after a single
- * failure or after a mass loss (many nodes lost at once). Only replicas whose node has left
+ * Counts the replicas whose allocation is delayed because their node may return, whether it was
+ * lost alone or in a mass loss (many nodes at once). Only replicas whose node has left
  * (`awaitedShards`) can be delayed, so the scan ends after the last of them.
  */
 function* countDelayed(
@@ -490,7 +491,10 @@ interface Counts {
   weight: number;
 }
 
-/** Counts copies by the values of one awareness attribute, or of all. */
+/**
+ * Counts copies and data nodes for each value of `attribute` (such as each zone), or of all
+ * awareness attributes if `attribute` is undefined.
+ */
 function* awarenessHealth(
   state: ClusterState,
   attribute: string | undefined,

@@ -103,7 +103,7 @@ async function execute(
   if (commands.length === 0) return [];
   const view = await read();
   const nodes = listedNodes(view, deps);
-  const refusals = commands.map((command) => refusalOf(command, nodes, view.state));
+  const refusals = commands.map((command) => localRefusalOf(command, nodes, view.state));
   const refused = refusals.find((one) => one !== undefined && !(explains && one.isExplained));
   if (refused !== undefined) throw refused.error;
   const sent = commands.filter((_, at) => refusals[at] === undefined);
@@ -111,7 +111,8 @@ async function execute(
     commands: sent.map((command) => messageOf(command, nodes)),
     // If this master has refused a command, the leader must not execute the other commands.
     dry_run: isDryRun || sent.length < commands.length,
-    // The shard history records the owner, which is empty for an anonymous caller without TLS.
+    // `owner` names the caller in the shard history, and is empty for an anonymous caller without
+    // TLS.
     owner: context.caller.via === "plain" ? "" : context.caller.name,
   };
   const { answers } =
@@ -140,8 +141,7 @@ function illegalArgumentError(reason: string): RestError {
   return new RestError(400, "illegal_argument_exception", reason);
 }
 
-/** Checks the nodes, index and shard of a command, with the errors that OpenSearch has for it. */
-function refusalOf(
+function localRefusalOf(
   command: RequestedCommand,
   nodes: readonly ListedNode[],
   { indices }: ClusterState,
@@ -236,7 +236,6 @@ type CommandName =
 
 interface RequestedCommand {
   readonly name: CommandName;
-  /** With `explain`, the response repeats these parameters, as in OpenSearch. */
   readonly parameters: CommandParameters;
 }
 
@@ -310,8 +309,8 @@ function commandOf(given: unknown, where: string): RequestedCommand {
 }
 
 /**
- * `isOlder` marks `move` and `cancel`, whose parse errors have other types in OpenSearch than those
- * of the `allocate_*` commands.
+ * `isOlder` is true for the commands `move` and `cancel`, for which OpenSearch reports different
+ * types of parse errors than for the `allocate_*` commands.
  */
 function parametersOf(name: CommandName, value: unknown, path: string): CommandParameters {
   const isOlder = name === "move" || name === "cancel";
@@ -353,7 +352,7 @@ function fieldOf(fields: JsonObject, key: string, { place: path, isOlder }: Fiel
   throw commandError(missing, `[${where}] is required`);
 }
 
-/** For `move` and `cancel`, OpenSearch reports only the inner cause. */
+/** For `move` and `cancel` (`isOlder`), OpenSearch reports only the `caused_by` of the error. */
 function causeOf({ type, message: reason, details }: RestError, isOlder: boolean): ErrorCause {
   const { caused_by: cause } = details;
   if (isOlder) return cause ?? { type: "parse_exception", reason };

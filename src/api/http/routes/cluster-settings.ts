@@ -96,9 +96,9 @@ async function updateSettings(request: ChangeRequest, { api }: HttpDeps): Promis
     return Object.fromEntries(changeableSettings(given[kind], { scope: "cluster", kind, stored }));
   };
   const layered = { transient: changesOf("transient"), persistent: changesOf("persistent") };
-  // Uses the settings as they will be once all values with an expiry time have expired. Otherwise,
-  // a new transient value would cause the expiring value that it overrides to be stored as the
-  // persistent one.
+  // A setting can have a temporary value that expires, and `permanent` has the values that apply
+  // after the expiry. With the current values instead, setting a transient value would store the
+  // temporary value as the persistent one.
   const permanent = permanentSettings(state);
   const changes = Object.entries(
     isLayered
@@ -122,8 +122,9 @@ async function updateSettings(request: ChangeRequest, { api }: HttpDeps): Promis
 }
 
 /**
- * Returns a warning for each transient reset of a setting that has only a persistent value, and
- * therefore keeps it. Earlier releases stored transient settings as persistent ones.
+ * Returns a warning for each setting that the request resets in `transient`, but that has only a
+ * persistent value and so does not change. This can surprise clients, because earlier releases
+ * stored transient settings as persistent ones.
  */
 function ineffectiveResets(
   { persistent, transient }: Readonly<Record<"persistent" | "transient", Changes>>,

@@ -84,7 +84,7 @@ export const clusterStateRoutes: readonly ApiRoute[] = [
       const { query, part, slicer } = request;
       const version = awaitedVersion(query);
       const isTimedOut = !(await reachedVersion(version, request, deps));
-      // After a wait, `request.view` may be outdated, but the local state has the awaited version.
+      // After a wait, `request.view` may be outdated, so this reads the current local state.
       const view = version === undefined ? request.view : deps.controlPlane.local();
       const head: Member[] = [["cluster_name", view.state.clusterName]];
       if (version !== undefined) head.unshift(["wait_for_timed_out", isTimedOut]);
@@ -93,7 +93,7 @@ export const clusterStateRoutes: readonly ApiRoute[] = [
       const expression = part("indices") || "_all";
       const isFiltered = expression !== "_all";
       const needsIndices = indexMetrics.some((name) => metrics.has(name));
-      const selection = selectIndices(expression, selectionOf(query, isFiltered), view.state);
+      const selection = selectIndices(expression, selectionQuery(query, isFiltered), view.state);
       const indices = needsIndices ? await slicer.runAll(selection) : [];
       const selected = { metrics, indices, isFiltered, query };
       function* members(): Generator<Step, undefined> {
@@ -114,7 +114,7 @@ const indexMetrics: readonly StateMetric[] = ["metadata", "routing_table", "rout
  *
  * @throws MasterError `invalid_argument` if `expand_wildcards` is invalid, even when it is not used
  */
-function selectionOf(query: Query, isFiltered: boolean): Query {
+function selectionQuery(query: Query, isFiltered: boolean): Query {
   expandWildcardsOf(query);
   if (!isFiltered) return { expand_wildcards: "all" };
   return { expand_wildcards: "open", ignore_unavailable: "true", ...query };
@@ -195,7 +195,10 @@ function stateUuid({ clusterUuid, version }: ClusterState): string {
 }
 
 const readAndWrite = ["read", "write"];
-/** OpenSearch identifies blocks by numbers, including 2 (no leader) and 4 (index closed). */
+/**
+ * OpenSearch identifies blocks by numbers, and this list has all blocks that masters report except
+ * 2 (no leader) and 4 (index closed), which have no setting.
+ */
 const blockDefinitions: readonly (readonly [setting: string, id: string, block: object])[] = [
   [
     "index.blocks.read_only",

@@ -235,7 +235,10 @@ function shardsBody(
   };
 }
 
-/** Placeholders for fields that clients expect, but only data nodes know. */
+/**
+ * This and the next constants are placeholders for fields that clients expect, but whose values
+ * only data nodes know.
+ */
 const noQueryCache = {
   memory_size_in_bytes: 0,
   total_count: 0,

@@ -152,8 +152,8 @@ function notDangling(index: string): MasterError {
 }
 
 /**
- * Searches by UUID or by name, because existing releases of the data node, which is written in Go,
- * report no UUID.
+ * Searches by UUID or by name, because existing releases of the data node report no UUID. After a
+ * match by name, `indexUuid` is empty in the result.
  */
 function danglingOf(index: string, { nodes }: ClusterState): DanglingShard | undefined {
   for (const { dangling } of nodes.values()) {

@@ -1,4 +1,4 @@
-/** `/_settings`: the settings of indices. */
+/** `/_settings`: reads and changes the settings of indices. */
 import { isJsonObject } from "../../../base/canonical-json.js";
 import { changedIndexSettings } from "../../../state/requested-settings.js";
 import { MasterError } from "../../../base/errors.js";
@@ -81,7 +81,6 @@ export const indexSettingsRoutes: readonly ApiRoute[] = [
   }),
 ];
 
-/** The path parameter `name` can select some of the settings. */
 export function settingsBody(
   index: IndexRecord,
   { query, part }: Pick<ReadRequest, "query" | "part">,
@@ -137,7 +136,7 @@ async function updateSettings(change: ChangeRequest, deps: HttpDeps): Promise<un
   requireClosed(indices, nonDynamicSettingNames(given));
   const changes = indices.map((index) => {
     const custom = withEmptyForNull(settingsFor(given, index, keepsExisting));
-    // Validates all changes before it applies the first one.
+    // The changes of all indices are validated before any index is changed.
     const { patch } = changedIndexSettings({ fields: {}, named: custom }, index.settings, state);
     requireEnoughCopies(custom, patch.numberOfReplicas ?? index.settings.numberOfReplicas);
     return {

@@ -172,8 +172,7 @@ async function removeIndices(change: ChangeRequest, deps: HttpDeps): Promise<unk
     try {
       await deps.api.call("DeleteIndex", request, change.context);
     } catch (thrown) {
-      // If the request deletes several indices, it ignores one that another request has just
-      // deleted.
+      // If several indices are selected, it is no error that another request has just deleted one.
       if (indices.length === 1 || !isIndexNotFound(thrown)) throw thrown;
     }
   });
@@ -200,7 +199,7 @@ async function closeIndices(change: ChangeRequest, deps: HttpDeps): Promise<unkn
     const request = { index_name: name, expected_index_uuid: uuid };
     return deps.api.call("CloseIndex", request, change.context);
   });
-  // A closed index keeps its copies, so there is nothing to wait for.
+  // Closing an index does not unassign its copies, so they are checked without waiting.
   const isActive = indices.every((index) => hasActiveCopies(index, copiesFor(copiesMin, index)));
   const closed = indices.map(({ name }) => [name, { closed: true }] as const);
   return {
@@ -210,15 +209,14 @@ async function closeIndices(change: ChangeRequest, deps: HttpDeps): Promise<unkn
   };
 }
 
-/** By default, patterns match only indices in the state `kind`. */
 async function indicesToChange(
   change: ChangeRequest,
-  kind: IndexRecord["state"],
+  defaultWildcards: IndexRecord["state"],
   deps: HttpDeps,
 ): Promise<readonly IndexRecord[]> {
   requireExplicitIndexNames(change.part("index"), deps.controlPlane.local().state);
   const view = await change.read();
-  return selectedIndices(withDefaultWildcards({ ...change, view }, kind), "write");
+  return selectedIndices(withDefaultWildcards({ ...change, view }, defaultWildcards), "write");
 }
 
 /**

@@ -1,4 +1,7 @@
-/** `/_list`: the tables of indices and shards in pages, by default with the oldest index first. */
+/**
+ * `/_list`: the tables of `/_cat/indices` and `/_cat/shards` in pages, by default with the oldest
+ * index first.
+ */
 import { compareStrings } from "../../../base/sorted.js";
 import type { IndexRecord } from "../../../state/model.js";
 import { tableBody, tableParameters, tableResponse, type Rows, type Table } from "../cat-table.js";
@@ -18,6 +21,7 @@ interface Page {
   readonly next: string | undefined;
 }
 
+/** Default, minimum and maximum of the parameter `size`. */
 interface PageSizes {
   readonly usual: number;
   readonly least: number;
@@ -72,8 +76,8 @@ function sortKeyOf(createdAt: string | undefined, name = ""): SortKey {
 }
 
 /**
- * If the request names no index, the page is cut from all indices, as in OpenSearch. Indices that
- * `expand_wildcards` excludes are removed afterwards, so a page can be shorter than `size`.
+ * If the request names no index, pages are formed from all indices, as in OpenSearch. Indices that
+ * `expand_wildcards` excludes are then removed from the page, so it can be shorter than `size`.
  */
 async function pageOfIndices(request: ReadRequest): Promise<Page> {
   const { query, part, view } = request;
@@ -105,6 +109,8 @@ async function pageOfShards(request: ReadRequest): Promise<Page> {
   const [lastShard, ...last] = parts ?? [];
   const after = parts && sortKeyOf(...(last as [string, string]));
   const allKinds = part("index") === "" ? { expand_wildcards: "all" } : {};
+  // The client's query is replaced, because this route accepts no parameters such as
+  // `expand_wildcards`.
   const selection = { ...request, query: { ignore_unavailable: "true", ...allKinds } };
   const indices = [...(await selectedIndices(selection))].sort(compare);
   const page: IndexRecord[] = [];
@@ -113,6 +119,7 @@ async function pageOfShards(request: ReadRequest): Promise<Page> {
   for (const index of indices) {
     const order = after === undefined ? 1 : compare(index, after);
     if (order < 0) continue;
+    // If the previous page ended in this index (`order` is 0), continues after `lastShard`.
     const shards = index.shards.slice(order === 0 ? Number(lastShard) + 1 : 0);
     const fitting: (typeof shards)[number][] = [];
     for (const shard of shards) {

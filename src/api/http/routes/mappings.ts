@@ -1,4 +1,4 @@
-/** `/_mapping`: the mappings of indices. */
+/** `/_mapping`: reads the mappings of indices, and adds fields to them. */
 import type { JsonObject } from "../../../base/canonical-json.js";
 import { MasterError } from "../../../base/errors.js";
 import { textOf } from "../../../state/field-types.js";
@@ -105,7 +105,7 @@ async function addFields(change: ChangeRequest, deps: HttpDeps): Promise<unknown
   const query = { allow_no_indices: "false", ...change.query };
   const indices = await selectedIndices({ ...change, query, view, part });
   requireUnblocked(indices, "write");
-  // Validates all changes before it applies the first one.
+  // The changes of all indices are validated before any index is changed.
   for (const index of indices) requireMergeable(index, added);
   await changeEach(indices, ({ name, uuid: expectedUuid }) => {
     const command = { kind: "index.mappings", name, mapping, expectedUuid } as const;
@@ -136,7 +136,7 @@ const fixedFieldParameters = [
 
 /** Rejects changes of parameters with which existing documents were indexed. */
 function requireSameParameters(old: JsonObject, field: JsonObject, name: string): void {
-  // These parameters do not affect how a `geo_point` is stored.
+  // A `geo_point` is exempt, because these parameters do not affect how it is stored.
   const fixed = typeOf(old) === "geo_point" ? [] : fixedFieldParameters;
   for (const key of fixed) {
     const [from, to] = [old, field].map((one) => textOf(one[key] ?? null));

@@ -1,4 +1,7 @@
-/** `/_nodes/usage`, `/_nodes/hot_threads` and `/_nodes/reload_secure_settings`. */
+/**
+ * `/_nodes/hot_threads`, which measures the threads of this master, and `/_nodes/usage` and
+ * `/_nodes/reload_secure_settings`, which exist only for compatibility with OpenSearch.
+ */
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { isJsonObject } from "../../../base/canonical-json.js";
@@ -68,7 +71,7 @@ export const nodeActionRoutes: readonly ApiRoute[] = [
     respond: async (request, deps) => {
       const options = threadOptionsOf(request.query);
       const nodes = selectNodes(listedNodes(request.view, deps), request.part("nodeId"));
-      // OpenSearch responds with an empty text to an unknown type.
+      // If `type` is unknown, OpenSearch responds with an empty text.
       if (!threadTypes.includes(options.type)) return { body: new PlainText([""]) };
       const startedAt = new Date(deps.clock.wallMs()).toISOString();
       const isMeasured = options.type === "cpu" && nodes.some(({ isSelf }) => isSelf);

@@ -143,6 +143,10 @@ function reportedMeasures(node: DataNode__Output | undefined): NodeMeasures {
 
 const none: CopyFigures = { docsCount: 0, bytes: 0 };
 
+/**
+ * Returns a function that builds the field `indices` of a node: the totals of its copies and,
+ * depending on `level`, the statistics of each index or shard.
+ */
 async function indicesOfNodes(
   { view: { state }, query, slicer, context }: ReadRequest,
   deps: HttpDeps,

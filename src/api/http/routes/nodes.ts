@@ -1,7 +1,7 @@
 /**
- * `/_nodes`: masters and registered nodes. The response has all details of the responding master,
- * and the registration data of other nodes. Other values are 0 or empty, because clients expect the
- * fields.
+ * `/_nodes`: masters, and the nodes that have registered with them. The response has all details of
+ * the responding master, but only the registration data of other nodes. Unknown values are 0 or
+ * empty instead of absent, because clients expect the fields.
  */
 import { arch, release } from "node:os";
 import { getHeapSpaceStatistics } from "node:v8";
@@ -237,7 +237,7 @@ function runtimeOfSelf(): Runtime {
   };
 }
 
-/** Describes Node.js with the names of a Java virtual machine. */
+/** Describes Node.js in the fields that OpenSearch uses for its Java virtual machine. */
 function runtimeBody({ heap }: ProcessStats, runtime: Runtime): object {
   return {
     pid: runtime.pid,

@@ -80,7 +80,10 @@ export const probeRoutes: readonly ApiRoute[] = [
   },
 ];
 
-/** An invalid certificate of this master can be the reason why it has no leader. */
+/**
+ * `/ready` lists these problems, because an invalid certificate can keep this master from reaching
+ * the leader.
+ */
 function certificateProblems({ ownFindings }: Pick<HttpDeps, "ownFindings">): string[] {
   const findings = (ownFindings?.() ?? []).filter(({ kind }) => kind.startsWith("certificate_"));
   return findings.map(({ text }) => text);

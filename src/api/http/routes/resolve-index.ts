@@ -36,7 +36,7 @@ export const resolveIndexRoutes: readonly ApiRoute[] = [
         allowsNone,
         nowMs: clock.wallMs(),
       };
-      const names = await slicer.runAll(namesIn(part("name"), selection));
+      const names = await slicer.runAll(selectedNames(part("name"), selection));
       const lists: readonly Member[] = [
         ["indices", new LazyJson("[]", listOfIndices(names, state))],
         ["aliases", new LazyJson("[]", listOfAliases(names, state))],
@@ -57,10 +57,10 @@ interface Selection {
 }
 
 /**
- * Returns names of indices and aliases, sorted. Unlike other routes, this one treats `_all` as an
- * ordinary name, and accepts a missing name unless it was given with date math.
+ * Unlike other routes, this one treats `_all` as an ordinary name, and accepts a missing name
+ * unless it was given with date math.
  */
-function* namesIn(
+function* selectedNames(
   expression: string,
   { state, kinds, allowsNone, nowMs }: Selection,
 ): Generator<undefined, readonly string[]> {
@@ -74,6 +74,7 @@ function* namesIn(
     const isPattern = expandsPatterns && name.includes("*");
     const names = isPattern ? yield* matching(name, { state, kinds }) : [name];
     isAfterPattern ||= isPattern;
+    // `given` differs from `name` if it contains date math.
     const mustExist = isPattern ? names.length === 0 && !allowsNone : given !== name;
     if (mustExist && !exists(name, state)) throw noSuchName(name);
     for (const one of names) {

@@ -89,6 +89,7 @@ async function rollOver(change: ChangeRequest, deps: HttpDeps): Promise<unknown>
   const next = {
     name,
     asked: indexBodyOf(indexBody, state),
+    // `addIndex` does not wait for copies, because `areCopiesActive` does that below.
     copiesMin: 0,
     providedName: providedName === name ? undefined : providedName,
     rollover: { alias, indexName: old.name },

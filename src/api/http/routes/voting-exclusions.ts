@@ -40,7 +40,7 @@ async function exclude(request: ChangeRequest, deps: HttpDeps): Promise<unknown>
   const { query, context, part } = request;
   const names = namesInSoleList([part("node_name"), query["node_names"], query["node_ids"]]);
   const { memberAdmin } = deps;
-  // Without Raft members, there is no majority to protect.
+  // If the masters do not use Raft, there is no majority to protect.
   if (memberAdmin === undefined) return noBody;
   const { members } = await memberAdmin.members(context);
   const isNamed = ({ nodeId, memberId }: MemberView): boolean =>
