@@ -27,7 +27,10 @@ const bin = (name) => at("node_modules", ".bin", name);
 /** A development package. It is missing if npm installed only the packages that run the product. */
 const bundler = at("node_modules/esbuild");
 
-/** Commands of this script. `command` is called after the installation and the build. */
+/**
+ * Commands of this script. After the installation and the build, `command` returns the arguments
+ * with which Node runs the program.
+ */
 const verbs = {
   // `channel` opens an IPC channel, so that the demo stops its processes when this script ends.
   start: {
@@ -70,7 +73,6 @@ function testProgram(folder, { build }) {
   return { build, command: (args) => [...start, ...args] };
 }
 
-/** Programs that users start by name, and the file that each one runs. */
 const launchers = [
   { program: "quidditch-master", main: "main.js" },
   { program: "quidditch-admin", main: "cli/main.js" },
@@ -96,8 +98,8 @@ async function main([verbName, ...args]) {
 }
 
 /**
- * Returns true if the `prepare` command should build. npm also calls `prepare` after `npm ci` and
- * after installations without development packages, and neither of these may build.
+ * npm also calls `prepare` after `npm ci` and after installations without development packages, and
+ * in these two cases it must not build.
  */
 function shouldPrepareBuild() {
   const { npm_command: command, npm_config_global: isGlobal } = process.env;
@@ -110,9 +112,9 @@ function shouldPrepareBuild() {
 }
 
 /**
- * Returns true if node_modules matches the lockfile. As its last step, npm writes the installed
- * packages to a lockfile in the same format. Optional packages may be missing, such as those for
- * other platforms.
+ * Returns true if node_modules matches the lockfile. As the last step of an installation, npm lists
+ * the installed packages in node_modules/.package-lock.json, in the format of the lockfile.
+ * Optional packages may be missing, such as those for other platforms.
  */
 function isInstalled() {
   const installedPath = at("node_modules/.package-lock.json");
@@ -153,8 +155,8 @@ function pinnedNode() {
 }
 
 /**
- * Updates dist/. Does nothing if no input has changed since the last complete build. A new build
- * replaces the old one only when it is complete.
+ * Rebuilds dist/ only if an input has changed since the last complete build. A new build replaces
+ * the old one only when it is complete.
  */
 function build(node) {
   const stampPath = at("dist/.stamp");
@@ -174,7 +176,7 @@ function build(node) {
   writeFileSync(join(made, ".stamp"), stamp);
   rmSync(at("dist"), { recursive: true, force: true });
   renameSync(made, at("dist"));
-  // If this fails, each start takes longer, but everything works.
+  // This step only makes the built programs start faster, so its failure is ignored.
   spawnSync(node, [at("src/tooling/launcher/rehearse.mjs"), at("dist")], {
     stdio: ["ignore", 2, 2],
   });
@@ -221,9 +223,9 @@ function runOrExit(file, args, what) {
 }
 
 /**
- * Runs the program and waits until it ends, even after a signal. A terminal sends Ctrl-C to the
- * whole process group, so only other signals are forwarded. If npm ends first, the program is
- * stopped.
+ * Runs the program and waits until it ends, even after a signal. SIGTERM and SIGHUP are forwarded
+ * to it, but SIGINT only without a terminal, because a terminal sends Ctrl-C to the whole process
+ * group. If npm ends first, the program is stopped.
  */
 function run(node, args, { channel = false }) {
   return new Promise((resolve) => {
@@ -246,8 +248,9 @@ function run(node, args, { channel = false }) {
 
 /**
  * Returns the process IDs of npm and of the shell that runs its scripts, as text. The text changes
- * when one of them ends, because their children then get another parent. If npm is killed, it does
- * not wait for its script, and the shell forwards no signals.
+ * when one of them ends, because their children then get another parent. This is how the script
+ * notices that npm was killed, because npm then does not wait for the script, and the shell
+ * forwards no signals.
  */
 function npmProcesses() {
   if (process.env.npm_lifecycle_event === undefined) return "";

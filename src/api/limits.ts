@@ -8,7 +8,7 @@ import type { BucketSize } from "../base/token-buckets.js";
 
 /** Enough for any valid request, because commands above 1 MiB are rejected. */
 export const requestBytesMax: number = 1.25 * 1024 * 1024;
-/** Existing clients reject larger messages. */
+/** Maximum size of a gRPC response, because existing clients reject larger messages. */
 export const answerBytesMax: number = 4 * 1024 * 1024;
 /** A metric counts the GetClusterState responses that reach this share of `answerBytesMax`. */
 export const answerNearLimitPercent = 80;
@@ -29,9 +29,9 @@ export const pageTokenLengthMax = 1024;
  * in one iteration of the event loop (see grpc/slicer.ts).
  */
 export const encodeSliceMs: number = 2;
-/** Replaces `encodeSliceMs` while a write to the cluster state is pending. */
+/** Length of a slice while a write to the cluster state is pending. */
 export const sliceBesideWritesMs: number = 0.4;
-/** Replaces `encodeSliceMs` for `slicesWithRestCount` slices after a write. */
+/** Length of the first `slicesWithRestCount` slices after a write. */
 export const sliceBetweenWritesMs = 1;
 /** Pause between two slices of long tasks during writes and for a while after them. */
 export const restMs = 1;
@@ -54,13 +54,13 @@ export const taskStartGraceMs: number = 1;
  */
 export const lastSeenStepMs = 10_000;
 
-/** Interval between two checks of the token of a long call. */
+/** Interval at which a long call checks that the caller's access token is still valid. */
 export const tokenCheckIntervalMs = 500;
 /** Timeout of a call for which the client has set no deadline. */
 export const callBudgetDefaultMs: number = 8_000;
 /**
- * Minimum time for an HTTP request. Clients set a timeout of 0 to fail at once without a leader,
- * but even with a leader, a request takes some time.
+ * Lower bound for the timeout of an HTTP request. Clients set a timeout of 0 to fail at once if
+ * there is no leader, but even with a leader, a request takes some time.
  */
 export const callBudgetMinMs = 1_000;
 /** Maximum time for a call, even if its deadline is later. */
@@ -82,7 +82,7 @@ export const activeShardsWaitMaxMs: number = 5_000;
  * Maximum number of attempts of AllocateShard if the shard changes between the read and the write.
  */
 export const allocateAttemptsMax = 3;
-/** Pause before a registration is repeated because its outcome is unknown. */
+/** Pause before a node registration is repeated because its outcome is unknown. */
 export const registerRetryMs = 200;
 
 /** Maximum number of calls on one member that wait for the leader at the same time. */
@@ -94,7 +94,10 @@ export const retryShardsPerCommandMax = 1_000;
 export const nodesPerRequestMax = 1_000;
 /** Maximum length of a name, reason or owner that an operator gives. */
 export const operatorTextLengthMax = 1_024;
-/** Maximum number of node intents, such as drains, whose progress one response includes. */
+/**
+ * Maximum number of intents (operations requested for a node, such as a drain) whose progress one
+ * response includes.
+ */
 export const intentsWithProgressMax = 64;
 /** Computing the progress of one drain takes at most 5 % of the leader's time. */
 export const drainProgressCaching: CacheOptions = {
@@ -129,7 +132,7 @@ export const figuresWaitMs: number = 2_000;
 export const nodesPerStatsPageCount = 100;
 /** Maximum number of backups being sent, each of which keeps a version of the state in memory. */
 export const backupsMax = 4;
-/** Maximum time without progress of a client that reads a backup. */
+/** Maximum time for which a client that downloads a backup may read nothing. */
 export const backupSilenceMs: number = 30_000;
 export const backupMsMax: number = 900_000;
 export const drainWatchesMax = 64;
@@ -143,20 +146,26 @@ export const peerAddressLengthMax = 259;
 
 /** Each connection to the gRPC API uses a file descriptor. */
 export const connectionsMax: number = 8_192;
-/** Enough for a proxy, but a faulty client cannot use up all connections. */
+/** High enough for a proxy, and low enough that a faulty client cannot use up all connections. */
 export const connectionsPerHostMax = 4_096;
-/** Rate limit for changes, of which a cluster can commit one or two thousand per second. */
+/**
+ * Rate limit for the writes of one caller, near the 1,000 to 2,000 that a cluster can commit per
+ * second.
+ */
 export const changesPerCaller: BucketSize = { burst: 20_000, perSecond: 2_000 };
 export const streamsPerConnectionMax = 1_000;
-/** Maximum size of the unsent responses on one connection: about 60 of the maximum size. */
+/**
+ * A connection fails if its unsent responses exceed this total, about 60 times `answerBytesMax`.
+ * Large responses already wait at the lower limit `unsentPerConnectionBytesMax`.
+ */
 export const sessionMemoryMegabytesMax = 256;
-/** Minimum size of a response that may have to wait until others were sent. */
+/** Size from which a response is "large", and may have to wait until others were sent. */
 export const largeAnswerBytes: number = 64 * 1024;
-/** Maximum size of all incomplete requests on a connection. */
+/** Maximum total size of the partly received requests on a connection. */
 export const requestsHeldBytesMax: number = 32 * 1024 * 1024;
 /**
  * Maximum total size of the large responses that the client of a connection has not read yet.
- * Further ones wait.
+ * Further large responses wait.
  */
 export const unsentPerConnectionBytesMax: number = 8 * 1024 * 1024;
 /** Like `unsentPerConnectionBytesMax`, but for all connections together. */
@@ -167,11 +176,11 @@ export const answerUnreadMaxMs: number = 60_000;
 export const metadataBytesMax: number = 16 * 1024;
 export const keepaliveIntervalMs = 10_000;
 export const keepaliveTimeoutMs = 5_000;
-/** Time after which a connection without calls is closed. */
 export const connectionIdleMaxMs = 1_800_000;
 /**
- * Maximum lifetime of a connection. Watches on it end, and clients resume them on another one. With
- * the usual limit of one hour, coordination nodes would reconnect during searches every hour.
+ * When a connection reaches this age, its watches end, and clients resume them on another one. The
+ * limit is 12 hours instead of the usual one hour, so that coordination nodes, which route
+ * searches, rarely have to reconnect during a search.
  */
 export const connectionAgeMaxMs = 43_200_000;
 /** Time that calls have to finish after `connectionAgeMaxMs`. */
@@ -182,15 +191,15 @@ export const shutdownSlackMs = 100;
 export const disconnectLogMs: number = 60_000;
 /** Maximum number of hosts for which the time of that log line is remembered. */
 export const disconnectHostsMax = 256;
-/** Longer error details are omitted from the trailer. */
+/** Longer error details are omitted from the trailing metadata of a gRPC response. */
 export const errorDetailsBytesMax = 2_048;
 
 export const watchersCountMax: number = 256;
 /** Lower than the total, so that a faulty client cannot use up all watches. */
 export const watchersPerHostMax: number = 128;
 /**
- * Maximum number of state versions that wait to be sent to a watcher, not counting those from
- * before the start of its watch.
+ * Maximum number of state versions that wait to be sent to a watcher, not counting the past
+ * versions that it requested at the start of its watch.
  */
 export const watcherEventsMax = 4_096;
 /** A watch is ended if its waiting events exceed this size. */
@@ -201,7 +210,7 @@ export const watchChangeBytes = 256;
 export const watchCopyBytes = 64;
 /** Maximum number of changed values that an event describes for one record. */
 export const differencesCountMax = 20;
-/** Maximum length of a name or value in such a description. */
+/** Maximum length of a name or value in an event's description of a changed value. */
 export const differenceLengthMax = 100;
 /** Maximum size of the events that a watch has passed to gRPC and that gRPC has not sent yet. */
 export const watcherInFlightBytesMax: number = 512 * 1024;
@@ -212,12 +221,14 @@ export const eventBytesMax: number = 1024 * 1024;
 export const heartbeatsForwardedMax = 256;
 export const heartbeatForwardMs = 2_000;
 
-/** Maximum time to wait for the first report of a data node whose shards are adopted. */
+/**
+ * Maximum time to wait for a data node's first list of its shards, before an index is created from
+ * these shards (adopted).
+ */
 export const firstReportWaitMs = 3_000;
 export const firstReportRetryMs = 100;
 
 export const httpBodyBytesMax: number = 1024 * 1024;
-/** Maximum nesting of objects and arrays in a request body. */
 export const bodyLevelsCountMax = 100;
 /** Lower than `httpBodyBytesMax`, because YAML takes much longer to parse than JSON. */
 export const yamlBodyBytesMax: number = 64 * 1024;
@@ -252,7 +263,7 @@ export const sortedRowsMax = 10_000;
 export const rowsPerRunCount = 16;
 /** Compressing a shorter response takes longer than sending it. */
 export const compressedLengthMin = 8_192;
-/** Length of a portion: the part of a long HTTP response that is sent at once. */
+/** Length of a portion: a chunk of a long HTTP response that is sent in one write. */
 export const answerPortionLength: number = 64 * 1024;
 /**
  * Extra space in the buffer of a portion, because the last text added usually exceeds
@@ -267,7 +278,10 @@ export const longAnswersWaitingCountMax: number = 64;
 export const longAnswerMs: number = 60_000;
 /** Total size, in bytes, of the cached parts of long HTTP responses. */
 export const keptTextsLengthMax: number = 64 * 1024 * 1024;
-/** Minimum time for which an unused part stays in that cache. The maximum is twice as long. */
+/**
+ * Minimum time for which an unused part of a long HTTP response stays cached. The maximum is twice
+ * as long.
+ */
 export const textsKeptMs: number = 30_000;
 /** Maximum number of shard copies in one cached part, which is built without a pause. */
 export const keptTextCopiesMax = 128;
@@ -280,7 +294,7 @@ export const metricShardsMax = 2_000;
 export const metricVersionsMax = 20;
 
 export const barredNodesShownCount = 10;
-/** Certificates that expire sooner must be renewed before masters are restarted. */
+/** A master's certificate that expires within this time must be renewed before masters restart. */
 export const certificateLeftMsMin: number = 86_400_000;
 export const logLevelMsMax = 86_400_000;
 

@@ -36,17 +36,16 @@ export interface ClusterMetrics {
   /** Records the time from a proposal of this member until it was applied. */
   commit(seconds: number): void;
   readonly writeStage: (stage: string, seconds: number) => void;
-  /** Records the time without a leader. */
+  /** Records the length of one period in which this member knew no leader. */
   election(seconds: number): void;
   shardOperation(operation: string, status: string): void;
   /**
-   * Counts replicas of new shards that were meant to start empty, but were cancelled because their
-   * primary had started without them.
+   * Counts replicas of new shards that were to start empty together with their primary, but were
+   * not ready in time and must be copied from it instead.
    */
   lateReplicas(count: number): void;
 }
 
-/** Exposes the number of warnings about this member. `quidditch-admin status` shows their text. */
 export function exposeWarnings(registry: Registry, warnings: () => readonly string[]): void {
   new Gauge({
     name: "quidditch_master_warnings",
@@ -59,8 +58,8 @@ export function exposeWarnings(registry: Registry, warnings: () => readonly stri
 }
 
 /**
- * Replaces the default metric, which lists the open files synchronously. A leader has a socket for
- * each data node, so that would block the event loop.
+ * Replaces prom-client's metric `process_open_fds`, which lists the open files synchronously. A
+ * leader has a socket for each data node, so that would block the event loop.
  */
 function countOpenFiles(registry: Registry): void {
   const name = "process_open_fds";
@@ -71,7 +70,7 @@ function countOpenFiles(registry: Registry): void {
     help: "Number of open file descriptors.",
     registers: [registry],
     async collect() {
-      // Reading the directory opens another file.
+      // Subtracts the file descriptor that `readdir` itself opens.
       this.set((await readdir("/proc/self/fd")).length - 1);
     },
   });

@@ -12,7 +12,8 @@ import { callBudgetDefaultMs, staleAfterMs, staleRetryMs, timerEarlyMs } from ".
 export type ReadMode = "default" | "linearizable" | "local";
 
 /**
- * Use one instance per process, so that a read does not wait long if earlier ones found no leader.
+ * Use one instance per process: it remembers that earlier reads found no leader, so that later
+ * reads wait only briefly.
  */
 export class Reader {
   readonly #controlPlane: ControlPlane;
@@ -50,11 +51,12 @@ export class Reader {
   async #readOrStale(options: CallOptions): Promise<ReadView> {
     if (this.#isMoved()) return this.#stale();
     const startedMs = this.#clock.monotonicMs();
-    // After a gap between reads, the time without a leader starts again from 0, because there may
-    // have been a leader meanwhile.
+    // If the last read that found no leader is older than `staleAfterMs`, the time without a leader
+    // restarts from 0, because there may have been a leader meanwhile.
     if (startedMs - this.#leaderlessUntilMs > staleAfterMs) this.#leaderlessSinceMs = undefined;
     const leaderlessMs = startedMs - (this.#leaderlessSinceMs ?? startedMs);
-    // Without any state, there is no stale response: the read waits until its deadline.
+    // Without any state, there is no stale response: the read waits for a leader until its
+    // deadline, but at most for `callBudgetDefaultMs`.
     const waitMaxMs = this.#hasState()
       ? Math.max(staleRetryMs, staleAfterMs - leaderlessMs)
       : callBudgetDefaultMs;
@@ -83,8 +85,8 @@ export class Reader {
   }
 
   /**
-   * True if the cluster has moved between Raft and Kubernetes, so that its newest state is not
-   * available here.
+   * True if the cluster state has moved from Raft to the Kubernetes API or the reverse, so that
+   * other masters now have the newest state.
    */
   #isMoved(): boolean {
     return this.#controlPlane.leader().movedTo !== undefined;

@@ -8,8 +8,9 @@ import type { Caller } from "../security/access/callers.js";
 export const forwardedMarker = "quidditch-forwarded";
 
 /**
- * Names the client for logs and histories, or only its address if it has not logged in. `peer` is
- * the host:port of the connection, and `marker` is the value of `forwardedMarker` in the call.
+ * Describes the client for logs and histories by its name and address, or only by its address if it
+ * has not logged in. `peer` is the host:port of the connection, and `marker` is the value of
+ * `forwardedMarker` in the call.
  */
 export function originOf(caller: Caller, peer: string, marker: string | undefined): string {
   const { via, name } = caller;
@@ -19,8 +20,8 @@ export function originOf(caller: Caller, peer: string, marker: string | undefine
 }
 
 /**
- * Returns the original client of a forwarded call, if the caller is trusted to name it. Members are
- * trusted, and so are plain-text callers if they have the role `admin`.
+ * Returns the original client of a forwarded call, if the caller is trusted to name it. Masters of
+ * this cluster are trusted, and so are callers without TLS if they have the role `admin`.
  */
 export function trustedOriginalClient(
   { via, roles, isMember }: Caller,
@@ -37,7 +38,9 @@ export const requestIdField = "x-request-id";
 /** Header that OpenSearch clients use for the same purpose. */
 export const opaqueIdField = "x-opaque-id";
 
-/** The IDs are unique within the process, and start with the name of the member. */
+/**
+ * Returns a generator of request IDs, which are unique within the process and start with `nodeId`.
+ */
 export function requestIdMaker(nodeId: string, startedMs: number): () => string {
   const prefix = `${nodeId}-${startedMs.toString(36)}`;
   let count = 0;

@@ -1,8 +1,8 @@
 /**
  * Reports the progress of a rolling upgrade in responses. The feature version, which determines the
  * commands and rules that the cluster uses, can be raised once all members support a newer one.
- * `waitsFor` lists the members that prevent this, each with the newest version that it supports
- * (`knows`, undefined if it is not connected).
+ * `waitsFor` lists the members that prevent the raise. In each entry, `knows` is the newest version
+ * that the member supports, or undefined if the member is not connected.
  */
 import type { UpgradeView } from "../cluster/member.js";
 import type { Upgrade } from "../net/protocol/gen/quidditch/master/Upgrade.js";

@@ -51,9 +51,9 @@ export class Cache<T> {
       (value) => {
         const { loadPercentMax } = this.#options;
         const endedMs = this.#clock.monotonicMs();
-        const restMs = ((endedMs - startedMs) * (100 - loadPercentMax)) / loadPercentMax;
+        const reloadPauseMs = ((endedMs - startedMs) * (100 - loadPercentMax)) / loadPercentMax;
         entry.last = value;
-        entry.expiresAtMs = endedMs + Math.max(ttlMs, restMs);
+        entry.expiresAtMs = endedMs + Math.max(ttlMs, reloadPauseMs);
       },
       () => {
         entry.expiresAtMs = -Infinity;
@@ -73,7 +73,7 @@ export class Cache<T> {
     return this.#entries.get(key)?.last;
   }
 
-  /** True if `get` returns a value that is already loaded. */
+  /** True if the value for `key` is loaded and has not expired. */
   isFresh(key: string): boolean {
     const expiresAtMs = this.#entries.get(key)?.expiresAtMs ?? -Infinity;
     return expiresAtMs !== Infinity && this.#clock.monotonicMs() < expiresAtMs;

@@ -6,7 +6,7 @@ import { assertDefined } from "./assert.js";
  * adjacent letters.
  */
 export function editDistance(a: string, b: string): number {
-  let beforeLast: number[] = [];
+  let rowBeforeLast: number[] = [];
   let last = Array.from({ length: b.length + 1 }, (_, at) => at);
   for (let i = 1; i <= a.length; i += 1) {
     const row = [i];
@@ -18,9 +18,9 @@ export function editDistance(a: string, b: string): number {
         (row[j - 1] ?? 0) + 1,
         (last[j - 1] ?? 0) + (isSame ? 0 : 1),
       );
-      row.push(isSwapped ? Math.min(least, (beforeLast[j - 2] ?? 0) + 1) : least);
+      row.push(isSwapped ? Math.min(least, (rowBeforeLast[j - 2] ?? 0) + 1) : least);
     }
-    beforeLast = last;
+    rowBeforeLast = last;
     last = row;
   }
   return last[b.length] ?? 0;
@@ -31,7 +31,10 @@ export interface NearestWord {
   readonly distance: number;
 }
 
-/** The first of the most similar candidates, of which there must be at least one. */
+/**
+ * Returns the candidate that is most similar to `word` (the first in a tie), and requires at least
+ * one candidate.
+ */
 export function nearestWord(word: string, candidates: Iterable<string>): NearestWord {
   let nearest: NearestWord | undefined;
   for (const candidate of candidates) {
@@ -43,8 +46,7 @@ export function nearestWord(word: string, candidates: Iterable<string>): Nearest
   return assertDefined(nearest, "candidates must be non-empty");
 }
 
-/** Maximum number of wrong, missing, additional or swapped letters. */
-const differencesCountMax = 2;
+const editsCountMax = 2;
 
 /**
  * Returns the most similar known key, or undefined if all differ too much. Also compares keys
@@ -54,7 +56,7 @@ export function nearestKey(written: string, known: Iterable<string>): string | u
   const word = normalized(written);
   let nearest: string | undefined;
   // Allows at most one edit for every three letters, so that short words do not match by chance.
-  let fewest = Math.min(differencesCountMax, Math.floor(lastPart(word).length / 3)) + 1;
+  let fewest = Math.min(editsCountMax, Math.floor(lastPart(word).length / 3)) + 1;
   for (const key of known) {
     const whole = editDistance(word, normalized(key));
     const part = editDistance(lastPart(word), normalized(lastPart(key)));

@@ -1,6 +1,6 @@
 /**
- * All expected errors, with their form in gRPC and HTTP. Bugs are failed assertions instead; see
- * assert.ts.
+ * All expected errors, with their form in gRPC and HTTP, and the exit codes of the programs. Bugs
+ * are failed assertions instead; see assert.ts.
  */
 
 export type ErrorCode =
@@ -58,7 +58,8 @@ export const grpcStatus = {
 
 /**
  * The gRPC status FAILED_PRECONDITION is used only if nothing was changed, because existing Go
- * clients repeat calls with this status. UNAVAILABLE means that the result of the call is unknown.
+ * clients repeat calls with this status. After UNAVAILABLE, a client that sees only the status
+ * cannot know whether the call took effect.
  */
 export const errorTable: Readonly<Record<ErrorCode, ErrorMapping>> = {
   invalid_argument: row(grpcStatus.invalidArgument, 400, "illegal_argument_exception", false),
@@ -147,8 +148,8 @@ export const unhealthyExit = 10;
 /** Exit code of quidditch-admin if the cluster rejected a command. */
 export const refusedExit: typeof exitCode.bug = exitCode.bug;
 /**
- * Exit code of `quidditch-admin node rollout` without a restart command, if no nodes are left to
- * restart.
+ * Exit code of `quidditch-admin node rollout` if it was given no command for restarting nodes, and
+ * no nodes are left to restart.
  */
 export const rolloutFinishedExit = 3;
 export type ExitCode =

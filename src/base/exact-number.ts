@@ -35,7 +35,9 @@ export function asInteger(value: unknown): unknown {
   return digits === undefined ? value : parseJson(digits);
 }
 
-/** The part of `JSON` that TypeScript does not declare yet. */
+/**
+ * Functions of the global `JSON` that access source text, which TypeScript does not declare yet.
+ */
 interface SourceJson {
   parse(
     text: string,
@@ -46,8 +48,9 @@ interface SourceJson {
 const sourceJson = JSON as unknown as SourceJson;
 
 /**
- * Matches every text with an {@link ExactNumber}, and few others. Such a number begins with `-0` or
- * `0.000000`, ends with a zero after the point, or has an exponent or at least 16 characters.
+ * Matches every JSON text that contains an {@link ExactNumber}, and few other texts. Such a number
+ * begins with `-0` or `0.000000`, ends with a zero after the point, or has an exponent or at least
+ * 16 characters.
  */
 const mayNeedExactNumbers =
   /(?:^|[[,:])\s*-?(?:(?<=-)0|0\.0{6}|\d[\d.]{15}|\d+\.\d*0(?!\d)|[\d.]+[eE])/;
@@ -97,7 +100,7 @@ export function withPlainNumbers(value: unknown): unknown {
   );
 }
 
-/** Sign, digits and exponent in one form, so that equal values have equal texts. */
+/** Normalizes the text of a number, so that equal values have equal texts: `1.50` gives `15e-1`. */
 function decimalOf(text: string): string {
   const parts = /^(-?)(\d+)(?:\.(\d+))?(?:[eE]([-+]?\d+))?$/.exec(text) ?? [];
   const [, sign = "", whole = "", fraction = "", exponent = "0"] = parts;

@@ -26,7 +26,7 @@ export function readFailure(
   return reasons.get(code);
 }
 
-/** Returns a warning if all users have access to a secret file. */
+/** Returns a warning if users besides the owner and the group have access to a secret file. */
 export function exposureOf(
   path: string,
   { mode, secret }: { readonly mode: number; readonly secret: "key" | "token" },

@@ -4,8 +4,8 @@
  */
 
 /**
- * `critical`: documents cannot be read or written, or the cluster has no leader. `warning`: the
- * next ordinary event can do harm, or an operator must act. `info`: nothing needs to be done.
+ * `critical`: documents cannot be read or written, or the cluster has no leader. `warning`: one
+ * more routine event can do harm, or an operator must act. `info`: nothing needs to be done.
  */
 export type Severity = "critical" | "warning" | "info";
 

@@ -15,7 +15,7 @@ export function splitAddress(address: string): { readonly host: string; readonly
   return { host, port: Number(address.slice(colon + 1)) || 0 };
 }
 
-/** Returns the host of a host:port, without the prefix of IPv4-mapped addresses. */
+/** Returns the host of a host:port, without the prefix `::ffff:` of IPv4-mapped addresses. */
 export function hostOf(peer: string): string {
   const colon = peer.lastIndexOf(":");
   const host = colon < 0 ? peer : peer.slice(0, colon);
@@ -53,7 +53,10 @@ function comparableHost(host: string): string {
     .join(".");
 }
 
-/** Returns the 16-bit groups of a part of an IPv6 address. Its end can have IPv4 form. */
+/**
+ * Returns the 16-bit groups of a part of an IPv6 address. The part can end in IPv4 form, as in
+ * `ffff:10.0.0.1`.
+ */
 function groupsOf(part: string): number[] {
   if (part === "") return [];
   return part.split(":").flatMap((group) => {

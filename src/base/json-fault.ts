@@ -4,9 +4,8 @@
  */
 
 export interface JsonFault {
-  /** Counted from 1. */
+  /** `line` and `column` are counted from 1. */
   readonly line: number;
-  /** Counted from 1. */
   readonly column: number;
   readonly text: string;
   /** True if the error is inside a nested object or array, not directly in the outermost one. */
@@ -24,9 +23,9 @@ export function isEarlyEnd({ text }: JsonFault): boolean {
 
 type Expected = "value" | "value or ]" | "key" | "key or }" | "colon" | "comma" | "end";
 
-interface Level {
+interface OpenBracket {
   readonly start: number;
-  /** Positions of the keys so far; undefined for an array. */
+  /** Position in the text of each key that this object has so far, or undefined for an array. */
   readonly keys: Map<string, number> | undefined;
 }
 
@@ -51,7 +50,7 @@ export function findJsonFault(text: string, levelsMax: number): JsonFault | unde
 class Scan {
   readonly #text: string;
   readonly #levelsMax: number;
-  readonly #levels: Level[] = [];
+  readonly #levels: OpenBracket[] = [];
   #expected: Expected = "value";
   #at = 0;
   #lastCommaAt = -1;

@@ -1,7 +1,7 @@
 /**
- * The logger interface. Each event is one line: `fields` contain `event` and values with their
- * units, and the text is a short sentence without values. Code without I/O, such as raft/ and
- * state/, never logs.
+ * The logger interface. Each event is one line: `fields` contain the name of the event and its
+ * values, with units in their keys, and the text is a short sentence without values. Code without
+ * I/O, such as raft/ and state/, never logs.
  */
 
 /** `event` is a stable name in kebab-case. */

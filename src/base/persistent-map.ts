@@ -22,7 +22,10 @@ interface Collision<V> {
   readonly hash: number;
   readonly leaves: readonly Leaf<V>[];
 }
-/** Children in the order of their hash bits. Bit i of `bitmap` is set if child i exists. */
+/**
+ * Children in the order of their hash bits. Bit i of `bitmap` is set if there is a child for the
+ * keys whose five hash bits at this level equal i.
+ */
 interface Branch<V> {
   readonly kind: "branch";
   readonly bitmap: number;
@@ -113,7 +116,7 @@ export class PersistentMap<V> {
       .map(({ value }) => value);
   }
 
-  /** Reads all leaves first, because generators over a tree are many times slower. */
+  /** Collects all leaves in an array, because recursive generators are many times slower. */
   #leaves(): Leaf<V>[] {
     const leaves: Leaf<V>[] = [];
     if (this.#root !== undefined) collect(this.#root, leaves);
@@ -160,7 +163,8 @@ function insert<V>(node: TrieNode<V>, leaf: Leaf<V>, shift: number): TrieNode<V>
       const bit = bitOf(leaf.hash, shift);
       const at = childIndex(node.bitmap, bit);
       const child = (node.bitmap & bit) === 0 ? undefined : node.children[at];
-      // `slice` allocates exactly the necessary memory. A growing array reserves space for 16 more.
+      // `slice` allocates exactly the necessary memory. An array that grows by `push` reserves
+      // space for 16 more elements.
       const children =
         child === undefined ? node.children.toSpliced(at, 0, leaf) : node.children.slice();
       if (child !== undefined) children[at] = insert(child, leaf, shift + bitsPerLevel);

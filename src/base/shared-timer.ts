@@ -1,6 +1,7 @@
 /**
  * A clock for the deadlines of thousands of short calls. Most calls end before their deadline, so
- * they share one system timer, which is set to the earliest deadline.
+ * they share one system timer, which is set to the earliest deadline. Also exports `Bag`, the
+ * unordered set that holds the pending deadlines.
  */
 import type { Clock, TimerHandle } from "./clock.js";
 import { assert } from "./assert.js";
@@ -90,8 +91,8 @@ export class SharedTimer implements Clock {
 }
 
 /**
- * An element of at most one {@link Bag}, in which `bagPosition` is its index, or -1 if it is in no
- * bag.
+ * An object that can be in one {@link Bag} at a time, with `bagPosition` as its array index there
+ * (-1 outside a bag).
  */
 export interface BagMember {
   bagPosition: number;

@@ -1,6 +1,7 @@
 /**
- * Sorts by UTF-16 code units, which does not depend on the locale. Every visible order must use one
- * of these functions, and not the order of insertion.
+ * Sorts numbers by value and strings by UTF-16 code units, so the order does not depend on the
+ * locale. Every list that users see must be sorted with these functions, not left in insertion
+ * order.
  */
 
 export function compareStrings(a: string, b: string): number {

@@ -21,7 +21,7 @@ export function statusText(text: string): string {
   return text.slice(0, end).replace(/\p{Surrogate}/gu, "\ufffd");
 }
 
-/** Assumes the worst case: the encoding of grpc-js, which escapes characters as in a URI. */
+/** Returns the encoded size of a character in the worst case: grpc-js escapes it as in a URI. */
 function encodedBytes(character: string): number {
   const code = character.codePointAt(0) ?? 0;
   if (code < 0x80) return /[\w;,/?:@&=+$.!~*'()#-]/.test(character) ? 1 : 3;

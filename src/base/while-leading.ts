@@ -1,5 +1,6 @@
 /**
- * Starts a component when this member becomes the leader, and closes it when the leadership ends.
+ * Starts a new instance of a component (a session) each time this member becomes the leader, and
+ * closes the session when the leadership ends.
  */
 
 interface Leader {
@@ -17,7 +18,6 @@ interface Leadership {
   onLeaderChange(listener: (leader: Leader) => void): Closable;
 }
 
-/** Starts a new session (an instance of the component) each time this member becomes the leader. */
 export class WhileLeading<Session extends Closable> {
   readonly #start: (epoch: number) => Session | undefined;
   readonly #subscription: Closable;

@@ -1,6 +1,6 @@
 /**
- * Defines the help and arguments of the `tls` commands, which call no master (`local`), and of the
- * `token` commands, which do (`online`).
+ * Defines the help and arguments of the `tls` and `token` commands. An `online` command calls
+ * masters, and a `local` one does not.
  */
 import { accessRoles } from "../base/access-role.js";
 import { durationMs, host, name, wholeNumber } from "../config/values.js";

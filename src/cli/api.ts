@@ -12,7 +12,6 @@ import type { Connection } from "./connection.js";
 import { callTimeoutDefaultMs, ownViewMs } from "./limits.js";
 import { span } from "./table.js";
 
-/** Prints the response of the first master that responds. */
 export async function getPath(
   path: string,
   { connection, clock, terminal }: Pick<CommandContext, "connection" | "clock" | "terminal">,
@@ -28,8 +27,8 @@ export async function getPath(
 }
 
 /**
- * If the user gave only gRPC addresses (`apis`), the HTTP ports in `endpoints` are guesses, which
- * this function replaces with the ports that the masters report.
+ * Replaces the guessed HTTP ports in `endpoints` with the ports that the masters report, if the
+ * user gave only gRPC addresses, which are then in `apis`.
  */
 async function withHttpPorts(connection: Connection, clock: Clock): Promise<Connection> {
   const { apis, endpoints, timeoutMs = callTimeoutDefaultMs, security } = connection;

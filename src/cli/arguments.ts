@@ -207,7 +207,8 @@ function withHelpAsFlag(args: readonly string[]): readonly string[] {
 
 function unknownGroup(words: readonly string[]): FatalError {
   const names = [...groups, ...groupAliases.keys()];
-  // Tries every word, because users of kubectl may write the group second, as in `get nodes`.
+  // Looks for a similar group name in every word, because users of kubectl may write the group
+  // second, as in `get nodes`.
   const [name = ""] = words.flatMap((word) => nearestKey(word, names) ?? []);
   const guess = groupAliases.get(name) ?? groups.find((one) => one === name);
   const perhaps = guess === undefined ? "" : `, perhaps '${guess}'`;

@@ -1,6 +1,7 @@
 /**
- * Implements `backup restore`: writes a backup to the empty data directory of one master, which
- * restarts the cluster at its next start. The command fails if another master may have newer data.
+ * Implements `backup restore`: writes a backup to the empty data directory of one master. At its
+ * next start, that master restarts the cluster from the backup. The command fails if another master
+ * may have newer data.
  */
 import { basename, resolve } from "node:path";
 

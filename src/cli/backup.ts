@@ -1,6 +1,6 @@
 /**
- * Implements `backup create`, `backup verify` and `state export`. The functions named `…Here`
- * supply the real disk to their counterparts, which take it as a parameter.
+ * Implements `backup create`, `backup verify` and `state export`. A function whose name ends in
+ * `Here` only passes the real disk of this machine to the function that does the work.
  */
 import { hostname, tmpdir } from "node:os";
 import { resolve } from "node:path";
@@ -116,7 +116,7 @@ export async function withFileErrors<T>(path: string, read: () => Promise<T>): P
   }
 }
 
-/** Name under which records are counted, by the prefix of their key, as in `index/NAME`. */
+/** Name of the counter for each prefix of record keys: `index/NAME` counts under `indices`. */
 const kinds = {
   index: "indices",
   shard: "shards",

@@ -51,7 +51,7 @@ export function rejection(reason: string): FatalError {
   return new FatalError(refusedExit, `refused: ${reason}`);
 }
 
-/** True if every other master would reject the call, too. */
+/** True if the error is a definite rejection, which every other master would also return. */
 export function isFinal(error: ServiceError): boolean {
   const code = codeOf(error);
   return !unknownOutcomeCodes.includes(code) && !retryableCodes.includes(code);
@@ -126,7 +126,7 @@ function requestIdSuffix(error: ServiceError): string {
   return isUseful && !error.details.includes(id) ? ` (request ${id})` : "";
 }
 
-/** Explanations of connection errors. OpenSSL reports an alert from the peer as `alert NAME`. */
+/** In these patterns, `alert` matches a TLS alert from the master, as OpenSSL reports it. */
 const connectionReasons = [
   {
     pattern: /ECONNREFUSED/,

@@ -145,7 +145,7 @@ export function flagOf(name: FlagName, command?: Command): Flag {
   return { ...flag, text, ...(value !== undefined && { value }) };
 }
 
-/** The groups of commands, in the order of the help. */
+/** Summary of each group of commands, where a group is the first word, as in `index create`. */
 export const groupSummaries = {
   status: "Show the health of the cluster and how to fix problems",
   member: "Manage the masters",
@@ -185,7 +185,10 @@ interface Description {
   readonly forms?: readonly OutputForm[];
   /** One imperative line without a final full stop. */
   readonly summary: string;
-  /** Long description, which the help joins and wraps. An empty string starts a paragraph. */
+  /**
+   * Lines of the long description, which the help joins and wraps again. An empty string starts a
+   * paragraph.
+   */
   readonly details?: readonly string[];
   readonly flagTexts?: Partial<Readonly<Record<FlagName, string>>>;
   readonly flagValues?: Partial<Readonly<Record<FlagName, string>>>;
@@ -206,7 +209,6 @@ export interface Command extends Required<Omit<Description, "flagTexts" | "flagV
 }
 
 interface Definition<Options, Context, Result> extends Description {
-  /** Converts the arguments to the options of `run`. */
   readonly read?: (line: CommandLine) => Options;
   /** Imports the code of the command only when it runs, so that the program starts quickly. */
   readonly run: (options: Options, context: Context) => Promise<Result>;

@@ -33,16 +33,16 @@ export async function openConnection(
     if (certWarning !== undefined) terminal.err(`warning: ${certWarning}`);
     return { ...connection, endpoints, security };
   } catch (thrown) {
-    // The local socket needs no credentials, so the command can run without them. Credentials are
-    // then only needed for optional calls to other masters.
+    // Ignores unusable credentials if the command uses the local socket, which needs none. The
+    // credentials would only serve optional calls to other masters.
     if (!socket || !(thrown instanceof FatalError)) throw thrown;
     return { ...connection, endpoints };
   }
 }
 
 /**
- * Returns the endpoint of the first socket in `paths` on which a master listens. Undefined if there
- * is none, or if this user may not open a socket.
+ * Returns the endpoint of the first socket in `paths` on which a master listens. Returns undefined
+ * if there is none, or as soon as one socket denies access to this user.
  */
 export async function localEndpoint(
   paths: readonly string[],
@@ -61,7 +61,7 @@ export async function localEndpoint(
   return undefined;
 }
 
-/** Undefined if a master accepts the connection. */
+/** Connects to the socket, and returns the error code, or undefined if the connection succeeds. */
 function connectErrorOf(path: string): Promise<string | undefined> {
   return new Promise((resolve) => {
     const socket = connectSocket({ path });

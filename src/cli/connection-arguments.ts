@@ -26,14 +26,14 @@ const explicitConnectionFlags: readonly FlagName[] = [
 export function connectionOf(line: CommandLine, variables: ConnectionVariables): Connection {
   const isHttp = line.command.group === "api";
   const isExplicit = explicitConnectionFlags.some((flag) => line.has(flag)) || !!variables.endpoint;
-  // `api get` needs HTTP ports, but QUIDDITCH_ADMIN_ENDPOINT lists gRPC ports, so the default HTTP
-  // port is a guess and `apis` keeps the gRPC addresses.
+  // `api get` needs HTTP ports, but QUIDDITCH_ADMIN_ENDPOINT lists gRPC ports. In that case,
+  // `endpoints` gets the default HTTP port as a guess, and `apis` keeps the gRPC addresses.
   const isGuess = isHttp && !line.has("endpoint") && !!variables.endpoint;
   const endpoints = endpointsOf(line, variables, isHttp && !isGuess);
   return {
     endpoints: isGuess ? endpoints.map(atHttpPort) : endpoints,
     ...(isGuess && { apis: endpoints }),
-    // `isLocal` tries the Unix socket of this machine's master, which serves only gRPC.
+    // With `isLocal`, the command first tries the local master's Unix socket, which has no HTTP.
     isLocal: !isHttp && !isExplicit,
     timeoutMs: line.value("timeout", durationMs(timeoutMsMin, timeoutMsMax)),
     tls: tlsOf(line, variables),

@@ -30,7 +30,6 @@ export interface CommandContext extends RunContext {
   readonly userName: string;
 }
 
-/** Prints a response of a master: one JSON document, or lines of text. */
 export function show(
   response: unknown,
   lines: () => readonly string[],
@@ -59,8 +58,8 @@ export function callBudgetMs({ endMs, clock }: Pick<RunContext, "endMs" | "clock
 }
 
 /**
- * Returns the options for a call that changes the cluster. From now on, Ctrl-C suggests running
- * `checkCommand` to see whether the change took effect.
+ * Returns the options for a call that changes the cluster. Also sets the note that is printed on
+ * Ctrl-C, which suggests running `checkCommand` to see whether the change took effect.
  */
 export function changeCall(checkCommand: string, context: RunContext): ChangeCall {
   context.terminal.interruptNote = `the change may have been made; to check: quidditch-admin ${checkCommand}`;
@@ -106,7 +105,10 @@ export async function confirmed<C extends RunContext>(
   return { ...context, endMs: endMs + clock.monotonicMs() - startMs };
 }
 
-/** Prints progress: each new step at once, and new figures of the same step every few seconds. */
+/**
+ * Prints progress: the first line of a step at once, and changed lines of the same step at most
+ * every few seconds.
+ */
 export class ProgressLines {
   readonly #context: Pick<RunContext, "clock" | "terminal">;
   #step = "";

@@ -1,4 +1,7 @@
-/** Checks the owner and lock of a data directory, for commands that access its files directly. */
+/**
+ * Checks the owner and lock of a data directory, and creates member IDs, for commands that access
+ * the directory's files directly.
+ */
 import { readdirSync, readFileSync, readlinkSync, realpathSync, statSync } from "node:fs";
 import { join } from "node:path";
 
@@ -8,7 +11,7 @@ import { KeyValueLocked, type OpenKeyValue } from "../storage/key-value.js";
 import { acquireProcessLock, type ProcessLock } from "../storage/process-lock.js";
 import { randomInt } from "node:crypto";
 
-/** Shown if there are no files, because the master may run in Kubernetes mode. */
+/** Hint for a command that finds no data files: the master may run in Kubernetes mode. */
 export const noFilesHint: string =
   "a master in Kubernetes mode has no data directory. Its log is in the Kubernetes API: " +
   "kubectl get quidditchlogs. To repair it: quidditch-admin cluster rewrite";

@@ -35,8 +35,9 @@ export async function writeDebugBundle(
     terminal.err(`collecting ${name}`);
     return [name, await pending.catch((thrown: unknown) => ({ failed: String(thrown) }))];
   };
-  // A view is one master's local list of the members. The first round of views finds the addresses
-  // of all masters for the second, and both leave most of the time for collecting the parts.
+  // A view is one master's local list of the members. The first round of calls finds the addresses
+  // of all masters, and the second reads the view of each. Each round gets at most a quarter of the
+  // timeout, which leaves time for the other parts of the bundle.
   const viewMs = Math.min(ownViewMs, timeoutMs / 4);
   const firstViews = await client.readFromEach("ListMembers", { local: true }, viewMs);
   const members = firstViews.flatMap((answer) => answer.members?.members ?? []);

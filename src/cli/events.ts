@@ -62,9 +62,9 @@ export async function showEvents(
 }
 
 /**
- * Finds the oldest version in `range` from which a master can send events, by binary
- * search. After a restart, a master has only recent events, and answers a request for older ones
- * with a snapshot of the whole state.
+ * Finds the oldest version after which a master can send events, by binary search between the
+ * requested and the newest version. After a restart, a master has only recent events, and answers a
+ * request for older ones with a snapshot of the whole state.
  */
 async function firstAvailable(
   range: { readonly wanted: number; readonly newestVersion: number; readonly cluster: string },
@@ -130,7 +130,8 @@ function eventLines(
   type: ClusterStateEvent__Output["type"],
   change: ClusterStateChange__Output,
 ): string[] {
-  // `differences` describes the change as text, and the switch is for older masters that omit it.
+  // `differences` has the lines to print, and the switch builds them if a master sent none, as
+  // older releases do.
   if (change.differences.length > 0) return change.differences;
   switch (type) {
     case "EVENT_TYPE_INDEX_CREATED":

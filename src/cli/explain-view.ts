@@ -143,7 +143,8 @@ function nodeRow({
   weights,
 }: NodeExplanation__Output): string[] {
   const verdict = decision?.verdict.replace("ALLOCATION_VERDICT_", "").toLowerCase() ?? "-";
-  // Only the JSON output includes the reasons that did not decide the verdict.
+  // `answers` has each allocation rule's decision, but the table shows only the objections that
+  // decided the node's verdict (the JSON output has all).
   const against = answers
     .filter((one) => !isYes(one) && one.verdict === decision?.verdict)
     .map(decisionText);

@@ -7,13 +7,13 @@ import type { OutputForm } from "./command.js";
 import { renderTable } from "./table.js";
 import type { Terminal } from "./terminal.js";
 
-/** Fields with the name of an object, in order of preference. */
+/** Fields that can hold the name of a listed object, in order of preference. */
 const nameFields = ["index_name", "node_id", "name", "id", "member_id", "file"];
 
-export function withOutputFormat(terminal: Terminal, form: OutputForm): Terminal {
-  if (form === "table" || form === "json") return terminal;
+export function withOutputFormat(terminal: Terminal, format: OutputForm): Terminal {
+  if (format === "table" || format === "json") return terminal;
   const out = (text: string): void => {
-    for (const line of linesOf(parseJson(text), form)) terminal.out(line);
+    for (const line of linesOf(parseJson(text), format)) terminal.out(line);
   };
   return {
     out,
@@ -40,12 +40,12 @@ const exactNumberTag: ScalarTag = {
   stringify: ({ value }) => String(value),
 };
 
-function linesOf(document: unknown, form: "wide" | "yaml" | "name"): string[] {
+function linesOf(document: unknown, format: "wide" | "yaml" | "name"): string[] {
   // `---` separates the documents of commands that print several, such as `events`.
-  if (form === "yaml")
+  if (format === "yaml")
     return ["---", stringify(document, { customTags: [exactNumberTag] }).trimEnd()];
   const rows = rowsOf(document);
-  if (form === "name") return rows.map(nameOf);
+  if (format === "name") return rows.map(nameOf);
   const titles = [...new Set(rows.flatMap((row) => Object.keys(row).filter(isScalarIn(row))))];
   const columns = titles.map((title) => ({ title: title.toUpperCase(), align: "left" as const }));
   return renderTable(
@@ -55,18 +55,18 @@ function linesOf(document: unknown, form: "wide" | "yaml" | "name"): string[] {
 }
 
 /**
- * Returns the rows for a table: the least nested list of objects in the document. If that list is
- * empty, there are no rows, unless the document describes a single named object (see `nameFields`),
- * in which case the search continues. If no list is found, the document itself is the only row.
- * Lists of messages, whose first field is `text`, are ignored.
+ * Returns the rows for a table: the least nested list of objects in the document. If there is no
+ * such list, the document itself is the only row.
  */
 function rowsOf(document: unknown): readonly JsonObject[] {
+  // An object whose first field is `text` is a message for the user, not a row.
   const isRow = (value: unknown): value is JsonObject =>
     isJsonObject(value) && Object.keys(value)[0] !== "text";
   for (let level = [document]; level.length > 0;) {
     const lists = level.filter((value) => Array.isArray(value) && value.every(isRow));
     const [first] = lists.filter((list) => (list as unknown[]).length > 0);
     if (first !== undefined) return first;
+    // An empty list means no rows, unless the document has a name and so describes one object.
     if (
       lists.length > 0 &&
       !(isJsonObject(document) && nameFields.some((name) => document[name]))

@@ -1,7 +1,8 @@
 /**
  * Reads the state of a Go master (the older implementation) and of its data nodes, for `import`.
  * Parts of that state are wrong: every shard is shown as started, the routing table contains
- * deleted indices, and each shard lists only one node, which can hold any of its copies.
+ * deleted indices, and each shard lists only one node, whose copy may be the primary or any
+ * replica.
  */
 import { credentials, type ServiceError } from "@grpc/grpc-js";
 

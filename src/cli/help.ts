@@ -102,7 +102,10 @@ export function helpText(command: Command): string {
   ].join("\n");
 }
 
-/** A quoted command, or a number with its unit, is one word. */
+/**
+ * Splits the description into words for wrapping, and keeps a quoted command or a number with its
+ * unit together as one word.
+ */
 function wordsByParagraph({ details }: Command): string[][] {
   const paragraphs = details.map((line) => (line === "" ? "\n" : line)).join(" ");
   const words = /'[^']+'\S*|\d+ (?:s|minutes)\b\S*|status \d+\S*|\S+/g;

@@ -1,7 +1,8 @@
 /**
- * Decides which nodes and indices of a Go master `import` can take over. The action `take` imports
- * an index, and `here` means that this cluster already has the node or index. An import never
- * creates an empty shard: if the node of one shard is uncertain, the whole index is rejected.
+ * Decides which nodes and indices the command `import` can take over from a Go master (the older
+ * implementation). The action `take` imports an index, and `here` means that this cluster already
+ * has the node or index. An import never creates an empty shard: if the node of one shard is
+ * uncertain, the whole index is rejected.
  */
 import { indexNameProblem } from "../state/validation.js";
 import {
@@ -74,7 +75,10 @@ interface GoShard {
   readonly nodeId: string;
 }
 
-/** Accepts a node that is down, because the imported shard will wait for it. */
+/**
+ * Finds the node of a shard without replicas, and accepts a node that is down, because the imported
+ * shard will wait for it.
+ */
 function locateSingleCopy(
   { index: { name }, shard, nodeId }: GoShard,
   { nodes }: IndexSources,
@@ -157,7 +161,6 @@ async function locateReplicatedShard(
 
 export interface PlannedNode {
   readonly nodeId: string;
-  /** Address of the node, if it is known. */
   readonly at: HostPort | undefined;
   /** The ID and shards that the node reports, or undefined if it does not respond. */
   readonly shown: GoNodeReport | undefined;
@@ -222,7 +225,10 @@ async function compareRegistered(
   return { action: "refused", problem };
 }
 
-/** Compares the shards too, because two nodes can have the same ID by mistake. */
+/**
+ * True if both reports come from the same node, judged by ID and shards, because two nodes can have
+ * the same ID by mistake.
+ */
 function isSame(one: GoNodeReport, other: GoNodeReport): boolean {
   return (
     one.nodeId === other.nodeId &&

@@ -90,6 +90,7 @@ async function importAll(context: Context): Promise<ImportReport> {
   const from = hostPortText(options.from);
   const imported = new Map<string, IndexOutcome>();
   let go = await readGo(context);
+  // Repeats the import until the state of the Go master has not changed during a whole pass.
   for (let pass = 1; ; pass += 1) {
     const { nodes, indices } = await importOnce(go, context);
     for (const one of indices) if (one.outcome === "taken") imported.set(one.indexName, one);
@@ -256,8 +257,8 @@ async function waitForImportedShards(
 
 /**
  * Lists the shards that are on a node but that the cluster does not use (dangling shards), as texts
- * of the form `INDEX (NODES)`. Skips imported shards, which nodes still report as dangling for a
- * moment.
+ * of the form `INDEX (NODES)`. Skips the shards that were just imported, which nodes still report
+ * as dangling for a moment.
  */
 function danglingShards(
   dangling: readonly DanglingShard[],

@@ -30,8 +30,9 @@ const shardsKey = indexFields.numberOfShards.key;
 const replicasKey = indexFields.numberOfReplicas.key;
 
 /**
- * Number of replicas that is sent if the user gives none. Only older masters use it, because they
- * ignore the request field `default_replicas`.
+ * Number of replicas that is sent if the user gives none. Only older masters use it: newer ones see
+ * the request field `default_replicas`, and take the number from a template or the cluster's
+ * default.
  */
 const replicasDefault = "1";
 

@@ -1,7 +1,7 @@
 /**
  * Checks settings in requests by the rules of OpenSearch. `knownSetting` finds only OpenSearch's
- * settings, while `isAcceptedSetting` also accepts those of masters and plugins. The latter settings
- * pass these checks, and state/requested-settings.ts checks their values.
+ * settings, while `isAcceptedSetting` also accepts those of masters and plugins. The values of the
+ * settings of masters and plugins are not checked here, but in state/requested-settings.ts.
  */
 import { nearestWord } from "../../base/edit-distance.js";
 import { globOf } from "../../base/glob.js";
@@ -40,8 +40,9 @@ function requireRoutingShardsMultiple(given: FlatSettings): void {
 }
 
 /**
- * Checks changes to the settings of existing indices, except names with `*`. It accepts an unknown
- * setting that an index already has, because gRPC clients and earlier releases store such settings.
+ * Checks changes to the settings of existing indices, except names that contain `*` or start with
+ * `archived.`. An unknown setting is accepted if an index already has it, because gRPC clients and
+ * earlier releases store such settings.
  *
  * @throws RestError
  */
@@ -108,8 +109,8 @@ interface SettingsTarget {
   /** `persistent`, `transient` or the name of the index, for error messages. */
   readonly kind: string;
   /**
-   * Names that a reset can match: the stored settings and, for an index, the settings that masters
-   * use and that can change.
+   * Names of the settings that a request can reset with null: the stored settings and, for an
+   * index, also the changeable settings that masters use.
    */
   readonly stored: readonly string[];
   /** True if static settings may change, which is the case while an index is closed. */
@@ -144,8 +145,8 @@ function isArchived(name: string): boolean {
 function requireChangeable(name: string, value: string | null, destination: SettingsTarget): void {
   const { scope, kind, stored, acceptsStatic = false } = destination;
   const known = knownSetting(scope, name);
-  // Earlier releases stored unknown settings and node settings, which clients must be able to
-  // reset.
+  // Clients must be able to reset what earlier releases stored: unknown settings, and settings that
+  // belong in the configuration of a node.
   const isAllowedIfStored = known === undefined || (scope === "cluster" && value === null);
   if (isAllowedIfStored && stored.includes(name)) return;
   if (known === undefined) {
@@ -179,7 +180,9 @@ export function requireOneKindOfWatermark(settings: Readonly<Record<string, stri
   throw invalid({ reason, cause: { type: "parse_exception", reason } });
 }
 
-/** Returns the names of index settings that can change only while the index is closed, or never. */
+/**
+ * Returns the names in `given` that cannot change while the index is open, including `archived.*`.
+ */
 export function nonDynamicSettingNames(given: FlatSettings): readonly string[] {
   return [...given.keys()].filter((name) => {
     const known = knownSetting("index", name);
@@ -200,7 +203,10 @@ export function requireEnoughCopies(
   throw invalid({ reason });
 }
 
-/** True if the request only changes a block, which is possible while the index is read-only. */
+/**
+ * True if the request changes nothing but one read-only or metadata block, so that it is allowed
+ * even on a read-only index.
+ */
 export function isChangeOfBlock(given: FlatSettings): boolean {
   const [name = "", ...others] = given.keys();
   return (
@@ -210,8 +216,8 @@ export function isChangeOfBlock(given: FlatSettings): boolean {
 
 /**
  * Replaces an empty value of a text setting by a space, because the state machine treats an empty
- * value as a reset of the setting. All releases treat a space as an empty value, and responses show
- * it as an empty string.
+ * value as a reset of the setting. All releases store the space and read it as an empty text, and
+ * responses show it as an empty string.
  */
 export function withEmptyTexts(settings: FlatSettings): FlatSettings {
   return new Map(

@@ -1,5 +1,6 @@
 /**
  * Formats the settings of indices and of the cluster for responses: flat, nested or with defaults.
+ * Also has helpers for updates of settings, and the OpenSearch version that masters report.
  */
 import { delayedTimeoutDefaultMs, delayedTimeoutKey } from "../../state/allocation-settings.js";
 import type { IndexRecord } from "../../state/model.js";
@@ -115,6 +116,7 @@ function insertNested(root: Nested, name: string, value: unknown): void {
       at = below as Nested;
       keyPrefix = "";
     } else {
+      // `key` already has a value, so the next part of the name is joined to it instead of nested.
       keyPrefix = `${key}.`;
     }
   }
@@ -131,8 +133,9 @@ function toObject(nested: Nested): Readonly<Record<string, unknown>> {
 }
 
 /**
- * Returns the names of the index settings that a request can reset: the changeable ones that
- * masters use, and those in the index's map of other settings, `custom`.
+ * Returns the names of the index settings that a request can reset: the changeable settings that
+ * masters use, and the keys of `custom`, in which an index stores settings without a dedicated
+ * field.
  */
 export function settableNames(custom: Readonly<Record<string, string>>): readonly string[] {
   const fields = settingRows("index").flatMap(({ key, isFixed }) => (isFixed ? [] : [key]));

@@ -1,7 +1,8 @@
 /**
- * The routing table of `/_cluster/state`: copies by index, and by node. Generators produce the JSON
- * while it is sent (`LazyJson`), and yield undefined to let other work run. The text of each batch
- * of shards (a `TextRun`) is cached until one of its shards changes.
+ * The routing table of `/_cluster/state`: shard copies by index, and by node. A `LazyJson` is an
+ * object or array whose members a generator produces during sending, and the generator yields
+ * undefined to let other work run. A `TextRun` is the JSON text of a batch of shards, which is
+ * cached until one of them changes.
  */
 import {
   type IndexRecord,
@@ -195,7 +196,8 @@ export class CopiesByNode {
   readonly #indices: readonly IndexRecord[];
   readonly nodeIds: readonly string[];
   /**
-   * Global number of the first shard of each index. Global numbers count the shards of all indices.
+   * Global number of the first shard of each index. Global numbers run from 0 through the shards of
+   * all indices, in the order of `#indices`.
    */
   readonly #firstShards: Uint32Array;
   /** Position in `#shards` of each node's first shard, followed by the length of `#shards`. */
@@ -259,6 +261,7 @@ export class CopiesByNode {
     let index = 0;
     for (let at = this.#starts[positionInNodeIds] ?? 0; at < end; at += 1) {
       const number = this.#shards[at] ?? 0;
+      // A node's shard numbers ascend, so the search for the shard's index only moves forward.
       while ((this.#firstShards[index + 1] ?? Infinity) <= number) index += 1;
       const record = this.#indices[index];
       const shard = record?.shards[number - (this.#firstShards[index] ?? 0)];
@@ -270,7 +273,10 @@ export class CopiesByNode {
   }
 }
 
-/** A counting sort by node, which keeps the order of the shards within a node. */
+/**
+ * Sorts the shard numbers by node with a stable counting sort: counts the copies of each node, sums
+ * the counts into start positions, then puts each shard at its node's next position.
+ */
 function sortedByNode(
   shardOf: Uint32Array,
   nodeOf: Uint32Array,

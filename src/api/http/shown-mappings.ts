@@ -1,13 +1,14 @@
 /**
- * Formats mappings for responses. Like OpenSearch, it omits empty parts and redundant types. A
- * group is a field of type `object` or `nested`, which contains other fields.
+ * Formats mappings for responses. As in OpenSearch, empty sections and redundant `"type": "object"`
+ * entries are omitted. A group is a field of type `object` or `nested`, which contains other
+ * fields.
  */
 import type { JsonObject } from "../../base/canonical-json.js";
 import { withDefaults } from "../../state/field-types.js";
 import { isGroup, type MappingTree, propertiesOf, toMappingTree } from "../../state/mapping.js";
 import type { Mappings } from "../../state/model.js";
 
-/** A mapping that is stored as JSON text can skip `tidyMapping` unless this pattern matches. */
+/** Matches the JSON text of every mapping from which `tidyMapping` would remove something. */
 const mayNeedTidying = /"type":"object"|"(?:_source|_routing|properties)":\{\}/;
 
 export function shownMapping(mappings: Mappings): JsonObject {
@@ -35,7 +36,10 @@ function isEmpty(value: object | undefined): boolean {
   return value === undefined || Object.keys(value).length === 0;
 }
 
-/** Omits `"type": "object"` from objects that have fields. */
+/**
+ * At every level, omits an empty `properties`, and omits `"type": "object"` from groups that have
+ * fields.
+ */
 function tidyGroup(parent: JsonObject): JsonObject {
   const others = Object.fromEntries(Object.entries(parent).filter(([key]) => key !== "properties"));
   const fields = Object.entries(propertiesOf(parent)).map(([name, field]) => {
@@ -49,7 +53,9 @@ function tidyGroup(parent: JsonObject): JsonObject {
 
 export interface FieldView {
   readonly full_name: string;
-  /** Has one key: the last part of the field name. */
+  /**
+   * The field's definition under the last part of its name, or empty for an unset metadata field.
+   */
   readonly mapping: JsonObject;
 }
 

@@ -90,8 +90,8 @@ export function smileToJson(bytes: Uint8Array): string {
 class SmileReader {
   readonly #input: ByteReader;
   /**
-   * Names and strings read so far, which a back reference repeats by giving their position.
-   * Undefined if the header disables such references.
+   * Tables of the field names and short string values read so far, so that a later token (a back
+   * reference) can repeat one by its position. A table is undefined if the header disables it.
    */
   #names: string[] | undefined;
   #texts: string[] | undefined;
@@ -217,7 +217,7 @@ function fromZigzag(zigzag: bigint): bigint {
   return (zigzag & 1n) === 0n ? zigzag >> 1n : -(zigzag >> 1n) - 1n;
 }
 
-/** Adds the text to a table for back references, which restarts from 0 when it is full. */
+/** Adds the text to a table for back references, after emptying the table if it is full. */
 function remember(known: string[] | undefined, text: string): string {
   if (known?.length === backReferenceTableSize) known.length = 0;
   known?.push(text);

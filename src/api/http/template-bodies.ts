@@ -93,7 +93,7 @@ export function templateText(body: JsonObject): string {
   throw new MasterError("invalid_argument", "the template is nested too deeply");
 }
 
-/** Legacy templates can have a single pattern in the key `template`. */
+/** In a legacy template, the key `template` is another name for `index_patterns`. */
 function legacyBody(given: JsonObject, queryOrder: string | undefined): JsonObject {
   requireKnown(given, legacyKeys, "");
   const { template, index_patterns: patterns = template, order, version, ...rest } = given;
@@ -150,7 +150,11 @@ function settingsOf(given: unknown): JsonObject {
   return nestedSettings(Object.fromEntries(indexSettingsOf(given, "settings")));
 }
 
-/** Returns the aliases with the options that OpenSearch shows. @throws MasterError */
+/**
+ * Validates the aliases, and returns them in the form that OpenSearch shows.
+ *
+ * @throws MasterError
+ */
 export function aliasesOf(given: JsonObject): JsonObject {
   parseAliases(given);
   return Object.fromEntries(

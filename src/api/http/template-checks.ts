@@ -1,6 +1,7 @@
 /**
  * Checks a new template, alone and against the stored templates, with OpenSearch's errors. A "part"
- * is the settings, mappings and aliases of one template, and `resolved` merges parts.
+ * is the settings, mappings and aliases of one template, and the function `resolved` merges a list
+ * of parts into what a new index would get.
  */
 import type { JsonObject } from "../../base/canonical-json.js";
 import { MasterError } from "../../base/errors.js";
@@ -43,8 +44,9 @@ export function requireValidTemplate(template: Template, state: ClusterState): v
   }
   const { mappings } = (part ?? {}) as { readonly mappings?: JsonObject };
   if (kind === "legacy") {
-    // Throws if the mapping is nested under the type name `_doc`. `requireMapping` would wrap this
-    // error in another one, which OpenSearch does not do for legacy templates.
+    // `mappingOf` throws for a mapping that is nested under the type name `_doc`. It is called
+    // before `requireMapping`, which would wrap the error, because OpenSearch returns this error
+    // unwrapped for legacy templates.
     if (mappings?.["_doc"] !== undefined) mappingOf(mappings);
     requireMapping(mappings ?? {});
     rejectGlobalHidden(template, resolved([part ?? {}]));
@@ -169,8 +171,8 @@ function rejectGlobalHidden(template: Template, { settings }: ResolvedTemplate):
 }
 
 /**
- * Checks the index templates that use this component. Skips those that are already invalid, which
- * earlier releases may have accepted.
+ * Checks that the index templates that use this component template stay valid with its new version.
+ * Skips index templates that are already invalid, which earlier releases may have accepted.
  */
 function requireValidDependents(component: Template, state: ClusterState): void {
   const { name } = component;

@@ -13,8 +13,8 @@ interface CacheEntry {
 }
 
 /**
- * Allocates separate memory for each text. Small Node.js buffers share memory, which stays
- * allocated until the last of them is released.
+ * Unlike `Buffer.from`, this encoder allocates separate memory for each text. Small Buffers share a
+ * block of memory, so one cached Buffer would keep the whole block allocated.
  */
 const encoder = new TextEncoder();
 

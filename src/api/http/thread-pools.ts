@@ -8,7 +8,7 @@ export interface ThreadPool {
   readonly type: "fixed" | "fixed_auto_queue_size" | "scaling";
   /** Number of threads, only in pools with a fixed size. */
   readonly size?: number;
-  /** Minimum number of threads. Only scaling pools have this and the next two members. */
+  /** Minimum number of threads. Only scaling pools have `core`, `max` and `keep_alive`. */
   readonly core?: number;
   readonly max?: number;
   /** Time after which an idle thread ends. */

@@ -18,8 +18,8 @@ interface KnownPath {
 }
 
 /**
- * Must be called before routes are added, because it records which routes exist. `coordinationUrl`
- * is the address of coordination nodes.
+ * Must be called before routes are added, because it records each route as it is added.
+ * `coordinationUrl` is the address to which errors refer clients for documents and searches.
  */
 export function respondToUnserved(app: FastifyInstance, coordinationUrl: string | undefined): void {
   const known = new Map<string, KnownPath>();
@@ -62,7 +62,7 @@ export function respondToUnserved(app: FastifyInstance, coordinationUrl: string 
   });
 }
 
-/** Names that are valid although they begin with `_`. */
+/** Values of path parameters that select indices or nodes, and are valid despite their `_`. */
 const specialNames: ReadonlySet<string> = new Set([
   ...["_all", "_local", "_master", "_cluster_manager"],
 ]);
@@ -113,7 +113,10 @@ function partsOf(path: string): string[] {
   return path.split("/").filter((part) => part !== "");
 }
 
-/** Fixed segments have priority over parameters. */
+/**
+ * Returns the known path that matches `parts`, preferring fixed segments to parameters from left to
+ * right.
+ */
 function bestMatch(
   known: ReadonlyMap<string, KnownPath>,
   parts: readonly string[],
@@ -159,7 +162,7 @@ function invalidIndexName(name: string): RestError {
   return new RestError(400, "invalid_index_name_exception", text, details);
 }
 
-/** Requests in which the client forgot the index name, and which must not change all indices. */
+/** Requests that lack an index name, and are rejected instead of applied to all indices. */
 const requestsWithoutIndex: ReadonlySet<string> = new Set([
   "DELETE /",
   "POST /_close",
@@ -183,8 +186,8 @@ function notServed(
 }
 
 /**
- * Paths of OpenSearch that masters do not serve, and what to use instead. Paths below an index are
- * listed without its name.
+ * Paths of OpenSearch that masters do not serve, and what to use instead. Each path is listed by
+ * its first segment that starts with `_`, so `_clone` stands for `/{index}/_clone`.
  */
 const alternatives: readonly (readonly [paths: string, text: string])[] = [
   [
