@@ -131,7 +131,6 @@ function expectationsOf({ directory, dataDirectory }: WalPaths, disk: Disk): Wal
   };
 }
 
-/** Undefined if the data directory is incomplete. */
 function clusterUuidOf(dataDirectory: string, disk: Disk): string | undefined {
   const { identity, formation } = dataPaths(dataDirectory);
   const isComplete = [identity, formation].every((path) => disk.stat(path) !== undefined);
@@ -154,8 +153,8 @@ function readIfPossible<T>(
 }
 
 /**
- * If the directory without log segments belongs to a member of a cluster, the error reports a lost
- * log.
+ * Throws the error for a directory without log segments, which reports a lost log if it is the log
+ * directory of a cluster member.
  */
 function throwNoLog({ directory, dataDirectory }: WalPaths, disk: Disk): never {
   const { formation, wal } = dataPaths(dataDirectory);

@@ -16,6 +16,7 @@ const electionMs = 15_000;
 
 export type MoveRequest = { readonly to: "raft" | "kubernetes" } | { readonly cancel: true };
 
+/** Repeats the request until the move or its cancellation is done, and prints the progress. */
 export async function moveCluster(request: MoveRequest, given: CommandContext): Promise<void> {
   const { clock, terminal, connection } = given;
   const startMs = clock.monotonicMs();
@@ -33,7 +34,7 @@ export async function moveCluster(request: MoveRequest, given: CommandContext): 
       if (isTemporary && (hasStarted || isElecting)) return undefined;
       throw thrown;
     });
-    // If `ask` is not empty, it is the address of another master that must receive the request.
+    // If `ask` is not empty, it is the address of the master that must receive the next attempt.
     const redirect = response?.ask ?? "";
     endpoints = redirect === "" ? connection.endpoints : [redirect];
     hasStarted ||= response !== undefined;
@@ -64,6 +65,7 @@ async function callMove(
   // responds.
   const budgetMs = "to" in request ? Math.min(followCallMsMax, leftMs) : leftMs;
   try {
+    // `read` sends any idempotent call, even one that changes the cluster.
     return await client.read("MoveCluster", request, budgetMs);
   } finally {
     client.close();
@@ -71,7 +73,8 @@ async function callMove(
 }
 
 export async function rewriteLog(context: CommandContext): Promise<void> {
-  // There is no leader while the log is damaged, so the connected master receives the call.
+  // A damaged log leaves no leader, so this uses `changeNow`, which does not search for one. If the
+  // outcome is unknown, the user is advised to run the command `status`.
   const response = await context.client.changeNow("RewriteLog", {}, changeCall("status", context));
   const { log_position: position, version } = response;
   const origin = `position ${String(position)}, version ${String(version)}`;

@@ -4,14 +4,18 @@ import { assert } from "../base/assert.js";
 /** Default of `--timeout`, for commands without a separate default below. */
 export const callTimeoutDefaultMs: number = 10_000;
 /**
- * Share of the timeout that `member list` reserves for querying each member if there is no leader.
+ * Share of its timeout that `member list` reserves to query each master directly, in case there is
+ * no leader.
  */
 export const ownViewsPercent = 20;
-/** Maximum time for a master to report its local view of the members. */
+/** Maximum time for one master to return the list of members as it knows them. */
 export const ownViewMs: number = 1_000;
 /** Maximum time that `status` waits for the end of an election. */
 export const leaderWaitMs: number = 3_000;
-/** Time without a heartbeat (sent every second) after which a master is shown as silent. */
+/**
+ * Time without a heartbeat (sent every second) after which a master in Raft mode is shown as
+ * silent.
+ */
 export const memberSilentMs: number = 3_000;
 /** Replaces `memberSilentMs` in Kubernetes mode, where masters report every 10 seconds. */
 export const masterSilentMs: number = 25_000;
@@ -32,7 +36,7 @@ export const timeoutMsMax: number = 86_400_000;
 
 /** Interval at which a command checks the progress of a change. */
 export const followIntervalMs: number = 500;
-/** Maximum time for one of these checks. */
+/** Maximum time for one call that checks the progress of a change. */
 export const followCallMsMax: number = 5_000;
 /** Minimum interval between progress lines of the same step. */
 export const progressIntervalMs: number = 5_000;
@@ -46,7 +50,7 @@ export const restartMsDefault: number = 900_000;
 /** Range of `--expires` for access tokens, up to ten years. */
 export const tokenMsMin: number = 1_000;
 export const tokenMsMax: number = 315_360_000_000;
-/** Time for which the previous secret of a token stays valid. */
+/** Default time for which the old secret of a token stays valid after the token gets a new one. */
 export const overlapMsDefault: number = 3_600_000;
 export const backupTimeoutDefaultMs: number = 900_000;
 /** Maximum time between two parts of a backup. */
@@ -54,7 +58,7 @@ export const backupSilenceMs: number = 30_000;
 /** Time that `backup restore` waits for a master before it treats that master as absent. */
 export const restoreProbeMs: number = 3_000;
 export const backupsKeptCountMax: number = 10_000;
-/** Pause before a command that follows a drain connects to the next master. */
+/** Pause before a command that waits for a drain reconnects to a master. */
 export const drainRetryMs: number = 500;
 export const logLevelMsDefault: number = 600_000;
 export const logLevelMsMin: number = 1_000;
@@ -84,7 +88,7 @@ export const importPassesMax = 5;
 /** Maximum time that `import` waits for the imported shards to start. */
 export const servedWaitMs: number = 30_000;
 export const removedIdsShownCount = 8;
-/** The maximum validity of a certificate is the lifetime of the CA certificate. */
+/** Default and maximum validity of a certificate; the maximum is the lifetime of the CA. */
 export const certificateDaysDefault = 365;
 export const certificateDaysMax = 3_650;
 
@@ -100,7 +104,10 @@ export const rolloutLimits = {
    * announced to the masters, to show other runs that it is active.
    */
   renewIntervalMs: 10_000,
-  /** Time without such an update after which a run counts as ended, and another can take over. */
+  /**
+   * Time without a renewal (see `renewIntervalMs`) after which a run counts as ended, so that
+   * another run can continue its rollout.
+   */
   takeOverMs: 30_000,
   /** Time in which a node must stop after the command that restarts it has succeeded. */
   stopWaitMs: 120_000,
@@ -116,6 +123,7 @@ export const rolloutLimits = {
   secondCopyWaitMs: 90_000,
   /** A rollout stops if the cluster is less healthy than at its start for this time. */
   worseWaitMs: 60_000,
+  /** Maximum time for which a rollout retries a call, for example while there is no leader. */
   leaderWaitMs: 120_000,
   /** The masters check at most this number of nodes in one request. */
   setNodesCountMax: 1_000,

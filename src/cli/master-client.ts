@@ -172,7 +172,10 @@ export class MasterClient {
     return (await Promise.all(calls)).filter((answer) => answer !== undefined);
   }
 
-  /** Returns each master's local view of the members, or its error. */
+  /**
+   * Returns, for each master, the list of members as that master knows it, or the error of the
+   * call.
+   */
   async listLocalViews(budgetMs: number): Promise<
     {
       readonly endpoint: string;
@@ -192,10 +195,8 @@ export class MasterClient {
   }
 
   /**
-   * Makes a change through a master that responds.
-   *
-   * @throws FatalError if it is rejected. `details.isOutcomeUnknown` is true if the change may have
-   *   been made.
+   * @throws FatalError if the change is rejected. `details.isOutcomeUnknown` is true if the change
+   * may have been made.
    */
   async change<M extends ChangeMethod>(
     method: M,
@@ -234,7 +235,7 @@ export class MasterClient {
     throw assertDefined(failure, "there is an endpoint");
   }
 
-  /** @throws FatalError with the exit code 75 if another attempt can succeed. */
+  /** @throws FatalError with the exit code 75 if the caller can try to watch the drain again. */
   async watchDrain(
     nodeId: string,
     budgetMs: number,
@@ -263,8 +264,9 @@ export class MasterClient {
   }
 
   /**
-   * Follows the cluster state until `onEvent` returns false or the stream ends. Returns an error
-   * instead of throwing it, with `isFinal` if every other master would reject the call, too.
+   * Watches the cluster state until `onEvent` returns false or the stream ends. A failure is
+   * returned instead of thrown, and its `isFinal` is true if every other master would reject the
+   * call, too.
    */
   async watchState(
     request: RequestOf<"WatchClusterState">,
@@ -342,7 +344,7 @@ export class MasterClient {
     if (first !== undefined) this.#endpoints = [...rest, first];
   }
 
-  /** Adds masters after the known ones. */
+  /** Appends addresses to the list of masters that this client calls. */
   learn(endpoints: readonly string[]): void {
     const all = new Set([...this.#endpoints, ...endpoints]);
     this.#endpoints = [...all].slice(0, endpointsCountMax);

@@ -1,6 +1,7 @@
 /**
- * Renders the table of `member list`, and converts between names and IDs of members. A view is the
- * list of members as the leader sees it or, if `seen_by` is not empty, as that member does.
+ * Renders the table of `member list`, and converts between names and IDs of members (masters). A
+ * view is the list of members as the leader knows it or, if `seen_by` names a member, as that
+ * member knows it.
  */
 import { counted } from "../base/counted.js";
 import { FatalError, refusedExit } from "../base/errors.js";
@@ -24,7 +25,7 @@ const columns: readonly Column[] = [
   { title: "LAST SEEN", align: "right" },
 ];
 
-/** This optional column comes last, so that scripts always find the others at the same position. */
+/** This optional column comes last, so that the other columns keep their positions for scripts. */
 const zoneColumn: Column = { title: "ZONE", align: "left" };
 
 /** In Kubernetes mode, all masters share one log, so the Raft columns are omitted. */
@@ -143,7 +144,6 @@ function roleOf(member: Member__Output, view: Members__Output): string {
   return `learner, replaces ${old?.node_id ?? String(member.replaces)}`;
 }
 
-/** Shows a dash until the member has reported its positions. */
 function positionsOf(member: Member__Output): string[] {
   const { term, last_log_index, commit_log_index, applied_log_index } = member;
   const positions = [term, last_log_index, commit_log_index, applied_log_index];

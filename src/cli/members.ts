@@ -138,8 +138,8 @@ function learnMembers(
 }
 
 /**
- * If the outcome of the call is unknown, for example because the called member was removed, checks
- * the list of members to see whether the change took effect.
+ * If the outcome of the call is unknown, for example because it removed the master that received
+ * it, reads the list of members to see whether the change took effect.
  */
 async function sendChange(
   request: Request,
@@ -309,7 +309,7 @@ async function waitUntilVoter(
 }
 
 /**
- * Reads the members, but returns the given `view` if no master responds now, for example during an
+ * Reads the members, but returns the previous `view` after a temporary error, for example during an
  * election.
  */
 async function readAgain(

@@ -32,7 +32,7 @@ export interface IntentOptions {
   readonly intent: "drain" | "exclude" | "restart" | "replace";
   readonly nodeId: string;
   readonly replacementId: string;
-  /** Default: the user of the program. */
+  /** Person to record as responsible for the intent (default: the current user). */
   readonly owner: string | undefined;
   readonly reason: string;
   /** With 0, the intent lasts until it is cancelled. */
@@ -97,7 +97,6 @@ async function requireNode(
   }
 }
 
-/** Undefined if the node is registered. */
 async function unknownNodeText(
   nodeId: string,
   context: CommandContext,
@@ -137,7 +136,10 @@ function intentSentence({ intent, nodeId, replacementId }: IntentOptions): strin
   }
 }
 
-/** If a master stops responding, follows the drain on the next one. */
+/**
+ * Prints the progress of a drain or a replacement until the node is empty, and switches to the next
+ * master if one stops responding.
+ */
 async function followDrain(command: IntentOptions, context: CommandContext): Promise<void> {
   const { nodeId, intent } = command;
   const { client, clock } = context;
@@ -380,7 +382,10 @@ function progressText(progress: DrainProgress__Output): string {
   ].join(", ");
 }
 
-/** Returns the reason and the solution for each copy that cannot leave the node. */
+/**
+ * Describes the copies that cannot leave the node, in groups that have the same reason and the same
+ * solution.
+ */
 function stuckLines(progress: DrainProgress__Output): string[] {
   const groups = new Map<string, StuckCopy__Output[]>();
   for (const one of progress.stuck) {
@@ -399,7 +404,8 @@ function stuckGroupLines(group: readonly StuckCopy__Output[]): string[] {
     copy === null ? [] : [`[${copy.index_name}][${String(copy.shard_id)}]`],
   );
   const { decision, advice } = first;
-  // The text of the advice names only the first copy, so a group shows just the changes.
+  // The text of the advice names only the first copy, so for several copies this shows only the
+  // changes and commands that the advice suggests.
   const isSharedFix = group.length > 1 && advice?.kind === "KIND_FIX";
   const words = isSharedFix
     ? [advice.changes.map(({ text }) => text).join("; and "), ...commandLines(advice)]

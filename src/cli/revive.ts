@@ -67,8 +67,8 @@ export async function revive(
   const directory = resolve(command.path);
   const owner = deps.otherOwner(directory);
   if (owner !== undefined) {
-    // Even without --accept-data-loss, this command creates lock files that the master must open
-    // later.
+    // The directory belongs to another user. Even without --accept-data-loss, this command would
+    // create lock files there that the master could not open later.
     const flag = command.acceptDataLoss ? " --accept-data-loss" : "";
     const text =
       `${directory} belongs to ${owner}, and the master cannot open files of another user. Nothing ` +
@@ -135,7 +135,10 @@ async function describe(
   ];
 }
 
-/** Opens a copy, because opening a state store changes it: damaged parts are removed. */
+/**
+ * Calls `read` with a temporary copy of the state store in the directory `state`, because opening a
+ * store removes its damaged parts.
+ */
 async function withCopyOf<T>(state: string, read: (copy: string) => Promise<T>): Promise<T> {
   const folder = await mkdtemp(join(tmpdir(), "quidditch-revive-"));
   const copy = join(folder, "state");

@@ -59,8 +59,8 @@ export interface Snapshot {
 export interface Announcement {
   readonly reason: string;
   /**
-   * Reason of the announcement that this one may overwrite. The call fails if the node has an
-   * announcement whose reason is neither `replaces` nor `reason`.
+   * Reason of an existing announcement that may be overwritten. `announce` returns false if the
+   * node has an announcement whose reason is neither `replaces` nor `reason`.
    */
   readonly replaces: string;
   readonly expiresInMs: number;
@@ -117,7 +117,8 @@ export class RolloutCluster {
   }
 
   /**
-   * Checks which of the nodes can be down together. Undefined if one of them has left the cluster.
+   * Returns the response of the masters on which of the nodes can be down together, or undefined if
+   * one of the nodes has left the cluster.
    */
   async advice(nodeIds: readonly string[]): Promise<SafeToRestartResponse__Output | undefined> {
     const request = { node_ids: [...nodeIds] };

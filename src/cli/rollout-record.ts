@@ -31,14 +31,14 @@ export interface RolloutRecord extends Baseline {
   readonly processes: ReadonlyMap<string, string>;
 }
 
-/** Returns a hash of only 48 bits, to keep the record short. */
+/** Returns a hash of the process ID, with only 48 bits to keep the record short. */
 export function processMark(processId: string): string {
   return createHash("sha256").update(processId).digest("base64url").slice(0, 8);
 }
 
 /**
- * Returns the setting changes that replace the `stored` settings with the JSON of the record in
- * numbered parts, or only remove them if `record` is undefined.
+ * Returns the changes that remove the `stored` settings and, if there is a `record`, store its
+ * JSON, split over numbered settings because the length of a value is limited.
  */
 export function recordChanges(
   record: RolloutRecord | undefined,

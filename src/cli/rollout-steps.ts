@@ -121,7 +121,8 @@ export class RolloutSteps {
     const unannounced = pending.filter(({ nodeId }) => !snapshot.restarts.has(nodeId));
     const step = await this.#choose(unannounced, record);
     if (step.kind === "wait" && step.stop === undefined) return step;
-    // Waits for restarts that were announced outside of this rollout, as with `node restart`.
+    // Waits for restarts that were announced outside of this rollout, as with `node restart`
+    // (rollout.ts handles the announcements of the rollout before it calls this method).
     const announced = [...snapshot.restarts.keys()].filter((nodeId) => {
       const node = snapshot.nodes.get(nodeId);
       // An announced node that is still up does not delay a safe set, because the safety check
@@ -163,7 +164,10 @@ export class RolloutSteps {
     return { ...recoveryWait, text: `waiting for ${counted(count, "copy", "copies")} to recover` };
   }
 
-  /** Picks the first zone with a safe node. Waits if recoveries will soon allow a larger set. */
+  /**
+   * Chooses a set from the first zone that has a node that is safe to stop. Waits instead if
+   * running recoveries may allow a larger set, and are making progress.
+   */
   async #choose(pending: readonly RolloutNode[], record: RolloutRecord): Promise<Step> {
     const { nodesCountMax } = this.#rules;
     const unsafe: NodeRestart__Output[] = [];
@@ -196,6 +200,11 @@ export class RolloutSteps {
     return pending.length === 0 ? { kind: "finished" } : this.#withoutSafeNode(pending, unsafe);
   }
 
+  /**
+   * If no node is safe to stop, waits for recoveries that can add a second copy of the shards at
+   * risk. Without such recoveries, restarts one node if downtime is allowed, and otherwise returns
+   * a wait step that ends in an error.
+   */
   #withoutSafeNode(pending: readonly RolloutNode[], unsafe: readonly NodeRestart__Output[]): Step {
     const senders = new Set(pending.filter((node) => node.canCopy).map((node) => node.nodeId));
     const expectsSecondCopy = unsafe.some(

@@ -1,9 +1,9 @@
 /**
  * Implements `node rollout`, which restarts all data nodes in sets that are safe to stop together.
  * A run is one invocation of the command. Before it restarts a node, it stores an announcement: the
- * same entry in the cluster state that `node restart` creates (a restart intent). Its `reason`
- * contains the ID of the run, so it serves as a lock on the node. The record of the rollout, which
- * is stored in the cluster settings, lets a later run continue where an earlier one stopped.
+ * same entry in the cluster state that `node restart` creates (a restart intent). The `reason` text
+ * of an announcement contains the ID of the run, so the announcement serves as a lock on the node.
+ * A record in the cluster settings lets a later run continue where an earlier one stopped.
  *
  * Invariant: a run restarts a node only while it holds the node's announcement, and only after a
  * safety check that started after it announced the whole set. The check treats the copies on all
@@ -71,7 +71,7 @@ export async function rollOut(options: RolloutOptions, context: CommandContext):
   return runRollout(options, context, { runId: randomBytes(4).toString("hex"), execute });
 }
 
-/** The child writes directly to stderr, without a pipe, so that it can outlive this process. */
+/** The child process writes directly to stderr, without a pipe, so that it can outlive this one. */
 function execute(words: readonly string[], signal: AbortSignal): Promise<string | undefined> {
   const [program = "", ...args] = words;
   return new Promise((resolve) => {
@@ -327,7 +327,10 @@ class Rollout {
     return { kind: "wait", cause: "other run", text };
   }
 
-  /** Completes a set that a script or an interrupted run has announced. */
+  /**
+   * Returns the next step for nodes that a rollout has already announced: restarts those that still
+   * need it and that this run may take over, or else waits.
+   */
   async #earlierSetStep(announced: readonly (readonly [string, string])[]): Promise<Step> {
     const { options, cluster } = this.#run;
     const down: string[] = [];
@@ -335,8 +338,9 @@ class Rollout {
     const toRestart: RolloutNode[] = [];
     for (const [nodeId, reason] of announced) {
       const node = this.#snapshot.nodes.get(nodeId);
-      // A script does not renew announcements, so this run cannot detect that the script has ended.
-      // The user must confirm that with --take-over.
+      // A script (which restarts the nodes that a run without COMMAND prints) does not renew
+      // announcements, so this run cannot detect that the script has ended. The user must confirm
+      // that with --take-over.
       const canTakeOver =
         reason.startsWith(runPrefix) ||
         reason === this.#reason ||
@@ -388,8 +392,8 @@ class Rollout {
       const others = [...this.#snapshot.restarts.keys()].filter(
         (nodeId) => !held.includes(nodeId) && !this.#record.downNodes.includes(nodeId),
       );
-      // A set with downtime cannot pass the check, so it only requires that no other node of the
-      // rollout is announced.
+      // A set that causes downtime cannot pass the safety check, so the only condition for such a
+      // set is that no other node of the rollout is announced.
       const isSafe = causesDowntime
         ? !others.some((nodeId) => this.#record.processes.has(nodeId))
         : (await cluster.advice(nodeIds))?.together.length === nodes.length;
@@ -417,7 +421,8 @@ class Rollout {
       const nodeIds = [...open].map(({ nodeId }) => nodeId);
       if (this.#nowMs() >= endMs) throw this.#overdue([...open]);
       await this.#wait(`set ${names}`, `waiting for ${nodesText(nodeIds)} to restart`);
-      // Only a snapshot from after the end of a command shows its result.
+      // Lists the ended commands before it reads the cluster, because only a later read shows their
+      // effect.
       const ended = [...open].filter((job) => job.end !== undefined);
       this.#snapshot = await cluster.snapshot();
       for (const job of ended) {
@@ -449,6 +454,7 @@ class Rollout {
     return job;
   }
 
+  /** Returns "open" while it is too early to decide whether the restart has succeeded. */
   async #outcomeOf({ nodeId, end }: Job): Promise<"open" | "restarted" | "failed"> {
     const { cluster, context } = this.#run;
     const node = this.#snapshot.nodes.get(nodeId);

@@ -71,7 +71,7 @@ async function runOnline(
   }
 }
 
-/** If no master responded, returns a warning if the client certificate may be the reason. */
+/** After a temporary error, returns a warning if the client certificate may be the cause. */
 async function certificateWarningOf(
   thrown: unknown,
   connection: Connection,

@@ -47,7 +47,7 @@ export interface RerouteOptions extends NamedShard {
   readonly toNode: string;
   readonly acceptDataLoss: boolean;
   readonly replacesActive: boolean;
-  /** Default: the user of the program. */
+  /** Person to record as responsible for the change (default: the current user). */
   readonly owner: string | undefined;
   readonly reason: string;
   readonly isDryRun: boolean;
@@ -125,7 +125,8 @@ export async function showMoves(command: MovesOptions, context: CommandContext):
   }
   const request = { since_version: since ?? 0, page_size: limit };
   const answer = await context.client.read("ListMoves", request, callBudgetMs(context));
-  // Scripts continue from the last version that they read, so they need the oldest moves first.
+  // The response starts with the oldest moves, which suits scripts (`--since` or `--json`), because
+  // they continue from the last version that they read.
   const needsNewest = since === undefined && !context.json && answer.next_page_token !== "";
   const shown = needsNewest ? await newestMoves(answer.cluster_version, limit, context) : answer;
   show(shown, () => renderMoves(shown), context);
@@ -151,7 +152,10 @@ async function movesOf(
   };
 }
 
-/** Returns the last moves of all shards, oldest first. */
+/**
+ * Returns the last `limit` moves of all shards, oldest first. The masters list these moves only
+ * forward from a version, so this starts at ever earlier versions until it has enough moves.
+ */
 async function newestMoves(
   version: number,
   limit: number,
@@ -330,7 +334,7 @@ function renderAnswer(answer: RerouteAnswer__Output, isDryRun: boolean): string[
     (one) => one.verdict !== "ALLOCATION_VERDICT_YES" && !answer.text.includes(one.text),
   );
   const against = others.map((one) => `  ${one.decider}: ${decisionText(one)}`);
-  // The error message of the command contains the main reason.
+  // The main reason for a rejection is omitted here, because `rerouteCopy` throws it as an error.
   if (!answer.is_accepted) return against.length === 0 ? [] : ["other objections:", ...against];
   const verdict = isDryRun ? "would be accepted" : "accepted";
   return [`${verdict}${where === "" ? "" : ` (${where})`}${why}`, ...against];

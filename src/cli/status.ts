@@ -191,7 +191,7 @@ type Report = Pick<ListFindingsResponse__Output, "findings" | "now_ms">;
 const retryMs = 200;
 
 /**
- * Waits a few seconds for a leader, because an election is no reason to act.
+ * Retries for a few seconds if there is no leader, so that a normal election is not reported.
  *
  * @throws FatalError if no master responds.
  */
@@ -213,8 +213,8 @@ function isLeaderless({ findings }: Report): boolean {
 }
 
 /**
- * Builds a report for masters of older releases, which have no findings. It uses their warnings
- * about themselves, and the health of the shards.
+ * Builds a report for masters of older releases, which do not report findings. The report contains
+ * the warnings of each master about itself, and the health of the shards.
  */
 async function olderReleaseReport(context: CommandContext): Promise<Report> {
   const { client, clock } = context;

@@ -18,7 +18,7 @@ export interface MasterFacts {
   readonly isLostSpare: boolean;
   /** Number of committed entries that the master has not applied. */
   readonly behindCount: number;
-  /** Problems of this master that make it unsafe to stop another one. */
+  /** Problems that this master reports, each of which blocks the stop of any master. */
   readonly troubles: readonly string[];
   /**
    * Release that the master runs: "" if it is too old to report one, undefined if the master does
@@ -30,7 +30,7 @@ export interface MasterFacts {
 export interface ClusterFacts {
   readonly masters: readonly MasterFacts[];
   readonly upgrade: Upgrade__Output | null;
-  /** Always 1 in Kubernetes mode. */
+  /** Number of voters that must run for the cluster to have a leader (1 in Kubernetes mode). */
   readonly quorum: number;
   /** Descriptions of membership changes and cluster moves in progress. */
   readonly changes: readonly string[];
@@ -40,7 +40,7 @@ export interface ClusterFacts {
 
 export interface Obstacle {
   readonly text: string;
-  /** True if the obstacle can clear without an operator. */
+  /** True if the obstacle is temporary: it can disappear without action by an operator. */
   readonly passes: boolean;
 }
 

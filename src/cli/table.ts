@@ -44,7 +44,7 @@ export function sizeText(bytes: number): string {
   return `${String(Math.round(size * 10) / 10)} ${units[unit] ?? "B"}`;
 }
 
-/** Scripts count columns, so an empty cell has a dash. */
+/** Replaces an empty cell with a dash, because scripts split rows at spaces to find a column. */
 export function orDash(text: string): string {
   return text === "" ? "-" : text;
 }

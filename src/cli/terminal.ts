@@ -12,7 +12,6 @@ export interface Terminal {
   err(line: string): void;
   /** Message that describes the effect of Ctrl-C at this moment. */
   interruptNote: string;
-  /** Colours a text for stdout. */
   readonly paint?: (colour: Colour, text: string) => string;
   /** Replaces the last progress text ("" clears it), if stderr is a terminal. */
   readonly showProgress?: (text: string) => void;
@@ -94,7 +93,7 @@ export async function askYesNo(
   }: { readonly stdin: NodeJS.ReadableStream; readonly stderr: NodeJS.WritableStream },
 ): Promise<boolean> {
   const lines = createInterface({ input: stdin, output: stderr });
-  // While readline waits for input, Ctrl-C sends no signal to the process, so this sends one.
+  // While readline waits for input, Ctrl-C sends no SIGINT to the process, so this code sends it.
   lines.once("SIGINT", () => process.kill(process.pid, "SIGINT"));
   // After Ctrl-D, `question` never resolves.
   const ended = new Promise<string>((resolve) => {

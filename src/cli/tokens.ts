@@ -8,7 +8,7 @@ interface NewToken {
   readonly role: string;
   /** With 0, the token never expires. */
   readonly expiresInMs: number;
-  /** Time for which the previous secret stays valid. */
+  /** If the token exists already, the time for which its previous secret stays valid. */
   readonly overlapMs: number;
 }
 

@@ -36,8 +36,8 @@ import { obstaclesTo, stopOrder, type ClusterFacts, type Obstacle } from "./stop
 export async function finishUpgrade(given: CommandContext): Promise<void> {
   const { client } = given;
   const before = await client.read("GetUpgrade", {}, callBudgetMs(given));
-  // The client checks that all masters support the new feature version, because a leader of an
-  // older release can accept a version that it does not know, and then exits.
+  // This command checks that all masters support the new feature version, because a leader of an
+  // older release can accept a version that it does not know, and would then exit.
   const lacking = before.upgrade?.waits_for ?? [];
   if (lacking.length > 0) throw rejection(lackingText(lacking));
   const question =
@@ -114,7 +114,7 @@ export async function checkUpgrade(
   const { clock } = context;
   const startMs = clock.monotonicMs();
   const endMs = startMs + waitMs;
-  // --timeout limits each attempt, --wait all of them.
+  // --timeout limits each attempt, and --wait limits the total time of all attempts.
   const attemptMs = context.endMs === undefined ? undefined : context.endMs - startMs;
   const progress = new ProgressLines(context);
   for (;;) {
@@ -158,7 +158,8 @@ function reasonsOf({ obstacles }: CheckResult): string {
 async function checkOnce(named: string | undefined, context: CommandContext): Promise<CheckResult> {
   const { clock } = context;
   const startMs = clock.monotonicMs();
-  // Each wait below gets at most a quarter of the time, so that a short --timeout is enough.
+  // The calls to each master and the wait for masters to catch up each get at most a quarter of the
+  // time, so that a short --timeout is enough.
   const partMs = callBudgetMs(context) / 4;
   const ownMs = Math.min(ownViewMs, partMs);
   for (;;) {
@@ -309,13 +310,12 @@ function uncheckedText(
   outcomes: Awaited<ReturnType<MasterClient["listLocalViews"]>>,
 ): string | undefined {
   const errors = new Map(outcomes.map(({ endpoint, error }) => [endpoint, error]));
-  // Omits masters without an address, and masters whose call succeeded.
   const unreachable = unchecked.filter(({ grpc_address: address }) => {
     return address !== "" && !(errors.has(address) && errors.get(address) === undefined);
   });
   if (unreachable.length === 0) return undefined;
   const names = unreachable.map((one) => one.node_id).join(", ");
-  // The disks are unchecked, too, if the leader runs an older release, which omits `disk_low`.
+  // The leader reports the state of the disks (`disk_low`), unless it runs an older release.
   const parts = unreachable.every((one) => one.disk_low !== undefined) ? "" : "disks and ";
   const reasons = unreachable.map((one) => unreachableReason(errors.get(one.grpc_address)));
   // Suggests a login only if the cause is unknown, because a login does not help if the master is

@@ -92,7 +92,7 @@ export type Consistency = "linearizable" | "local";
 
 /** Events for a watcher, in log order. */
 export interface WatchSink {
-  /** The first delta follows `fromVersion`. */
+  /** The first delta leads from the `fromVersion` of `ControlPlane.watch` to the next version. */
   onDelta(delta: StateDelta): void;
   /**
    * Replaces all earlier events. Sent if the history of recent versions does not reach back to
@@ -114,7 +114,7 @@ export interface Subscription {
   close(): void;
 }
 
-/** The replicated state of the cluster. Any member accepts these calls unless noted. */
+/** Any member accepts these calls unless noted. */
 export interface ControlPlane {
   /**
    * Commits a command and waits until this member has applied it. If the state machine rejects the
@@ -143,12 +143,15 @@ export interface ControlPlane {
   watch(fromVersion: undefined, sink: WatchSink): Subscription;
   watch(fromVersion: number | undefined, sink: ResumingSink): Subscription;
   /**
-   * Time stamp that an entry proposed now would get, in milliseconds since the Unix epoch. It never
-   * decreases, even if the clocks of members do. Use it for all times that are stored in the state
-   * or compared with it.
+   * Time stamp that an entry proposed now would get, in milliseconds since the Unix epoch. It is
+   * never less than the time stamp of the last applied entry, even if a clock goes back. Use it for
+   * all times that are stored in the state or compared with it.
    */
   nowMs(): number;
-  /** While this member leads, `complete` may add details to each command before it is logged. */
+  /**
+   * Registers `complete`, which may add details to each command before this member, as the leader,
+   * appends the command to the log.
+   */
   completeCommands?(complete: (command: Command) => Command): Subscription;
   leader(): LeaderView;
   onLeaderChange(listener: (leader: LeaderView) => void): Subscription;

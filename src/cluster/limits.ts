@@ -32,7 +32,10 @@ export const storeFlushDelayMs = 50;
  * that a slightly slower follower does not need the snapshot.
  */
 export const compactionTrailingEntries = 2000;
-/** Maximum number of pages that reading-worker.ts may send before the main thread handles them. */
+/**
+ * Maximum number of pages (batches of stored records) that reading-worker.ts may send before the
+ * main thread handles them.
+ */
 export const pagesAheadCountMax = 8;
 /**
  * Size of V8's young generation in reading-worker.ts. The worker's strings live until the main
@@ -42,7 +45,10 @@ export const pagesAheadCountMax = 8;
 export const readingYoungMegabytesMax = 32;
 /** Delay before the next attempt if a snapshot did not fit on the disk. */
 export const snapshotRetryMs: number = 60_000;
-/** Delay between the candidacies of two members after the leader's connection was lost. */
+/**
+ * Interval at which followers become candidates, one after another, after they have lost the
+ * connection to the leader.
+ */
 export const failoverTurnMs: number = 25;
 /** Maximum number of `failoverTurnMs` delays that a member waits before its candidacy. */
 export const failoverTurnsMax = 4;
@@ -76,9 +82,7 @@ export const syncSlowMs: number = 1000;
 /** A log sync that takes longer ends the process. */
 export const syncStalledMs: number = 10_000;
 export const syncWatchIntervalMs = 250;
-/**
- * If two checks of the log's sync time are further apart than this, the process counts as paused.
- */
+/** If two checks for a slow log sync are further apart than this, the process counts as paused. */
 export const syncWatchGapMs: number = 4 * syncWatchIntervalMs;
 /**
  * Number of peers whose last process start a member remembers (boot-ledger.ts). Larger than any
@@ -188,7 +192,10 @@ export const successorWaitMs = 3000;
 export const historyVersionsMax = 20_000;
 /** Maximum estimated size of the history kept for watchers that resume. */
 export const historyBytesMax: number = 64 * 1024 * 1024;
-/** Number of changed records that are hashed and stored as one batch. This takes a few ms. */
+/**
+ * Number of changes at which the state machine updates the hash of the state, even if nothing reads
+ * it, and passes the changed records to the state store. Such an update takes a few ms.
+ */
 export const unhashedChangesMax = 500;
 /** Number of stored items that are decoded before other work continues. */
 export const collectedItemsPerIterationCount = 500;

@@ -12,7 +12,7 @@ export type Suffrage = "voter" | "learner";
 /** Lowest ID of a placeholder (see {@link isPlaceholderId}). Real members have lower, random IDs. */
 export const placeholderIdMin: number = 2 ** 48;
 
-/** Prefix of `waitsBecause` while a master has no cluster. */
+/** Prefix of {@link ClusterMember.waitsBecause} while a master has no cluster. */
 export const noClusterYetPrefix = "this member is in no cluster yet: ";
 
 /**
@@ -61,7 +61,7 @@ export interface MemberView {
    * True if the disk of its data directory is nearly full. Undefined until the member reports it.
    */
   readonly diskLow?: boolean | undefined;
-  /** True if that disk is so full that the member accepts no log entries. */
+  /** True if its disk is so full that the member accepts no log entries. */
   readonly diskCritical?: boolean | undefined;
 }
 
@@ -165,7 +165,7 @@ export function upgradeProblem(
 }
 
 export interface UpgradeAdmin {
-  /** Returns the view of this member, or undefined if it has no cluster. */
+  /** Returns the feature versions as this member knows them, or undefined if it has no cluster. */
   upgrade(): UpgradeView | undefined;
   /**
    * Activates the newest feature version, unless it is active already.

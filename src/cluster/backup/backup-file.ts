@@ -97,8 +97,9 @@ export class BackupFile {
 }
 
 /**
- * Temporary files of ended processes on this machine, including an earlier process with the same ID
- * as this one. Other machines may use the same folder.
+ * Returns the temporary files that ended processes on this machine have left, including an earlier
+ * process with the same ID as this one. Files of other machines, which may use the same folder, are
+ * omitted.
  */
 function staleTemporaryFiles(
   names: readonly string[],
@@ -145,9 +146,9 @@ interface Removals {
 
 /**
  * Deletes the oldest backups of a cluster, keeping the newest `keepCount`. Only files that record
- * `clusterUuid` in their header count. Other masters may use the same folder, so missing files are
- * no error. Failures are returned in `left` instead of thrown, because the new backup is already
- * complete.
+ * `clusterUuid` in their header count. A file that disappears meanwhile is no error, because other
+ * masters may prune the same folder. Failures are returned in `left` instead of thrown, because
+ * this runs after a new backup is already complete.
  */
 export async function removeOldBackups(
   disk: Disk,

@@ -27,8 +27,8 @@ export interface BackupHead {
 export interface BackupReading {
   readonly head: BackupHead;
   /**
-   * Throws MasterError `corrupt` on damage. The hash is verified at the end, so do not use any
-   * record before the last page has been read.
+   * Records of the state in batches; iterating throws MasterError `corrupt` on damage. The hash is
+   * verified at the end, so do not use any record before the last page has been read.
    */
   readonly pages: AsyncGenerator<readonly Item[], undefined>;
 }

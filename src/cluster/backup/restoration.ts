@@ -35,6 +35,10 @@ export interface Restorer {
   readonly copyUuid: string | undefined;
 }
 
+/**
+ * Makes `directory` look like that of a member after `cluster revive`: a new identity, and the
+ * backup as the snapshot of the previous identity.
+ */
 export async function restoreInto(
   disk: Disk,
   {
@@ -95,8 +99,8 @@ async function copyFile(disk: Disk, file: string, writer: SnapshotWriter): Promi
 }
 
 /**
- * Returns the state of the backup with another cluster UUID and without data nodes, so that the
- * test copy never contacts the data nodes of the original cluster.
+ * Returns the state of the backup with another cluster UUID, without data nodes and with all shards
+ * unassigned, so that the test copy never contacts the data nodes of the original cluster.
  */
 async function testCopyOf(
   { disk, file, nowMs }: { disk: Disk; readonly file: string; readonly nowMs: number },

@@ -59,8 +59,8 @@ export class StateBackups implements BackupAdmin {
   }
 
   /**
-   * Addresses of the masters, which the backup records because it must not be restored while one of
-   * these masters runs.
+   * Returns the addresses of the masters, which the backup records because a restore is not allowed
+   * while one of these masters runs.
    */
   async #masters(options: CallOptions): Promise<BackupMaster[]> {
     const { admin } = this.#sources;

@@ -61,7 +61,7 @@ export class Budget {
       };
       this.#listeners.add(onExpired);
       registered.stop = register(settle);
-      // `register` has resolved synchronously, so `stop` was not set yet.
+      // If `register` has resolved synchronously, `settle` could not call the cleanup function yet.
       if (settled) registered.stop();
     });
   }

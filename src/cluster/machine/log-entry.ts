@@ -14,7 +14,7 @@ import { assert } from "../../base/assert.js";
 import type { ProposalTag } from "../../net/peers/types.js";
 import type { Command } from "../../state/commands.js";
 
-/** `epoch` is the first entry of a leader; `command` changes the state. */
+/** An `epoch` entry is the first entry of a new leader; a `command` entry changes the state. */
 export type EnvelopeKind = "command" | "epoch";
 
 export interface Envelope {
@@ -137,7 +137,7 @@ export class CommandBytes {
     return data;
   }
 
-  /** Returns the command in the entry `data`, which the caller has decoded as `envelope`. */
+  /** Returns the command in the log entry `data`; `envelope` must be the decoded form of `data`. */
   ofEntry(data: Uint8Array, envelope: Envelope): Command | undefined {
     return this.#cache.get(data) ?? decodeCommand(payloadText(envelope));
   }

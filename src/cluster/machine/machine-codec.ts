@@ -80,12 +80,15 @@ export function comparablePosition(machine: Machine): ComparablePosition {
 }
 
 /**
- * The list of members rarely changes, and it is the longest part of the text that `encodeMeta`
- * returns.
+ * Caches the JSON of the list of members, which rarely changes and is the longest part of the text
+ * that `encodeMeta` returns.
  */
 const directoryJsonCache = new WeakMap<Directory, string>();
 
-/** `membership` stays at the top level of the JSON, where release 0.1.0 reads it. */
+/**
+ * Moves `membership` (the Raft configuration) from the directory to the top level of the JSON,
+ * where release 0.1.0 reads it.
+ */
 export function encodeMeta(meta: MachineMeta): string {
   const { directory, ...rest } = meta;
   let part = directoryJsonCache.get(directory);
@@ -98,8 +101,8 @@ export function encodeMeta(meta: MachineMeta): string {
 }
 
 /**
- * Returns undefined if the text is invalid. Text from release 0.1.0 has no names and addresses of
- * members, so these are taken from `founders` (the initial members).
+ * Text from release 0.1.0 has no names and addresses of members, so these are taken from `founders`
+ * (the initial members).
  */
 export function decodeMeta(
   text: string,

@@ -1,6 +1,8 @@
 /**
  * The replicated state machine: applies committed log entries in order. It is synchronous and does
- * no I/O. Only the Raft driver and the follower of the Kubernetes log call it.
+ * no I/O. Only the Raft driver and the follower of the Kubernetes log call it. This file also has
+ * the clock for time stamps of entries (`ClusterTime`), and the rules for a move of the cluster
+ * between its two possible backends (`Home`): Raft and the Kubernetes API.
  */
 import { apply, type Command, undecodableReason } from "../../state/commands.js";
 import { type Applied } from "../../state/draft.js";
@@ -83,7 +85,6 @@ interface Outcome {
   readonly tag: ProposalTag;
 }
 
-/** Precomputed result of applying `entry` to `state`. */
 interface Prepared extends Outcome {
   readonly entry: Entry;
   readonly state: MachineState;
@@ -108,8 +109,8 @@ export class Machine {
   }
 
   /**
-   * Returns a function that computes the hash of the current state, now or later. It does not keep
-   * the state in memory.
+   * Returns a function that computes the hash of the state as it is now, even if the function is
+   * called after later changes. The function does not keep the state in memory.
    */
   hashReader(): () => StateHash {
     return this.#hash.reader();
@@ -219,7 +220,7 @@ export class Machine {
     return { ...noEffect, tag, result: applied.result, delta };
   }
 
-  /** Avoids object spread on the whole state, which would compute its hash. */
+  /** Copies the fields one by one, because spreading the state would call its `hash` getter. */
   #advance({ logIndex, term }: Entry, updates: Partial<Omit<MachineState, "hash">>): void {
     const { cluster, leader, timeMs, directory } = this.#state;
     const readHash = this.#hash.reader();
@@ -280,7 +281,6 @@ function notUnderstood(entry: Entry, why: string): FatalError {
   return new FatalError(exitCode.dataRefused, text, { logIndex: entry.logIndex });
 }
 
-/** Receives the items that changed since the previous call. */
 type ItemSink = (items: ItemDelta) => void;
 
 /** Consecutive changes of the state, starting from a state with a known hash. */
@@ -386,7 +386,6 @@ export class ClusterTime {
     this.#stampSeenAtMs = this.#clock.monotonicMs();
   }
 
-  /** Milliseconds by which cluster time is ahead of the wall clock of this member. */
   get aheadMs(): number {
     return this.nowMs() - Math.floor(this.#clock.wallMs());
   }
@@ -441,9 +440,9 @@ export function movedError(home: Home): MasterError {
 }
 
 /**
- * If a Raft leader took over the Kubernetes log with this entry, returns that leader. Later entries
- * must be applied to the snapshot at this position, not to the state that the earlier entries
- * produce.
+ * If this entry of the Kubernetes log is the first entry of a Raft leader, which thereby took over
+ * the cluster, returns that leader. Later entries must be applied to the snapshot at this position,
+ * not to the state that the earlier entries produce.
  */
 export function takeoverLeader(entry: Uint8Array): EpochLeader | undefined {
   const envelope = decodeEnvelope(entry);

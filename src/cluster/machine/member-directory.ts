@@ -179,7 +179,10 @@ export function encodeNote({ set = [], ...note }: MembershipNote): Uint8Array {
   return new TextEncoder().encode(JSON.stringify({ version, ...changes, ...note }));
 }
 
-/** Details of an applied membership entry, or undefined if the Raft core appended it. */
+/**
+ * Returns the note of an applied membership entry, or undefined if the entry has none because the
+ * Raft core appended it.
+ */
 export function noteOfEntry(data: Uint8Array): MembershipNote | undefined {
   const change = decodeMembershipChange(data);
   if (change === undefined || change.context.length === 0) return undefined;
@@ -187,7 +190,10 @@ export function noteOfEntry(data: Uint8Array): MembershipNote | undefined {
   return typeof note === "string" ? undefined : note;
 }
 
-/** Returns an error message if this release cannot apply the entry. */
+/**
+ * Applies the Raft change and the record changes of a membership entry, and moves members that left
+ * the configuration to `removed`. Returns an error message if this release cannot apply the entry.
+ */
 export function applyMembershipEntry(directory: Directory, data: Uint8Array): Directory | string {
   const change = decodeMembershipChange(data);
   if (change === undefined) return "the membership change has an unknown format";
@@ -229,7 +235,10 @@ function asVoter(record: MemberRecord): MemberRecord {
   return changedRecord(record, { memberId, promotes: false, replaces: noMember, spare: false });
 }
 
-/** Only entries that the Raft core appends to leave a joint configuration have no note. */
+/**
+ * An empty `context` (no note) occurs only in the entry with which the Raft core leaves a joint
+ * configuration.
+ */
 function decodeNote(context: MembershipChange["context"]): MembershipNote | string {
   if (context.length === 0) return { origin: "" };
   const value = parseContext(context);
@@ -305,7 +314,6 @@ export function isId(value: unknown): value is MemberId {
   return typeof value === "number" && Number.isSafeInteger(value) && value > noMember;
 }
 
-/** Returns an error message if a stored directory is invalid. */
 export function directoryProblem(directory: Directory): string | undefined {
   const { membership, members, removed } = directory;
   const ids = allMembers(membership);

@@ -43,14 +43,13 @@ export class WatchHub {
     this.#historyBytes += bytesOf(delta);
     this.#trim();
     for (const watcher of [...this.#watchers]) {
-      // A sink may close other watches.
+      // The sink of an earlier watcher in this loop may have closed this watcher.
       if (!this.#watchers.has(watcher) || delta.after.version <= watcher.version) continue;
       watcher.version = delta.after.version;
       watcher.sink.onDelta(delta);
     }
   }
 
-  /** Watchers with an older version receive the new state as a snapshot. */
   replace(state: ClusterState): void {
     this.#state = state;
     this.#history = [];

@@ -14,8 +14,8 @@ import type { ClusterState } from "../../state/model.js";
 import type { MachineState } from "../machine/machine.js";
 
 /**
- * A snapshot is due after `entriesCount` entries or `logBytes` of entries since the last one, but
- * not before these entries are as large as that snapshot.
+ * A snapshot is due once the log has grown by `entriesCount` entries or by `logBytes` since the
+ * last snapshot, but only if the new entries together are at least as large as the last snapshot.
  */
 export interface SnapshotPolicy {
   readonly entriesCount: number;
@@ -56,7 +56,10 @@ export interface MemberOptions {
   readonly diskLowBytes: number;
   readonly zone?: string | undefined;
   readonly release?: string;
-  /** Overrides the newest feature version that this member reports. */
+  /**
+   * Overrides the newest feature version (a number that enables new commands and fields) that this
+   * member reports as supported.
+   */
   readonly featureVersion?: number;
 }
 
@@ -80,14 +83,15 @@ export interface OpenDeps {
    */
   readonly onQuarantine?: () => void;
   /**
-   * Runs if other masters call (invite) this member to form a cluster. The callback must reopen the
-   * member with these peers. If absent, the member stays in its cluster of one.
+   * Called if other masters invite this member to form a cluster with them. The callback must
+   * reopen the member with `founders` as its peers. If absent, the member stays in its cluster of
+   * one.
    */
   readonly onInvited?: (founders: readonly string[]) => void;
   readonly onWriteStage?: (stage: "log" | "commit" | "apply", seconds: number) => void;
   /**
-   * Follows a cluster on the Kubernetes API and takes it over when it moves. If absent, the member
-   * looks for a Raft cluster.
+   * Keeps a copy of a cluster that runs on the Kubernetes API, and takes the cluster over when it
+   * moves to Raft. If absent, the member searches for a Raft cluster.
    */
   readonly takeOver?: (
     self: PeerAddress,
