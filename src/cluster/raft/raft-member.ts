@@ -184,7 +184,7 @@ export class RaftMember implements ClusterMember {
     }
   }
 
-  /** Opens the Raft port. A member with damaged data must not communicate, so it opens none. */
+  /** A member with damaged data must not communicate, so it opens no Raft port. */
   async listen(): Promise<void> {
     if (this.#openedDir.suspicion !== undefined) return;
     if (this.#identity.revives === undefined) {
@@ -217,7 +217,7 @@ export class RaftMember implements ClusterMember {
   async #heal(suspicion: Suspicion): Promise<void> {
     this.#openedDir = { ...this.#openedDir, suspicion };
     await this.#transport.close();
-    // A pending write would otherwise go to a file that was moved.
+    // Waits for pending writes of the start counter (`ledger`), because healing moves that file.
     await this.#openedDir.ledger?.close();
     this.#formation = undefined;
     this.#waitsBecause = distrustText(suspicion);
@@ -334,7 +334,10 @@ export class RaftMember implements ClusterMember {
     return this.#isRemoved ? removedText : this.#waitsBecause;
   }
 
-  /** Undefined until Raft runs, as are the results of {@link standing} and {@link status}. */
+  /**
+   * This getter, {@link standing} and {@link status} return undefined until the log and the state
+   * are open.
+   */
   get running(): Pick<RunningMember, "replica" | "machine"> | undefined {
     return this.#running;
   }
@@ -487,7 +490,7 @@ export class RaftMember implements ClusterMember {
         ...{ ...this.#deps, takeOver, onWait: this.#onWait, signal: this.#stopped.signal },
         open: async (formation) => {
           const running = await this.#open(formation, true);
-          // From now on, watchers follow this member's local copy of the Kubernetes-mode cluster.
+          // From now on, watchers follow the state that this member copies from the Kubernetes API.
           this.#hub.replace(running.machine.state.cluster);
           return running;
         },
@@ -536,8 +539,8 @@ export class RaftMember implements ClusterMember {
   }
 
   /**
-   * True if this member would leave its empty cluster of one (`leavesIfInvited`) when other founders
-   * invite it (`onInvited`).
+   * True if this member has no configured peers and is alone in an empty cluster, which it would
+   * leave if other masters invited it to found a cluster with them.
    */
   get #canLeaveOwnCluster(): boolean {
     const state = this.#running?.machine.state;

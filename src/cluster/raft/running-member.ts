@@ -72,8 +72,8 @@ export interface RunningParts {
   readonly controlPlane: RaftControlPlane;
   readonly bootCount: number;
   /**
-   * True while this member copies a cluster that it will take over (takeover.ts). Its data
-   * directory has no cluster record yet.
+   * True while this member copies a cluster from the Kubernetes API, to take it over (takeover.ts).
+   * Its data directory has no cluster record yet.
    */
   readonly isCopy: boolean;
   readonly onLeaderChange: () => void;
@@ -143,7 +143,7 @@ export async function closeFiles({ persistence, wal, stores }: RunningMember): P
   for (const one of [persistence, wal, stores]) await one.close();
 }
 
-/** Opens all files and creates the parts, but starts nothing. On failure, closes the open files. */
+/** Opens all files and creates the parts, but starts nothing. */
 export async function openMember(
   formation: FormationRecord,
   parts: RunningParts,
@@ -385,6 +385,7 @@ function memberEvents(
   };
 }
 
+/** If this member leads, transfers leadership and waits up to `waitMs` for the new leader. */
 export async function handOver(
   { replica, leaderAdmin }: Pick<RunningMember, "replica" | "leaderAdmin">,
   { controlPlane, clock }: { readonly controlPlane: ControlPlane; readonly clock: Clock },

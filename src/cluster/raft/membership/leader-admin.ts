@@ -183,7 +183,7 @@ export class LeaderAdmin {
     this.#isBusy = true;
     try {
       const plan = await this.#plan(request);
-      // Leadership may have changed during a probe.
+      // Leadership may have changed while `#plan` waited for a probe of the member's address.
       this.#requireLeadership();
       return await this.#runPlan(plan, budget);
     } finally {
@@ -215,7 +215,8 @@ export class LeaderAdmin {
         const view = this.#planView(request.origin);
         const plan = planRejoin(view, newcomer, request, isOldRunning);
         if (plan.kind !== "change" || request.reason !== emptyDiskReason) return plan;
-        // A master with an empty disk must wait until its previous identity counts as lost.
+        // A master with an empty disk may replace its previous identity (its old member ID) only
+        // once that identity has been absent long enough to count as lost.
         const { awayChecks = 0 } = this.#watch.members.get(request.memberId) ?? {};
         const absence = { awayChecks, lostAfterChecks: this.#lostAfterChecks() };
         const message = emptyDiskProblem(view, request, absence);
@@ -342,8 +343,8 @@ export class LeaderAdmin {
 
   /**
    * Selects the next leader: the reachable voter with the longest log. A voter with a nearly full
-   * disk would transfer leadership again, so it is selected only if every member with enough space
-   * lags too far.
+   * disk would transfer leadership again, so it is selected only if no reachable voter has both
+   * enough space and a small lag.
    */
   successor(): MemberId | undefined {
     const { replica, disks } = this.#deps;
@@ -361,7 +362,6 @@ export class LeaderAdmin {
     return candidates[0]?.member;
   }
 
-  /** Promotes learners that have caught up, and replaces lost members. */
   #changeAutomatically(): void {
     const { replica, clock, logger } = this.#deps;
     if (!replica.leader().isSelf) {
@@ -395,7 +395,6 @@ export class LeaderAdmin {
       });
   }
 
-  /** Promoting a new learner that has caught up takes priority over other automatic changes. */
   #nextPlan(input: ReplacementInput): Plan | undefined {
     const { members } = this.#deps.replica.directory;
     const joined = members.find(({ memberId }) => {
@@ -441,7 +440,7 @@ export class LeaderAdmin {
 
   /**
    * Number of checks (one per `memberCheckIntervalMs`) after which an absent member counts as lost.
-   * 0 turns replacement off.
+   * Returns 0 if the automatic replacement of lost members is turned off.
    */
   #lostAfterChecks(): number {
     const { replica, electionTimeoutMs } = this.#deps;
@@ -504,8 +503,8 @@ export class LeaderAdmin {
   }
 
   /**
-   * Returns the number of entries that a member lacks, using its `reported` last position while
-   * this leader does not know its match index.
+   * Returns the number of entries that a member lacks. Until the leader knows the member's match
+   * index, it uses the last log position that the member has `reported`.
    */
   #lagOf(progress: ProgressView | undefined, reported = { lastLogIndex: 0 }): number {
     const { lastLogIndex } = this.#deps.replica.view();

@@ -51,6 +51,10 @@ export interface MemberFinderDeps {
  */
 export class MemberFinder {
   readonly #deps: MemberFinderDeps;
+  /**
+   * Members that responded at each address, which is skipped while they remain members and all
+   * members are connected.
+   */
   readonly #respondersAt = new Map<string, readonly MemberId[]>();
   #timer: TimerHandle | undefined;
   #isClosed = false;
@@ -97,7 +101,8 @@ export class MemberFinder {
       ({ answer }) => answer.formation?.clusterUuid === clusterUuid,
     );
     for (const one of ofThisCluster) this.#onMember(one);
-    // The address must be probed again if its name also resolves to a host outside this cluster.
+    // Later searches may skip this address only if all hosts that responded under its name belong
+    // to this cluster.
     if (ofThisCluster.length === 0 || ofThisCluster.length < found.length) return;
     this.#respondersAt.set(
       searched,
@@ -133,8 +138,8 @@ interface AddressUpdaterDeps {
 export class AddressUpdater {
   readonly #deps: AddressUpdaterDeps;
   /**
-   * Last result of `#mismatchOf` that required no update, so that the same mismatch is not probed
-   * again.
+   * For each member, the last address mismatch (`#mismatchOf`) for which the probes found no
+   * address to record, so that the same mismatch is not probed again.
    */
   readonly #harmless = new Map<MemberId, string>();
   #timer: TimerHandle | undefined;
@@ -191,6 +196,10 @@ export class AddressUpdater {
     return isSame ? undefined : `${address} ${reached} ${reported}`;
   }
 
+  /**
+   * Returns the first entry of `peers` at which the member responds, else the address that the
+   * member reports if it responds there, or undefined to keep the recorded address.
+   */
   async #newAddressOf({ memberId, address }: MemberRecord): Promise<string | undefined> {
     const { peers, transport } = this.#deps;
     const reported = transport.factsOf(memberId)?.peerAddress ?? "";
@@ -202,7 +211,8 @@ export class AddressUpdater {
       if (isRecordedAsLoopback && isLoopback(peer)) continue;
       if (await this.#isMemberAt(peer, memberId)) return peer;
     }
-    // Keep an unresolved name instead of recording an IP address: DNS may be down only briefly.
+    // If the recorded host name does not resolve, it is kept instead of being replaced by an IP
+    // address: DNS may be down only briefly.
     if (isAtRecordedAddress === undefined || reported === "") return undefined;
     return (await this.#isMemberAt(reported, memberId)) ? reported : undefined;
   }

@@ -92,7 +92,7 @@ export class RaftMemberAdmin implements MemberAdmin {
     budget: Budget,
     deadlineMs: number,
   ): Promise<Accepted> {
-    /** First leader that may have executed the operation, or {@link noMember}. */
+    /** Leader that received the first attempt with an unknown outcome, or {@link noMember}. */
     let firstLeader: MemberId = noMember;
     let lastError = "";
     const before = new Set(this.known()?.members.map(({ memberId }) => memberId));
@@ -111,8 +111,8 @@ export class RaftMemberAdmin implements MemberAdmin {
       if (answer === "expired") break;
       if (answer.accepted) return answer;
       if (!isUnknown && !transientCodes.has(answer.code)) {
-        // An earlier attempt may have succeeded after the last check, and may be the cause of this
-        // error.
+        // An earlier attempt may have taken effect since `findEarlierResult` last ran, and may be
+        // the cause of this error.
         const done = await findEarlierResult();
         if (done !== undefined) return done;
         throw new MasterError(answer.code as ErrorCode, answer.message);

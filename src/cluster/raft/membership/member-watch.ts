@@ -93,8 +93,8 @@ function nextCounts(
 ): Counts {
   const { isAway, keepsUp, isJoining } = now;
   const { steadyChecks, interruptionsCount, joiningChecks } = before;
-  // `awayChecks` falls by one at each check while the member keeps up. Without the cap, it would
-  // take as long to reach 0 as the member was absent.
+  // `awayChecks` falls by one at each check while the member keeps up. It is first capped at
+  // `lostAfterChecks`, or it would take as long to reach 0 as the member was absent.
   const awayChecks = keepsUp ? Math.min(before.awayChecks, lostAfterChecks) : before.awayChecks;
   const change = isAway ? 1 : keepsUp ? -1 : 0;
   return {

@@ -1,6 +1,7 @@
 /**
  * Pure functions that validate a membership operation and turn it into a Raft configuration change.
- * leader-admin.ts runs the resulting {@link Plan}.
+ * leader-admin.ts runs the resulting {@link Plan}. Other functions tell whether an operation has
+ * taken effect (`isGoalReached`), and whether a removed member may shut down (`canStop`).
  *
  * The directory is the replicated list of member records. A new member (newcomer) always starts as
  * a learner, and its record says what follows: with `promotes` it becomes a voter once it has
@@ -33,7 +34,7 @@ export type Plan =
   | {
       readonly kind: "change";
       readonly change: MembershipChange;
-      /** The member that is added or changed. */
+      /** The member that is added, changed or removed. */
       readonly memberId: MemberId;
       /** Description for people, for example "removing m3". */
       readonly what: string;
@@ -121,10 +122,10 @@ export function planReplace(
 }
 
 /**
- * Replaces a member's previous identity after its disk was found damaged. Both identities must have
- * the same address; otherwise, an operator must replace the member. If the addresses differ and the
- * previous identity still runs (`isOldRunning`), the error says that the requester runs on a copy
- * of its data directory.
+ * Replaces a member's previous identity (its old member ID) after its disk was found damaged or
+ * empty. Both identities must have the same address; otherwise, an operator must replace the
+ * member. If the addresses differ and the previous identity still runs (`isOldRunning`), the error
+ * says that the requester runs on a copy of the previous identity's data directory.
  */
 export function planRejoin(
   view: PlanView,
@@ -319,6 +320,7 @@ function majorityProblem(
 }
 
 export interface StateBefore {
+  /** Leader that received the operation. */
   readonly firstLeader: MemberId;
   /** IDs of the members before the operation. */
   readonly before: ReadonlySet<MemberId>;
@@ -531,9 +533,10 @@ function removedNewcomer(memberId: MemberId, address: string): Extract<Plan, { k
 
 /**
  * Returns true if this removed member can stop. `refusers` are the members that have rejected its
- * connection; they have durably recorded the removal. If the other voters could form a quorum
- * without knowing of the removal, they may need this member's vote to elect a leader. A refuser
- * that is not in the directory has joined after the removal.
+ * connection; they have durably recorded the removal. While the remaining voters that are not
+ * refusers could form a quorum, this member must keep running: they may not know of the removal,
+ * and may need its vote to elect a leader. A refuser that is not in this member's directory has
+ * joined after the removal, so one such refuser is enough to stop.
  */
 export function canStop(
   { directory, selfId }: Pick<PlanView, "directory" | "selfId">,

@@ -6,8 +6,8 @@
  * Rules 1 to 3 can prevent every change. Of rules 4 to 8, the first that applies decides:
  *
  * 1. No change while another membership change runs, or before the feature `spares` is active. A
- *    new learner that waits for its promotion (`isJoining`) also blocks changes, but only for
- *    `lostAfterChecks` if it does not keep up.
+ *    new learner that waits for its promotion (`isJoining`) also blocks changes. If that learner
+ *    does not keep up with the log, it blocks them only for about `lostAfterChecks` checks.
  * 2. No change during a rolling upgrade, because the masters then stop one after the other.
  * 3. No change unless a majority of the voters keeps up with the log, both before and after the
  *    change.
@@ -98,7 +98,7 @@ export function nextChange(input: ReplacementInput): Decision {
   return { kind: "none", ...explainAwayVoter(input, members) };
 }
 
-/** Members that can take a vote, the best one first. */
+/** Spares that can become voters now, the one with the longest log first. */
 function steadySpares({ lostAfterChecks }: ReplacementInput, members: readonly Member[]): Member[] {
   return members
     .filter(
@@ -205,8 +205,8 @@ function shrink(input: ReplacementInput, members: readonly Member[]): Change | u
 }
 
 /**
- * Rule 6. The lost member may be a joining one: after `cluster revive` or a restore from a backup,
- * all former voters are joining.
+ * Rule 6. The lost learner need not be a spare: after `cluster revive` or a restore from a backup,
+ * the former voters are learners that wait for their promotion.
  */
 function passOn(input: ReplacementInput, members: readonly Member[]): Change | undefined {
   const lost = lostOf(input, members).find(
@@ -234,7 +234,10 @@ function grow(input: ReplacementInput, members: readonly Member[]): Change | und
   return undefined;
 }
 
-/** Number of voters that the operator has configured, as far as it is known. */
+/**
+ * Number of voters that the operator has configured: the current voters, plus the learners that
+ * will become voters (`promotes`) without replacing a member.
+ */
 function intendedVotersCount({ members, membership }: Directory): number {
   const later = members.filter(
     ({ memberId, promotes, replaces }) =>

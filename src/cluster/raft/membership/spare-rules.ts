@@ -1,9 +1,10 @@
 /**
- * Plans the membership changes that involve spares (standby learners). replacement.ts decides when
- * the leader proposes them. The leader checks the members once a second, and a member is lost once
- * it has been absent for `lostAfterChecks` checks (0: never). A "suspended vote" belongs to a
- * former voter that is now a spare with `promotes`: that member becomes a voter again when it is
- * back and has caught up.
+ * Plans the membership changes that involve spares (standby learners) or record the zones of
+ * members, and decides when a master with an empty disk may replace a lost member. replacement.ts
+ * decides when the leader proposes the changes of spares. The leader checks the members once a
+ * second, and a member is lost once it has been absent for `lostAfterChecks` checks (0: never). A
+ * "suspended vote" belongs to a former voter that is now a spare with `promotes`: that member
+ * becomes a voter again when it is back and has caught up.
  */
 import { assert } from "../../../base/assert.js";
 import { counted } from "../../../base/counted.js";
@@ -78,6 +79,10 @@ export function planReturn(view: PlanView, returned: readonly MemberRecord[]): C
   return planOf(view, { what, steps, set: [], subject: returned[0] });
 }
 
+/**
+ * Records each zone that a member reports (`zoneOf`: empty for none, undefined if not known) and
+ * that differs from the recorded one.
+ */
 export function planZones(
   view: PlanView,
   zoneOf: (memberId: MemberId) => string | undefined,

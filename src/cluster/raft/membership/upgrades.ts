@@ -1,8 +1,9 @@
 /**
  * Activates new feature versions, which enable new kinds of log entries. When members connect, each
- * reports the newest version that it supports (`knows`, read with `factsOf`). The leader checks all
- * members before it appends the command `cluster.upgrade`, because a member that does not support
- * an entry must stop.
+ * reports the newest version that it supports, which `transport.factsOf` returns and the field
+ * `knows` holds. The leader checks all members before it appends the command `cluster.upgrade`,
+ * because a member that does not support an entry must stop. {@link RaftUpgradeAdmin} proposes that
+ * command for an operator.
  */
 import { MasterError, type ErrorCode } from "../../../base/errors.js";
 import type { Logger } from "../../../base/log.js";

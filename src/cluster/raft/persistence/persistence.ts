@@ -120,7 +120,10 @@ export class Persistence {
       });
   }
 
-  /** Called when the leader's snapshot has replaced the state, before the log has recorded that. */
+  /**
+   * Called when the leader's snapshot has replaced the state, before the log has recorded that
+   * snapshot.
+   */
   onInstalled(state: MachineState): void {
     this.#entriesSince = 0;
     this.#bytesSince = 0;
@@ -147,9 +150,7 @@ export class Persistence {
       });
   }
 
-  /**
-   * Waits for a running snapshot and writes the remaining changes. No snapshot starts afterwards.
-   */
+  /** No snapshot starts once this has resolved. */
   async close(): Promise<void> {
     await this.#snapshotJob;
     this.#nextTryMs = Number.POSITIVE_INFINITY;
@@ -170,7 +171,8 @@ export class Persistence {
     assert(isForward, "a snapshot is newer than the last one, or replaces it");
     const started = clock.monotonicMs();
     const bytes = await this.#write(state);
-    // The disk was full, or a snapshot of the leader has replaced the state and the log.
+    // Gives up if the disk was full, or if a snapshot from the leader has replaced the state and
+    // the log during the write.
     if (bytes === undefined || this.#lastSnapshot !== previous) return;
     this.#lastSnapshot = { logIndex, bytes };
     const elapsedMs = Math.round(clock.monotonicMs() - started);
@@ -324,7 +326,7 @@ export class StoreWriter {
     this.#takeChanges();
   }
 
-  /** Rewrites the whole store with `replace`. No batch is written before it has finished. */
+  /** No batch is written until `replace` has finished rewriting the store. */
   async replaceAll(replace: () => Promise<void>): Promise<void> {
     if (this.#closed) return;
     this.suspend();

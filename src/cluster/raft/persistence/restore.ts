@@ -43,7 +43,7 @@ import { readingYoungMegabytesMax } from "../../limits.js";
 export interface SavedStates {
   /** State of the state store, if it is intact. */
   readonly stored: MachineState | undefined;
-  /** Newest valid snapshot, with its decoded state only if the state store is older. */
+  /** Newest valid snapshot, with its decoded state only if the state store is older or unusable. */
   readonly snapshot: (SavedSnapshot & Partial<RestoredSnapshot>) | undefined;
   /**
    * Reasons why the state store or snapshots could not be used, for the error message if no state
@@ -80,9 +80,7 @@ export class Stores {
     return this.#newest;
   }
 
-  /**
-   * Reads the state store and the newest valid snapshot. Damaged files are skipped with a warning.
-   */
+  /** Damaged files are skipped with a warning. */
   async load(): Promise<SavedStates> {
     const problems: string[] = [];
     const stored = await this.#loadStore(problems);
@@ -102,8 +100,8 @@ export class Stores {
   }
 
   /**
-   * Rewrites the store unless `state` was loaded from it (`stored`), because later writes contain
-   * only changes to `state`.
+   * Writes all of `state` to the store, unless it is `stored`, the state that was loaded from
+   * there. Later writes contain only changes, so the store must start from `state`.
    */
   async align(
     state: MachineState,

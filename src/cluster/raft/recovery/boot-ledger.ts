@@ -7,9 +7,9 @@
  * remembered start, may have lost votes and acknowledged entries. It is always rejected, because it
  * must not use its ID again.
  *
- * A delayed connection from an earlier process of a peer is rejected too, but that does not affect
- * the peer's current process. Peers that do not count their starts send the count 0, and are
- * accepted.
+ * A delayed connection from an earlier process of a peer has a lower count and is rejected too, but
+ * that does not affect the peer's current process. Peers that do not count their starts send the
+ * count 0, and are accepted.
  */
 import { assert } from "../../../base/assert.js";
 import { exitCode, FatalError } from "../../../base/errors.js";

@@ -1,7 +1,8 @@
 /**
  * Reads and writes the cluster record (`FormationRecord`): the UUID and the initial members of the
  * cluster that a data directory belongs to. A starting member checks its configuration against this
- * record and against the applied list of members (`Directory`).
+ * record and against the applied list of members (`Directory`). The file also builds the errors
+ * that end a removed or outdated member.
  */
 import { exitCode, FatalError } from "../../../base/errors.js";
 import { areSameAddresses } from "../../../base/host-port.js";
@@ -67,12 +68,13 @@ export function compareWithDirectory(
       "the configured node ID differs from the one in the data directory",
     );
   }
-  // This member may not have applied its own addition yet, and may replace a member with the same
-  // node ID.
+  // Node IDs are not compared until this member has applied its own addition, because it may be
+  // replacing a member with the same node ID.
   if (recordOf(directory, memberId) === undefined) return;
   const { members, membership } = directory;
   const { voters, learners, learnersNext } = membership;
-  // A member that is being replaced is listed until the joint configuration ends.
+  // Only members that stay count: a replaced member is still listed in `members` until the joint
+  // configuration ends.
   const staying = [...voters, ...learners, ...learnersNext];
   const namesake = members.find(
     (other) =>

@@ -2,7 +2,8 @@
  * Decides if a member may use its data directory, at the start and while it runs. Data is damaged
  * if the log may have lost acknowledged entries or votes, or if the directory is an old copy. A
  * member with damaged data must not communicate under its ID; it returns with a new identity
- * (healing.ts). Without peers, such a member cannot recover, so the start fails.
+ * (healing.ts). Without peers, such a member cannot recover, so the start fails. The start also
+ * fails if the directory is a copy whose original still runs ({@link refuseCopy}).
  */
 import {
   finishIdentityReplacement,
@@ -179,7 +180,8 @@ function otherAddresses(options: MemberOptions, identity: Identity, disk: Disk):
   if (formation === undefined && identity.replaces === undefined) return [];
   const known = formation?.hints ?? formation?.members.map((member) => member.address) ?? [];
   const all = new Set([...known, ...(identity.replaces?.addresses ?? []), ...options.peers]);
-  // Others may know this member by another address than the configured one.
+  // This member's own address in the cluster record must be excluded too, and may differ from
+  // `peerAddress`.
   const own = formation?.members.find(({ memberId }) => memberId === identity.memberId);
   const { peers, peerAddress } = options;
   all.delete(peerAddress);
@@ -292,7 +294,7 @@ export class Quarantine {
     return this.#suspicion;
   }
 
-  /** Only the first call has an effect. `member` is undefined until Raft runs. */
+  /** `member` is undefined until Raft runs. */
   begin(suspicion: Suspicion, member: QuarantinedMember | undefined): void {
     if (this.#suspicion !== undefined) return;
     this.#suspicion = suspicion;

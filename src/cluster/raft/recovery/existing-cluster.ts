@@ -106,7 +106,10 @@ export async function announceCluster<T>(
   }
 }
 
-/** Ignores a cluster of one, because its member may leave it to join others. */
+/**
+ * Returns undefined for a cluster of one, because its only member may abandon that cluster to join
+ * other masters.
+ */
 function clusterToAnnounce(
   { identity: { replaces }, options }: StartingMember,
   disk: Disk,

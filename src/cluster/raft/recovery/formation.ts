@@ -8,8 +8,8 @@
  *
  * If the cluster does not include this member, the start fails, because the member may have lost
  * its disk. The member waits to be added instead if --join is set, or if that cluster never had a
- * second member. A peer that is alone in an empty cluster (`leavesIfInvited`) counts as having no cluster,
- * and is invited to found the new one (single-member-cluster.ts).
+ * second member. A peer that is alone in an empty cluster reports `leavesIfInvited`, counts as
+ * having no cluster, and is invited to found the new one (single-member-cluster.ts).
  */
 import { pause } from "../../../host/pause.js";
 import { assertDefined } from "../../../base/assert.js";
@@ -52,7 +52,10 @@ export type FormationStep =
       readonly invites?: readonly string[];
       /** True to wait until the cluster adds this member. */
       readonly joins?: boolean;
-      /** Member that this one must request to replace: its previous identity or a placeholder. */
+      /**
+       * Member that this one must request to replace: its previous identity, or the placeholder
+       * that a restored backup lists for it.
+       */
       readonly memberToReplace?: PreviousIdentity;
       /**
        * Existing cluster to which this member requests admission if it is a spare (standby
@@ -90,8 +93,9 @@ interface PeerVerdict {
 }
 
 /**
- * Evaluates one round of probes. `existing` are the responses from the members of a cluster that
- * has probed this member. They count only if no configured peer has a cluster.
+ * `probed` are the responses of the configured peers, and `existing` are those from the members of
+ * a cluster that has probed this member. `existing` counts only if no configured peer has a
+ * cluster.
  */
 export function decideFormation(
   probed: readonly ProbedAddress[],
@@ -290,9 +294,9 @@ function findPreviousIdentity(
 }
 
 /**
- * False while the responding member is starting, and until it has applied the list of members after
- * it joined. Until then, it lists no members or only the founders, and may not know of a
- * placeholder for this member.
+ * True once the responding member runs Raft and has applied a list of members that includes itself.
+ * Before that, it lists no members or only the founders, and may not know of a placeholder for this
+ * member.
  */
 function knowsMembers({ memberId, members }: ProbeAnswer): boolean {
   return members.some((one) => one.memberId === memberId);
@@ -360,7 +364,7 @@ function decideFounding(probed: readonly ProbedAddress[], self: FormingMember): 
   const alone = probed.filter(({ answer }) => answer?.leavesIfInvited === true);
   if (alone.length > 0) return inviteLoneMembers(alone);
   members.sort((a, b) => compareNumbers(a.memberId, b.memberId));
-  // Members that wait to be added do not found a cluster.
+  // The member with the lowest ID creates the cluster, not counting members that wait to be added.
   const waiting = probed.flatMap(({ answer }) => (answer?.joining === true ? answer.memberId : []));
   const founder = members.find(({ memberId }) => !waiting.includes(memberId));
   if (founder?.memberId !== self.memberId) {
@@ -524,7 +528,8 @@ export function waitsToBeAdded({ join }: MemberOptions, { replaces }: Identity):
 
 /**
  * Finds the cluster of a member and records it. Without peers, the member founds one alone, unless
- * an existing cluster probes it. A member with a new identity requests to replace its previous one.
+ * an existing cluster probes it. A member with a new identity (a new member ID after damage to its
+ * data) requests to replace its previous one.
  *
  * @throws the errors of {@link awaitFormation}.
  */
@@ -592,7 +597,7 @@ export async function findCluster(
   }
 }
 
-/** Returns undefined if no cluster probes this member within the founding delay. */
+/** Returns undefined if no cluster probes this member within `foundingDelayMs`. */
 async function awaitExistingCluster(
   { memberId }: Identity,
   { existing, clock, signal, onWait }: FindingDeps,

@@ -43,7 +43,8 @@ export function decideHealing(probed: readonly ProbedAddress[], old: DependentMe
     answering.push(address);
     if (answer.leaderEpoch === 0) continue;
     if (answer.removed.includes(old.memberId)) return { kind: "removed", leader: address };
-    // A new leader may not have applied all membership changes yet.
+    // Skips a leader that does not list this member: a new leader may not have applied all
+    // membership changes yet.
     if (!answer.members.some(({ memberId }) => memberId === old.memberId)) continue;
     const support = supportOf(answer, probed, old);
     if (support.missingCount > 0) {
@@ -139,8 +140,9 @@ export async function requestRejoin(self: RejoiningMember, deps: HealingDeps): P
 }
 
 /**
- * Returns the recorded address of the previous identity, unless another member responds there. That
- * address is preferred because it may be a host name, while this member knows only its IP address.
+ * Returns the recorded address of the previous identity, unless another member responds there. The
+ * recorded address is preferred to this member's `peerAddress` because it may be a host name, while
+ * this member knows only its IP address.
  */
 function ownAddress(
   self: RejoiningMember,

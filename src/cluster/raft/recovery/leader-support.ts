@@ -26,13 +26,12 @@ export interface DependentMember {
 export interface LeaderSupport {
   /** Nonces (random process IDs) of the voters that responded with intact data, ascending. */
   readonly processes: readonly number[];
-  /** Number of voters that are missing for a majority. */
   readonly missingCount: number;
 }
 
 /**
  * Counts the voters that have responded with intact data. While the voters change, the leader lists
- * the old and the new ones, and a majority of all is required.
+ * the old and the new ones, and a majority of that combined list is required.
  */
 export function supportOf(
   leader: Pick<ProbeAnswer, "members">,

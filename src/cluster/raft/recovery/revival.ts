@@ -6,7 +6,7 @@
  * much higher terms, log positions and versions than any member can know. First it compares the
  * state with the shard copies on the data nodes, which may know newer primaries. The other members
  * receive the state as a snapshot and become voters again. If the cluster turns out to have a
- * leader, this member rejoins it instead.
+ * leader, this member rejoins it instead. A restore from a backup takes the same path.
  */
 import { join } from "node:path";
 
@@ -94,7 +94,10 @@ export type RevivalStep =
   | { readonly kind: "rejoin"; readonly leader: string }
   | { readonly kind: "wait"; readonly why: string };
 
-/** Evaluates one round of probes, ignoring this member's own response. */
+/**
+ * Allows the restart (`begin`) if no other member leads or restarts the cluster, and the members
+ * that respond are not a quorum (for a backup: if no member responds).
+ */
 export function decideRevival(
   probed: readonly ProbedAddress[],
   former: RestartSource,
@@ -202,7 +205,10 @@ async function restartCluster(
  */
 type Unhashed = Omit<MachineState, "hash">;
 
-/** Marks the state as stored in Raft, because a backup may come from the Kubernetes API. */
+/**
+ * Records Raft as the backend (`home`) of the state, because a backup may come from a cluster that
+ * stored its state in the Kubernetes API.
+ */
 function storedInRaft(state: Unhashed): Unhashed {
   return {
     ...state,
@@ -282,7 +288,8 @@ async function awaitRestartAllowed(
     const step = decideRevival(probed, former, memberId);
     const nowMs = clock.monotonicMs();
     if (step.kind === "rejoin") return false;
-    // A backup that was restored as a test copy has no other members.
+    // The restart begins without waiting if the source is a backup that lists no other masters and
+    // no data nodes, such as a test copy.
     const hasOthers = former.isBackup !== true || addresses.size > 0 || former.hasNodes === true;
     const hasWaited = !hasOthers || nowMs - unblockedSinceMs >= revivalPatienceMs;
     if (step.kind === "begin" && hasWaited) return true;
@@ -325,14 +332,17 @@ async function writeRevived(
 export interface RestartState {
   readonly state: MachineState;
   readonly termMax: number;
-  /** Last of the intact log entries that the state does not include; see storage/wal/salvage.ts. */
+  /**
+   * Last of the intact log entries that `state` omits, because they cannot be proven to continue
+   * the log (storage/wal/salvage.ts).
+   */
   readonly leftOut: LogMarker | undefined;
 }
 
 /**
  * Reads the newest state of a data directory: from the state store or a snapshot, plus the later
  * log entries. `quidditch-admin` shows this state before the administrator confirms, and the next
- * start uses it, so both read it here.
+ * start restarts the cluster from it, so both call this function.
  *
  * @throws FatalError 79 if there is no state, or only an empty one.
  */

@@ -40,8 +40,8 @@ export interface SelfCheckDeps {
 type MemberDisk = Pick<StateReport, "diskLow" | "diskCritical">;
 
 /**
- * Checks this member once per second: updates the disk status, reports log positions and the state
- * hash to the peers, and compares their hashes.
+ * Once per second, updates the disk status and sends log positions and the state hash to the peers,
+ * which compare that hash with their own.
  */
 export class SelfCheck {
   readonly #deps: SelfCheckDeps;
@@ -52,7 +52,7 @@ export class SelfCheck {
   #timer: TimerHandle | undefined;
   /** Log position, selected by the leader, at which all members report their hash. */
   #reportedPosition = 0;
-  /** Members with a different state at the last comparison. */
+  /** Members whose state hash differed from this member's at their last comparison. */
   readonly #differing = new Set<MemberId>();
   /** Members in `#differing` whose state hash also differs from that of most voters. */
   readonly #outvoted = new Set<MemberId>();
@@ -127,7 +127,8 @@ export class SelfCheck {
       .filter(({ member }) => member !== memberId)
       .map(({ member, match }) => {
         const entriesCount = Math.max(0, lastLogIndex - match);
-        // The lag in seconds is the age of the newest sample whose entries the member has.
+        // Each check samples the end of the leader's log, and the lag in seconds is the age of the
+        // newest sample that the member has reached.
         const caughtUp = this.#lagSamples.findLast((sample) => sample.lastLogIndex <= match);
         const sinceMs = caughtUp?.atMs ?? this.#lagSamples[0]?.atMs ?? nowMs;
         const seconds = entriesCount === 0 ? 0 : (nowMs - sinceMs) / 1000;
@@ -321,7 +322,10 @@ export class StateHashes {
     this.#self = self;
   }
 
-  /** Positions that a snapshot has skipped are never compared. */
+  /**
+   * Remembers the hash at `logIndex`, and drops the oldest hashes while they are too old or keep
+   * too many changed records in memory. Positions that a snapshot has skipped are never compared.
+   */
   onApplied(logIndex: number, source: HashSource): void {
     assert(logIndex >= this.#last.logIndex, "the applied log position never decreases");
     const at = new OwnHash(logIndex, source);
@@ -335,7 +339,6 @@ export class StateHashes {
     }
   }
 
-  /** Drops the hashes of all positions before `logIndex`, but always keeps the newest hash. */
   forgetBefore(logIndex: number): void {
     for (const known of this.#own.values()) {
       if (known.logIndex >= logIndex || known === this.#last) return;

@@ -24,15 +24,15 @@ import { decideFormation, type FormingMember } from "./formation.js";
 import { probeAll } from "./probe-peers.js";
 
 /**
- * True if this member is alone in its cluster, and nothing was stored except the cluster's name.
- * Each change increases the version of the state, and naming the cluster is the first change.
+ * True if this member is alone in its cluster, and nothing was stored except the cluster's UUID.
+ * Each change increases the version of the state, and setting the UUID is the first change.
  */
 export function holdsNothing({ cluster, directory }: MachineState, selfId: MemberId): boolean {
   const { version, clusterUuid } = cluster;
   const { members, removed } = directory;
-  const isOnlyNamed = version === 0 || (version === 1 && clusterUuid !== "");
+  const hasOnlyUuid = version === 0 || (version === 1 && clusterUuid !== "");
   const isAlone = members.length === 1 && members[0]?.memberId === selfId && removed.length === 0;
-  return isOnlyNamed && isAlone;
+  return hasOnlyUuid && isAlone;
 }
 
 /**
@@ -96,6 +96,8 @@ export class FounderInvitations {
     const { probe, logger, leavesIfInvited, follow } = this.#deps;
     const probed = await probeAll(founders, { transport: { probe } });
     const step = decideFormation(probed, { ...self, peers: founders, joining: false });
+    // `invites` is set if the founders agree, and wait only for members like this one to leave
+    // their empty clusters.
     if (step.kind === "wait" && step.invites !== undefined && leavesIfInvited()) {
       follow(founders);
       return;

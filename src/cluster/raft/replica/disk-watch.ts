@@ -29,8 +29,8 @@ export interface DiskWatchDeps {
   readonly view: () => RaftView;
   readonly handOver: (to: MemberId) => void;
   /**
-   * Called when this member starts to drop log entries, so that its watchers reconnect to another
-   * member.
+   * Called when this member starts to drop the log entries that the leader sends, so that clients
+   * that watch its state reconnect to another member.
    */
   readonly onFallingBehind: () => void;
 }
@@ -46,9 +46,10 @@ const advice = "'quidditch-admin status' shows where to free disk space";
 /**
  * Protects the cluster from full disks. A leader with a nearly full disk transfers its leadership
  * to a member with enough space. If there is none, or if the members with enough space are not a
- * quorum, it rejects writes. A follower with a nearly full disk drops log entries while the others
- * have a quorum without it. Votes, heartbeats and reads continue. Nothing is deleted: space becomes
- * free when a snapshot allows the log to be shortened, or when an administrator frees it.
+ * quorum, the leader rejects writes. A follower with a nearly full disk drops incoming log entries
+ * while the others have a quorum without it. Votes, heartbeats and reads continue. Nothing is
+ * deleted: space becomes free when a snapshot allows the log to be shortened, or when an
+ * administrator frees it.
  */
 export class DiskWatch {
   readonly #deps: DiskWatchDeps;
@@ -81,8 +82,9 @@ export class DiskWatch {
   }
 
   /**
-   * Reason why this member rejects writes, or undefined. As the leader, it could not commit them.
-   * As a follower, it would not receive the entry, and never know the result.
+   * Reason why this member rejects writes, or undefined. A leader rejects them if it lacks the disk
+   * space to commit them, on its own disk or in a quorum. A follower rejects them while it drops
+   * log entries, because it would never learn their results.
    */
   get refusal(): string | undefined {
     return this.#refusal;
@@ -118,7 +120,8 @@ export class DiskWatch {
     const view = this.#deps.view();
     if (view.role === "leader") this.#isDropping = false;
     if (view.role === "leader" && hasQuorumWithSpace(this.#disksOf(view))) {
-      // Writes were rejected only because this member dropped log entries as a follower.
+      // If this member rejected writes because it dropped log entries as a follower, that reason
+      // has ended.
       this.#refusal = undefined;
       return;
     }
@@ -279,8 +282,8 @@ export function hasQuorumWithSpace(view: DisksView): boolean {
 
 export function dropsEntries(view: DisksView): boolean {
   if (view.level !== "low") return view.level === "critical";
-  // If the connected members with enough space need this one for a quorum, nothing could be
-  // committed without it, not even the first entry of a new leader.
+  // With a low disk, this member drops entries only if the connected members with enough space are
+  // a quorum. Otherwise, nothing could be committed, not even the first entry of a new leader.
   const { voters, votersOutgoing } = view.membership;
   return voteResult(voters, votersOutgoing, (voter) => view.peersWithSpace.has(voter)) === "won";
 }

@@ -1,4 +1,8 @@
-/** Connects the Raft core of this member to the log on disk, the network and the state machine. */
+/**
+ * Connects the Raft core of this member to the log on disk, the network and the state machine
+ * ({@link Driver}), with helpers that time writes ({@link WriteTimer}) and delay messages about
+ * commits ({@link CommitNotices}).
+ */
 import { assert } from "../../../base/assert.js";
 import type { Clock, TimerHandle } from "../../../base/clock.js";
 import type { Logger } from "../../../base/log.js";
@@ -52,15 +56,15 @@ export interface DriverEvents {
   onInstallDurable(): void;
   /**
    * Membership changes up to `logIndex` are applied, and the log durably records their commit. The
-   * transport must not use the new members earlier, because it rejects a removed member, which then
-   * shuts down. If this member then lost the commit position in a crash, it would return to the old
-   * configuration and could need the vote of the removed member.
+   * transport must not get the new list of members earlier, because it would reject a removed
+   * member, which then shuts down. If this member then lost the commit position in a crash, it
+   * would return to the old configuration and could need the vote of the removed member.
    */
   onMembershipDurable(logIndex: number): void;
   onReadState(answer: ReadState): void;
   /**
-   * The leader offers a snapshot. The receiver must fetch and verify its data, then call
-   * {@link Driver.installSnapshot}.
+   * The leader offers a snapshot. The handler of this event must fetch and verify its data, then
+   * call {@link Driver.installSnapshot}.
    */
   onSnapshotOffered(message: SnapshotMessage): void;
   /** This member is about to send a vote or pre-vote for another member. */
@@ -77,7 +81,10 @@ export interface DriverDeps {
   readonly soon: (callback: () => void) => void;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Called once per iteration, before the effects of the core are read. */
+  /**
+   * Called once per iteration of the driver's loop, before the driver takes a `Ready` from the
+   * core.
+   */
   readonly beforeReady: (node: RaftNodeApi) => void;
   readonly events: DriverEvents;
   readonly writeTimer: WriteTimer;
@@ -347,8 +354,8 @@ export class Driver {
       message.kind === "append" &&
       message.entries.length === 0 &&
       message.commit > node.standing().commit;
-    // The response may be skipped only for a message that just raises the commit position. Any
-    // other message may be a retry after a lost response.
+    // `#send` may skip a repeated append response only after a message that just raises the commit
+    // position. Any other message may be a retry after a lost response.
     if (!isCommitUpdate) this.#lastAppendResponse = undefined;
     node.step(message);
   }
@@ -378,15 +385,15 @@ export class Driver {
   }
 
   /**
-   * If this member leads, sends the commit of a membership change to all members without delay.
-   * Members that have not applied the change may need the vote of a removed member, which may
-   * already have shut down.
+   * If this member leads, tells all members that a membership change is committed without the usual
+   * delay. Members that have not applied the change may need the vote of a removed member, which
+   * may already have shut down.
    */
   #expediteChanges({ entries, committed }: Ready): void {
     const isChange = ({ kind }: Entry): boolean => kind === "membership";
     this.#expedite(entries.findLast(isChange));
-    // If the committed entries end with one of an earlier leader, a following batch may contain a
-    // membership change. So the commit of this last entry is sent without delay too.
+    // If the last committed entry is from an earlier term and another batch follows, that batch may
+    // commit a membership change. So the commit of the last entry is sent without delay too.
     const last = committed.at(-1);
     const hasMore =
       last !== undefined && last.term < this.#softState.term && this.#deps.node.hasReady();
@@ -496,8 +503,8 @@ export class Driver {
       if (message.kind === "appendResponse") {
         const last = this.#lastAppendResponse;
         this.#lastAppendResponse = message.reject ? undefined : message;
-        // The core responds to every append, even if only the commit position is new. Repeating the
-        // last response then would cost one more message per write.
+        // The core responds to every append, even if only the commit position is new. Such a
+        // response equals the previous one, and sending it would cost one more message per write.
         if (last !== undefined && isSameResponse(last, message)) continue;
       }
       const isVote = message.kind === "voteResponse" || message.kind === "preVoteResponse";
@@ -609,7 +616,7 @@ export class CommitNotices {
   readonly #send: (messages: readonly Message[]) => void;
   /** Appends without entries, by receiver. */
   readonly #held = new Map<MemberId, Message>();
-  /** First and last log position that another member waits for. */
+  /** For each member, the first and last log position for whose commit it waits. */
   readonly #awaited = new Map<MemberId, { first: number; last: number }>();
   #timer: TimerHandle | undefined;
 

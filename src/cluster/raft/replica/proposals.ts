@@ -95,7 +95,7 @@ export class Proposals {
   readonly #calls = new Map<number, WaitingCall>();
   readonly #leaderListeners = new Set<() => void>();
   #sequence = 0;
-  /** Proposals wait until {@link open} sets this. */
+  /** Undefined until {@link open} is called, and proposals wait until then. */
   #route: ProposalRoute | undefined;
   #isStopped = false;
 
@@ -131,6 +131,10 @@ export class Proposals {
     }
   }
 
+  /**
+   * Each pass of the loop first waits for the outcome of the previous attempt, if a leader may have
+   * appended it, and sends the proposal again if it is lost or unconfirmed.
+   */
   async #sendUntilApplied(proposal: {
     readonly command: Uint8Array;
     readonly sequence: number;
@@ -150,7 +154,8 @@ export class Proposals {
           reset(call);
           continue;
         }
-        // Only the same leader recognizes the tag. Another one would append the proposal twice.
+        // The proposal is unconfirmed, and is sent again only in the same epoch: another leader
+        // would not recognize the tag, and would append the proposal a second time.
         if (this.#route?.leader()?.epoch !== call.epoch) continue;
       }
       const leader = await this.#findLeader(options, budget);
@@ -190,7 +195,10 @@ export class Proposals {
     return isExpired(found) ? undefined : found;
   }
 
-  /** Stops waiting for the response once the outcome is known, because the leader may hang. */
+  /**
+   * Stops waiting for the leader's response once this member's log shows the outcome of the
+   * proposal, because the leader may hang.
+   */
   async #send(
     proposal: TaggedProposal,
     { isSelf }: KnownLeader,
@@ -276,7 +284,6 @@ export class Proposals {
     }
   }
 
-  /** Ends all waiting and future calls. */
   stop(): void {
     this.#isStopped = true;
     this.endWaiting();

@@ -85,7 +85,6 @@ export class RaftControlPlane implements ControlPlane {
     for (const listener of [...this.#leaderListeners]) listener(leader);
   }
 
-  /** Rejects all waiting and new calls, and ends all watches. */
   stop(why?: string): void {
     this.#stopping = true;
     this.#stoppingReason = why ?? this.#stoppingReason;
@@ -94,7 +93,10 @@ export class RaftControlPlane implements ControlPlane {
     this.reads.stop();
   }
 
-  /** Ends all waiting calls and watches, because this member applies no more entries for now. */
+  /**
+   * Ends all waiting calls and watches, because this member has started to drop incoming log
+   * entries (its disk is nearly full).
+   */
   endWaiting(): void {
     this.#hub.close();
     this.proposals.endWaiting();
@@ -102,8 +104,8 @@ export class RaftControlPlane implements ControlPlane {
   }
 
   /**
-   * Rejects all calls, because the state of this member is not trusted. {@link local} returns the
-   * initial state.
+   * Rejects all calls, because the state of this member is not trusted. From now on, {@link local}
+   * returns the initial state instead of the applied one.
    */
   quarantine(why: string): void {
     this.#distrustReason = why;

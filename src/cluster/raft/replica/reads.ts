@@ -35,7 +35,7 @@ export interface ReadDriver {
 
 export class Reads {
   readonly #clock: Clock;
-  /** Reads wait until {@link open} sets this. */
+  /** Undefined until {@link open} is called, and reads wait until then. */
   #driver: ReadDriver | undefined;
   #nextId = 0;
   readonly #budgets = new Set<Budget>();
@@ -48,8 +48,8 @@ export class Reads {
   #nextRound: Batch = new Set();
   readonly #rounds = new Map<number, Round>();
   /**
-   * Confirmed reads, keyed by the log position that must be applied before they continue. No batch
-   * is empty.
+   * Reads whose read index has arrived, keyed by that index, which must be applied before they
+   * continue. No batch is empty.
    */
   readonly #waitingApply = new Map<number, Batch>();
 
@@ -165,7 +165,6 @@ export class Reads {
     }
   }
 
-  /** Repeats the requests of rounds without a response. */
   retry(which: "all" | "overdue"): void {
     const now = this.#clock.monotonicMs();
     for (const [requestId, round] of this.#rounds) {

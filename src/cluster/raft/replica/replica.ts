@@ -114,8 +114,8 @@ export class Replica implements DriverEvents {
     | { readonly view: ReadView; readonly softState: SoftState; readonly named: EpochLeader }
     | undefined;
   /**
-   * Highest epoch that this member has reported, so that the epoch never decreases when the leader
-   * is lost.
+   * Highest epoch (Raft term) that {@link leader} has returned, so that the epoch never decreases
+   * when the leader is lost.
    */
   #highestEpoch = 0;
   #stopped = false;
@@ -148,7 +148,6 @@ export class Replica implements DriverEvents {
     this.#failover = this.#createFailover();
   }
 
-  /** Starts the driver, and an immediate election if this member is the only voter. */
   start(): void {
     this.driver.start();
     const { voters, votersOutgoing } = this.directory.membership;
@@ -212,7 +211,7 @@ export class Replica implements DriverEvents {
     return { epoch: term, nodeId, grpcAddress, electedAtMs: 0, isSelf: false };
   }
 
-  /** The applied state. Returns the same object until something changes. */
+  /** Returns the applied state and the leader, as the same object until something changes. */
   local(stale: boolean): ReadView {
     const { cluster, leader: named } = this.#deps.machine.state;
     const { softState } = this.driver;
@@ -239,9 +238,7 @@ export class Replica implements DriverEvents {
     return this.#ledSinceMs;
   }
 
-  /**
-   * Calls the listener when the members or the leader change. Returns a function that removes it.
-   */
+  /** Calls the listener when the members or the leader change. */
   onProgress(listener: () => void): () => void {
     this.#progressListeners.add(listener);
     return () => this.#progressListeners.delete(listener);
@@ -351,7 +348,10 @@ export class Replica implements DriverEvents {
     this.#onLeaderChange();
   }
 
-  /** Reports the newest members that are applied and durably recorded up to `logIndex`. */
+  /**
+   * Passes on the newest list of members in `applied` that is durable, now that the log is durable
+   * up to `logIndex`.
+   */
   #settleMembers(applied: readonly SettledDirectory[], logIndex: number): void {
     const settled = applied.findLast((one) => one.logIndex <= logIndex);
     this.#unsettled = this.#unsettled.filter((one) => one.logIndex > logIndex);
