@@ -1,4 +1,7 @@
-/** Parses the command line of quidditch-master into raw values, which settings.ts validates. */
+/**
+ * Builds the help text of quidditch-master, and parses its command line into raw values, which the
+ * parsers in settings.ts validate later.
+ */
 import { FatalError, exitCode } from "../base/errors.js";
 import { nearestKey } from "../base/edit-distance.js";
 import { defaultText } from "./setting.js";
@@ -158,7 +161,7 @@ function takeValue(name: string, rest: string[]): string | undefined {
   return rest.shift();
 }
 
-/** Does not print the whole help, which would hide the error. */
+/** The message only points to `--help`, because the whole help text would hide the error. */
 function usage(text: string): FatalError {
   return new FatalError(exitCode.usage, `${text}; see 'quidditch-master --help'`);
 }

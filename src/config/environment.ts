@@ -21,7 +21,10 @@ export function runtimeDirectory(): string | undefined {
   return first === "" ? undefined : first;
 }
 
-/** True if a new master must not start without `peers`, as the systemd unit requests. */
+/**
+ * True if a new master must not start without `peers`, which the systemd unit enforces with this
+ * variable.
+ */
 export function arePeersRequired(): boolean {
   return (process.env["QUIDDITCH_PEERS_REQUIRED"] ?? "") !== "";
 }

@@ -84,7 +84,6 @@ class FileReader {
     for (const pair of this.#pairsOf(node, new Set())) this.#readPair(pair, prefix);
   }
 
-  /** Suggests YAML syntax for a line such as `key=value` or `key:value`. */
   #syntaxHint(offset: number): string {
     const start = this.#text.lastIndexOf("\n", offset - 1) + 1;
     const looksLikePair = /^\s*[\w.-]+\s*(=|:(?=\S))/.test(this.#text.slice(start));

@@ -1,7 +1,7 @@
 /**
- * Loads the configuration of a master from the command line, environment variables and a file,
- * among which a `Picker` chooses the value of each setting. process.ts passes in all inputs, so
- * that tests need no disk.
+ * Loads the configuration of a master from the command line, environment variables and a file, and
+ * checks that the settings are consistent. For each setting, a `Picker` chooses the source with the
+ * highest priority. process.ts passes in all inputs, so that tests need no disk.
  */
 import { exitCode, FatalError } from "../base/errors.js";
 import { hostPortText, isLoopback } from "../base/host-port.js";
@@ -96,7 +96,8 @@ export function loadConfig(sources: ConfigSources): Invocation {
 }
 
 function pickConfig(picker: Picker, hostname: string): MasterConfig {
-  // The log format is only validated and listed, because it has a single valid value.
+  // The log format is picked only to validate it and to list it in `picker.effective`: `json` is
+  // the only format.
   picker.pick(settings.logFormat);
   const bindAddr = picker.pick(settings.bindAddr);
   const raftPort = picker.pick(settings.raftPort);
@@ -233,6 +234,7 @@ function checkCombinations(config: MasterConfig, picker: Picker, warnings: Confi
   }
 }
 
+/** Returns an error text if `peers` lists a gRPC or HTTP port instead of a Raft port. */
 function apiPortsAmongPeers(config: MasterConfig): string | undefined {
   const labels = new Map([
     [config.grpcPort, "grpc_port"],
@@ -366,14 +368,15 @@ const serviceLinkPattern =
   /^(.+?)_(?:SERVICE_HOST|SERVICE_PORT(?:_\w+)?|PORT(?:_\d+_(?:TCP|UDP|SCTP)(?:_(?:PROTO|PORT|ADDR))?)?)$/;
 
 /**
- * Removes variables that Kubernetes sets for each Service. For the Service `quidditch-grpc`,
- * QUIDDITCH_GRPC_PORT is tcp://10.0.0.1:9301, and not our setting.
+ * Removes variables that Kubernetes sets for each Service. For example, a Service `quidditch-grpc`
+ * causes QUIDDITCH_GRPC_PORT=tcp://10.0.0.1:9301, which must not be read as the setting
+ * `grpc_port`.
  */
 function withoutServiceLinks(env: Environment): Environment {
   const isLink = ([name, value = ""]: readonly [string, string | undefined]): boolean => {
     const service = serviceLinkPattern.exec(name)?.[1];
     if (service === undefined || env[`${service}_SERVICE_HOST`] === undefined) return false;
-    // If QUIDDITCH_GRPC_PORT or a similar variable holds a plain number, it is our setting.
+    // A variable such as QUIDDITCH_GRPC_PORT is a setting of the master unless it holds a URL.
     return name !== `${service}_PORT` || value.includes("://");
   };
   return Object.fromEntries(Object.entries(env).filter((entry) => !isLink(entry)));

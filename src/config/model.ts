@@ -32,7 +32,6 @@ export interface ListenerTls {
 }
 
 export interface AuditSettings {
-  /** Undefined without an audit log. */
   readonly file: string | undefined;
   /** Size at which the file is renamed and a new one is started. */
   readonly fileBytesMax: number;
@@ -74,8 +73,8 @@ export interface MasterConfig {
   /** False if `bindAddr` is the default, which is a loopback address. */
   readonly bindAddrExplicit: boolean;
   /**
-   * Address that other machines use for this member. If it is undefined, `bindAddr` is a wildcard
-   * and the first non-loopback address is used.
+   * Address that other machines use for this member. Undefined if it is not set and `bindAddr` is a
+   * wildcard: the master then detects a non-loopback address when it starts.
    */
   readonly advertiseAddr: string | undefined;
   readonly raftPort: number;
@@ -84,7 +83,10 @@ export interface MasterConfig {
   /** Accepts changes over HTTP from other machines without authentication. */
   readonly httpWrites: boolean;
   readonly httpCorsOrigins: readonly string[];
-  /** Address of the coordination nodes, which serve documents and searches, for error messages. */
+  /**
+   * Address that error messages show for the coordination nodes, which serve documents and
+   * searches.
+   */
   readonly coordinationUrl: string | undefined;
   readonly dataDir: string;
   /**
@@ -94,7 +96,7 @@ export interface MasterConfig {
   readonly diskLowBytes: number;
   /** Raft addresses of the initial members, including this one. Empty for a cluster of one. */
   readonly peers: readonly HostPort[];
-  /** With an empty data directory, waits until a member of `peers` adds this one. */
+  /** With an empty data directory, this master waits until a member of the cluster adds it. */
   readonly join: boolean;
   /** With `join`: the member adds itself as a spare, a learner that replaces a lost voter. */
   readonly joinsAsSpare: boolean;
@@ -149,7 +151,7 @@ export type Invocation =
     }
   | {
       readonly kind: "check";
-      /** Contains the default for each invalid value. */
+      /** The configuration, in which each invalid value is replaced by its default. */
       readonly config: MasterConfig;
       readonly settings: readonly EffectiveSetting[];
       readonly warnings: readonly ConfigWarning[];

@@ -1,7 +1,7 @@
 /**
- * Chooses the value of each setting for load.ts, and collects problems and warnings. The priority
- * is: flag, `QUIDDITCH_*` variable, variable without this prefix (for existing Docker Compose
- * files), configuration file, default.
+ * Chooses the value of each setting for load.ts, checks the settings for TLS, roles and the audit
+ * log, and collects problems and warnings. The priority is: flag, `QUIDDITCH_*` variable, variable
+ * without this prefix (for existing Docker Compose files), configuration file, default.
  */
 import { isDeepStrictEqual } from "node:util";
 
@@ -46,9 +46,9 @@ export class Picker {
 
   /**
    * Returns the value with the highest priority. Also validates an overridden value in the file, so
-   * that its error does not surface only when the override is removed. Warns if a variable
-   * overrides a different value in the file, because service units and images set variables that
-   * users do not see.
+   * that an error in that value is found now, and not when the override is removed. Warns if a
+   * variable overrides a different value in the file, because service units and images set
+   * variables that users do not see.
    */
   pick<T>(setting: DefaultedSetting<T>): T;
   pick<T, F>(setting: Setting<T>, fallback: F): T | F;
@@ -79,7 +79,10 @@ export class Picker {
     this.effective.push({ key: labelOf(setting), value: text, origin });
   }
 
-  /** True if a problem may affect this setting, so its value may be only the default. */
+  /**
+   * True if a recorded problem may affect this setting, in which case `pick` may have returned the
+   * default instead of the configured value.
+   */
   isWrong(setting: AnySetting): boolean {
     return this.problems.some(({ key }) => key === undefined || setting.keys.includes(key));
   }
@@ -130,8 +133,8 @@ export class Picker {
 }
 
 /**
- * Combines the TLS settings of each port (`own`) with the general ones (`common`), and reports
- * missing files.
+ * Combines the TLS settings of each port (`own`) with the general ones (`common`), and reports a
+ * problem if a port with TLS has no path for its CA, certificate or key.
  */
 export function pickTls(picker: Picker): MasterConfig["tls"] {
   const defaults: ListenerTls = {

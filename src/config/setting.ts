@@ -1,12 +1,13 @@
 /**
- * The type that describes one setting. The help, `config/master.yml` and docs/configuration.md are
- * generated from these descriptions.
+ * The type that describes one setting, and functions that format its name and values. The help,
+ * `config/master.yml` and docs/configuration.md are generated from these descriptions.
  */
 import type { Parser } from "./values.js";
 
 /**
- * If several of `keys` (names in the configuration file) are set, the first one in the list is
- * used, and likewise for `env` (environment variables). Messages use the first key as the name.
+ * `keys` are the names of the setting in the configuration file, and `env` are its environment
+ * variables. In each list, the first name that is set supplies the value, and messages name the
+ * setting by `keys[0]`.
  */
 export interface Setting<T> {
   readonly keys: readonly string[];
@@ -15,7 +16,6 @@ export interface Setting<T> {
   /** Placeholder for the value in the help, such as `PORT`. Omitted for a switch. */
   readonly flagValue?: string;
   readonly parse: Parser<T>;
-  /** Formats a value, if `String` is not enough. */
   readonly show?: (value: T) => string;
   readonly help: string;
   /** More sentences for the documentation. */

@@ -1,4 +1,7 @@
-/** Parsers for the values of settings and flags, which quidditch-admin also uses. */
+/**
+ * Parses and formats the values of settings and flags, for the master and quidditch-admin, and
+ * decodes the text of configuration files.
+ */
 import { isIP } from "node:net";
 
 import { comparableAddress, hostPortText } from "../base/host-port.js";
@@ -150,7 +153,6 @@ export function sizeText(bytes: number): string {
 
 const logLevels: readonly LogLevel[] = ["debug", "info", "warn", "error"];
 
-/** Parses a boolean, including `yes`, `no`, `on` and `off` as in YAML 1.1. */
 export const flag: Parser<boolean> = scalar("true or false", (text) =>
   booleanOf(text.toLowerCase()),
 );
@@ -251,7 +253,6 @@ function readPath(raw: RawValue, env: Environment = {}): Parsed<string> {
   );
 }
 
-/** Accepts IPv6 addresses with brackets, and removes them. */
 export const host: Parser<string> = scalar("a host name or an IP address", parseHost);
 
 export const serverUrl: Parser<string> = scalar(
@@ -299,7 +300,6 @@ function parseHost(text: string): string | undefined {
     : undefined;
 }
 
-/** Parses `host:port`, `[v6]:port`, or a host, which gets the default port. */
 function parseHostPort(text: string, portDefault: number): HostPort | undefined {
   if (isIP(text) === 6) return { host: text, port: portDefault };
   const match = /^(\[[^\]]*\]|[^:]*)(?::(\d{1,5}))?$/.exec(text);
@@ -349,7 +349,6 @@ export function hostPortList(portDefault: number): Parser<readonly HostPort[]> {
   return Object.assign(parse, { allowed: `${allowed}, at most ${limits.peersCountMax}` });
 }
 
-/** Accepts a YAML list, or a text with commas or spaces. */
 export function listOf<T>(
   element: Parser<T>,
   allowed: string,
@@ -405,13 +404,13 @@ function plainText(text: string): string {
 
 const quotePairs = ["“”", "„“", "„”", "””", "‘’", "‚‘", "’’", "«»", "»«"];
 
-/** Removes typographic quotes, which have no meaning in YAML. */
+/** Removes typographic quotes around a text, because YAML does not treat them as quotes. */
 export function withoutOddQuotes(text: string): string {
   const around = text.charAt(0) + text.slice(-1);
   return text.length >= 2 && quotePairs.includes(around) ? text.slice(1, -1) : text;
 }
 
-/** Escapes invisible characters, and those that look like others. */
+/** Quotes a text for a message, and escapes invisible characters and unusual spaces. */
 function quoted(text: string): string {
   return JSON.stringify(text).replace(
     /[\u007f-\u00a0\u00ad\u1680\u2000-\u200f\u2028-\u202f\u205f-\u206f\u3000\ufeff\ufffd]/g,

@@ -1,7 +1,7 @@
 /**
- * Loads the certificates of a master, and sets up TLS for its Raft, gRPC and HTTP ports and for its
- * connections to other members and data nodes. For each port (listener), a gate accepts incoming
- * connections, and a dialer opens outgoing ones.
+ * Checks and loads the certificates of a master, and sets up TLS for its Raft, gRPC and HTTP ports
+ * and for its connections to other members and data nodes. For each port (listener), a gate accepts
+ * incoming connections, and a dialer opens outgoing ones.
  */
 import { Gauge, type Registry } from "prom-client";
 
@@ -57,8 +57,9 @@ export class DaemonTls {
   }
 
   /**
-   * Security of calls that are forwarded to the leader. Without TLS on the gRPC port, it uses the
-   * certificate of the Raft port, because the leader may already require TLS during a rollout.
+   * Security of calls that are forwarded to the leader. If this master has no TLS on its gRPC port,
+   * the calls use the certificate of its Raft port: while TLS is enabled on one master after
+   * another, the leader may already require TLS.
    */
   toLeader(): OutgoingSecurity | undefined {
     const grpcSecurity = this.of("grpc");
@@ -85,7 +86,9 @@ export class DaemonTls {
     return new Dialer(options, () => files.material);
   }
 
-  /** True if the master at this address still uses plain text, as allowed during a TLS rollout. */
+  /**
+   * True if the master at this address still uses plain text, as the TLS mode `optional` allows.
+   */
   isUnsecuredMember(address: string): boolean {
     return this.#raftGate?.hasPlainFrom(address) === true;
   }
@@ -160,9 +163,9 @@ export class DaemonTls {
       },
       () => files.material,
     );
-    // TLS clients without a certificate are refused on the Raft port, and elsewhere get either no
-    // role unless they send a token (mode `required`) or the roles of plain-text callers (mode
-    // `optional`).
+    // A TLS client without a certificate is refused on the Raft port. On the other ports, it has no
+    // role unless it sends a token (mode `required`), or it has the roles of plain-text callers
+    // (mode `optional`).
     const uncertified = isRequired ? "nobody" : "plain";
     const gate: GateOptions = {
       listener,

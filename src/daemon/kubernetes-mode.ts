@@ -1,6 +1,6 @@
 /**
- * Creates the cluster member of a master in Kubernetes mode, in which the Kubernetes API stores the
- * replicated log instead of Raft. In Raft mode as well as in Kubernetes mode, this file also
+ * Creates the cluster member of a master in Kubernetes mode, in which the replicated log is stored
+ * in the Kubernetes API and Raft is not used. In both modes (Raft and Kubernetes), this file also
  * publishes the custom resources that show the cluster in `kubectl`.
  */
 import { hostPortText } from "../base/host-port.js";
@@ -40,7 +40,8 @@ export function openKubernetesMember(config: MasterConfig, deps: ModeDeps): Open
       memberStatus: () => statusOf(member),
       kubernetesFigures: () => member.status(),
     },
-    // Startup does not wait for the Kubernetes API, because probes check readiness over HTTP.
+    // `ready` does not wait for the Kubernetes API, because Kubernetes checks the readiness of the
+    // master separately, over HTTP.
     joinCluster: (listening) => ({
       ready: Promise.resolve(),
       joined: listening.then(() => member.join()),
@@ -106,8 +107,8 @@ interface KubectlDeps {
 }
 
 /**
- * Publishes the custom resources for `kubectl`, if a Kubernetes API is configured. It does not
- * share its connections with the replicated log.
+ * Publishes the custom resources for `kubectl`, if a Kubernetes API is configured. Uses a separate
+ * API client, so that no connections are shared with the replicated log.
  */
 export function openKubectl(
   config: MasterConfig,

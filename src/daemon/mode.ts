@@ -1,6 +1,7 @@
 /**
- * Decides at startup whether the master stores its log with Raft or in the Kubernetes API, and
- * defines the interface through which serve.ts uses both modes.
+ * Decides at startup whether the master stores its log with Raft or in the Kubernetes API, finds
+ * the address and credentials of that API, and defines the interface through which serve.ts uses
+ * both modes.
  */
 import { existsSync, readFileSync, statSync } from "node:fs";
 
@@ -31,12 +32,12 @@ import type { ServerDeps } from "../api/deps.js";
 export interface ModeFacts {
   readonly asked: ControlPlaneMode;
   /**
-   * Source of the setting `control_plane_mode`, whose value is `asked`: a flag, an environment
+   * Source of `asked`, the value of the setting `control_plane_mode`: a flag, an environment
    * variable, a line of the configuration file, or `default`.
    */
   readonly askedAt: string;
   readonly dataDir: string;
-  /** True if `dataDir` belongs to a Raft cluster, which is not checked if `asked` is `raft`. */
+  /** True if `dataDir` belongs to a Raft cluster, but always false if `asked` is `raft`. */
   readonly holdsCluster: boolean;
   readonly peersCount: number;
   readonly join: boolean;
@@ -229,7 +230,6 @@ function factsOf(config: MasterConfig, settings: readonly EffectiveSetting[], po
   };
 }
 
-/** The permissions of the token file matter only outside a pod. */
 function tokenExposure(path: string): string | undefined {
   const stats = path === "" ? undefined : statSync(path, { throwIfNoEntry: false });
   return stats && exposureOf(path, { mode: stats.mode, secret: "token" });

@@ -68,8 +68,8 @@ export async function openRaftMember(
 }
 
 /**
- * A member without a cluster UUID is `ready` at once, and any other when it has rejoined its
- * cluster or has left its empty cluster of one for other masters.
+ * `ready` resolves at once if the member has no cluster yet. Otherwise, it resolves when the member
+ * has rejoined its cluster, or has left its empty cluster of one to join other masters.
  */
 function joinCluster(member: RaftMember, listening: Promise<unknown>): JoinProgress {
   const joined = member.join(listening);
@@ -216,7 +216,6 @@ function takeoverOf(config: MasterConfig, deps: ModeDeps): NonNullable<OpenDeps[
   };
 }
 
-/** @throws FatalError with exit status 78 if the configuration has no Kubernetes API. */
 function openLogOrExit(config: MasterConfig, deps: ModeDeps): ApiLog {
   try {
     return openLog(config, deps);

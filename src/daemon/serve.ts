@@ -135,7 +135,6 @@ export async function serve(invocation: ServeInvocation): Promise<void> {
   }
 }
 
-/** @throws FatalError with exit status 78 if neither mode is possible. */
 async function chosenMode(invocation: ServeInvocation, log: ProcessLogger): Promise<Mode> {
   const { mode, why, warning } = await detectMode(invocation);
   if (mode === "refused") throw new FatalError(exitCode.config, why);
@@ -283,15 +282,15 @@ async function startDaemon(
   const web = { host, port: httpPort, security: tls.of("http"), openness, coordinationUrl };
   const http = createHttpServer(web, deps);
   Object.assign(servers, { grpc, http });
-  // Makes the leader of a new cluster record the name and UUID in the cluster state.
+  // If this member leads a new cluster, it writes the cluster name and UUID to the state.
   nameCluster(controlPlane, {
     ...{ clusterName: config.clusterName, log, clock, clusterUuid: () => member.clusterUuid },
     featureVersion: () => member.foundingFeatureVersion,
   });
   await member.listen();
   await grpc.bind();
-  // Not awaited yet, so that another thread can read the replicated log from disk while the main
-  // thread creates the HTTP routes.
+  // `joinCluster` is called before `listening` is awaited, so that another thread can read the
+  // replicated log from disk while the main thread creates the HTTP routes.
   const listening = http.bind();
   const joining = opened.joinCluster(listening);
   await listening;
@@ -416,8 +415,8 @@ function startController(
       dialDataNode: (address, name, onDisconnect) =>
         createDataNodeClient(address, tls.toNode(name), onDisconnect),
       startPlanner: () => new WorkerPlanner(soon),
-      // The controller may postpone work during a major garbage collection, when creating objects
-      // slows down the main thread and delays writes.
+      // The controller may postpone work during a major garbage collection, because creating
+      // objects at that time slows down the main thread and delays writes.
       mayWait: isCollectingGarbage,
       defer: soon,
     },
@@ -425,8 +424,8 @@ function startController(
 }
 
 /**
- * Stops background tasks (`stopBackgroundTasks`), transfers the leadership (`handOver`), rejects new calls,
- * finishes running ones, and writes remaining data.
+ * Stops the background tasks, transfers the leadership, rejects new calls, finishes running calls,
+ * and writes the remaining data.
  */
 async function stopDaemon(daemon: Daemon): Promise<void> {
   const { opened, grpc, http, controller, kubectl, monitor } = daemon;

@@ -34,7 +34,7 @@ rmSync(target, { recursive: true, force: true });
 mkdirSync(target, { recursive: true });
 let page = readFileSync(join(source, "index.html"), "utf8");
 const icon = readFileSync(join(source, "icon.svg"), "utf8");
-/** The icon in the colour of each status. */
+/** Colour of the icon for each cluster health, where "" is the default icon. */
 const icons = Object.entries({
   "": "#0b5cad",
   green: "#146c2e",

@@ -12,7 +12,6 @@ const listIntervalMs = 3_000;
 
 export interface Live<T> {
   readonly value: T | undefined;
-  /** Undefined if the last request succeeded. */
   readonly failure: Error | undefined;
   /** Time of the last success, by the clock of the browser, or 0 before the first success. */
   readonly atMs: number;
@@ -134,7 +133,6 @@ async function fetchJson<T>(path: string, signal: AbortSignal): Promise<T> {
   return (await response.json()) as T;
 }
 
-/** Stores the token until the tab is closed. */
 export function keepToken(token: string): void {
   sessionStorage.setItem(tokenKey, token);
 }

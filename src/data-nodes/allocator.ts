@@ -1,8 +1,9 @@
 /**
- * Assigns copies to data nodes while this member leads. The allocator places unassigned copies,
- * requests a balanced placement from the planner (placement/balancer/), and proposes the moves that
- * lead to it. It reads the cluster state through `view`, whose queue `pending` holds the shards
- * with unassigned copies.
+ * Assigns shard copies to data nodes while this member leads. The allocator places unassigned
+ * copies, requests a balanced placement from the planner (placement/balancer/), and proposes the
+ * moves that lead to it. `view` is the cluster state with lookup tables, and its queue `pending`
+ * holds the shards with unassigned copies. `NewIndexPlacer` chooses the nodes for a new index
+ * before the index is created.
  */
 import { type ClusterView, shardKey } from "../placement/view/cluster-view.js";
 import { DesiredMoves, type PlanBasis } from "../placement/placing/moves.js";
@@ -91,8 +92,8 @@ export class Allocator {
   }
 
   /**
-   * Requests an allocator run and a plan after a change outside the state: statistics, reports or
-   * rejected orders of data nodes.
+   * Requests an allocator run and a plan after a change that is not in the cluster state:
+   * statistics have changed, a node has become ready, or a node may get a shard again.
    */
   noteChange(nowMs: number): void {
     this.#isDue = true;
@@ -143,9 +144,9 @@ export class Allocator {
     this.#missingSinceMs = undefined;
     this.#isDue = false;
     const { view } = this.#session;
-    // Proposes nothing if a node is healthy, because it can take the shards once it is ready.
-    // Shards can only be marked as unassignable once the feature `noPlace` is enabled. A new
-    // cluster enables it shortly after its first election, which runs this method again.
+    // Proposes nothing if a node is healthy, because that node can take the shards once it is
+    // ready. The command also requires the cluster feature `noPlace`. A new cluster enables the
+    // feature shortly after its first election, and that state change runs this method again.
     const hasNode = view.dataNodes.some(({ status }) => status === "healthy");
     if (hasNode || !isEnabled(view.state, "noPlace")) return;
     view.pending.releaseDue(nowMs);
@@ -365,8 +366,8 @@ class PlanFeeder {
   }
 
   /**
-   * Sends the changed workloads (search and write time) of shards in parts, because there can be
-   * too many for one request.
+   * Sends the next part of the changed workloads (search and write time) of shards, because there
+   * can be too many to send together with a plan request.
    */
   sendWorkloads(): void {
     const { workloads, view } = this.#session;
@@ -469,9 +470,9 @@ interface PendingCreation {
 }
 
 /**
- * Chooses the nodes for the copies of a new index, and adds them to its `index.create` command (in
- * `complete`) before the command is proposed. Copies in earlier commands that are not applied yet
- * count as assigned.
+ * Chooses the nodes for the copies of a new index, and adds them to its `index.create` command
+ * before the command is proposed. Copies in earlier commands that are not applied yet count as
+ * assigned.
  */
 export class NewIndexPlacer {
   readonly #session: Session;
@@ -503,8 +504,8 @@ export class NewIndexPlacer {
   }
 
   /**
-   * Removes expired pending creations, because {@link note} is never called for an `index.create`
-   * command that was rejected.
+   * Removes pending creations after `creationMs`, because a rejected `index.create` command causes
+   * no state change for which {@link note} would remove them.
    */
   #removeExpired(nowMs: number): void {
     for (const [name, { sinceMs }] of this.#pendingCreations) {

@@ -51,7 +51,6 @@ export interface LeaderQueries {
    * does not respond.
    */
   reportedCopies(nodeId: string, key: string): readonly NodeReportedCopy[] | undefined;
-  /** Number of data nodes by software version. */
   versionCounts(): ReadonlyMap<string, number>;
 }
 
@@ -70,8 +69,8 @@ export interface Controller {
    */
   shardFigures(names?: Iterable<string>): Iterable<readonly ShardFigures[]>;
   /**
-   * Returns false if another process still responds with this node ID at the registered address.
-   * Works on every member.
+   * Returns false if the node ID is registered at a different address, and another process still
+   * responds there with this ID. Works on every member.
    */
   mayRegister(nodeId: string, address: NodeAddress): Promise<boolean>;
   /** Probes the node at its registered address from any member, and returns true if it responds. */
@@ -110,8 +109,8 @@ export function createController(options: ControllerOptions, deps: ControllerDep
 }
 
 /**
- * Covers one leadership: scans the cluster state in parts while `#missed` buffers its changes, then
- * runs the session.
+ * Covers one leadership: scans the cluster state in parts while `#missed` buffers new state
+ * changes, then runs the `LeaderSession`.
  */
 class LeaderTerm {
   session: LeaderSession | undefined;

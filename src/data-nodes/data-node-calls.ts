@@ -40,7 +40,9 @@ export interface DataNodeClient {
     },
     limits: CallLimits,
   ): Promise<CallResult<NodeAnswer>>;
-  /** Returns the phase of a shard, if the node has loaded it. */
+  /**
+   * Returns the phase of a shard (such as `started`), or a failure if the node has not loaded it.
+   */
   getShardPhase(
     shard: { readonly indexName: string; readonly shard: number },
     limits: CallLimits,

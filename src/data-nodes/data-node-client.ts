@@ -30,7 +30,6 @@ const clock = new SharedTimer(systemClock);
 /** If a host name resolves to several addresses, each gets the full connect timeout. */
 const connectOptions = { lookup: sharedLookup, autoSelectFamilyAttemptTimeout: connectMsMax };
 
-/** Without `security`, the client uses plain text. */
 export function createDataNodeClient(
   address: string,
   security?: OutgoingSecurity,

@@ -64,7 +64,7 @@ export interface DataNodeExchanges {
   };
 }
 
-/** Carries messages to one data node. Calls never throw. */
+/** Calls never throw. */
 export interface DataNodeLink {
   call<M extends keyof DataNodeExchanges>(
     method: M,
@@ -302,7 +302,7 @@ function heatOf(stats: StatsMessage): NodeHeat | undefined {
   return isSane ? { cpuPercent, searchPerSec, indexingPerSec } : undefined;
 }
 
-/** Indexed by the values of the protobuf enum ShardState. */
+/** Phase for each number of the protobuf enum ShardState, where RELOCATING counts as started. */
 const phases: readonly ReportedShard["phase"][] = ["unknown", "initializing", "started", "started"];
 
 function phaseOf(state: string): ReportedShard["phase"] {
@@ -362,6 +362,7 @@ export class NodeAnswerReader {
     const end = fields.end();
     while (fields.at < end) readShard(shard, fields.uint(), fields, guess);
     mustEndAt(fields, end);
+    // Looks for the same shard in the previous report, to reuse its object if nothing has changed.
     const last = Math.min(this.#nextPosition + guessesCountMax, this.#previousShards.length);
     for (let at = this.#nextPosition; at < last; at += 1) {
       const known = this.#previousShards[at];

@@ -83,7 +83,10 @@ export class DeletedIndices {
     for (const one of kept) this.note(one.indexUuid, one, Math.max(0, timeMs - one.deletedAtMs));
   }
 
-  /** Tracks the changed tombstone of an index, which is restorable while `kept` is set. */
+  /**
+   * Tracks the changed tombstone of an index that was deleted `ageMs` ago. The index is restorable
+   * while `tombstone.kept` is set.
+   */
   note(uuid: string, tombstone: Tombstone | undefined, ageMs = 0): void {
     const known = this.#restorable.get(uuid);
     if (known === undefined && tombstone?.kept !== undefined) {
@@ -102,8 +105,8 @@ export class DeletedIndices {
   }
 
   /**
-   * Immediately purges deleted indices with this name if one of their nodes cannot store two
-   * indices with one name, so that the new index does not wait.
+   * Handles the creation of an index: purges each deleted index with the same name that has files
+   * on a node which cannot store both, so that the new index does not wait.
    */
   noteCreated(name: string): void {
     if (!this.#uuidsByName.has(name)) return;
@@ -122,7 +125,7 @@ export class DeletedIndices {
     this.#purge(purges);
   }
 
-  /** Proposes the purge of a batch, which the next check repeats if the proposal is lost. */
+  /** Proposes a purge, which the next `run` proposes again if this proposal is lost. */
   #purge({ reasons, isFull }: PurgeBatch): void {
     if (reasons.size === 0) return;
     const { proposer, log, clock } = this.#deps;
@@ -193,8 +196,9 @@ export class DeletedIndices {
   }
 
   /**
-   * Adds the deleted indices of nodes that lack disk space or shard slots, or else enough deleted
-   * indices of one node to make space for a copy that no node accepts.
+   * Adds deleted indices to `purges` for each node that lacks disk space or shard slots. If
+   * `purges` is still empty, looks for a copy that no node accepts, and adds enough deleted indices
+   * of one node to make space for that copy.
    */
   #addForSpace(nowMs: number, purges: PurgeBatch): void {
     const { view, trackers } = this.#deps;
@@ -207,7 +211,8 @@ export class DeletedIndices {
     for (const copy of this.#unplaceableCopies.next(nowMs)) {
       for (const node of holders) {
         if (!acceptsAfterFreeing(copy, node, node.disk?.usedBytes ?? 0)) continue;
-        // A dry run with a separate batch shows whether purging all indices there would be enough.
+        // A dry run with a separate batch shows whether purging all deleted indices of this node
+        // would be enough.
         const freedAtMost = this.#addFromNode(node, () => "", new PurgeBatch());
         if (!acceptsAfterFreeing(copy, node, freedAtMost.bytes)) continue;
         const why = `a copy of ${copy.key} needs the space on ${node.nodeId}`;
@@ -222,8 +227,9 @@ export class DeletedIndices {
   }
 
   /**
-   * Adds the deleted indices of a node to `purges` while `need` returns a reason. Files that the
-   * node is already deleting count as freed.
+   * Adds the deleted indices of a node to `purges` while `need` returns a reason, and returns the
+   * bytes and copies that the purge frees on the node. Files that the node is already deleting
+   * count as freed.
    */
   #addFromNode({ nodeId, held }: NodeTracker, need: PurgeReason, purges: PurgeBatch): Freed {
     const { view } = this.#deps;

@@ -14,8 +14,9 @@ export interface HeldView {
    */
   of(key: string): readonly ReportedShard[];
   /**
-   * Returns true if `of(key)` reliably describes the node as it was at `version` of the cluster
-   * state, or later.
+   * Returns true if `of(key)` is up to date for `version` of the cluster state. For that, the shard
+   * must not be marked as uncertain, and the last report must either have been requested at
+   * `version` or later, or be binding (see {@link Report.isBinding}).
    */
   isSince(version: number, key: string): boolean;
 }
@@ -25,7 +26,8 @@ export interface Report {
   readonly requestedAtVersion: number;
   /**
    * True if the node rejects orders of earlier leaders and acknowledges orders only after they are
-   * complete. Then, no report is needed to confirm an acknowledged order.
+   * complete. Such a report plus the orders acknowledged since then describes the node at any later
+   * time, so no newer report is needed.
    */
   readonly isBinding: boolean;
 }
@@ -89,6 +91,7 @@ export class HeldShards implements HeldView {
     return (this.#isBinding || this.#requestedAtVersion >= version) && !this.#uncertain.has(key);
   }
 
+  /** Replaces the stored copies with those of a full report, and returns the differences. */
   applyReport({ shards, requestedAtVersion, isBinding }: Report): ReportChanges {
     this.#requestedAtVersion = requestedAtVersion;
     this.#isBinding = isBinding;
@@ -100,6 +103,8 @@ export class HeldShards implements HeldView {
     let last: ShardEntries | undefined;
     let next = this.#first;
     for (const shard of shards) {
+      // The shards form a linked list in the sequence of the previous report, so `next` is usually
+      // the reported shard. The links are rewritten to the sequence of this report.
       const held = next !== undefined && isSameShard(next, shard) ? next : this.#findOrAdd(shard);
       next = held.next;
       if (last === undefined) this.#first = held;
@@ -108,11 +113,15 @@ export class HeldShards implements HeldView {
       if (shard.phase === "initializing") incomplete.push(shard);
       const at = this.#nextCopyPosition(held);
       const known = held.entries[at];
-      const isKnown = known !== undefined && isSame(known, shard);
-      if (isKnown && known.sizeBytes === shard.sizeBytes && known.docsCount === shard.docsCount) {
+      const isSameExceptSize = known !== undefined && isSame(known, shard);
+      if (
+        isSameExceptSize &&
+        known.sizeBytes === shard.sizeBytes &&
+        known.docsCount === shard.docsCount
+      ) {
         continue;
       }
-      (isKnown ? resized : changed).push(held.key);
+      (isSameExceptSize ? resized : changed).push(held.key);
       this.#replace(held, at, shard);
     }
     if (last === undefined) this.#first = undefined;
@@ -122,7 +131,9 @@ export class HeldShards implements HeldView {
     return { changed, resized, incomplete };
   }
 
-  /** Applies an acknowledged order, where `startsAtOnce` means that the copy needs no recovery. */
+  /**
+   * Applies an acknowledged order, where `startsAtOnce` means that a new copy needs no recovery.
+   */
   acknowledge(order: Order, startsAtOnce: boolean): void {
     const key = shardKey(order.indexName, order.shard);
     const others = this.of(key).filter((entry) => !isTargetOf(entry, order));
@@ -149,7 +160,7 @@ export class HeldShards implements HeldView {
     }
   }
 
-  /** Marks a shard as possibly wrong until the next report. */
+  /** Marks a shard as uncertain: `of(key)` may be wrong until the next report. */
   doubt(key: string): void {
     this.#uncertain.add(key);
   }
@@ -165,6 +176,9 @@ export class HeldShards implements HeldView {
     );
   }
 
+  /**
+   * Counts one more copy of the shard in the current report, and returns its position in `entries`.
+   */
   #nextCopyPosition(held: ShardEntries): number {
     if (held.reportNo !== this.#reportNo) {
       held.reportNo = this.#reportNo;
@@ -188,7 +202,7 @@ export class HeldShards implements HeldView {
   #replace(held: ShardEntries, at: number, shard: ReportedShard): void {
     const [first] = held.entries;
     const entry = withKnownIds(shard, first);
-    // Creates a new array, because `push` would reserve memory for 16 more copies in each list.
+    // Uses `concat`, because `push` would reserve memory for 16 more copies in each list.
     if (at < held.entries.length) {
       held.entries = held.entries.with(at, entry);
     } else {

@@ -43,7 +43,6 @@ export class InitialScan {
   }
 }
 
-/** Scans one index per step, and yields its number of shards. */
 function* scanIndices(
   state: ClusterState,
   nowMs: number,
@@ -100,9 +99,9 @@ export class MissedChanges {
 
 /**
  * Nodes without the capability `fencing` may still carry out orders of the previous leader to
- * create or delete copies. Until the deadline of such orders has passed, the new leader delays the
- * assignment of copies that these nodes may be creating, and of indices whose shards they may be
- * deleting.
+ * create or delete copies. Until the deadline of such orders has passed, the new leader does not
+ * assign a copy that such a node may be creating. Nor does it assign a copy to such a node if the
+ * node may be deleting a shard of an index with the same name.
  */
 export class UnfencedNodeDelays {
   readonly #nodes: ClusterState["nodes"];
@@ -139,8 +138,8 @@ export class UnfencedNodeDelays {
     for (const copy of shard.copies) {
       const mayBeCreating = copy.state === "INITIALIZING" || copy.state === "UNASSIGNED";
       if (!mayBeCreating || shard.inSync.includes(copy.allocationId)) continue;
-      // The capabilities of a lost node are unknown. But only nodes that know allocation IDs have
-      // replicas, and on such nodes, a late order cannot affect another copy.
+      // A node that is no longer in the state has unknown capabilities. But if it had a replica, it
+      // supports allocation IDs, so a late order cannot affect another copy there.
       if (copy.role === "replica" && !this.#nodes.has(copy.nodeId)) continue;
       if (this.#isUnfenced(copy.nodeId)) this.#allocations.add(copy.allocationId);
     }

@@ -91,7 +91,8 @@ export class IntentKeeper {
     const timeMs = controlPlane.nowMs();
     this.#nextDueAtMs = Infinity;
     for (const [key, { expiresAtMs, dueAtMs }] of this.#expiries) {
-      // Intents that are already due count too, so that the next run repeats a lost command.
+      // `#nextDueAtMs` includes intents that are already due, so that the next run proposes their
+      // removal again if the command is lost.
       this.#nextDueAtMs = Math.min(this.#nextDueAtMs, dueAtMs);
       const intent = view.state.intents.get(key);
       // The wall-clock expiry must have passed too, because the state machine compares it with the

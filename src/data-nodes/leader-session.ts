@@ -420,7 +420,8 @@ export class LeaderSession {
   #onDelta(delta: StateDelta): void {
     if (this.#abort.signal.aborted) return;
     const { view, clock } = this.#session;
-    // The session may start while the entry that made this member the leader is being published.
+    // Skips a change that the view already contains, which happens if the session started while
+    // watchers were receiving the entry that made this member the leader.
     if (delta.after.version <= view.state.version) return;
     const nowMs = clock.monotonicMs();
     const wasSettled = this.#allocator.isSettled;

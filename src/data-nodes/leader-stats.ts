@@ -19,7 +19,7 @@ export interface LeaderStatsSources {
   readonly workloads: WorkloadTracker;
 }
 
-/** Returns a live view of `sources`, as the input of placement decisions. */
+/** Returns the input of placement decisions, whose functions read `sources` on each call. */
 export function leaderStatsOf(sources: LeaderStatsSources, nowMs: number): LeaderStats {
   const { trackers, unfencedDelays, sizes } = sources;
   return {
@@ -66,7 +66,6 @@ function hasUsableCopy(
 
 interface ChangedSize {
   readonly key: string;
-  /** Previous size, or 0 if it was unknown. */
   readonly beforeBytes: number;
   readonly bytes: number;
 }
@@ -93,7 +92,7 @@ export class ShardSizes {
     const changed: ChangedSize[] = [];
     for (const key of keys) {
       const beforeBytes = this.of(key);
-      // Most reports repeat the known size, so other nodes need no check.
+      // Most reports repeat the known size, and then the copies on other nodes need not be read.
       if (held.of(key).every((entry) => entry.sizeBytes === beforeBytes)) continue;
       const bytes = this.#largest(key);
       if (bytes === 0 || bytes === beforeBytes) continue;
@@ -147,7 +146,10 @@ export class ChangedStats {
     this.#shards.delete(key);
   }
 
-  /** Returns true once, `figuresQuietMs` after the first change since it last returned true. */
+  /**
+   * Returns true if `figuresQuietMs` have passed since the first change after the previous true
+   * result.
+   */
   isDue(nowMs: number): boolean {
     if (nowMs < this.#dueAtMs) return false;
     this.#dueAtMs = Infinity;

@@ -56,8 +56,8 @@ export class LeadershipFence {
   }
 
   /**
-   * Returns true if a quorum confirms this leader within `confirmBudgetMs`, which callers must
-   * check before an irreversible order.
+   * Returns true if a quorum confirms this leader within `confirmBudgetMs`. Callers must get this
+   * confirmation before they send an irreversible order.
    */
   async confirmNow(): Promise<boolean> {
     const { controlPlane, clock, epoch, signal } = this.#deps;

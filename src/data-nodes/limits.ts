@@ -7,12 +7,11 @@
 import { assert } from "../base/assert.js";
 
 export const limits = {
-  /** Interval of regular checks. */
   tickMs: 100,
   /** Time for which changes of indices are batched, unless the allocator is idle. */
   indexIterationGapMs: 20,
   probeIntervalMs: 1_000,
-  /** Probes are spread randomly over this part of the interval. */
+  /** Size of the random variation of `probeIntervalMs`, in percent of that interval. */
   probeJitterPercent: 20,
   /** Time that the leader waits for an overdue heartbeat before it probes the node. */
   heartbeatLateMs: 100,
@@ -44,7 +43,9 @@ export const limits = {
   lostCeilingMs: 20_000,
   /** A node may be silent for this many times its longest gap. */
   silencePerGapFactor: 3,
-  /** A history of gaps is used once it has this many gaps and this age. */
+  /**
+   * Number of gaps and age that a node's history needs before it can shorten the silence limits.
+   */
   gapsCountMin: 30,
   gapsKnownAfterMs: 60_000,
   /** A gap is remembered for one to two times this period. */
@@ -74,8 +75,8 @@ export const limits = {
   /** Minimum time between requests for the workloads (search and write time) of a node's copies. */
   workloadIntervalMs: 10_000,
   /**
-   * Maximum number of copies per second whose workload all nodes together report. With more busy
-   * copies, `workloadIntervalMs` is extended.
+   * Maximum number of workloads (one for each busy copy) that all nodes together report per second.
+   * With more busy copies, `workloadIntervalMs` is extended.
    */
   workloadsPerSecCountMax: 5_000,
   workloadsPerNodeCountMax: 1_000,
@@ -93,9 +94,7 @@ export const limits = {
   workloadLastsMs: 3_600_000,
   /** Interval of plans while workloads affect placement. */
   workloadPlanIntervalMs: 30_000,
-  /**
-   * Time constant with which the count of new copies that each node has recently received decays.
-   */
+  /** Time constant of the exponential decay of each node's count of recently received copies. */
   newCopyFadeMs: 3_600_000,
   /**
    * Minimum changes that affect a plan: disk usage in percent of the disk, and CPU usage in
@@ -108,8 +107,8 @@ export const limits = {
   /** Interval of the checks of disks, intents (such as drains) and software versions. */
   checkIntervalMs: 1_000,
   /**
-   * Maximum number of concurrent changes of flood-stage blocks, and pause between two changes for
-   * one index.
+   * Maximum number of concurrent changes of write blocks for full disks (flood stage), and pause
+   * between two changes for one index.
    */
   floodProposalsCountMax: 32,
   floodRepeatMs: 30_000,
@@ -135,8 +134,9 @@ export const limits = {
    */
   recoveryPollMs: 1_000,
   /**
-   * Maximum number of reported shards per second. It applies to all reports of one node, and also
-   * to the sum of the reports that the leader requests to follow recoveries.
+   * Maximum number of reported shards per second, which sets the minimum time between reports. It
+   * applies to each node's reports, and to the sum of the reports that the leader requests from all
+   * nodes with running recoveries.
    */
   polledShardsPerSecCount: 20_000,
   /** Time after which a recovery without progress is cancelled. */
@@ -205,7 +205,10 @@ export const limits = {
    * as it does during a garbage collection.
    */
   iterationDelayMsMax: 300,
-  /** Delay before postponed work checks `mayWait` again, and the maximum wait for probes. */
+  /**
+   * Interval at which a postponed iteration or probe calls `mayWait` again, and maximum time for
+   * which probes are postponed.
+   */
   probesDelayMs: 20,
   probesDelayMsMax: 500,
   /** Minimum time between groups of probes. With 1,000 nodes, each group has about 10. */
@@ -230,7 +233,7 @@ export const limits = {
   recheckMs: 500,
   proposeBudgetMs: 8_000,
   proposeRetryMs: 500,
-  /** Maximum number of started or failed copies in one command. */
+  /** Maximum number of copies that one command reports as started or failed. */
   itemsPerCommandCountMax: 1_000,
   /** Maximum time for the check whether a node still answers at its old address. */
   addressCheckMs: 1_000,

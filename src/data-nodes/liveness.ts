@@ -36,7 +36,7 @@ export interface Liveness {
 }
 
 export type Sign =
-  /** A probe is being sent. Silence only counts after a probe. */
+  /** A probe is being sent. A silent node counts as lost only if it was probed. */
   | { readonly kind: "asked" }
   | { readonly kind: "heartbeat" }
   /** `disobeys` is the reason why the node rejects orders, if it does. */
@@ -107,8 +107,8 @@ export function discountPause(liveness: Liveness, stalledMs: number, nowMs: numb
 }
 
 /**
- * Returns the silence after which a node is suspect (`unhealthy`) and lost (`offline`), where a
- * node without `peerRecovery` gets more time because its copies cannot be rebuilt elsewhere.
+ * Returns the silence after which a node is suspect (`unhealthy`) and lost (`offline`). A node
+ * without `peerRecovery` gets more time, because its copies cannot be rebuilt elsewhere.
  */
 export function silenceLimits(
   liveness: Liveness,
@@ -186,8 +186,8 @@ function withSignOfLife(liveness: Liveness, nowMs: number): Liveness {
 
 /**
  * The longest gaps between a node's heartbeats or responses. The node may be silent for a multiple
- * of its longest gap, within limits. Only the maxima of the current and the previous time span are
- * stored, so old gaps expire without a list.
+ * of its longest gap before it counts as lost. Only the maxima of the current and the previous time
+ * span are stored, so old gaps expire without a list.
  */
 export interface GapHistory {
   readonly sinceMs: number;
@@ -221,8 +221,8 @@ export function noteGap(history: GapHistory, gapMs: number, nowMs: number): GapH
 }
 
 /**
- * Returns the silence limits that follow from a node's gaps. While the history is too short, the
- * limits are never below the defaults.
+ * Returns the silence limits that follow from a node's gaps. While the history is too short, they
+ * are never below the defaults, `limits.suspectAfterMs` and `limits.lostAfterMs`.
  */
 export function usualLimits(history: GapHistory, nowMs: number): SilenceLimits {
   const longestMs = Math.max(history.longestMs, history.longestBeforeMs);

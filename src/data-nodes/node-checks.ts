@@ -123,7 +123,7 @@ export class NodeChecks {
 
   /**
    * If a deleted index is restored, takes the sizes of its shards from the last reports, because
-   * the next reports show no change.
+   * sizes are otherwise read only when a report differs from the previous one.
    */
   #noteRestored(index: IndexRecord | undefined): void {
     for (const { number, copies, everStarted } of index?.shards ?? []) {
@@ -185,7 +185,7 @@ export class NodeStatusProposer {
     const peerRecovery = hasCapability(tracker.record, "peer_recovery");
     const verdict = judge(tracker.liveness, { peerRecovery }, nowMs);
     if (tracker.verdictProposed || !isNewVerdict(tracker.record, verdict)) return;
-    // Silence only counts if the node was probed.
+    // A node is marked as offline only if it was probed since its last heartbeat or answer.
     if (verdict.status === "offline" && tracker.liveness.unansweredCount === 0) return;
     // Until a node answers a probe, its status cannot improve. Heartbeats are not enough, because
     // the node may refuse connections.

@@ -35,8 +35,8 @@ export class NodeRoster {
   }
 
   /**
-   * Updates the trackers and their marks after a change was applied to the view (the leader's
-   * indexed cluster state). `version` is that of the cluster state with the change.
+   * Updates the trackers and their marks after a change was applied to the view (the cluster state
+   * with lookup tables). `version` is that of the cluster state with the change.
    */
   note(change: Change, version: number): void {
     switch (change.kind) {
@@ -69,8 +69,8 @@ export class NodeRoster {
 
   #markIndex(change: Extract<Change, { kind: "index" }>): void {
     const { name, before, after } = change;
-    // Even a new index marks its shards: if it was restored or adopted from dangling shards (shards
-    // that the state did not know), its copies are already on the nodes.
+    // The shards of a new index are marked too: if the index was restored or adopted from dangling
+    // shards (shards that the state did not know), its copies are already on the nodes.
     if (before?.uuid === after?.uuid && !isBlockChange(change)) return;
     for (const shard of before?.shards ?? []) this.#markShard(name, shard);
     for (const shard of after?.shards ?? []) this.#markShard(name, shard);
@@ -152,7 +152,10 @@ export class NodeRoster {
     if (wentOffline || cameBack) tracker.forgetReport(this.#deps.clock.monotonicMs());
   }
 
-  /** Sends the new address of a node to the nodes that share a shard with it. */
+  /**
+   * Marks each shard of this node on all nodes with a copy of it, so that the leader sends the new
+   * address of this node in update orders.
+   */
   #notifyPeers(nodeId: string): void {
     const { view, trackers } = this.#deps;
     for (const key of view.load(nodeId).held) {

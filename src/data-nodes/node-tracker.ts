@@ -27,7 +27,7 @@ export interface Retry {
   readonly notBeforeMs: number;
 }
 
-/** Statistics as last sent to the planner. */
+/** Statistics of a node as last queued for the planner or sent to it. */
 export interface PlannedFigures {
   readonly disk: DiskFigures | undefined;
   readonly heat: NodeHeat | undefined;
@@ -59,7 +59,7 @@ export class NodeTracker {
   /** CPU usage and request rates in the last answer, or undefined if the node reports none. */
   lastHeat: NodeHeat | undefined;
   lastSeenWallMs: number | undefined;
-  /** Until the first heartbeat, the time at which this leader started to wait for one. */
+  /** Time of the last heartbeat or, before the first one, of the creation of this tracker. */
   heartbeatAtMs: number;
   hasSentHeartbeat = false;
   #heartbeatGapMs = Infinity;
@@ -84,11 +84,11 @@ export class NodeTracker {
   readonly marks: ShardMarks = new ShardMarks();
   #isReviewRequested = false;
   /**
-   * Shards whose orders ended since a pending report was requested, or undefined if none is
+   * Shards whose orders ended since the pending report was requested, or undefined if no report is
    * pending.
    */
   #endedSinceRequest: Set<string> | undefined;
-  /** A shard count that was requested before the last order ended is outdated. */
+  /** Time at which the last order ended: the shard count of any probe sent earlier is outdated. */
   orderEndedAtMs: number = -Infinity;
   /**
    * True if the state lists exactly the dangling shards of the last report: shards that the state
@@ -178,7 +178,7 @@ export class NodeTracker {
     this.#agenda.changed.add(this);
   }
 
-  /** Marks the open shards: those with unfinished work, whose check can have a new result. */
+  /** Marks the open shards (those with unfinished work on this node) for another check. */
   markOpen(): void {
     this.marks.markOpen();
     this.#agenda.marked.add(this);
@@ -249,8 +249,8 @@ export class NodeTracker {
 
   /**
    * Delays the next probe if a heartbeat is due at about the same time. A node without
-   * `peer_recovery` is probed less often: it is lost only after 30 s of silence, and its connection
-   * closes if its process ends.
+   * `peer_recovery` is probed less often: it counts as lost only after 30 s of silence, and the
+   * leader notices the end of its process anyway, because the connection closes.
    */
   noteAnswer(nowMs: number): void {
     if (!hasCapability(this.record, "peer_recovery")) {
@@ -285,6 +285,10 @@ export class NodeTracker {
     if (stats.heat !== undefined) this.#heat.note(stats.heat, nowMs);
   }
 
+  /**
+   * Stores a full report, and marks the changed and the open shards for a check (all shards after
+   * the first report).
+   */
   applyReport(report: Report, epoch: number, nowMs: number): AppliedReport {
     const isFirst = this.held === undefined;
     const held = (this.held ??= new HeldShards());
@@ -320,7 +324,6 @@ export class NodeTracker {
     this.refuseUntil(key, nowMs + waitMs);
   }
 
-  /** Keeps a shard off this node until `untilMs`, unless an earlier refusal lasts longer. */
   refuseUntil(key: string, untilMs: number): void {
     this.refusals.set(key, Math.max(untilMs, this.refusals.get(key) ?? untilMs));
   }

@@ -6,8 +6,9 @@
  * The leader requests a full report of a node's shards only in these cases:
  *
  * - The node has just registered, or has returned after it was lost.
- * - A started copy, or an unassigned one whose node has returned, must be verified, but the last
- *   report is older than the shard's record, or the node is still opening the copy.
+ * - The leader must verify that the node has a copy (a started one, or an unassigned one whose node
+ *   has returned), and the last report cannot show this: the report is older than the shard's
+ *   record in the state, or the node was still opening the copy.
  * - An order had no response, or ended while a report was pending.
  * - A recovery is running. Nodes report its end themselves, so the leader requests reports at
  *   growing intervals.
@@ -85,13 +86,12 @@ export class OrderDriver {
     }
   }
 
-  /** Reconciles a limited number of marked shards, and schedules another run for the rest. */
   run(): void {
     this.#sender.markOverflow();
     const { agenda, trackers } = this.#session;
     const { marked, changed } = agenda;
     let remainingCount = limits.reconciledPerIterationCountMax;
-    // Shards that are marked during this loop come after the others.
+    // Iterates over a copy of the set, so that nodes which are added again wait for the next run.
     for (const tracker of [...marked]) {
       if (remainingCount <= 0) break;
       marked.delete(tracker);
@@ -133,8 +133,8 @@ export class OrderDriver {
     // Deletions are not recorded until a node with `fencing` has accepted this leader's epoch,
     // because a late order of an earlier leader could recreate a shard.
     const mayRecord = !hasCapability(tracker.record, "fencing") || tracker.heldEpoch >= epoch;
-    // A node without `peer_recovery` reveals that files are gone only in its first report after a
-    // start.
+    // A node without `peer_recovery` shows that files are gone only in its first report after a
+    // start, so its deleted indices are checked only after a check of all its shards.
     if (hasCheckedAll || hasCapability(tracker.record, "peer_recovery")) {
       cleaned.tombstones.push(...this.#finishedTombstones(tracker, context, mayRecord));
     }

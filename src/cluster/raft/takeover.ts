@@ -2,9 +2,9 @@
  * Takes over a cluster that moves from the Kubernetes API to Raft. Before the move, this member
  * builds a local copy (log, state store and state machine), which applies the entries of the
  * Kubernetes log like a Raft follower. So only the last entries are missing when the cluster moves,
- * and this member can lead immediately. The cluster record (`formation`, see
- * recovery/cluster-record.ts) is written last. If that record is missing, the next start deletes
- * the copy and builds a new one.
+ * and this member can lead immediately. The record of the cluster UUID and the members (a
+ * `FormationRecord`, see recovery/cluster-record.ts) is written to the data directory last. If that
+ * record is missing, the next start deletes the copy and builds a new one.
  */
 import { assert, assertDefined } from "../../base/assert.js";
 import { exitCode, FatalError, MasterError } from "../../base/errors.js";
@@ -150,7 +150,7 @@ class FollowingCopy implements FollowedCluster {
     this.#appendWaiting();
   }
 
-  /** Resolves when the copy has durably applied everything up to `state`. */
+  /** Resolves when the copy has durably applied all entries up to the given state. */
   async finish({ hash }: MachineState): Promise<TakenCluster> {
     await this.#preparing;
     await new Promise<void>((resolve) => {
@@ -192,8 +192,9 @@ class FollowingCopy implements FollowedCluster {
   }
 
   /**
-   * Masters from before the move to Kubernetes may still run, so their IDs are marked as removed
-   * and no member communicates with them.
+   * Returns `state` with this member as the only voter. If the cluster used Raft before it moved to
+   * Kubernetes, its former members may still run, so their IDs are marked as removed to prevent any
+   * communication with them.
    */
   #asOnlyVoter(state: MachineState): MachineState {
     const { members, removed } = state.directory;
