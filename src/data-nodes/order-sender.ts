@@ -1,8 +1,9 @@
 /**
  * Sends orders (create, update or delete a copy) to data nodes for order-driver.ts, and retries
- * failed ones. Only one order per shard and node runs at a time. A `tracker` contains the leader's
- * data about one node, such as its reported shards (`held`), with shards identified by a `key`
- * (index name and number).
+ * failed ones. Only one order per shard and node runs at a time. `OrderQueue` limits the number of
+ * running orders, and `NodeContexts` collects the data from which orders are computed. A `tracker`
+ * contains the leader's data about one node, such as its reported shards (`held`), with shards
+ * identified by a `key` (index name and number).
  */
 import { hasCapability, type ShardRecord } from "../state/model.js";
 import type { Order, OrderAuthority } from "./data-node.js";
@@ -31,7 +32,8 @@ export interface OrderSenderDeps {
 
 /**
  * Queues and sends orders, and recomputes an order from the current state if it has waited. A
- * quorum must confirm this leader before each deletion, and before any order after `fence.doubt`.
+ * quorum must confirm this leader before each deletion, and before any order after a sign that
+ * another leader may exist (see `fence.doubt`).
  */
 export class OrderSender {
   readonly #session: Session;
@@ -86,9 +88,11 @@ export class OrderSender {
     if (!tracker.mayOrder || !this.#session.fence.maySend()) return;
     const retry = tracker.retries.get(key);
     const isEarly = retry !== undefined && retry.notBeforeMs > this.#session.clock.monotonicMs();
+    // A failed order waits for its retry time, but a different order for the shard does not.
     if (isEarly && retry.marker === orderIdOf(order)) return;
     tracker.inFlight.set(key, order);
-    // If the queue runs the task at once, `current` is still set. A later run recomputes the order.
+    // A task that the queue starts at once sends this order. A task that starts later finds
+    // `current` undefined, and recomputes the order.
     let current: Order | undefined = order;
     const task = (): Promise<void> => this.#carryOut(tracker, key, current);
     const isQueued = this.#queue.push(tracker.nodeId, task);
@@ -128,6 +132,7 @@ export class OrderSender {
         fence.doubt();
         return { kind: "dropped" };
       }
+      // The deletion may have become wrong during the wait for the quorum.
       const recomputed = this.#currentOrder(tracker, key);
       const isSame = recomputed?.kind === "delete" && orderIdOf(recomputed) === orderIdOf(order);
       if (!isSame) return { kind: "dropped" };
@@ -214,7 +219,7 @@ export class OrderSender {
       tracker.refuseUntil(key, clock.monotonicMs() + limits.refusalMs);
       this.#fail(order, detail);
     }
-    // A report shows whether the node has the shard after all.
+    // The order may have taken effect despite the error, which only a new report can show.
     tracker.held?.doubt(key);
     tracker.requestReport(clock.monotonicMs());
     const maxDelayMs = Math.min(limits.orderRetryBaseMs * 2 ** tries, limits.orderRetryMaxMs);
@@ -297,7 +302,7 @@ export class OrderQueue {
     return true;
   }
 
-  /** Removes waiting tasks. Running ones continue. */
+  /** Removes waiting tasks, but lets running ones continue. */
   close(): void {
     this.#closed = true;
     this.#nodeQueues.clear();
@@ -426,7 +431,7 @@ export class NodeContexts {
     else if (!this.#deletionVersions.has(indexUuid)) this.#deletionVersions.set(indexUuid, version);
   }
 
-  /** Forgets the earlier orders for a copy when it has started or was replaced. */
+  /** Removes copies from `#maybeOrdered` when they are no longer initializing. */
   #noteShard(before: ShardRecord | undefined, after: ShardRecord | undefined): void {
     for (const copy of before?.copies ?? []) {
       if (copy.state !== "INITIALIZING") continue;

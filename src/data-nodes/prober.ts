@@ -1,6 +1,7 @@
 /**
  * The leader probes each data node with GetNodeStats about once a second, to learn its liveness and
- * statistics. When necessary, a probe also requests a full report of the node's shards.
+ * statistics. When necessary, a probe also requests a full report of the node's shards. Only a
+ * limited number of reports can be in progress, each of which occupies a _slot_.
  */
 import type { ClusterView } from "../placement/view/cluster-view.js";
 import type { TimerHandle } from "../base/clock.js";
@@ -62,6 +63,7 @@ export class Prober {
   run(nowMs: number): void {
     const { clock, wake, mayWait } = this.#session;
     const sinceLastRunMs = nowMs - this.#ranAtMs;
+    // Postpones the probes briefly while the process is busy with a garbage collection.
     if (sinceLastRunMs < limits.probesDelayMsMax && mayWait?.() === true) {
       this.#setTimer(nowMs, nowMs + limits.probesDelayMs);
       return;
@@ -86,8 +88,8 @@ export class Prober {
   }
 
   /**
-   * Returns the monotonic time until which this iteration may send probes. A late leader gets more
-   * time, so that it can catch up.
+   * Returns the monotonic time until which this iteration may send probes. The longer ago the
+   * previous run was, the more time this run gets to catch up.
    */
   #startTimeBudget(nowMs: number): number {
     const sinceMs = nowMs - this.#ranAtMs;
@@ -149,8 +151,8 @@ export class Prober {
       const { signal, agenda, clock, wake } = this.#session;
       if (signal.aborted) return;
       if (this.#isCurrent(tracker)) this.note(tracker);
-      // Most answers change nothing, and need only the timer instead of an iteration of the
-      // session.
+      // Most answers change nothing, so they only set the probe timer and do not `wake` the
+      // leader's other components.
       if (agenda.changed.size > 0 || this.#times.hasWaiting) wake();
       else this.#setTimer(clock.monotonicMs());
     };
@@ -222,6 +224,8 @@ export class Prober {
       return;
     }
     const { held } = tracker;
+    // An unexpected number of shards calls for a full report, unless an order to create or delete a
+    // copy may have changed that number during the probe.
     const isMiscounted = held !== undefined && held.count !== answer.stats.totalShards;
     const isCountComparable =
       tracker.inFlight.size === 0 && tracker.askedAtMs > tracker.orderEndedAtMs;
@@ -319,10 +323,10 @@ function signOf(failure: CallFailure): Sign {
 }
 
 /**
- * Finds the next node to probe without a scan of all nodes. A node that is due is either scheduled
- * for a time in the past or in one of the queues. A scheduled time can be too early, so the
- * tracker's times are checked again. A report that follows the progress of a recovery (a poll) can
- * be late by one {@link Prober.tick}.
+ * Finds the next node to probe without a scan of all nodes. Each node waits in `#times` until its
+ * scheduled time, and then in `#due` or `#waiting`. Its `tracker` may have a later time by then, so
+ * that time is checked before the probe. A poll (a report that is requested to follow a recovery)
+ * can be late by one {@link Prober.tick}.
  */
 export class ProbeTimes {
   readonly #trackers: ReadonlyMap<string, NodeTracker>;
@@ -339,7 +343,6 @@ export class ProbeTimes {
     this.#trackers = trackers;
   }
 
-  /** True if a node waits for a free slot or for the next iteration. */
   get hasWaiting(): boolean {
     return this.#due.size + this.#waiting.size > 0;
   }
@@ -386,6 +389,8 @@ export class ProbeTimes {
       this.#schedule(nodeId, Math.min(tracker.nextProbeAtMs, pollAtMs));
       return false;
     }
+    // A probe that needs a report waits for a free slot, but is sent without the report once the
+    // probe interval has passed.
     const probeWithoutReportAtMs = tracker.askedAtMs + limits.probeIntervalMs;
     if (!mayReport(tracker) || hasReportSlot || nowMs >= probeWithoutReportAtMs) return true;
     this.#waiting.add(nodeId);

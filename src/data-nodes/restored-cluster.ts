@@ -10,12 +10,12 @@
  *   copies recover from it. If the node of this primary does not answer, the shard waits for that
  *   node.
  * - If a node reports a higher term, but no node has the primary of that term, an operator must
- *   choose a copy. The same applies if the shard is new in the state, but a node may have
- *   documents.
+ *   choose a copy. The same applies if the state says that the shard never started, but a node may
+ *   have documents of it.
  * - Copies that were not reported are removed from the record. If they return later, they are
- *   dangling: they are listed but never changed. Surplus copies are superseded (listed for
- *   deletion) only if all nodes have answered. They are deleted after an in-sync copy has started
- *   elsewhere.
+ *   dangling: the masters list them, but neither use nor delete them. Reported copies beyond the
+ *   number that the shard needs are superseded (listed for deletion) only if all nodes have
+ *   answered. They are deleted after an in-sync copy has started elsewhere.
  * - A node that has not answered may know a higher term than all others. So the new primary gets a
  *   much higher term: no two primaries accept writes in the same term, and an operator can still
  *   choose the copy on the missing node.
@@ -72,8 +72,9 @@ interface NodeCopy extends ReportedShard {
 }
 
 /**
- * `isComplete` is true if all expected nodes have answered, and `nowMs` is only for display. The
- * generator yields the number of checked shards, so that other work can run.
+ * Corrects `cluster` with the reports, and regularly yields the number of shards checked since the
+ * last yield, so that other work can run. `isComplete` is true if all expected nodes have answered,
+ * and `nowMs` is only for display.
  */
 export function* reconcileRestoredState(
   cluster: ClusterState,
@@ -117,8 +118,9 @@ export function* reconcileRestoredState(
     yield shards.length;
   }
   const tombstones = [...cluster.tombstones.entries()].flatMap(([uuid, tombstone]) => {
-    // The deleted index may have been restored after this state was saved. If its copies differ
-    // from the record, its tombstone is dropped, so that they become dangling.
+    // An operator may have undone the deletion of the index after this state was saved. So if the
+    // reported copies differ from those in the tombstone (the record of the deleted index), the
+    // tombstone is dropped, and the copies become dangling instead of being deleted.
     const isChanged = (shard: ShardRecord): boolean =>
       !isAsRecorded(shard, held.get(keyOf(uuid, shard.number)) ?? []);
     if (tombstone.kept?.shards.some(isChanged) === true) return [];
@@ -161,6 +163,11 @@ function isPrimaryKnownByName(
   return primary !== undefined && primary.nodeId !== "" && !hasPeerRecovery(primary.nodeId);
 }
 
+/**
+ * Returns a record in which all copies are unassigned and wait for their nodes. The `chosen` copy
+ * becomes the primary and the only in-sync copy, and the `others` become replicas, highest term
+ * first.
+ */
 function correctedShard(
   shard: ShardRecord,
   held: readonly NodeCopy[],
@@ -202,8 +209,9 @@ function correctedShard(
     });
   const used = new Set(copies.map((copy) => copy.allocationId));
   const superseded = supersededBy(shard, used, isComplete ? others : []);
-  // A copy knows all terms in which it accepted an acknowledged write. So no surplus copy has a
-  // document that the newest primary lacks. A node that did not answer may know a higher term.
+  // A copy reports at least the term of each acknowledged write that it has. So the newest primary
+  // has all acknowledged documents of the surplus copies, unless a node that did not answer knows a
+  // higher term.
   const before = new Set(shard.superseded.map((old) => old.allocationId));
   assert(
     isComplete || superseded.every((one) => before.has(one.allocationId)),
@@ -224,7 +232,7 @@ function correctedShard(
   };
 }
 
-/** Returns the copies that may be deleted: superseded copies not in `used`, and `surplus`. */
+/** Returns the copies that may be deleted: `surplus`, and the superseded copies not in `used`. */
 function supersededBy(
   shard: ShardRecord,
   used: ReadonlySet<string>,
@@ -294,7 +302,7 @@ function keyOf(indexUuid: string, shard: number): string {
   return `${indexUuid}/${String(shard)}`;
 }
 
-/** A data node that tried to register. Its registration must wait until there is a leader. */
+/** A data node that tried to register before there was a leader. */
 export type ArrivedNode = Pick<
   NodeRecord,
   "nodeId" | "nodeType" | "bindAddr" | "grpcPort" | "capabilities"
@@ -340,10 +348,10 @@ interface CorrectedCluster {
  * Waits for missing nodes, up to a limit. Nodes that try to register in the meantime are included,
  * because the state may not know them.
  *
- * A node with the capability `fencing` that has answered rejects earlier leaders, so its report
- * stays valid. If a node has accepted a later epoch (the number of a leadership), it would reject
- * orders, so the cluster continues with a still higher epoch. The version of the state increases by
- * the same amount as the epoch.
+ * Once it has answered, a node with the capability `fencing` rejects the orders of earlier leaders,
+ * so its report stays valid. If a node has accepted a later epoch (the number of a leadership), it
+ * would reject orders, so the cluster continues with a still higher epoch. The version of the state
+ * increases by the same amount as the epoch.
  *
  * @throws MasterError `stopping` if the signal is aborted.
  */

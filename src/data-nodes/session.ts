@@ -1,7 +1,7 @@
 /**
- * The data and functions that the components of a `LeaderSession` (the management of data nodes by
- * one leader) share, and the options and dependencies of the controller, which starts these
- * sessions.
+ * Types for the management of data nodes, which a controller starts as a new `LeaderSession` each
+ * time this member becomes the leader. `Session` contains the data and functions that the
+ * components of one session share, and the other types configure the controller.
  */
 import type { ClusterView } from "../placement/view/cluster-view.js";
 import type { LeaderStats } from "../placement/view/leader-stats.js";
@@ -41,7 +41,9 @@ export interface Session {
   readonly readiness: Readiness;
   readonly sizes: ShardSizes;
   readonly workloads: WorkloadTracker;
-  /** Changed statistics that the planner (the search for a better placement) lacks so far. */
+  /**
+   * Changed statistics that were not yet sent to the planner (the search for a better placement).
+   */
   readonly figures: ChangedStats;
   readonly leaderStats: (nowMs: number) => LeaderStats;
   /** Stops calls that change copies on data nodes while another leader may exist. */

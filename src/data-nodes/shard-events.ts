@@ -1,6 +1,7 @@
 /**
  * Collects the copies that order-driver.ts has found started, failed or deleted on data nodes, and
- * proposes these events in batches.
+ * proposes these events in batches. `NewShardStartGate` delays the start event of a new primary, so
+ * that its replicas can start in the same log entry.
  */
 import type { ShardFailedItem, ShardStartedItem } from "../state/commands/shard-reports.js";
 import { primaryOf, type ShardCopy, type ShardRecord, type ShardRef } from "../state/model.js";
@@ -33,8 +34,8 @@ export interface ShardEventsDeps {
 
 /**
  * Combines the events that arrive while a command is pending into the next command, so that a
- * thousand started copies need only a few log entries. If an event is lost, the next check finds it
- * again.
+ * thousand started copies need only a few log entries. If a proposal fails, the next check of the
+ * shards finds its events again.
  */
 export class ShardEvents {
   readonly #deps: ShardEventsDeps;
@@ -165,9 +166,9 @@ interface PendingStart {
 }
 
 /**
- * Delays the start of a new primary until its empty replicas exist, because only the log entry that
- * starts the primary can start them without a recovery. The delay is short and fixed. The same
- * event may arrive more than once.
+ * Delays the start of a new primary until its empty replicas (those created together with it)
+ * exist, because only the log entry that starts the primary can start them without a recovery. The
+ * delay is at most `emptyReplicaWaitMs`. `started` may be called more than once for the same copy.
  */
 export class NewShardStartGate {
   readonly #deps: StartGateDeps;
@@ -194,7 +195,10 @@ export class NewShardStartGate {
     this.#check(key, shard);
   }
 
-  /** Ends the wait for replicas that are lost, and must be called for each change of the state. */
+  /**
+   * Stops waiting for replicas that are no longer assigned, counts those that missed the start of
+   * their primary, and must be called for each change of the state.
+   */
   note(change: Change): void {
     if (change.kind === "shard") {
       const lateCount = lateReplicaCount(change.before, change.after);

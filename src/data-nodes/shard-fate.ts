@@ -45,7 +45,9 @@ export interface NodeContext {
   readonly showsFilesOf: (tombstone: Tombstone) => boolean;
   /** Returns true if the recovery of this copy has made no progress for too long. */
   readonly isIdle: (allocationId: string) => boolean;
-  /** Returns true if the node reaches its maximum number of shards only because of deleted ones. */
+  /**
+   * Returns true if the node would exceed its shard limit while it has copies of deleted indices.
+   */
   readonly isFullOfDeleted: () => boolean;
 }
 
@@ -188,6 +190,7 @@ function wasCancelled(
   shard: ShardRecord,
 ): boolean {
   if (allocationId === "" || shard.inSync.includes(allocationId)) return false;
+  // Expects two events of this copy: first its cancellation, then (older) its assignment.
   let isCancelled = false;
   for (let seq = shard.lastMoveSeq; ;) {
     const move = state.moves.get(moveKey(seq));
@@ -228,7 +231,7 @@ function supersededFate(
   return { kind: "delete", indexUuid: place.index.uuid, allocationId: old.allocationId };
 }
 
-/** True if the reported ID equals the known one, or is empty because some nodes do not know IDs. */
+/** True if the reported ID equals the known one, or is empty (some nodes do not know IDs). */
 export function fits(reported: string, known: string): boolean {
   return reported === "" || reported === known;
 }

@@ -12,11 +12,11 @@
  * - The copies on the node. A report marks the shards that it changed, and an order to create,
  *   update or delete a copy marks its shard when it ends.
  * - The record of the node. Its status affects copies that are not active, and its list of dangling
- *   shards affects only these shards.
- * - Time, the age of the report, failed orders, and the addresses of other nodes. They only affect
- *   a result that is not empty, or a copy that is not active. Such a shard is open: it is due again
- *   with each report, and whenever a proposal about a started, failed or deleted copy may have been
- *   lost.
+ *   shards affects only the shards in that list.
+ * - Time, the age of the report, failed orders, and the addresses of other nodes. These inputs only
+ *   matter if the result contains an action, or if a copy is not active. Such a shard is open: it
+ *   is due again with each report, and whenever a proposal about a started, failed or deleted copy
+ *   may have been lost.
  *
  * A periodic review checks all shards and logs those that should have been marked.
  */
@@ -70,7 +70,6 @@ export class ShardMarks {
     this.#isReviewDue = true;
   }
 
-  /** Removes and returns up to `countMax` due shards. */
   take(countMax: number, allKeys: () => Iterable<string>): string[] {
     if (this.#isAllDue) {
       this.#isAllDue = false;
@@ -111,7 +110,7 @@ export class ShardMarks {
     return true;
   }
 
-  /** Makes shards due again with the next report. */
+  /** Records shards as open, so that they are due again with the next report. */
   keepOpen(keys: Iterable<string>): void {
     for (const key of keys) this.#open.add(key);
   }

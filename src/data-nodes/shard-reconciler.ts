@@ -67,7 +67,7 @@ export function reconcileShard(context: NodeContext, key: string): Reconciled {
   const copy =
     place.shard.copies.find((one) => one.nodeId === context.node.nodeId && isAssigned(one)) ??
     place.shard.copies.find((one) => isWaitingHere(context, one, ownEntries));
-  // The node may also have files of another copy of this shard.
+  // Matches the allocation ID, because the node may also have files of another copy of this shard.
   const entry = ownEntries.find(
     (one) => copy !== undefined && fits(one.allocationId, copy.allocationId),
   );
@@ -206,8 +206,9 @@ function reconcileActive(
 }
 
 /**
- * True if a node without the capability `peer_recovery` would open existing files with this name
- * instead of creating a copy. Files of a shard that never started are empty and can be used.
+ * True if a node without the capability `peer_recovery` would open existing files with this index
+ * name and shard number instead of creating a copy. Files of a shard that never started are empty
+ * and can be used.
  */
 function hasConflictingFiles(
   { node, held }: NodeContext,
@@ -230,7 +231,8 @@ function createIfPossible(
       ? peerOf(context.state, shard, primary)
       : undefined;
   if (copy.source === "peer" && from === undefined) return {};
-  // The node is at its shard limit until the leader has purged deleted indices.
+  // Copies of deleted indices keep the node at its shard limit, so the order waits until a newer
+  // report shows that they are gone.
   if (context.isFullOfDeleted()) return { stale: true };
   const order: CreateOrder = {
     kind: "create",
@@ -259,8 +261,8 @@ function updateIfNeeded(
   const { copy, entry } = onNode;
   if (!hasCapability(context.node, "peer_recovery")) return undefined;
   const primary = copy.role === "primary";
-  // An update lets a primary accept writes, but its in-sync replicas are known only after its start
-  // is committed.
+  // An update would let the primary accept writes, so it must wait until the start of the primary
+  // is committed and its in-sync replicas are known.
   if (primary && copy.state === "INITIALIZING") return undefined;
   const writeBlocked = isWriteBlocked(index);
   const isBlockCurrent = !primary || (entry.writeBlocked ?? writeBlocked) === writeBlocked;

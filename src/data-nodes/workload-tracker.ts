@@ -1,8 +1,9 @@
 /**
  * Averages the workloads (time spent on searches and writes, in milliseconds per second) that data
- * nodes report for their copies, so that the planner can balance them. Only active copies that are
- * not idle have an entry. A copy that replaces another one, or takes its role, inherits that copy's
- * workload, so that its node does not appear idle before the first report.
+ * nodes report for their copies, so that the planner (the search for a better placement) can
+ * balance them. Only active copies that are not idle have an entry. A copy that replaces another
+ * one, or takes its role, inherits that copy's workload, so that its node does not appear idle
+ * before the first report.
  */
 import type { ControlPlane } from "../cluster/control-plane.js";
 import { limits as placementLimits } from "../placement/limits.js";
@@ -29,7 +30,7 @@ class NodeEntries implements NodeWorkload {
   /** By shard key. */
   readonly entries = new Map<string, Entry>();
   msPerSec = 0;
-  /** Length of time that the node's reports cover so far, at most `heatSpanMs`. */
+  /** Time that the node's reports cover so far, at most the averaging window `heatSpanMs`. */
   spanMs = 0;
   reportedAtMs: number;
 
@@ -42,7 +43,7 @@ class NodeEntries implements NodeWorkload {
   }
 }
 
-/** Averages the reported workloads, with all times on the leader's monotonic clock. */
+/** All times are on the leader's monotonic clock. */
 export class WorkloadTracker {
   readonly #view: ClusterView;
   readonly #time: Pick<ControlPlane, "nowMs">;
@@ -50,7 +51,7 @@ export class WorkloadTracker {
   #nodeIds: readonly string[] | undefined;
   /** Number of copies of new shards that each node got recently, which decays over time. */
   readonly #newCopies = new Map<string, number>();
-  /** Keys of shards whose workloads the planner does not have yet. */
+  /** Keys of shards whose changed workloads were not yet sent to the planner. */
   readonly #changed = new Set<string>();
   #entriesCount = 0;
   /** Sums of the workloads of all entries, and of their squares. */
@@ -115,8 +116,8 @@ export class WorkloadTracker {
   }
 
   /**
-   * Returns the time until the next request for a node's workloads, with a jitter from the
-   * fractional parts of the multiples of an irrational number.
+   * Returns the time until the next request for a node's workloads, lengthened by a jitter of 0 to
+   * 100 % that multiples of the square root of 2 spread evenly.
    */
   nextIntervalMs(): number {
     this.#intervalsCount += 1;
@@ -151,9 +152,11 @@ export class WorkloadTracker {
     const passedMs = Math.max(1, nowMs - node.reportedAtMs);
     const samples = this.#samplesOf(nodeId, report);
     for (const [key, entry] of node.entries) {
+      // A copy that is missing from the report counts as idle.
       if (!samples.has(key)) samples.set(key, { ...entry, ...idle });
     }
-    // While a node is down, other copies do its work. This extra load must not cause moves later.
+    // While a node is down, other copies do its work. This extra load must not cause moves later,
+    // so the averages of shards with an unassigned copy are not updated.
     const isNodeAway = samples.size > 0 && this.#view.awaitsNodes(nowMs);
     for (const [key, sample] of samples) {
       const entry = node.entries.get(key);
@@ -281,7 +284,7 @@ export class WorkloadTracker {
     if (node !== undefined) this.#set(node, key, entry);
   }
 
-  /** Entries must change only here, because this method also updates the sums. */
+  /** Sets or removes an entry and updates the sums, so no other method may change entries. */
   #set(node: NodeEntries, key: string, entry: Entry | undefined): void {
     const { entries } = node;
     const [before, after] = [totalOf(entries.get(key)), totalOf(entry)];

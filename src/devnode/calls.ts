@@ -131,17 +131,11 @@ export interface DocumentCalls {
   readonly Recover: StreamCall<RecoverRequest__Output, RecoverChunk>;
 }
 
-/**
- * The part of a data node that processes calls. It is implemented by reference-node.ts and
- * go-node.ts.
- */
+/** The part of a data node that processes calls (reference-node.ts or go-node.ts). */
 export interface NodeBehaviour {
   /** Sent with the registration. */
   readonly capabilities: readonly string[];
-  /**
-   * Identifies this process among those with the same node ID. Sent with the registration if
-   * defined.
-   */
+  /** Identifies this process among those with the same node ID in the registration. */
   readonly processUuid: string | undefined;
   readonly data: DataCalls;
   readonly documents: DocumentCalls;

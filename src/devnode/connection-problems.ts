@@ -60,7 +60,7 @@ export class ConnectionProblems {
 
 export interface Target {
   readonly role: "master" | "data node";
-  /** host:port. */
+  /** Format: `host:port`. */
   readonly address: string;
   readonly callerId: string;
   /** True if this node connects with TLS. */
@@ -125,7 +125,7 @@ function wrongServer({ address, role }: Target, found: string): ConnectionError 
     role === "master"
       ? "set --master to the gRPC port of the master, 9301 by default"
       : "correct --grpc-port or --advertise-addr of the data node there";
-  // UNAVAILABLE, because another master may be at the right address.
+  // The status UNAVAILABLE makes the node try the next master, whose address may be correct.
   return new ConnectionError(
     status.UNAVAILABLE,
     { reason: `${address} ${found}`, remedy },

@@ -14,7 +14,7 @@ export type CrashStep = (typeof crashSteps)[number];
 
 const crashSteps = [
   "now",
-  /** A CreateShard order was accepted. Nothing was created. */
+  /** A CreateShard order was accepted, but nothing was created yet. */
   "create-ordered",
   /** The copy is durable. The master has not received the response yet. */
   "create-done",
@@ -24,11 +24,14 @@ const crashSteps = [
   "recovery-recorded",
   /** The masters accepted the report, but the record is not STARTED yet. */
   "recovery-reported",
-  /** A DeleteShard order was accepted. Nothing was deleted. */
+  /** A DeleteShard order was accepted, but nothing was deleted yet. */
   "delete-ordered",
 ] as const;
 
-/** See quidditch.devnode.SetFaultsRequest. Undefined fields keep the node's startup option. */
+/**
+ * See quidditch.devnode.SetFaultsRequest. If a field is undefined, the node uses its startup option
+ * or its measured value.
+ */
 export interface Faults {
   readonly delayMs: number;
   readonly failCreate: boolean;
@@ -88,7 +91,6 @@ export class FaultGate {
   set(faults: Faults): void {
     this.#faults = faults;
     this.#failedCreates = 0;
-    // The crash ends the process, so nothing follows.
     if (faults.crashAt === "now") this.#crash().catch(() => undefined);
   }
 

@@ -22,7 +22,8 @@ export class Fleet {
   /**
    * Starts all nodes, without waiting for a master.
    *
-   * @throws the error of the first node that cannot start, after all others have ended.
+   * @throws the error of the first node that cannot start, after the nodes that did start have been
+   * killed.
    */
   static async start(base: DevNodeOptions, plan: FleetPlan, deps: DevNodeDeps): Promise<Fleet> {
     const fleet = new Fleet(deps);

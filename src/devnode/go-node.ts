@@ -1,5 +1,5 @@
 /**
- * Imitates the existing data node, which is written in Go, for `quidditch-devnode --mode go`. Its
+ * Imitates the older data node, which is written in Go, for `quidditch-devnode --mode go`. Its
  * defects are included:
  *
  * - The files of a deleted shard stay, and the shard exists again after a restart.
@@ -147,7 +147,7 @@ class GoNode implements NodeBehaviour {
   }
 
   onRegistered(): void {
-    // The Go node does nothing after its registration.
+    // The Go node has no work that waits for its registration.
   }
 
   halt(): void {

@@ -41,7 +41,9 @@ export class Masters<Link extends MasterLink = MasterLink> {
     this.#current = (this.#current + 1) % this.#links.length;
   }
 
-  /** If the master does not respond, the next call goes to another master. */
+  /**
+   * Calls the current master, and selects the next one after a failure that may not occur there.
+   */
   async call<M extends keyof MasterCalls>(
     method: M,
     request: MasterCalls[M]["request"],
@@ -61,8 +63,8 @@ export class Masters<Link extends MasterLink = MasterLink> {
 
   /**
    * Sends a heartbeat to one of the other masters, in rotation. This reveals an unreachable master
-   * before the node depends on it. The link records a failure, which the node reports to the leader
-   * (connection-problems.ts).
+   * before the node depends on it. If the heartbeat fails, the link records a problem that the node
+   * reports to the leader (connection-problems.ts).
    */
   async checkOther(request: NodeHeartbeatRequest, limits: CallLimits): Promise<void> {
     const others = this.#links.filter((link) => link !== this.current);

@@ -1,10 +1,10 @@
 /**
  * Registers a data node with the masters.
  *
- * By default, the node (called the reference node) registers until it succeeds, then sends a
- * heartbeat every two seconds. It registers again if a heartbeat fails, or if the masters do not
- * know the node. With `--mode go`, it imitates the older data node that is written in Go: it makes
- * only a few attempts to register, and sends no heartbeats.
+ * By default (`--mode reference`), the node repeats its registration until that succeeds, then
+ * sends a heartbeat every two seconds. It registers again if a heartbeat fails, or if the masters
+ * do not know the node. With `--mode go`, it imitates the older data node that is written in Go: it
+ * makes only a few attempts to register, and sends no heartbeats.
  */
 import { status } from "@grpc/grpc-js";
 
@@ -105,7 +105,7 @@ async function registerOnce(
 ): Promise<void> {
   const request = deps.request();
   const answer = await deps.masters.call("RegisterNode", request, { deadlineMs, signal });
-  // Older masters omit this field. Then nodes with TLS do not accept plain text.
+  // Older masters omit `accepts_plain_text`, which then counts as false.
   deps.onPlainTextRule?.(answer.accepts_plain_text === true);
   deps.logger.info(
     { event: "registered", clusterUuid: answer.cluster_uuid, version: answer.cluster_version },
@@ -151,7 +151,6 @@ interface DialedLink extends MasterLink {
   reachable(deadlineMs: number, signal: AbortSignal): Promise<boolean>;
 }
 
-/** Returns false if all attempts failed. */
 export async function registerLikeGo(
   deps: MembershipDeps<DialedLink>,
   signal: AbortSignal,

@@ -1,7 +1,7 @@
 /**
  * Creates the statistics that the reference data node (quidditch-devnode) reports: documents,
- * sizes, rates and load. Tests can override some values, or hide copies, through FaultService
- * (`gate`).
+ * sizes, rates and load. Tests can override some values, or hide copies, with the gRPC service
+ * FaultService (faults.ts).
  */
 import { statfs } from "node:fs/promises";
 import { availableParallelism, freemem, totalmem } from "node:os";
@@ -68,7 +68,10 @@ export class StatsCollector {
     return found;
   }
 
-  /** Runs a write from a client or from the primary at once, and measures it until it is durable. */
+  /**
+   * Calls `write` synchronously, and measures the time until the write (from a client or from the
+   * primary) is durable.
+   */
   timeWrite(copy: ShardCopy, write: () => Promise<void>): Promise<void> {
     const { clock } = this.#deps;
     const startMs = clock.monotonicMs();
@@ -82,7 +85,6 @@ export class StatsCollector {
     return durable;
   }
 
-  /** Returns the busiest copies, with their search and write time in milliseconds per second. */
   load(): LoadReport {
     const nowMs = this.#deps.clock.monotonicMs();
     const loads = this.#visibleCopies().flatMap((copy) => {
@@ -243,8 +245,8 @@ function stateOf(
 }
 
 /**
- * The weight of an event decays exponentially, so the meter needs no timer and stores only one
- * number. All times must be monotonic.
+ * Measures events per second with a count that decays exponentially, so it needs neither a timer
+ * nor a list of events. All times must be monotonic.
  */
 export class RateMeter {
   #weight = 0;
@@ -289,6 +291,8 @@ export class TimeMeter {
 
   msPerSec(nowMs: number): number {
     const ageMs = Math.max(loadSpanMinMs, nowMs - (this.#firstMs ?? nowMs));
+    // The measured time is weighted like the busy time, so that a new meter does not report too
+    // little.
     const spanMs = loadFadeMs * (1 - Math.exp(-ageMs / loadFadeMs));
     return (this.#decayed(nowMs) * 1000) / spanMs;
   }

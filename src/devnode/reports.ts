@@ -42,8 +42,8 @@ export class Reports {
   }
 
   /**
-   * Resolves when the masters have removed an unreachable replica from the in-sync set. The primary
-   * must not acknowledge writes that the replica lacks before that.
+   * Resolves when the masters have removed an unreachable replica from the in-sync set. Until then,
+   * the primary must not acknowledge writes that the replica lacks.
    */
   async replicaFailed(copy: ShardCopy, term: number, replica: Peer, detail: string): Promise<void> {
     const request: ReportShardFailedRequest = {

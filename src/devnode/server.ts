@@ -74,7 +74,7 @@ export interface NodePort {
 }
 
 /**
- * Call this before anything else, so that a wrong port has no side effects.
+ * Must be the first step of the start of a node, so that an unusable port leaves no files behind.
  *
  * @throws FatalError with exit status 78 if the port cannot be opened.
  */

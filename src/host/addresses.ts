@@ -11,7 +11,7 @@ export interface HostAddresses {
   /** Addresses of the host name, the preferred one first. */
   readonly byName: () => Promise<readonly string[]>;
   readonly ofInterfaces: () => readonly string[];
-  /** Resolves when the DNS lookup has timed out. */
+  /** Resolves after the maximum time for the DNS lookup in `byName`. */
   readonly patience: () => Promise<void>;
 }
 

@@ -3,7 +3,6 @@ import { randomBytes, randomInt, randomUUID } from "node:crypto";
 
 import { createRandom, type Random } from "../base/random.js";
 
-/** A positive safe integer with 48 random bits. */
 export function randomId(): number {
   return randomInt(1, 2 ** 48 - 1);
 }

@@ -37,8 +37,8 @@ interface Failure {
 }
 
 /**
- * A full or broken disk and a missing permission do not count as bugs, because any file operation
- * can meet them.
+ * A full or broken disk and a missing permission do not count as bugs, because they can make any
+ * file operation fail.
  */
 export function failureOf(thrown: unknown): Failure {
   if (thrown instanceof FatalError) {

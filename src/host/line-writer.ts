@@ -1,4 +1,7 @@
-/** Writes lines to standard output and standard error, also if the stream is full or closed. */
+/**
+ * Writes lines to standard output and standard error, which may be full or closed. `journalPrefix`
+ * marks the level of a line for the systemd journal.
+ */
 import { fstatSync, writeSync } from "node:fs";
 
 import { logRetryMs } from "./limits.js";
@@ -22,8 +25,9 @@ export function descriptorTarget(fileDescriptor: number): LineTarget {
 const newline = 10;
 
 /**
- * Writes each line completely, or reports it as lost. After a partial line, the next one starts on
- * a new line. Writing can block, so the master uses this class in a separate thread.
+ * Writes each line completely, or reports it as lost. If only a part of a line was written, a
+ * newline is inserted before the next line. Writing can block, so the master uses this class in a
+ * separate thread.
  */
 export class LineWriter {
   readonly #target: LineTarget;
@@ -76,8 +80,8 @@ const priorities: Readonly<Record<LineLevel, string>> = {
 export type LinePrefix = (level: LineLevel) => string;
 
 /**
- * Returns a function that gives the prefix of a line: if standard error goes to the systemd
- * journal, its priority, such as `<3>` for errors. The journal removes this prefix.
+ * Returns a function that gives the prefix of a line, which is its syslog priority (such as `<3>`
+ * for errors) if standard error goes to the systemd journal. The journal removes this prefix.
  *
  * @param journalStream Value of the environment variable JOURNAL_STREAM, which identifies the
  * stream of the journal. If standard error was redirected, it is another stream, and lines get no

@@ -25,7 +25,9 @@ export interface LogThreadOptions {
 
 const standardError = 2;
 
-/** The thread continues if the main thread fails. Call `flush` before the process ends. */
+/**
+ * The log thread continues to write if the main thread fails. Call `flush` before the process ends.
+ */
 export class LogThread {
   readonly #counters = new Int32Array(new SharedArrayBuffer(3 * Int32Array.BYTES_PER_ELEMENT));
   readonly #worker: Worker;

@@ -1,4 +1,7 @@
-/** The log of the master: one JSON object per line on standard error. */
+/**
+ * The log of the master: one JSON object per line on standard error, and temporary changes of its
+ * level.
+ */
 import { pino } from "pino";
 
 import type { LogFields, Logger } from "../base/log.js";
@@ -35,8 +38,8 @@ export function createLineLogger(
 }
 
 /**
- * Formats the lines of a logger and its children. Each logger merges its bindings with the fields
- * of a line before it calls `write`, so that no key is repeated.
+ * Formats the lines of a logger and its children. Each logger merges its bindings (fields that all
+ * its lines have) with the fields of a line before it calls `write`, so that no key is repeated.
  */
 class LineFormat {
   readonly sink: LineSink;

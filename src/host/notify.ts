@@ -1,6 +1,7 @@
 /**
  * Reports the state of the service to systemd. Node.js cannot write to the datagram socket of
- * systemd, so `systemd-notify` sends each message. The unit therefore has `NotifyAccess=all`.
+ * systemd, so the program `systemd-notify` sends each message. The unit therefore has
+ * `NotifyAccess=all`.
  *
  * Before version 246, systemd ignores a message if its sender exits too early, and the sender does
  * not notice. So the notifier repeats `READY=1` until the service stops: systemd needs one of these
@@ -10,18 +11,18 @@ import { execFile } from "node:child_process";
 
 /** Each method resolves after its first message to systemd was sent or has failed. */
 export interface Notifier {
-  /** Reports that the master serves its ports, and starts the heartbeats. */
+  /** Reports that the master serves its ports, and starts the heartbeats for systemd's watchdog. */
   ready(): Promise<void>;
   stopping(): Promise<void>;
 }
 
 export interface NotifierOptions {
-  /** Undefined if systemd did not start this process. Then no messages are sent. */
+  /** Undefined if systemd did not start this process, in which case no messages are sent. */
   readonly socketPath: string | undefined;
   /** Time without a heartbeat after which systemd restarts the service. 0: never. */
   readonly watchdogMs: number;
   readonly onError: (reason: string) => void;
-  /** For tests. */
+  /** Replaces `systemd-notify` in tests. */
   readonly program?: string;
 }
 

@@ -7,8 +7,8 @@ export type StopSignal = "SIGTERM" | "SIGINT" | "SIGQUIT";
 const stopSignals: readonly StopSignal[] = ["SIGTERM", "SIGINT", "SIGQUIT"];
 
 /**
- * Signals that operators send to other services, for example to make them reopen their log. By
- * default, they would end this process or open its debugger.
+ * Signals that this process ignores, because operators may send them out of habit, for example to
+ * make a service reopen its log. By default, they would end this process or open its debugger.
  */
 const harmlessSignals = ["SIGUSR1", "SIGUSR2", "SIGALRM"] as const;
 

@@ -1,8 +1,8 @@
 /**
  * Implements {@link KubeApi} with the HTTP client of Node.js. A call returns the response of the
  * server, or throws if it is unknown whether the request took effect. A watch always ends with a
- * reason, so that the caller can open the next one. Exceptions in callbacks are bugs and end the
- * process.
+ * reason, so that the caller can open the next one. If a callback of a watch throws, that is a bug
+ * and ends the process.
  */
 import {
   Agent as PlainAgent,
