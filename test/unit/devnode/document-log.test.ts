@@ -70,6 +70,15 @@ describe("a document file", () => {
     expect(decodeFile(flipped(0)).rest).toBe("damaged");
   });
 
+  it("is damaged, whatever wrong length an earlier batch has", () => {
+    const right = whole.readUInt32LE(fileHeader.length);
+    for (let length = 0; length < 2 * whole.length; length += 1) {
+      const bytes = Buffer.from(whole);
+      bytes.writeUInt32LE(length, fileHeader.length);
+      expect(decodeFile(bytes).rest, String(length)).toBe(length === right ? "none" : "damaged");
+    }
+  });
+
   it("is torn when only zeros follow, damaged when anything else does", () => {
     expect(decodeFile(Buffer.concat([whole, Buffer.alloc(100)])).rest).toBe("torn");
     const strange = Buffer.concat([whole, Buffer.alloc(100), Buffer.from([1])]);
