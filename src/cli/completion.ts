@@ -7,7 +7,9 @@ import { commands, commandsOf, groups } from "./commands.js";
 import type { Shell } from "./context.js";
 
 const program = "quidditch-admin";
-const flagsWithValue = flagNames.filter((name) => flagOf(name).value !== undefined);
+const longFlags = flagNames.filter((name) => flagOf(name).value !== undefined);
+/** A pattern for `case` in a shell. */
+const flagsWithValue = ["-o", ...longFlags.map((name) => `--${name}`)].join("|");
 
 export function completionScript(shell: Shell): string {
   return { bash: bashScript, zsh: zshScript, fish: fishScript }[shell]();
@@ -36,14 +38,14 @@ function bashScript(): string {
     '  for one in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do',
     "    if [[ -n $skip ]]; then skip=; continue; fi",
     '    case "$one" in',
-    `      ${flagsWithValue.map((name) => `--${name}`).join("|")}) skip=1 ;;`,
+    `      ${flagsWithValue}) skip=1 ;;`,
     "      -*) ;;",
     '      *) words+=("$one") ;;',
     "    esac",
     "  done",
     "  COMPREPLY=()",
     "  # Values of flags can be files.",
-    "  if [[ -n $skip && $before == --* ]]; then compopt -o default 2>/dev/null; return; fi",
+    "  if [[ -n $skip && $before == -* ]]; then compopt -o default 2>/dev/null; return; fi",
     "  if [[ $word == -* ]]; then",
     '    case "${words[0]-} ${words[1]-}" in',
     ...flags.map((line) => `  ${line}`),
@@ -91,7 +93,7 @@ function zshScript(): string {
     "  for one in ${words[2,CURRENT-1]}; do",
     "    if [[ -n $skip ]]; then skip=; continue; fi",
     "    case $one in",
-    `      ${flagsWithValue.map((name) => `--${name}`).join("|")}) skip=1 ;;`,
+    `      ${flagsWithValue}) skip=1 ;;`,
     "      -*) ;;",
     "      *) plain+=($one) ;;",
     "    esac",

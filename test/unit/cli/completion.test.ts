@@ -27,6 +27,7 @@ describe("completion", () => {
     expect(offered("member", "re")).toEqual(["remove", "replace"]);
     expect(offered("member", "add", "--le")).toEqual(["--learner"]);
     expect(offered("--endpoint", "m1", "member", "re")).toEqual(["remove", "replace"]);
+    expect(offered("-o", "wide", "member", "re")).toEqual(["remove", "replace"]);
     expect(offered("status", "--js")).toEqual(["--json"]);
     expect(offered("--endpoint", "m")).toEqual([]);
   });
