@@ -22,7 +22,9 @@ export async function moveCluster(request: MoveRequest, given: CommandContext): 
   const startMs = clock.monotonicMs();
   const context = { ...given, endMs: given.endMs ?? startMs + followTimeoutDefaultMs };
   terminal.interruptNote =
-    "the move continues; to cancel it: quidditch-admin cluster move --cancel";
+    "to" in request
+      ? "the move continues; to cancel it: quidditch-admin cluster move --cancel"
+      : "the move may not be cancelled yet; repeat this command";
   let endpoints = connection.endpoints;
   let lastText = "";
   let hasStarted = false;

@@ -29,7 +29,7 @@ const primaryTexts = {
       "only if NODE has better data, never after a normal failover. Example: NODE was down during",
       "a restore from a backup, so a copy with fewer documents became the primary. Run",
       "'shard explain' first: it must list the copy on NODE as dangling (on disk, but unused). It",
-      "also shows the document counts of both copies.",
+      "also counts both copies' documents.",
     ],
   },
   "allocate-empty-primary": {

@@ -195,7 +195,7 @@ function conditionOf(
   if (unreachable !== "") return { kind: "node_lost", text, advice: unreachable };
   const isDrained = names.every((name) => facts.state.intents.has(intentKey("drain", name)));
   const advice = isDrained
-    ? `If ${it} will not return, ${removalAdvice(names)}`
+    ? `If ${it === "it" ? it : "they"} will not return, ${removalAdvice(names)}`
     : `Start ${it}: the log of the node says why it stopped. If ${it === "it" ? "it is" : "they are"} ` +
       `lost for good, ${removalAdvice(names)}`;
   return { kind: "node_lost", text, advice };

@@ -9,8 +9,8 @@ import { TimeQueue } from "./time-queue.js";
 /** Conditions under which the allocator checks a parked (waiting) shard again. */
 export interface Parking {
   /**
-   * Events that each cause another check. An entry is {@link anyCapacity}, {@link anyRecovery}, or the
-   * ID of a node on which a recovery must end.
+   * Events that each cause another check. An entry is {@link anyCapacity}, {@link anyRecovery}, or
+   * the ID of a node on which a recovery must end.
    */
   readonly waitsFor: readonly string[];
   /** Time of the next check, on the leader's monotonic clock, or undefined if no time is known. */

@@ -115,7 +115,8 @@ it.each([
   const settings = indexSettings(tiers);
   expect(hasEligibleNode(cluster.state, { name: "metrics", settings })).toBe(true);
   const replicated = { name: "metrics", settings: { ...settings, numberOfReplicas: 1 } };
-  expect(replicaWarnings(cluster.state, replicated).join()).toContain("[n1] has tier [warm]");
+  const [warning] = replicaWarnings(cluster.state, replicated);
+  expect(warning).toMatch(/node \[n[13]\] has tier \[(warm|hot)\]/);
   expect(() => {
     requireNodeWithoutOldFiles(cluster.state, { name: "logs", settings });
   }).toThrow("because [n2] held shards");

@@ -143,14 +143,17 @@ describe("inspecting a log", () => {
   });
 
   it("names the lost positions up to the start of the next segment if no entry follows", () => {
-    const { segments } = inspected(writtenDisk());
+    const appends = [1, 4, 7, 10, 13, 16, 19, 22, 25, 28, 31, 34];
+    const written = (): MemoryDisk =>
+      writtenDisk(appends.map((first) => ({ seq: first, entries: entriesOf(first, 3) })));
+    const { segments } = inspected(written());
     const ends = segments.slice(0, -1).flatMap(({ file, batches }, order) => {
       const last = batches.at(-1);
       return last?.entries === undefined ? [] : [{ file, order, ...last }];
     });
     expect(ends.length).toBeGreaterThan(0);
     for (const { file, order, offset, lastLogIndex } of ends) {
-      const disk = writtenDisk();
+      const disk = written();
       disk.damage(file, (bytes) => bytes.fill(7, offset + 20, offset + 30));
       for (const later of segments.slice(order + 1)) {
         disk.damage(later.file, (bytes) => bytes.fill(0, sector));
