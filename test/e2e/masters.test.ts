@@ -9,6 +9,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import { status } from "@grpc/grpc-js";
 
 import { runAdmin } from "../support/admin-program.js";
+import { runsSlowScenarios } from "../support/cases.js";
 import { client, closeMasters, converged, leaderOf, prepare } from "../support/masters.js";
 import { eventually, masterProgram, type ManagedProcess } from "../support/processes.js";
 
@@ -106,57 +107,67 @@ describe("forming a cluster", () => {
     }
   }, 60_000);
 
-  it("lets no member with a wiped disk vote or join if lost masters are not replaced", async () => {
-    const made = await prepare();
-    made.startAll();
-    await leaderOf(made);
-    await client(0).createIndex("kept");
-    const { httpPort } = made.place(0);
-    const stored = await fetch(`http://127.0.0.1:${String(httpPort)}/_cluster/settings`, {
-      method: "PUT",
-      headers: { "content-type": "application/json" },
-      body: JSON.stringify({ persistent: { "cluster.masters.replace_lost_after": "0" } }),
-    });
-    expect(stored.status).toBe(200);
-    await made.master(2).kill();
-    rmSync(made.place(2).dataDir, { recursive: true });
-    made.master(2).start();
-    expect((await made.master(2).exit()).code).toBe(79);
-    expect(made.master(2).log()).toContain("replace");
+  // Faster: unit/cluster/recovery/formation, npm run chaos
+  it.runIf(runsSlowScenarios)(
+    "lets no member with a wiped disk vote or join if lost masters are not replaced",
+    async () => {
+      const made = await prepare();
+      made.startAll();
+      await leaderOf(made);
+      await client(0).createIndex("kept");
+      const { httpPort } = made.place(0);
+      const stored = await fetch(`http://127.0.0.1:${String(httpPort)}/_cluster/settings`, {
+        method: "PUT",
+        headers: { "content-type": "application/json" },
+        body: JSON.stringify({ persistent: { "cluster.masters.replace_lost_after": "0" } }),
+      });
+      expect(stored.status).toBe(200);
+      await made.master(2).kill();
+      rmSync(made.place(2).dataDir, { recursive: true });
+      made.master(2).start();
+      expect((await made.master(2).exit()).code).toBe(79);
+      expect(made.master(2).log()).toContain("replace");
 
-    await made.master(1).kill();
-    rmSync(made.place(1).dataDir, { recursive: true });
-    made.master(1).start();
-    expect((await made.master(1).exit()).code).toBe(79);
-    await expect(client(0).createIndex("lost", { timeoutMs: 1500 })).rejects.toThrow();
-    const state = await client(0).state("CONSISTENCY_LOCAL");
-    expect(state.indices.map((index) => index.index_name)).toEqual(["kept"]);
-  }, 60_000);
+      await made.master(1).kill();
+      rmSync(made.place(1).dataDir, { recursive: true });
+      made.master(1).start();
+      expect((await made.master(1).exit()).code).toBe(79);
+      await expect(client(0).createIndex("lost", { timeoutMs: 1500 })).rejects.toThrow();
+      const state = await client(0).state("CONSISTENCY_LOCAL");
+      expect(state.indices.map((index) => index.index_name)).toEqual(["kept"]);
+    },
+    60_000,
+  );
 
-  it("does not form a second cluster of two wiped members", async () => {
-    const made = await prepare();
-    made.startAll();
-    await leaderOf(made);
-    const [clusterUuid] = clustersJoined(made.master(0));
-    expect(clusterUuid).toMatch(/^[0-9a-f-]{36}$/);
-    await Promise.all(made.masters.map((master) => master.kill()));
-    for (const i of [1, 2]) rmSync(made.place(i).dataDir, { recursive: true });
-    for (const i of [1, 2]) made.master(i).start();
-    for (const i of [1, 2]) {
-      await eventually("a wiped member waits for all addresses", () =>
-        made.master(i).log().includes("formation-waiting") ? true : undefined,
+  // Faster: unit/cluster/recovery/existing-cluster
+  it.runIf(runsSlowScenarios)(
+    "does not form a second cluster of two wiped members",
+    async () => {
+      const made = await prepare();
+      made.startAll();
+      await leaderOf(made);
+      const [clusterUuid] = clustersJoined(made.master(0));
+      expect(clusterUuid).toMatch(/^[0-9a-f-]{36}$/);
+      await Promise.all(made.masters.map((master) => master.kill()));
+      for (const i of [1, 2]) rmSync(made.place(i).dataDir, { recursive: true });
+      for (const i of [1, 2]) made.master(i).start();
+      for (const i of [1, 2]) {
+        await eventually("a wiped member waits for all addresses", () =>
+          made.master(i).log().includes("formation-waiting") ? true : undefined,
+        );
+      }
+      made.master(0).start();
+      const wiped: readonly ManagedProcess[] = [made.master(1), made.master(2)];
+      for (const master of wiped) expect((await master.exit()).code).toBe(79);
+      // By its disk: what it has applied may be less without a majority to tell what is committed.
+      await eventually("the survivor takes part again", () =>
+        clustersJoined(made.master(0)).length === 2 ? true : undefined,
       );
-    }
-    made.master(0).start();
-    const wiped: readonly ManagedProcess[] = [made.master(1), made.master(2)];
-    for (const master of wiped) expect((await master.exit()).code).toBe(79);
-    // By its disk: what it has applied may be less without a majority to tell what is committed.
-    await eventually("the survivor takes part again", () =>
-      clustersJoined(made.master(0)).length === 2 ? true : undefined,
-    );
-    expect(clustersJoined(made.master(0))).toEqual([clusterUuid, clusterUuid]);
-    for (const master of wiped) expect(clustersJoined(master)).toEqual([clusterUuid]);
-  }, 60_000);
+      expect(clustersJoined(made.master(0))).toEqual([clusterUuid, clusterUuid]);
+      for (const master of wiped) expect(clustersJoined(master)).toEqual([clusterUuid]);
+    },
+    60_000,
+  );
 });
 
 describe("without a quorum", () => {

@@ -10,6 +10,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
 
 import { type AdminRun, runAdmin, startAdmin } from "../support/admin-program.js";
+import { runsSlowScenarios } from "../support/cases.js";
 import { askAdmin } from "../support/cli/ask-admin.js";
 import { runBlock } from "../support/page-commands.js";
 import {
@@ -106,7 +107,8 @@ afterAll(async () => {
   await cluster.close();
 });
 
-it(
+// Faster: unit/cli/rollout
+it.runIf(runsSlowScenarios)(
   "continues after the loss of the leader, Ctrl-C and SIGKILL, and restarts each node once",
   async () => {
     const before = await movesOf();

@@ -6,7 +6,7 @@ import { type Scenario, scenarios, simulateScenario } from "../../sim/lost-maste
 import type { Script } from "../../sim/lost-masters/stage.js";
 import { casesCount } from "../../support/cases.js";
 
-const seedsCount = casesCount({ all: 4, fast: 1 });
+const seedsCount = casesCount({ fast: 1, all: 2, long: 4 });
 
 describe("scenario", () => {
   it.each(scenarios.map((scenario, at) => [scenario.name, scenario, at] as const))(

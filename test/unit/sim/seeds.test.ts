@@ -8,8 +8,8 @@ import { modes } from "../../sim/modes.js";
 import { drawPlan, numbersOf, without } from "../../sim/plan.js";
 import { casesCount } from "../../support/cases.js";
 
-/** CI also runs `npm run sim`, which has 660 seeds and repeats every tenth. */
-const seedsCount = casesCount({ fast: 1, all: 3, long: 60 });
+/** CI also runs `npm run sim`, which has hundreds of seeds and repeats every tenth. */
+const seedsCount = casesCount({ all: 1, long: 60 });
 const runs = modeNames.flatMap((name) =>
   Array.from({ length: seedsCount }, (_, seed) => ({ name, seed })),
 );

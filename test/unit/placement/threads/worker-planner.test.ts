@@ -31,7 +31,7 @@ describe.each(kinds)("a planner %s", (_, create) => {
 
   it("plans what a planner that is asked directly plans", async () => {
     const port = open();
-    for (let seed = 1; seed <= casesCount({ all: 20, fast: 3 }); seed += 1) {
+    for (let seed = 1; seed <= casesCount({ fast: 3, all: 6, long: 20 }); seed += 1) {
       const cluster = mixedCluster(createRandom(seed));
       const other = open();
       other.feed(cluster.feed());
