@@ -151,12 +151,15 @@ export class ConnectionError extends Error {
   }
 }
 
-/** The reader reuses this object for the next frame, but does not overwrite the buffer `bytes`. */
+/**
+ * {@link FrameReader} reuses this object for the next frame, but does not overwrite the buffer
+ * `bytes`.
+ */
 export interface Frame {
   readonly type: number;
   readonly flags: number;
   readonly streamId: number;
-  /** Contains the payload from `start` to `end`, and other data. */
+  /** Buffer in which only the range from `start` to `end` is the payload of this frame. */
   readonly bytes: Buffer;
   readonly start: number;
   readonly end: number;
@@ -273,7 +276,7 @@ export class OpenHeaderBlock {
   readonly #isLast: boolean;
   readonly #parts: Buffer[] = [];
   #bytes = 0;
-  /** Time since the first frame. */
+  /** Time since the first frame of the block arrived, which the caller advances. */
   openMs = 0;
 
   constructor({ streamId, isLast, bytes, start, end }: HeaderBlock) {
@@ -283,7 +286,7 @@ export class OpenHeaderBlock {
   }
 
   /**
-   * Returns the block if it is complete.
+   * Adds a CONTINUATION frame, and returns the block if that frame was its last one.
    *
    * @throws ConnectionError
    */

@@ -1,7 +1,7 @@
 /**
- * Decodes and checks the headers of requests and responses (RFC 9113, section 8), which the code
- * calls answers. Connections often repeat the same header block. It is decoded once, and the result
- * is used again.
+ * Decodes and checks the headers of requests ("heads") and of responses ("answers"), as defined in
+ * RFC 9113, section 8. Connections often repeat the same header block, so each connection caches
+ * the results of its recent blocks.
  */
 import { HeaderDecoder, type HeaderField, valueIn } from "./hpack.js";
 import { repeatedBlockBytesMax, repeatedBlocksCount } from "./limits.js";
@@ -10,7 +10,7 @@ import { repeatedBlockBytesMax, repeatedBlocksCount } from "./limits.js";
 export interface RequestHead {
   readonly method: string;
   readonly path: string;
-  /** All except pseudo-header fields, in their order. */
+  /** All fields except pseudo-header fields, in their order. */
   readonly fields: readonly HeaderField[];
   readonly contentLength: number | undefined;
 }
@@ -71,8 +71,8 @@ function isRegular({ name, value, isLegal }: HeaderField): boolean {
 }
 
 /**
- * Derives the head from the previous one and checks only the changed values, or returns undefined
- * if a full check is needed. Clients usually repeat all fields except `grpc-timeout`.
+ * Derives the head from that of the previous request and checks only the changed values, or returns
+ * undefined if a full check is needed. Clients usually repeat all fields except `grpc-timeout`.
  */
 function headFromPrevious(
   { all: known, head }: CheckedHead,
@@ -178,7 +178,9 @@ class BlockCache<T> {
     return undefined;
   }
 
-  /** Stores the result of a block, unless the block has changed the table. */
+  /**
+   * Stores the result of a block, unless the block is too large or has changed the dynamic table.
+   */
   keep(bytes: Buffer, start: number, end: number, meaning: T): void {
     if (this.#validAtChangesCount !== this.#decoder.changesCount) return;
     if (end - start > repeatedBlockBytesMax) return;
@@ -186,6 +188,7 @@ class BlockCache<T> {
     this.#nextSlot = (this.#nextSlot + 1) % repeatedBlocksCount;
   }
 }
+
 /**
  * Copies long-lived data into a separate allocation. Node.js cuts small buffers from a shared pool,
  * so keeping one of them would keep the whole pool in memory.

@@ -67,7 +67,7 @@ const staticTable: readonly (readonly [name: string, value: string])[] = [
   ["www-authenticate", ""],
 ];
 
-/** Repeated fields can share one object. */
+/** A decoded field, whose object can be shared by several header blocks. */
 export interface HeaderField {
   readonly name: string;
   readonly value: string;
@@ -90,7 +90,10 @@ const staticFields: readonly HeaderField[] = staticTable.map(([name, value]) => 
   isLegal: true,
 }));
 
-/** Blocks can refer to earlier ones, so each block must be decoded, in order. */
+/**
+ * A block can refer to fields of earlier blocks, so all blocks of a connection must be decoded, in
+ * order.
+ */
 export class HeaderDecoder {
   /** Newest last. */
   readonly #dynamicTable: HeaderField[] = [];
@@ -233,8 +236,8 @@ const literalFieldBits = 0x00;
 const indexedFieldBits = 0x80;
 
 /**
- * Encodes a header block that never refers to others. So it can be encoded once and sent on all
- * connections.
+ * Encodes a header block that never refers to fields of earlier blocks. So the block can be encoded
+ * once and sent on all connections.
  */
 export function encodeHeaders(headers: readonly Header[]): Buffer {
   const out: number[] = [];
@@ -297,8 +300,8 @@ interface TreeNode {
 }
 
 /**
- * Decodes four bits per step. `steps[node * 16 + bits]` is the ID of the next tree node, with the
- * decoded symbol + 1 in the upper 16 bits.
+ * Decodes four bits per step. `steps[node * 16 + bits]` is the ID of the next tree node, and its
+ * upper 16 bits hold the decoded symbol + 1, or 0 if the step completes no symbol.
  */
 interface Automaton {
   readonly steps: Int32Array;
@@ -339,8 +342,8 @@ function makeAutomaton(): Automaton {
 }
 
 /**
- * Returns one entry of `steps`, which needs only one symbol because each code has at least five
- * bits.
+ * Returns the entry of `steps` for four `bits` after the node `from`. Each code has at least five
+ * bits, so four bits complete at most one symbol.
  */
 function step(from: TreeNode, bits: number, nodes: readonly TreeNode[]): number {
   let node = from;
@@ -362,6 +365,8 @@ function step(from: TreeNode, bits: number, nodes: readonly TreeNode[]): number 
 function makeTree(): readonly TreeNode[] {
   const root: TreeNode = { id: 0, next: [undefined, undefined], mayEnd: true };
   const nodes = [root];
+  // In a canonical code, each code is the previous one plus 1, with zeros appended up to its own
+  // length.
   const bySize = codeLengths.map((length, symbol) => ({ length, symbol }));
   bySize.sort((a, b) => a.length - b.length || a.symbol - b.symbol);
   let code = 0;

@@ -3,21 +3,26 @@
  */
 import { assert } from "../../base/assert.js";
 
-/** Maximum size of a received frame: the default, and the minimum that the protocol allows. */
+/**
+ * Maximum size of a received frame, which is the default of HTTP/2 and its lowest allowed limit.
+ */
 export const frameBytesMax: number = 16 * 1024;
 /** Receive window of a connection. It is replenished when half of it is used. */
 export const connectionWindowBytes: number = 4 * 1024 * 1024;
-/** Flow-control window of the other side before its first update. */
+/** Initial size of each flow-control window in HTTP/2, until a frame changes it. */
 export const windowBytesDefault = 65_535;
 export const windowBytesMax: number = 2 ** 31 - 1;
 
 /** Maximum encoded size of a header block, with its CONTINUATION frames. */
 export const headerBlockBytesMax: number = 64 * 1024;
 export const continuationsCountMax = 16;
-/** Maximum decoded size of a header block. Each field counts as its name, value and 32 bytes. */
+/**
+ * Maximum decoded size of a header block. Each field counts as the length of its name and value,
+ * plus 32 bytes.
+ */
 export const headerListBytesMax: number = 64 * 1024;
 export const headersCountMax = 128;
-/** Maximum, and default, size of the table for decoding headers. */
+/** Initial and maximum size of the dynamic HPACK table for decoding headers. */
 export const headerTableBytesMax = 4096;
 /** Number of decoded header blocks that each connection caches. */
 export const repeatedBlocksCount = 4;
@@ -33,8 +38,8 @@ export const requestsUnsentBytesMax: number = 128 * 1024 * 1024;
 export const streamIdMax: number = 2 ** 31 - 1;
 
 /**
- * Number of reset streams whose late frames are ignored. It is about the maximum number of open
- * streams on a connection.
+ * Number of reset streams whose late frames are ignored. It roughly equals the maximum number of
+ * open streams on a connection.
  */
 export const resetStreamsMax = 1024;
 /** Number of recently ended streams that are remembered, to choose the error for a late frame. */
@@ -68,10 +73,10 @@ export const controlUnsentBytesMax: number = 1024 * 1024;
  * deadlines of calls have this precision.
  */
 export const sweepMs = 1000;
-/** Maximum time for the preface and the first settings of a client. */
+/** Maximum time for a client to send the preface and its first SETTINGS frame. */
 export const greetingMsMax = 10_000;
 export const headerBlockMsMax = 10_000;
-/** Maximum time for the body of a unary request. */
+/** Maximum time for a client to send the body of a unary request. */
 export const requestMsMax = 60_000;
 /** Maximum time that a complete response waits for the client to open its flow-control window. */
 export const answerUnreadMsMax = 60_000;

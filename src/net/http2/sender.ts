@@ -1,7 +1,7 @@
 /**
  * Sends the messages (requests or responses) of an HTTP/2 connection within the flow-control
- * windows of the other side and the capacity of the socket. Data that must wait is stored with its
- * stream.
+ * windows of the other side and the capacity of the socket. {@link Sender} stores data that must
+ * wait with its stream, and {@link Output} combines frames into few socket writes.
  */
 import type { Duplex } from "node:stream";
 
@@ -36,11 +36,11 @@ export interface SendingStream {
   readonly id: number;
   /** Number of bytes that may still be sent, negative if the other side has reduced its window. */
   sendWindow: number;
-  /** Frames and data that could not be sent yet, in order. Undefined if there are none. */
+  /** Frames and data that could not be sent yet, in order. */
   waiting: PendingWrite[] | undefined;
   /** Time for which the other side has accepted no data although the whole response is queued. */
   unreadMs: number;
-  /** Called after the last frame of the message. */
+  /** Called after the last frame of the message has been passed to {@link Output}. */
   onSent(): void;
 }
 
@@ -162,11 +162,7 @@ export class Sender {
     return true;
   }
 
-  /**
-   * Applies a new initial window size to all open streams.
-   *
-   * @throws ConnectionError
-   */
+  /** @throws ConnectionError */
   resizeWindows(bytes: number, open: Iterable<SendingStream>): void {
     const change = bytes - this.#initialStreamWindow;
     this.#initialStreamWindow = bytes;
@@ -194,9 +190,12 @@ export class Sender {
     return unread;
   }
 
-  /** Sends waiting data, one frame per stream in turn, until windows or socket are full. */
+  /**
+   * Sends waiting data, one frame per stream in turn, until the flow-control windows are used up or
+   * the socket is full.
+   */
   pump(): void {
-    // This loop also visits streams that are moved to the end.
+    // A stream that has sent a frame moves to the end of the set, where this loop visits it again.
     for (const stream of this.#waitingStreams) {
       if (!this.#output.hasRoom) return;
       const hasSent = this.#trySendNext(stream);
@@ -211,6 +210,7 @@ export class Sender {
     }
   }
 
+  /** Writes the body, which has `bytes` in total, as DATA frames that can span several parts. */
   #writeBody(writer: FrameWriter, streamId: number, message: HttpMessage, bytes: number): void {
     const { body, tail } = message;
     let left = bytes;
@@ -346,14 +346,14 @@ export class Output {
   }
 
   /**
-   * Number of successful flushes. Data that was written since the last one has not left this
-   * process.
+   * Number of successful flushes ("rounds"). Data that was passed to `write` since the last flush
+   * has not left this process.
    */
   get roundsCount(): number {
     return this.#roundsCount;
   }
 
-  /** Number of bytes that the system has not accepted yet. */
+  /** Number of bytes that the operating system has not accepted yet. */
   get unsentBytes(): number {
     return this.#bytes + this.#socket.writableLength;
   }
@@ -386,7 +386,7 @@ export class Output {
       for (const part of parts) this.#isFull = !socket.write(part);
       socket.uncork();
     }
-    // The system rejects a write immediately if the other side has reset the connection.
+    // The operating system rejects a write immediately if the other side has reset the connection.
     if (socket.errored === null) this.#roundsCount += 1;
     if (bytes >= writeRoundBytesMax && !this.#isFull) this.#onRoom();
   }

@@ -45,8 +45,8 @@ export interface ConnectionLimits extends AgeLimits {
 export interface ConnectionOwner {
   onRequest(stream: Http2Stream, head: RequestHead): StreamListener;
   /**
-   * The client has violated the protocol or a limit. If `thrown` is not a ConnectionError, there is
-   * a bug.
+   * Called when an error ends the connection. A ConnectionError means that the client has violated
+   * the protocol or a limit, and any other error is a bug.
    */
   onFailure(peer: string, thrown: unknown): void;
   onClosed(connection: Connection): void;
@@ -74,7 +74,7 @@ export class Connection implements EndpointOwner<Http2Stream> {
   #sinceGoAwayMs = 0;
   /** True after the second GOAWAY frame. Requests with an ID above `#lastStreamId` are ignored. */
   #refusesRequests = false;
-  /** Time since this side sent its last frame. Undefined while the connection is open. */
+  /** Time since this side ended its output. Undefined while the connection is open. */
   #closingMs: number | undefined;
 
   constructor(socket: Duplex, connectionLimits: ConnectionLimits, owner: ConnectionOwner) {
@@ -90,7 +90,7 @@ export class Connection implements EndpointOwner<Http2Stream> {
     socket.on("end", () => {
       this.#output.end();
     });
-    // The event `close` follows.
+    // Errors need no handling, because the event `close` follows each of them.
     socket.on("error", () => undefined);
     socket.on("close", () => {
       this.#endpoint.stop();
@@ -182,6 +182,8 @@ export class Connection implements EndpointOwner<Http2Stream> {
     stream.heldBytes -= used;
     this.#heldBytes -= used;
     const { streamWindowBytes } = this.#limits;
+    // To send few WINDOW_UPDATE frames, the window is refilled only when half of it can be
+    // restored.
     const missing = streamWindowBytes - stream.receiveWindow - stream.heldBytes;
     if (stream.isRequestWhole || missing * 2 < streamWindowBytes) return;
     stream.receiveWindow += missing;
@@ -197,7 +199,8 @@ export class Connection implements EndpointOwner<Http2Stream> {
       stream.incompleteMs += ms;
       if (stream.incompleteMs > limits.requestMsMax) this.reset(stream, errorCode.cancel);
     }
-    // Resets only the unread streams, because the client may still read its other calls.
+    // If the client does not read a response, only that stream is reset, because the client may
+    // still read other responses.
     for (const { id } of this.sender.findUnread(ms)) {
       const stream = this.streams.get(id);
       if (stream !== undefined) this.reset(stream, errorCode.enhanceYourCalm);
@@ -249,8 +252,8 @@ export class Connection implements EndpointOwner<Http2Stream> {
   }
 
   /**
-   * Ends only the output and discards further input, because a TCP reset could overtake the GOAWAY
-   * frame.
+   * Ends the output and discards further input. The socket stays open, because destroying it could
+   * send a TCP reset that overtakes the GOAWAY frame.
    */
   #close(): void {
     if (this.#closingMs !== undefined) return;
@@ -406,6 +409,7 @@ export class Connection implements EndpointOwner<Http2Stream> {
 
 const emptyBuffer = Buffer.alloc(0);
 
+/** Counts `bytes` of the body, and returns an error code if they contradict `content-length`. */
 function checkLength(stream: Http2Stream, bytes: number, isLast: boolean): ErrorCode | undefined {
   if (stream.missingBytes === undefined) return undefined;
   stream.missingBytes -= bytes;
@@ -451,7 +455,7 @@ export class Http2Stream implements SendingStream {
   /** Bytes of the body that `content-length` has announced, but that have not arrived yet. */
   missingBytes: number | undefined;
   incompleteMs = 0;
-  /** Set by the listener if the request has no time limit. */
+  /** Set by the listener for a streaming request, whose body has no time limit. */
   isOpenEnded = false;
 
   constructor(owner: StreamOwner, { id, contentLength, receiveWindow }: StreamInit) {
@@ -484,7 +488,7 @@ export class Http2Stream implements SendingStream {
 
   /**
    * Marks `bytes` of the body as processed, so that the client may send more. Only necessary for
-   * bodies that exceed the window.
+   * bodies that exceed the flow-control window of the stream.
    */
   consumed(bytes: number): void {
     if (!this.isClosed) this.#owner.consumed(this, bytes);
@@ -511,8 +515,8 @@ interface AgeLimits {
 }
 
 /**
- * `ping`: send a PING. `dead`: there was no response. `expired`: close the connection after its
- * calls.
+ * `ping`: send a PING. `dead`: the PING had no response. `expired`: the connection is too old or
+ * idle, and must close when its requests have ended.
  */
 type AgeAction = "ping" | "dead" | "expired" | undefined;
 
@@ -528,7 +532,6 @@ export class ConnectionAge {
     this.#limits = limits;
   }
 
-  /** Call it for each received piece of data. */
   heard(): void {
     this.#silentMs = 0;
     this.#isPingPending = false;

@@ -18,7 +18,7 @@ export class Http2Server {
   #timeoutChecksTimer: TimerHandle | undefined;
   #graceTimer: TimerHandle | undefined;
   #acceptedCount = 0;
-  /** Undefined until {@link drain} is called. */
+  /** Grace period from {@link drain}, which also applies to connections accepted later. */
   #graceMs: number | undefined;
   #waitingForClose: (() => void)[] = [];
 

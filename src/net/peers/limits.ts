@@ -35,7 +35,10 @@ export const administerBudgetMsMax: number = 10 * 60 * 1000;
 export const frameMessagesMax = 1024;
 /** Size after which a frame (a batch of messages that is sent at once) accepts no more messages. */
 export const frameFullBytes: number = 1024 * 1024;
-/** Timeout of a connection attempt. It doubles after each attempt without any response. */
+/**
+ * First timeout ("patience") of a connection attempt. It doubles after each attempt without any
+ * response.
+ */
 export const openingPatienceMinMs: number = 2000;
 export const openingPatienceMaxMs: number = 60_000;
 /**
@@ -46,8 +49,8 @@ export const openingStaleMs: number = 1000;
 export const peerKeepaliveTimeoutMs = 2000;
 export const peerKeepaliveIntervalMs = 5000;
 /**
- * Maximum size of a frame on a plain connection: a full frame, and a last record of the maximum
- * size.
+ * Maximum size of a frame on a plain connection: `frameFullBytes`, plus a last message of the
+ * maximum size.
  */
 export const plainFrameBytesMax: number = frameFullBytes + peerMessageBytesMax;
 /** Maximum number of entries in an append on a plain connection. */
@@ -55,11 +58,11 @@ export const appendEntriesMax = 4096;
 /** Time for an incoming connection to send the first bytes, which show if it is plain or gRPC. */
 export const openingBytesTimeoutMs = 5000;
 export const plainOpeningTimeoutMs = 2000;
-/** Number of failures in a row after which plain connections to a peer pause. */
+/** Number of failures in a row after which a member stops opening plain connections to a peer. */
 export const plainFailuresMax = 3;
 /**
- * Length of that pause, in which all messages use gRPC. A connection that lasts this long resets
- * the count of failures.
+ * Time until the next attempt after `plainFailuresMax` failures, during which all messages use
+ * gRPC. A plain connection that lasts this long resets the count of failures.
  */
 export const plainPauseMs = 60_000;
 /**
@@ -81,7 +84,10 @@ assert(
 );
 assert(2 * frameFullBytes < peerMessageBytesMax, "a full frame must still fit its last message");
 
-/** Trailer with the reason for which a hello, the first message on a connection, was rejected. */
+/**
+ * Name of the gRPC trailer with the reason for which a hello, the first message on a connection,
+ * was rejected.
+ */
 export const refusalKey = "quidditch-refusal";
 
 /**

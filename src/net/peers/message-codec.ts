@@ -223,7 +223,8 @@ export function decodeForward(wire: ForwardProposalRequest__Output): ForwardRequ
     command: wire.command,
     tag: {
       member: memberId(wire.tag_member, "tag_member"),
-      // The random number of the sending process has the same range as a member ID.
+      // `boot` is a random number that identifies the sending process, and has the same range as a
+      // member ID.
       boot: memberId(wire.tag_boot, "tag_boot"),
       sequence: position(wire.tag_sequence, "tag_sequence"),
     },

@@ -3,8 +3,9 @@
  * identifies both members. If the peer supports it, frequent messages use a "plain" connection,
  * which is faster because it does not use gRPC (see plain/link.ts).
  *
- * Messages that cannot be sent immediately are dropped. If the stream breaks, it is opened again
- * immediately. The peer is only reported as lost if that fails.
+ * Messages are dropped while the stream is not open, or while too much data waits to be sent. If
+ * the stream breaks, it is opened again immediately. The peer is reported as lost only if that
+ * attempt fails.
  */
 import { type ClientWritableStream, type Metadata, type ServiceError, status } from "@grpc/grpc-js";
 
@@ -161,7 +162,10 @@ export class PeerLink {
     this.#redirect(address);
   }
 
-  /** Called with an address at which the peer has responded to a probe. */
+  /**
+   * Called with an address at which the peer has responded to a probe (the call with which masters
+   * find each other).
+   */
   onFound(address: string): void {
     this.#redirect(address);
   }
@@ -244,7 +248,8 @@ export class PeerLink {
   }
 
   /**
-   * Sends a proposal to the peer, which must be the leader that `request.epoch` identifies.
+   * Sends a proposal to the peer, which must be the leader in `request.epoch`, a number that
+   * increases with each new leader.
    *
    * @throws MasterError `leader_lost` if the result is unknown.
    */
@@ -305,7 +310,7 @@ export class PeerLink {
     this.#client.close();
   }
 
-  /** The plain connection uses TLS if the stream does. */
+  /** Opens a plain connection if the `metadata` of the peer's response to the hello offers one. */
   #openPlain(address: string, metadata: Metadata, isSecured: boolean): PlainLink | undefined {
     const [token] = metadata.get(plainTokenKey);
     const [version] = metadata.get(plainVersionKey);
@@ -401,7 +406,10 @@ export class PeerLink {
     if (state.kind === "opening") state.stream.cancel();
   }
 
-  /** Opens the stream on a new client, because the previous client may be in its backoff. */
+  /**
+   * Opens the stream on a new client, because grpc-js may delay the next attempt of the previous
+   * client with its own backoff.
+   */
   #openOnNewClient(): void {
     this.#client.close();
     this.#client = this.#createClient();

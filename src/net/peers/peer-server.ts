@@ -229,6 +229,7 @@ export class PeerServer {
     this.#refusersByMember.set(member, streams);
   }
 
+  /** Returns true if this was the member's last open stream. */
   #forgetStream(member: MemberId, refuse: (refused: Refusal) => void): boolean {
     const streams = this.#refusersByMember.get(member);
     streams?.delete(refuse);
@@ -323,8 +324,8 @@ export class PeerServer {
 }
 
 /**
- * Older releases log this text of the refusal, because they do not know the refusal code
- * `outdated`.
+ * The text of the refusal `outdated` contains advice, because older releases do not know that code
+ * and only log the text.
  */
 const outdatedText =
   "runs a release that is too old for this cluster: start it with the release of the other members";
@@ -355,8 +356,9 @@ function decodeHello(hello: Hello__Output, sourceAddress: string): PeerHello {
 }
 
 /**
- * Returns the address from which the hello came, with the port from the hello. The host name in the
- * hello may not resolve on this machine.
+ * Returns the IP address from which the hello came with the port of `peerAddress`, or "" if either
+ * is unknown. That address works even if the host name in `peerAddress` does not resolve on this
+ * machine.
  */
 function seenAddress(sourceAddress: string, peerAddress: string): string {
   const { host } = splitAddress(sourceAddress);

@@ -52,8 +52,8 @@ export interface GrpcTransportOptions {
   /** Address of the MasterService of this member, as `host:port`. */
   readonly grpcAddress: string;
   /**
-   * Random for each process. If the response to a probe contains this value, the member has called
-   * its own address.
+   * Random for each process. If the response to a probe (the call with which masters find each
+   * other) contains this value, the member has called its own address.
    */
   readonly nonce: number;
   readonly boot: PeerBoot;
@@ -61,7 +61,7 @@ export interface GrpcTransportOptions {
   readonly featureVersion: number;
   readonly release?: string | undefined;
   readonly zone?: string | undefined;
-  /** False disables plain connections (see plain/link.ts). The default is true. */
+  /** Set to false to disable plain connections, which carry messages without gRPC. */
   readonly plain?: boolean;
 }
 
@@ -141,6 +141,7 @@ export class GrpcTransport implements Transport {
   }
 
   send(messages: readonly Message[]): void {
+    // Passes each run of consecutive messages for the same member to its link in one call.
     let start = 0;
     for (let i = 1; i <= messages.length; i += 1) {
       const to = messages[start]?.to;

@@ -54,7 +54,7 @@ export interface ProbeAnswer {
   readonly replaces: Replacement | undefined;
   /** Members in the applied membership. Empty until the member takes part in the cluster. */
   readonly members: readonly CurrentMember[];
-  /** IDs of removed members, as applied. */
+  /** IDs of the members that the applied log entries have removed. */
   readonly removed: readonly MemberId[];
   /**
    * Epoch (a number that increases with each new leader) in which the member leads, or 0 if it is
@@ -87,8 +87,8 @@ export interface KnownCluster {
 
 export interface ProbeNotice {
   /**
-   * Addresses of masters that are founding a cluster, sent with a probe as an invitation to a
-   * receiver that has founded a cluster alone.
+   * Addresses of masters that are founding a cluster and invite the receiver of the probe to leave
+   * its one-member cluster.
    */
   readonly founders?: readonly string[];
   /** Cluster of the sender. A receiver without a cluster must not found a second one. */
@@ -128,7 +128,10 @@ export type RefusalCode =
   | "outdated"
   | "malformed";
 
-/** The position and state of a member. Each member sends it to all peers regularly. */
+/**
+ * The log position, state hash and disk status of a member. Each member sends it to all peers
+ * regularly.
+ */
 export interface StateReport {
   readonly term: number;
   readonly lastLogIndex: number;
@@ -218,7 +221,9 @@ export interface MembersDescription {
   readonly members: readonly MemberDescription[];
   readonly isJoint: boolean;
   readonly removed: readonly MemberId[];
-  /** The last and the next automatic change, as sentences. */
+  /**
+   * Descriptions of the last and the next change of members that the leader makes automatically.
+   */
   readonly automaticChanges?: readonly string[];
   /**
    * True if a voter is lost, and is not replaced because the members run different releases. Known
@@ -244,7 +249,7 @@ export interface ProposalTag {
   readonly sequence: number;
 }
 
-/** A proposal for the leader of `epoch`. */
+/** A proposal for the leader of `epoch`, a number that increases with each new leader. */
 export interface ForwardRequest {
   readonly from: MemberId;
   readonly epoch: number;
@@ -272,7 +277,7 @@ export interface PeerFacts {
   readonly featureVersion: number | undefined;
   /** Address of port 9300, as `host:port`. */
   readonly peerAddress: string;
-  /** Software version. Undefined if the peer does not report it. */
+  /** Software version. */
   readonly release?: string | undefined;
   readonly zone?: string | undefined;
 }
@@ -293,8 +298,8 @@ export interface PeerHandlers {
   onForward(request: ForwardRequest): Promise<ForwardResult>;
   describe(): ProbeAnswer;
   /**
-   * Called when founders that list this member as a peer invite ("call") it to leave its one-member
-   * cluster and join theirs.
+   * Called when masters that are founding a cluster list this member as a peer, and invite it to
+   * leave its one-member cluster and join theirs.
    */
   onInvited(founders: readonly string[]): void;
   onProbedBy(cluster: KnownCluster): void;
@@ -326,7 +331,10 @@ export interface Transport {
   join(cluster: ClusterPeers): void;
   /** Call it only after {@link join}. */
   setPeers(peers: PeerSet): void;
-  /** Drops messages to unknown or slow peers, and counts those to slow peers. */
+  /**
+   * Drops messages to unknown, disconnected or slow peers, and counts the dropped messages to known
+   * peers.
+   */
   send(messages: readonly Message[]): void;
   sendReport(report: StateReport): void;
   forward(to: MemberId, request: ForwardRequest, timeoutMs: number): Promise<ForwardResult>;

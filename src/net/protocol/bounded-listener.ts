@@ -1,7 +1,7 @@
 /**
- * Listens for a gRPC server, with a limit for all connections and for those from one host. Without
- * these limits, a client that never closes its connections could use all file descriptors, and the
- * write-ahead log could not open its files.
+ * Accepts TCP connections and passes them to a gRPC server, with one limit for all connections and
+ * one for those from a single host. Without these limits, a client that never closes its
+ * connections could use all file descriptors, and the write-ahead log could not open its files.
  */
 import { createServer, type Server as TcpServer, type Socket } from "node:net";
 
@@ -39,7 +39,6 @@ export class BoundedListener {
     });
   }
 
-  /** Resolves with the port. */
   listen(host: string, port: number): Promise<number> {
     return new Promise((resolve, reject) => {
       this.#listener.once("error", reject);

@@ -62,7 +62,7 @@ export class SilentPeerError extends Error implements ServiceError {
   }
 }
 
-/** A test connection needs only one round trip. */
+/** Timeout of a test connection, which is short because connecting needs only one round trip. */
 const connectTestMsMax = 1_000;
 
 /**
@@ -106,8 +106,8 @@ export class FreshConnection<Client extends { close(): void }> {
   }
 
   /**
-   * Runs `make` with the client, and remembers whether the server responded. Rejects with the error
-   * of grpc-js.
+   * Runs `make` with the client, and remembers whether the server responded. `waitMs` limits the
+   * connection test of {@link ready}, and errors of grpc-js are passed on unchanged.
    */
   async call<T>(waitMs: number, make: (client: Client) => Promise<T>): Promise<T> {
     const client = await this.ready(waitMs);
@@ -150,7 +150,8 @@ export class FreshConnection<Client extends { close(): void }> {
       return false;
     }
     this.#isSilent = false;
-    // If a new connection is silent as well, another one does not help.
+    // If the host is reachable but the current connection has never had a response, another
+    // connection does not help.
     if (!this.#mayReconnectHelp) return true;
     this.#mayReconnectHelp = false;
     this.#client?.close();

@@ -30,9 +30,9 @@ export class ProtoBytes {
    * Reads an integer field of any type. The result is the same as that of the generated decoders.
    */
   int(): number {
-    // Reads the 64 bits in groups of 28, 28 and 8, so that a JavaScript number holds each exactly,
-    // and `bits28` is added to a group if another one follows. In negative numbers, the highest bit
-    // of the last group is set.
+    // Reads the 64 bits in groups of 28, 28 and 8, so that a JavaScript number holds each exactly.
+    // `#varintGroup` adds `bits28` (2 ** 28) to a group of 28 bits if another group follows. In
+    // negative numbers, the highest bit of the last group is set.
     const low = this.#varintGroup(4);
     if (low < bits28) return low;
     const middle = this.#varintGroup(4);

@@ -37,7 +37,6 @@ export interface OutgoingSecurity {
    * handshake.
    */
   connect(address: SecuredAddress, onOpen?: () => void): Duplex;
-  /** Access token for each call, if there is one. */
   readonly token?: string;
 }
 

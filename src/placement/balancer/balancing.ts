@@ -5,7 +5,7 @@
  * - `to_average` moves copies only from nodes above the average to nodes below it, so that a new
  *   node is filled and nothing else moves.
  * - `fill` evens out the nodes that are still above or below the average.
- * - `any` allows any move that lowers the sum in objective.ts.
+ * - `any` allows any move that lowers the imbalance (see objective.ts); the decrease is its gain.
  *
  * Copies that the plan already places or moves are balanced first, because choosing another target
  * for them adds no move. Nodes are given by their numbers, and a shard copy by `at`, the position
@@ -35,7 +35,7 @@ export function* planBalancing(draft: PlacementDraft): Generator<undefined, unde
   const balancer = new Balancer(draft);
   yield* runStages(balancer);
   if (draft.workloads?.hasSparedCopies !== true) return undefined;
-  // The first run skipped copies with a high workload, so a second run may now move them.
+  // The first run skipped ("spared") copies with a high workload, so a second run may move them.
   draft.workloads.sparesBusyCopies = false;
   yield* runStages(balancer);
   return undefined;
@@ -60,8 +60,8 @@ interface Run {
   /** `placed`: only copies that the plan moves or places anyway. */
   readonly which: "placed" | "all";
   /**
-   * True if the copies of an index on a node (`draft.here`) are limited to the even share rounded
-   * down, instead of rounded up.
+   * A node gets copies of an index only up to its even share: the index's copies divided by its
+   * nodes. True rounds that share down instead of up.
    */
   readonly isThrifty: boolean;
 }
@@ -161,6 +161,8 @@ class Balancer {
     if (cells.length === 0) return undefined;
     const share = isThrifty ? Math.floor(evenShare(draft, index)) : draft.share;
     const size = draft.sizeOf(index, 0);
+    // Moves one copy at a time to the target with the lowest cost, and drops a target when it can
+    // take no more.
     while (targets.length > 0) {
       const targetPosition = this.#positionOfCheapest(targets, size);
       const target = targets[targetPosition] ?? -1;
@@ -297,7 +299,10 @@ class Balancer {
   }
 }
 
-/** Returns true if all copies of the shard are started, and none is moving. */
+/**
+ * Returns true if balancing is allowed, all copies of the shard are started, and the plan has no
+ * step for the shard yet.
+ */
 export function mayMoveShard(draft: PlacementDraft, index: IndexColumns, shard: number): boolean {
   if (!draft.mayBalance || draft.isSettled(index, shard)) return false;
   if (index.extrasOf(shard).length > 0) return false;

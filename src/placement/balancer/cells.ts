@@ -16,7 +16,10 @@ import {
 } from "../../state/model.js";
 import type { FeedItem } from "./planner-port.js";
 
-/** Integers per cell. The constants that end in `At` are their offsets. */
+/**
+ * Integers per cell. The constants that end in `At` are the offsets of these integers within a
+ * cell.
+ */
 export const cellWidth = 4;
 /**
  * Offset of the copy's current node (`home` in the code): the number of the node that it is on, is
@@ -188,16 +191,20 @@ export type PackedItem =
   | NodeNumbered;
 
 /**
- * Converts changes into cells, and node IDs into numbers. It runs in the thread that sends the
- * changes to the planner, because packed indices are much smaller to send. Each planner needs its
- * own packer, because the number of a node must never change.
+ * Packs changes of the cluster state for the planner: shard copies become cells, and node IDs
+ * become numbers. It runs in the thread that sends the changes to the planner, because packed
+ * indices are much smaller to send. Each planner needs its own packer, because the number of a node
+ * must never change.
  */
 export class Packer {
   readonly #numbers = new Map<string, number>();
   readonly #unannouncedIds: string[] = [];
   #extras: Extra[] = [];
 
-  /** Packs a change into items that must be applied in order. */
+  /**
+   * Yields the new node numbers that a change uses, then the packed change, to be applied in that
+   * order.
+   */
   *pack(item: FeedItem): Generator<PackedItem, undefined> {
     const packed = this.#pack(item);
     for (const nodeId of this.#unannouncedIds) yield { kind: "nodeNumbered", nodeId };

@@ -2,7 +2,8 @@
  * Caches for the planner the results of the placement rules that depend only on a node and an
  * index. Indices with the same settings form a class. For each class, the rules are checked once
  * per node, and the results are kept until nodes, settings or intents (requests of operators, such
- * as a drain) change. {@link PlacementDraft} checks the rules that depend on other copies.
+ * as a drain) change. {@link PlacementDraft} checks the rules that depend on other copies,
+ * including the disk space that {@link diskBounds} computes.
  */
 import { assert } from "../../base/assert.js";
 import {
@@ -33,7 +34,7 @@ import { num } from "./cells.js";
 import type { IndexColumns } from "./index-columns.js";
 import type { Model } from "./model.js";
 
-/** A label over whose values the copies of a shard are spread. */
+/** An awareness attribute, such as the zone: the copies of a shard are spread over its values. */
 export interface SpreadLabel {
   /** By node number: a number that stands for the node's label value, or -1 if it has none. */
   readonly valueOf: Int32Array;
@@ -44,7 +45,8 @@ export interface SpreadLabel {
 /** The rules for a class of indices. Nodes are given by their numbers (see cells.ts). */
 export interface IndexRules {
   /**
-   * Nodes that may receive copies with data, whereas `newPrimaryTargets` may receive empty ones.
+   * `targets` may receive copies whose data comes from another node, and `newPrimaryTargets` may
+   * receive new, empty primaries.
    */
   readonly targets: Int32Array;
   readonly newPrimaryTargets: Int32Array;
@@ -74,7 +76,7 @@ export class CompiledRules {
    */
   readonly tierOf: Int32Array;
   readonly tiersCount: number;
-  /** Number of the host of each node, for `same_shard.host`. */
+  /** By node number: a number that stands for its host, for the setting `same_shard.host`. */
   readonly hostOf: Int32Array;
   readonly hasReplacements: boolean;
   /** The nodes, settings and intents of the model, without copies. */
@@ -238,7 +240,9 @@ export interface DiskBounds {
    */
   readonly belowLowBytes: Float64Array;
   readonly belowHighBytes: Float64Array;
-  /** Bytes that must leave, in addition to those that are already leaving. */
+  /**
+   * Bytes that must leave a disk that is too full, in addition to those that are already leaving.
+   */
   readonly excessBytes: Float64Array;
   readonly hasExcess: boolean;
 }

@@ -1,6 +1,7 @@
 /**
- * The planner's data about one index: its copies per node, and its cells, each of which is four
- * integers that describe the shard copy at position `at` of the array `cells` (see cells.ts).
+ * The planner's data about one index, and checks of where the copies of a shard are. Each copy is a
+ * cell of four integers at position `at` of the array `cells`, and nodes are given by their numbers
+ * (see cells.ts).
  */
 import { assert } from "../../base/assert.js";
 import type { IndexSettings, MoveRecord } from "../../state/model.js";
@@ -33,7 +34,10 @@ export class IndexColumns {
   #width: number;
   #cells: Int32Array;
   #sizes: Float64Array | undefined;
-  /** Two values per shard: the workload of a replica, then that of the primary. */
+  /**
+   * Two values per shard: the workload (search and write time) of a replica, then that of the
+   * primary.
+   */
   #workloads: Float64Array | undefined;
   #moves: Map<number, readonly RecentMove[]> | undefined;
   /** By shard: nodes that a copy is leaving, or on which the creation of a copy has failed. */
@@ -43,7 +47,7 @@ export class IndexColumns {
    * its shard and its slot (the number of the copy within the shard).
    */
   readonly #waitingSinceMs = new Map<number, number>();
-  /** The {@link pairKey} of each shard and node that has rejected this shard. */
+  /** Contains `pairKey(shard, node)` if the node has rejected the shard. */
   readonly #refusals = new Set<number>();
   unassignedCount = 0;
   readonly #hasUnassigned: Uint8Array;
@@ -179,7 +183,6 @@ export class IndexColumns {
     else this.#extras.set(shard, extras);
   }
 
-  /** Returns the first shard from `shard` on that has an unassigned copy, or -1. */
   nextUnassigned(shard: number): number {
     return this.#hasUnassigned.indexOf(1, shard);
   }
@@ -188,7 +191,6 @@ export class IndexColumns {
     this.#hasUnassigned[shard] = isUnassigned ? 1 : 0;
   }
 
-  /** Resets the planned node of a copy to its current one. */
   resetPlanned(at: number): void {
     const cells = this.#cells;
     const current = int(cells, at + currentNodeAt);
@@ -270,7 +272,8 @@ class NodeCounts {
 
 /**
  * Copies and primaries of an index per node. A large index keeps its counts between plans, so that
- * they are only updated. Small indices share one object and are counted when they are checked.
+ * they are only updated. Small indices share one object, which is filled again for each index that
+ * the planner checks.
  */
 export class Spread {
   readonly copies: NodeCounts;
@@ -368,8 +371,8 @@ export function countOthersWithLabel(cell: CellRef, valueOf: Int32Array, value: 
 }
 
 /**
- * Returns the node that sends data to new copies: the primary's current node, else its planned
- * node, else -1.
+ * Returns the node that sends data to new copies: the node that has the primary's data now, else
+ * the primary's planned node, else -1.
  */
 export function sourceOf(index: IndexColumns, shard: number): number {
   for (const extra of index.extrasOf(shard)) {
@@ -387,8 +390,8 @@ export function sourceOf(index: IndexColumns, shard: number): number {
 }
 
 /**
- * True for any unassigned primary, which can be treated as new because the planner never places the
- * lost primary of a shard that has started.
+ * True for any unassigned primary, because the planner places only new primaries and never the lost
+ * primary of a shard that has started.
  */
 export function isNewPrimary(flags: number): boolean {
   return stateOf(flags) === cellStates.unassigned && (flags & cellBits.primary) !== 0;

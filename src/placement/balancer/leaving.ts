@@ -48,7 +48,7 @@ export function* planLeaving(draft: PlacementDraft): Generator<undefined, undefi
   return undefined;
 }
 
-/** True if some rule can force a copy to leave; otherwise, the copies need no check. */
+/** True if some rule can force a copy of the index to leave its node (to be a "leaver"). */
 function mayHaveLeavers(draft: PlacementDraft, index: IndexColumns): boolean {
   const { isLeaving, labels, copiesPerNodeMax } = draft.rules.of(index);
   const { totalShardsPerNode } = draft.rules.settings;
@@ -96,12 +96,14 @@ function mustLeave(draft: PlacementDraft, index: IndexColumns, at: number): bool
     stayingOnNode(index, currentNode) > copiesMax
   )
     return true;
-  // Copies are spread over the values of labels such as the zone. -1: the node lacks the label.
+  // A copy must leave a node that lacks an awareness label such as the zone (`value < 0`), or whose
+  // label value has too many copies of the shard.
   for (const { valueOf, valuesCount } of rules.labels) {
     const value = int(valueOf, currentNode);
     if (value < 0) return true;
     const copies = 1 + index.settings.numberOfReplicas;
-    if (othersWith(index, at, valueOf, value) >= Math.ceil(copies / valuesCount)) return true;
+    if (countOthersStayingWithLabel(index, at, valueOf, value) >= Math.ceil(copies / valuesCount))
+      return true;
   }
   return false;
 }
@@ -112,8 +114,12 @@ function stayingOnNode({ cells }: IndexColumns, node: number): number {
   return count;
 }
 
-/** Counts the other copies of the shard that stay on nodes with this label value. */
-function othersWith(index: IndexColumns, at: number, valueOf: Int32Array, value: number): number {
+function countOthersStayingWithLabel(
+  index: IndexColumns,
+  at: number,
+  valueOf: Int32Array,
+  value: number,
+): number {
   const begin = index.begin(index.shardOf(at));
   let count = 0;
   for (let other = begin; other < begin + index.stride; other += cellWidth) {
@@ -167,15 +173,16 @@ interface Candidate {
 function* relieveDisks(draft: PlacementDraft): Generator<undefined, undefined> {
   const { disks, model } = draft;
   if (!disks.hasExcess) return undefined;
-  const surplus = disks.excessBytes.slice();
-  for (const { from, bytes } of draft.relocations) surplus[from] = num(surplus, from) - bytes;
+  const bytesToFree = disks.excessBytes.slice();
+  for (const { from, bytes } of draft.relocations)
+    bytesToFree[from] = num(bytesToFree, from) - bytes;
   const candidates: Candidate[] = [];
   for (const index of model.indices) {
     const { cells } = index;
     draft.spent += cells.length / cellWidth;
     for (let at = 0; at < cells.length; at += cellWidth) {
       const currentNode = int(cells, at + currentNodeAt);
-      if (currentNode < 0 || num(surplus, currentNode) <= 0 || !isMovable(cells, at)) continue;
+      if (currentNode < 0 || num(bytesToFree, currentNode) <= 0 || !isMovable(cells, at)) continue;
       candidates.push({ index, at, bytes: index.bytesOf(index.shardOf(at)) });
     }
     yield;
@@ -183,10 +190,10 @@ function* relieveDisks(draft: PlacementDraft): Generator<undefined, undefined> {
   candidates.sort((a, b) => b.bytes - a.bytes);
   for (const { index, at, bytes } of candidates) {
     const currentNode = int(index.cells, at + currentNodeAt);
-    if (num(surplus, currentNode) <= 0 || draft.isSettled(index, index.shardOf(at))) continue;
+    if (num(bytesToFree, currentNode) <= 0 || draft.isSettled(index, index.shardOf(at))) continue;
     draft.enter(index);
     if (moveAway(draft, index, at))
-      surplus[currentNode] = num(surplus, currentNode) - Math.max(1, bytes);
+      bytesToFree[currentNode] = num(bytesToFree, currentNode) - Math.max(1, bytes);
     else draft.strandedCount += 1;
     assert(bytes >= 0, "sizes are not negative");
     yield;

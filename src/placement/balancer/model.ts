@@ -42,11 +42,11 @@ export class Model {
   #nowMs = 0;
   #movesCount = 0;
   /**
-   * Number of changes of nodes and their readiness, settings, intents (requests of operators, such
-   * as a drain) and tombstones (deleted indices).
+   * Increases with each change of a node, its readiness, the settings, an intent (a request of an
+   * operator, such as a drain) or a tombstone (a deleted index).
    */
   #topologyEra = 0;
-  /** In these two counts, a copy is active if it is started or moving. */
+  /** Numbers of copies, and of primaries, that are neither started nor moving. */
   inactiveCount = 0;
   inactivePrimariesCount = 0;
   copiesCount = 0;
@@ -298,7 +298,8 @@ export class Model {
     if (state === cellStates.unassigned) index.unassignedCount += sign;
     if (home < 0) return;
     if (index.spread !== undefined) {
-      // `spread` has no entry for a node that was added later, so it is dropped and rebuilt on use.
+      // `spread`, the cached copies of this index per node, has no entry for a node that was added
+      // later, so the cache is dropped and rebuilt when needed.
       if (home >= index.spread.nodesCount) index.spread = undefined;
       else index.spread.add(home, sign, (flags & cellBits.primary) !== 0);
     }

@@ -6,8 +6,8 @@
  */
 
 /**
- * Weight of the squared total size of a node's copies, in units of the mean copy. The squared
- * number of copies has the weight 1.
+ * Weight of the squared total size of a node's copies, measured in multiples of the mean size of a
+ * copy. The squared number of copies has the weight 1.
  */
 const byteWeight = 0.5;
 /**
@@ -15,7 +15,10 @@ const byteWeight = 0.5;
  * difference of one copy between two nodes causes no move.
  */
 const spreadWeight = 0.25;
-/** Extra weight of the copies of an index on a node that exceed the even share by more than one. */
+/**
+ * Extra weight of the copies of an index on a node that exceed the node's even share (the index's
+ * copies per node) by more than one.
+ */
 const crowdingWeight = 2.5;
 /** Weight of the squared CPU usage ("heat") above {@link warmCpuPercent}. */
 const heatWeight = 0.05;
@@ -49,9 +52,9 @@ export const overloadCost = 1e6;
 export const arrivalRatio = 1.05;
 
 /**
- * A move is worthwhile if a node exceeds a fair workload by this fraction of the mean workload in
- * its storage tier. While the measured averages are uncertain (`doubt`, from 0 to 1), up to
- * `uncertaintySurcharge` is added.
+ * A move is worthwhile if a node exceeds its fair workload by `worthwhileExcess`, as a fraction of
+ * the mean workload in its storage tier. While the measured averages are uncertain (`doubt`, from 0
+ * to 1), `doubt * uncertaintySurcharge` is added to that threshold.
  */
 const worthwhileExcess = 0.09;
 const uncertaintySurcharge = 0.3;
@@ -60,8 +63,8 @@ const repeatedMoveExcess = 0.17;
 
 /**
  * Cost of a move that relieves a busy node, for the search in relieving.ts. `workload` is that of
- * the copy, as a fraction of the mean workload of the nodes in the tier. `size` is in units of the
- * mean copy.
+ * the copy, as a fraction of the mean workload of the nodes in the tier. `size` is a multiple of
+ * the mean size of a copy.
  */
 export function workloadMoveCost(
   workload: number,
@@ -99,8 +102,9 @@ export function crowding(indexCopies: number, share: number): number {
 }
 
 /**
- * Cost of a copy that uses `perCopy` percent of the CPU. CPU figures are late and inexact, so the
- * cost is capped to cause a difference of only a few copies between nodes.
+ * Cost of adding a copy that uses `perCopy` percent of the CPU to a node that uses `cpuPercent`.
+ * CPU figures are late and inexact, so the cost is capped: it can make nodes differ by only a few
+ * copies.
  */
 export function heatArrivalCost(cpuPercent: number, perCopy: number): number {
   return Math.min(heatCostPerCopyMax, heatCost(cpuPercent + perCopy) - heatCost(cpuPercent));

@@ -1,6 +1,7 @@
 /**
  * Holds a plan under construction: the steps so far, and the cluster after these steps. The phases
- * (placing.ts, leaving.ts, swapping.ts, relieving.ts, balancing.ts) add the steps.
+ * (placing.ts, leaving.ts, swapping.ts, relieving.ts, balancing.ts) add the steps. Cost and gain
+ * are the increase and the decrease of the imbalance (see objective.ts).
  */
 import { assert } from "../../base/assert.js";
 import { limits } from "../limits.js";
@@ -56,8 +57,9 @@ export interface Relocation {
   readonly cause: "must_leave" | "load" | "balance";
   readonly bytes: number;
   /**
-   * For `balance`, the gain of the move. For `must_leave`, the number of other active copies. For
-   * `load`, the workload of the busiest node that the move helps, as a multiple of the tier's mean.
+   * For `balance`, the gain of the move. For `must_leave`, the number of other started copies of
+   * the shard. For `load`, the workload of the busiest node that the move helps, as a multiple of
+   * the tier's mean.
    */
   readonly rank: number;
 }
@@ -97,14 +99,14 @@ export class PlacementDraft {
   /** Undefined if the plan ignores workloads (the time spent on searches and writes). */
   readonly workloads: WorkloadDraft | undefined;
   /**
-   * Sums per node after the steps so far, in which `held` also counts copies that are leaving, and
-   * `staying` only assigned copies that remain (see {@link Model.nodes}).
+   * Numbers of copies per node after the steps so far. Unlike `copies`, `held` also counts copies
+   * that are leaving, and `staying` counts only copies that were assigned to the node and remain.
    */
   readonly copies: Int32Array;
   readonly primaries: Int32Array;
   readonly held: Int32Array;
   readonly staying: Int32Array;
-  /** Size of the copies on each node, in units of about the mean copy. */
+  /** Total size of the copies on each node, in multiples of about the mean size of a copy. */
   readonly load: Float64Array;
   readonly #arrivingBytes: Float64Array;
   /** CPU part of the cost of one more copy on each node, and of the gain of one less. */
@@ -129,7 +131,10 @@ export class PlacementDraft {
   #nodesWithStaleFiles: ReadonlySet<number> = noNodes;
   /** Shards that already have a step ("settled"). A shard takes only one step per plan. */
   readonly #settled = new Map<IndexColumns, Set<number>>();
-  /** Lower bounds of {@link nodeCost} by list of nodes, which let `bestTarget` stop early. */
+  /**
+   * By list of target nodes: a lower bound of their {@link nodeCost}, so that `bestTarget` can stop
+   * at a node that reaches the bound.
+   */
   readonly #costBounds = new Map<Int32Array, number>();
   #costBoundsCopySize = 0;
 
@@ -223,14 +228,15 @@ export class PlacementDraft {
       arrivalCost(least(copies), 0, 0) +
       departureGain(0, unevenness, size) -
       arrivalCost(0, 0, size) +
-      // Both differences above contain the constant -2, which must count only once.
+      // The difference for the counts and the one for the sizes each contain the constant -2, which
+      // must count only once.
       2 +
       largest(nodes.map((node) => num(this.#heatGain, node))) -
       least(nodes.map((node) => num(this.#heatCost, node)))
     );
   }
 
-  /** Cost of one more copy on a node, excluding `crowding`; see objective.ts. */
+  /** Cost of one more copy on a node, without the part that depends on its index (`crowding`). */
   nodeCost(node: number, size: number): number {
     return (
       arrivalCost(int(this.copies, node), num(this.load, node), size) + num(this.#heatCost, node)
@@ -466,9 +472,6 @@ export class PlacementDraft {
     return this.lacksCpu(node);
   }
 
-  /**
-   * Returns true if the node's CPU is busy while the mean CPU usage of the index's nodes is low.
-   */
   lacksCpu(node: number): boolean {
     return this.#isMeanCpuLow && isBusy(this.model.nodes.entries[node]?.heat);
   }
@@ -565,9 +568,10 @@ export class PlacementDraft {
 }
 
 /**
- * Returns the factor that turns bytes into units of about the mean copy. It is a power of two, so
- * that it rarely changes. The unit is at least `weighedBytesMin`, because the number of small
- * copies matters more than their size, and the sizes of new copies are not known yet.
+ * Returns the factor that turns bytes into multiples of a unit, which is about the mean size of a
+ * copy. The factor is a power of two, so that it rarely changes. The unit is at least
+ * `weighedBytesMin`, because the number of small copies matters more than their size, and the sizes
+ * of new copies are not known yet.
  */
 function unitOf(meanBytes: number): number {
   return 2 ** -Math.round(Math.log2(Math.max(meanBytes, limits.weighedBytesMin)));

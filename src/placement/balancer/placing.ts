@@ -28,14 +28,16 @@ export function* planPlacing(
   draft: PlacementDraft,
   massLossNodeIds: readonly string[] = [],
 ): Generator<undefined, undefined> {
-  const awaited = new Set(massLossNodeIds.map((nodeId) => draft.model.nodes.numberOf(nodeId)));
+  const massLossNodes = new Set(
+    massLossNodeIds.map((nodeId) => draft.model.nodes.numberOf(nodeId)),
+  );
   for (const index of draft.model.indices) {
     draft.spent += 1;
     if (index.unassignedCount === 0) continue;
     draft.enter(index);
     for (let shard = index.nextUnassigned(0); shard >= 0; shard = index.nextUnassigned(shard + 1)) {
       draft.spent += index.stride / cellWidth;
-      placeShard(draft, index, shard, awaited);
+      placeShard(draft, index, shard, massLossNodes);
       yield;
     }
   }
@@ -48,7 +50,7 @@ function placeShard(
   draft: PlacementDraft,
   index: IndexColumns,
   shard: number,
-  awaited: MassLossNodes,
+  massLossNodes: MassLossNodes,
 ): void {
   const { cells, stride } = index;
   const begin = index.begin(shard);
@@ -57,14 +59,15 @@ function placeShard(
     for (let at = begin; at < begin + stride; at += cellWidth) {
       const flags = int(cells, at + flagsAt);
       if (stateOf(flags) !== cellStates.unassigned || (flags & cellBits.primary) !== role) continue;
-      const isPlaced = tryPlaceOnNewNode(draft, index, at, awaited);
+      const isPlaced = tryPlaceOnNewNode(draft, index, at, massLossNodes);
       if (role === 0) continue;
       // Without a primary, there is no source for the replicas (role 0).
       if (!isPlaced) return;
       newPrimary = at;
     }
   }
-  // Only empty copies may swap nodes, because the data may not fit on the other node.
+  // The primary may swap its planned node with a replica only if the shard is empty, because data
+  // may not fit on the other node.
   if (newPrimary >= 0 && index.bytesOf(shard) === 0) choosePrimaryNode(draft, index, newPrimary);
 }
 
@@ -72,7 +75,7 @@ function tryPlaceOnNewNode(
   draft: PlacementDraft,
   index: IndexColumns,
   at: number,
-  awaited: MassLossNodes,
+  massLossNodes: MassLossNodes,
 ): boolean {
   const { cells } = index;
   const flags = int(cells, at + flagsAt);
@@ -80,7 +83,8 @@ function tryPlaceOnNewNode(
   const isPrimary = (flags & cellBits.primary) !== 0;
   if (isPrimary && (flags & cellBits.everStarted) !== 0) return false;
   if (!(isPrimary ? rules.placesNewPrimaries : rules.placesReplicas)) return false;
-  if ((flags & cellBits.returning) !== 0 && waitsOrReturns(draft, index, at, awaited)) return false;
+  if ((flags & cellBits.returning) !== 0 && waitsOrReturns(draft, index, at, massLossNodes))
+    return false;
   const target = draft.bestTarget(at);
   if (target < 0) return false;
   draft.want(at, target);
@@ -92,15 +96,11 @@ function addWithinLimit(list: Placed[], placed: Placed): void {
   if (list.length < limits.placesListedCountMax) list.push(placed);
 }
 
-/**
- * True if the copy returns to its former node now or keeps waiting for it, and so needs no other
- * node.
- */
 function waitsOrReturns(
   draft: PlacementDraft,
   index: IndexColumns,
   at: number,
-  awaited: MassLossNodes,
+  massLossNodes: MassLossNodes,
 ): boolean {
   const { model, nowMs } = draft;
   const formerNode = int(index.cells, at + currentNodeAt);
@@ -113,16 +113,16 @@ function waitsOrReturns(
   const isRestarting = model.intents.has(`restart/${nodeId}`);
   if (isRestarting) return true;
   if (isBack) return false;
-  if (awaited.has(formerNode) && canWaitLonger(index, at)) return true;
+  if (massLossNodes.has(formerNode) && canWaitLonger(index, at)) return true;
   const slot = int(index.cells, at + slotAt);
   const sinceMs = index.waitingSinceMs(index.shardOf(at), slot) ?? nowMs;
   return nowMs < sinceMs + index.settings.delayedTimeoutMs;
 }
 
 /**
- * Returns true if the copy may wait longer after the loss of many nodes at once, because its shard
- * still has two assigned copies, like `canWaitLonger` in state/mass-loss.ts. A copy that this plan
- * has placed counts as assigned.
+ * Returns true if the copy may wait longer after the loss of many nodes at once, which requires two
+ * assigned copies of its shard and a `delayed_timeout` above 0 (as in state/mass-loss.ts). A copy
+ * that this plan has placed counts as assigned.
  */
 function canWaitLonger(index: IndexColumns, at: number): boolean {
   const { cells, stride } = index;
@@ -145,9 +145,8 @@ function canReturnNow(draft: PlacementDraft, index: IndexColumns, at: number): b
 }
 
 /**
- * Puts the primary of a new shard on the node with the fewest primaries of this index
- * (`primariesHere`) and then in total, among the nodes that are planned for the copies of this
- * shard.
+ * Among the planned nodes of a new shard, gives the primary to the one with the fewest primaries of
+ * this index (`primariesHere`), and breaks ties by the primaries of all indices.
  */
 function choosePrimaryNode(draft: PlacementDraft, index: IndexColumns, primary: number): void {
   const { cells, stride } = index;

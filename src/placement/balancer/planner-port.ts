@@ -23,8 +23,8 @@ import type {
 } from "../view/leader-stats.js";
 
 /**
- * A change that the allocator sends ("feeds") to the planner. It replaces earlier values of the
- * same object.
+ * A change that the allocator sends ("feeds") to the planner. It replaces what earlier items said
+ * about the same node, index, shard or other object.
  */
 export type FeedItem =
   /**
@@ -105,7 +105,7 @@ export interface PlanRequest {
   /** If undefined, the plan ignores workloads (search and write time) and earlier moves. */
   readonly workload?: WorkloadSummary | undefined;
   /**
-   * Nodes that were lost at the same time. Their copies wait for them longer than
+   * Nodes that were lost at the same time. Their copies may wait for them longer than
    * `delayed_timeout`.
    */
   readonly massLossNodeIds?: readonly string[];
@@ -116,7 +116,6 @@ export interface PlanResult {
   readonly planNo: number;
   /** Newest state version that the planner had when the search started. */
   readonly version: number;
-  /** False for an interim result, after which the search continues. */
   readonly isFinal: boolean;
   /** Most important moves first, up to a limit for each kind. */
   readonly moves: readonly DesiredMove[];
@@ -202,7 +201,7 @@ export interface PlanHandle {
 }
 
 export interface PlannerPort {
-  /** Adds changes, in the order in which they happened. Returns immediately. */
+  /** Adds changes in the order in which they happened, without blocking the caller. */
   feed(items: Iterable<FeedItem>): void;
   /**
    * Creates a plan that reflects all changes fed so far. `onResult` is called later, possibly with

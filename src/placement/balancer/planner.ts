@@ -1,8 +1,9 @@
 /**
- * Searches for the desired placement of all shard copies, each of which is stored as a cell of four
- * integers at position `at` of `index.cells` (see cells.ts). The search runs in steps of limited
- * work. At any time, its result is a plan that can be carried out: copies that must leave their
- * node, nodes for unassigned copies, changes of primary roles, and moves that improve the balance.
+ * {@link Planner} searches for the desired placement of all shard copies, each of which is stored
+ * as a cell of four integers at position `at` of `index.cells` (see cells.ts). {@link PlanRunner}
+ * runs that search in slices of limited work. At any time, its result is a plan that can be carried
+ * out: copies that must leave their node, nodes for unassigned copies, changes of primary roles,
+ * and moves that improve the balance.
  */
 import { assert, assertDefined } from "../../base/assert.js";
 import { planBalancing } from "./balancing.js";
@@ -52,7 +53,10 @@ export class Planner {
     }
   }
 
-  /** Applies a change from a {@link Packer}. Callers must not combine this with {@link feed}. */
+  /**
+   * Applies a change from a {@link Packer}. A caller must use either this method or {@link feed},
+   * because each packer numbers the nodes differently.
+   */
   take(packed: PackedItem): void {
     this.#discardDraft();
     this.#model.apply(packed);
@@ -283,8 +287,8 @@ export interface NumberedResult {
 
 /**
  * Serves the requests of the allocator (data-nodes/allocator.ts) with one planner. Changes during a
- * search are applied after it, so that frequent changes do not prevent plans. The owner of the
- * thread decides when the search continues, and when it needs an interim plan.
+ * search are applied after it, so that frequent changes do not prevent plans. The caller continues
+ * the search with `slice`, and gets the plan so far with `interim`.
  */
 export class PlanRunner {
   readonly #planner = new Planner();
@@ -310,7 +314,6 @@ export class PlanRunner {
     this.#isSearching = true;
   }
 
-  /** Starts a request, which replaces any running one. */
   request(requestNo: number, request: PlanRequest): void {
     assert(requestNo !== this.#request?.requestNo, "a new request has a new number");
     this.#endSearch();

@@ -98,7 +98,9 @@ interface BusyCell {
   readonly workload: number;
 }
 
-/** Returns the busiest copies that may move, by node. */
+/**
+ * Returns the busiest copies that may move, by node, and skips those for which `workloadOf` is 0.
+ */
 function* busiestCells(
   draft: PlacementDraft,
   workloadOf: (index: IndexColumns, at: number, node: number) => number,
@@ -221,7 +223,7 @@ class ReliefSearch {
       this.#draft.spent += 4 * trials;
       yield;
     }
-    // Removes leftover random moves that do not lower the cost.
+    // Undoes each move that the annealing has accepted but that does not lower the cost.
     for (const move of this.#moves.values()) {
       const { copy, to } = move;
       const before = this.#cost;
@@ -231,13 +233,18 @@ class ReliefSearch {
     return undefined;
   }
 
-  /** Adds the moves to the plan, the largest gain first, because few moves can run at once. */
+  /**
+   * Adds the moves that the search found to the plan, the largest gain first, because few moves can
+   * run at once.
+   */
   commit(): void {
     if (this.#cost >= 0) return;
     const draft = this.#draft;
     const steps = [...this.#moves.values()].flatMap(({ copy, to }) =>
       copy === undefined || copy.home === to ? [] : [{ copy, to, gain: 0 }],
     );
+    // Undoes all moves and redoes them one by one, because the gain of each depends on the earlier
+    // ones.
     for (const { copy } of steps) this.#set(copy.move, undefined, 0);
     let isNoMoveSkipped = true;
     let rank = Infinity;
@@ -248,6 +255,8 @@ class ReliefSearch {
       // A move without a gain only prepares later moves, which relieve its target node. Until those
       // moves end, the workload of the target can reach `peak`.
       const peak = this.#relativeWorkloadOf(step.to) + step.copy.workload;
+      // The rank is the relative workload of the busiest node that still waits for a move, and
+      // never rises, so that sorting by rank keeps this order.
       rank = Math.min(
         rank,
         Math.max(...[step, ...steps].map(({ copy }) => this.#relativeWorkloadOf(copy.home))),
@@ -327,20 +336,20 @@ class ReliefSearch {
   }
 
   #set(move: Move, copy: Copy | undefined, to: number): void {
-    this.#count(move, -1);
+    this.#countMove(move, -1);
     move.copy = copy;
     move.to = to;
-    this.#count(move, 1);
+    this.#countMove(move, 1);
   }
 
-  #count({ copy, to }: Move, sign: 1 | -1): void {
+  #countMove({ copy, to }: Move, sign: 1 | -1): void {
     if (copy === undefined || copy.home === to) return;
-    this.#add(copy.home, -sign * copy.workload);
-    this.#add(to, sign * copy.workload * arrivalRatio);
+    this.#addWorkload(copy.home, -sign * copy.workload);
+    this.#addWorkload(to, sign * copy.workload * arrivalRatio);
     this.#cost += sign * copy.moveCost;
   }
 
-  #add(node: number, workload: number): void {
+  #addWorkload(node: number, workload: number): void {
     const excess = this.#excesses[node] ?? 0;
     this.#excesses[node] = excess + workload;
     this.#cost += Math.max(0, excess + workload) ** 2 - Math.max(0, excess) ** 2;

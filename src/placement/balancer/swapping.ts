@@ -33,8 +33,8 @@ export function* planSwapping(draft: PlacementDraft): Generator<undefined, undef
     draft.spent += 1;
     if (draft.swaps.length >= limits.swapsPerPlanCountMax) return undefined;
     if (totals.givers.length > 0 && draft.swaps.length > swapsCount) {
-      // Recounts after role changes: once all nodes have similar numbers of primaries, the loop can
-      // skip most indices.
+      // Recounts the primaries of all nodes after role changes, because the loop can skip most
+      // indices once no node has too many.
       totals = totalsOf(draft);
       swapsCount = draft.swaps.length;
     }
@@ -112,7 +112,7 @@ function totalsOf(draft: PlacementDraft): Totals {
   return { gapMin, many, givers };
 }
 
-/** Lowest number of primaries of the current index on a node with a copy of it. */
+/** Lowest number of primaries of the index on any node that has a started copy of the index. */
 function fewestIndexPrimaries(draft: PlacementDraft, { cells }: IndexColumns): number {
   let fewest = Infinity;
   draft.spent += cells.length / cellWidth;
@@ -172,7 +172,6 @@ function handOverDirectly(
   }
 }
 
-/** Returns the cell of the replica that should become the primary, or -1. */
 function replicaToPromote(
   draft: PlacementDraft,
   shard: { readonly begin: number; readonly giver: number; readonly gapMin: number },
@@ -188,8 +187,8 @@ function replicaToPromote(
     const here = int(primariesHere, node);
     if (here >= best) continue;
     const gap = int(primaries, giver) - int(primaries, node);
-    // With a difference of one, the index stays equally uneven, so only the totals can justify the
-    // change.
+    // If the two nodes differ by one primary of this index, the index stays equally uneven, so only
+    // their total primaries can justify the change.
     if (here === int(primariesHere, giver) - 1 && gap < gapMin) continue;
     best = here;
     found = at;
@@ -229,7 +228,10 @@ function isPromotable(draft: PlacementDraft, cells: Int32Array, at: number): boo
   return int(draft.rules.tierOf, node) >= 0 && bits(draft.indexRules.mustLeave, node) === 0;
 }
 
-/** Primaries of one index by node, and possible chains of role changes. */
+/**
+ * Finds chains of role changes in one index, by a breadth-first search from the node of a primary
+ * to the nodes of its replicas.
+ */
 class RoleGraph {
   readonly #draft: PlacementDraft;
   #index: IndexColumns | undefined;

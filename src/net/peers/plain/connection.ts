@@ -68,7 +68,9 @@ export class PlainConnection {
     return this.#socket.writableLength + this.#recordsBytes > outboxBytesMax;
   }
 
-  /** Sends a record after the current callback, together with others. */
+  /**
+   * Sends a record when the running callback has ended, in one frame with other waiting records.
+   */
   send(record: PlainRecord): void {
     this.#add(record);
     if (this.#isCallbackFlushDue) return;
@@ -169,7 +171,7 @@ export class PlainConnection {
   }
 }
 
-/** Copies only the frames that span several reads. */
+/** Splits received bytes into frames, and copies only the frames that span several reads. */
 export class PlainFrameSplitter {
   readonly #head = Buffer.alloc(frameHeadBytes);
   #headFilled = 0;
@@ -177,7 +179,7 @@ export class PlainFrameSplitter {
   #bodyFilled = 0;
 
   /**
-   * Returns the bodies that are complete.
+   * Returns the bodies of the frames that `chunk` completes.
    *
    * @throws MasterError `invalid_argument` if a frame is too long, empty or damaged.
    */

@@ -2,9 +2,9 @@
  * The sending side of a plain connection: a TCP or TLS connection that carries Raft messages and
  * proposals to a peer in a compact binary format, without gRPC.
  *
- * Each plain connection belongs to a gRPC stream that the peer has accepted, and on which the peer
- * has sent the token for it (the invitation). If the plain connection fails, messages use gRPC
- * until the plain connection is open again. Only the gRPC stream shows whether the peer is lost.
+ * When the peer accepts a gRPC stream, it responds with a token (the invitation) that permits a
+ * plain connection while that stream lasts. If the plain connection fails, messages use gRPC until
+ * the plain connection is open again. Only the gRPC stream shows whether the peer is lost.
  */
 import { connect } from "node:net";
 
@@ -138,7 +138,6 @@ export class PlainLink {
     });
   }
 
-  /** Closes the connection and does not reopen it. */
   close(): void {
     const state = this.#state;
     this.#markDown("the connection was closed");

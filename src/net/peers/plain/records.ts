@@ -52,12 +52,13 @@ const kindsByCode: readonly (PlainRecord["kind"] | undefined)[] = (() => {
   return byCode;
 })();
 
-/** Size of the fixed part of a record: kind, flag and four numbers. */
+/** Size of the fixed part of a record: one byte each for kind and flag, and four numbers. */
 const recordBytes = 2 + 4 * 8;
 const entryHeadBytes = 8 + 1 + 4;
 const wordRange = 2 ** 32;
 const safeHighWordEnd = 2 ** 21;
 
+/** True if the member `self` can send the message over a plain connection. */
 export function isPlain(message: Message, self: MemberId): message is PlainMessage {
   if (message.kind === "snapshot") return false;
   if (message.from !== self) return false;
@@ -256,7 +257,10 @@ function writeShortMessage(writer: Writer, message: ShortMessage): void {
   }
 }
 
-/** After `head`, the public fields hold the kind, flag and four numbers of the current record. */
+/**
+ * Reads the records of a frame body. The method `head()` reads the fixed part of the next record
+ * into `kind`, `flag` and the numbers `a` to `d`, whose meanings depend on the kind.
+ */
 class Reader {
   readonly #bytes: Buffer;
   readonly #view: DataView;
@@ -397,8 +401,8 @@ function readMessage(reader: Reader, kind: FixedKind, { from, to }: Ends): Plain
 }
 
 /**
- * Version of the records. In a hello, the first message of the gRPC stream between two members, 0
- * means that plain connections are not supported.
+ * Version of this format, which a member announces in its hello, the first message of its gRPC
+ * stream to a peer. A member that opens no plain connections announces 0.
  */
 export const plainVersion = 1;
 /**
@@ -409,8 +413,8 @@ export const plainTokenKey = "quidditch-plain-token";
 export const plainVersionKey = "quidditch-plain-version";
 
 /**
- * Distinguishes a plain connection from HTTP/2, which starts with "P", and from HTTP/1, which
- * starts with a byte below 128.
+ * First byte of a plain connection, which distinguishes it from HTTP/2, which starts with "P", and
+ * from HTTP/1, which starts with a byte below 128.
  */
 export const plainFirstByte = 0xd1;
 export const tokenBytes = 16;

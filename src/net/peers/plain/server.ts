@@ -18,7 +18,7 @@ import { decodeOpening, type Ends, openingBytes, plainFirstByte, tokenBytes } fr
 
 type Injector = ReturnType<Server["createConnectionInjector"]>;
 
-/** A gRPC server that also accepts plain connections. The first byte distinguishes them. */
+/** A gRPC server that also accepts plain connections. */
 export class SharedPortServer extends Server {
   readonly #clock: Clock;
   readonly #onPlain: (socket: Duplex, token: string) => void;
@@ -94,9 +94,9 @@ interface Invitation {
 }
 
 /**
- * Each member receives a token with the response to its hello, the first message of its gRPC
- * stream. The token is valid until the gRPC stream with that hello ends. So plain connections have
- * the same access control as gRPC.
+ * Accepts a plain connection only with a token (an invitation) that the peer has received on its
+ * gRPC stream. The token is valid until that stream ends. So plain connections have the same access
+ * control as gRPC.
  */
 export class PlainAcceptor {
   readonly #deps: ServedDeps;
@@ -145,7 +145,7 @@ interface ServedDeps {
 /**
  * A member that forwards a proposal waits until the proposal is applied, and not for the
  * confirmation that it was accepted. So confirmations are delayed by a few milliseconds and sent
- * together. A rejection is sent immediately.
+ * together.
  */
 class ServedConnection {
   readonly #deps: ServedDeps;
