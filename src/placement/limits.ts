@@ -1,9 +1,9 @@
 /**
  * Limits and constants of shard placement, for the allocator (placing/), which assigns copies to
  * nodes in short runs, and the planner (balancer/), which searches for a plan: the steps to the
- * desired placement. In the names, a `unit` is a measure of work, and `supposed` and `rehearsed`
- * refer to simulations. The limits do not affect the replicated log, so they may differ between
- * releases.
+ * desired placement. In the names, a `unit` is a measure of work, `supposed` refers to hypothetical
+ * changes of the cluster, and `rehearsed` to the simulated steps of `quidditch-admin plan`. The
+ * limits do not affect the replicated log, so they may differ between releases.
  */
 import { assert } from "../base/assert.js";
 
@@ -26,14 +26,17 @@ export const limits = {
    * Below this value, no copy moves because of its workload.
    */
   busyMsPerSecMin: 500,
-  /** Copies leave a node above this multiple of the mean workload of its tier. */
+  /** Copies leave a node whose workload exceeds this multiple of the mean of its storage tier. */
   highWorkloadRatio: 1.2,
   /**
-   * A node can receive busy copies up to this multiple of the mean. The value is below
-   * `highWorkloadRatio`, so that noise does not cause moves.
+   * A node can receive copies with a large workload (busy copies) until its own workload reaches
+   * this multiple of the mean. The value is below `highWorkloadRatio`, so that noise does not cause
+   * moves.
    */
   fairWorkloadRatio: 1.1,
-  /** Above this multiple of the mean, a node also gives up copies that are not busy. */
+  /**
+   * If a node's workload exceeds this multiple of the mean, even copies that are not busy leave it.
+   */
   trimmedWorkloadRatio: 1.25,
   /**
    * A copy that is not busy moves only if it causes at least this fraction of its node's excess
@@ -41,8 +44,8 @@ export const limits = {
    */
   trimmedCopyRatioMin: 0.05,
   /**
-   * Above this multiple of the mean, a node may exchange copies even if that overloads the other
-   * node until both moves end.
+   * A node whose workload exceeds this multiple of the mean may exchange copies with another node,
+   * even if that overloads the other node until both moves end.
    */
   urgentWorkloadRatio: 1.3,
   /**
@@ -78,8 +81,8 @@ export const limits = {
    */
   newIndexRestMs: 600_000,
   /**
-   * Limits of the search for moves that relieve busy nodes (balancer/relieving.ts): nodes, copies
-   * per node, and resulting moves.
+   * Limits of the search for relief, which finds moves that lower the workload of busy nodes
+   * (balancer/relieving.ts): numbers of nodes, of copies per node, and of resulting moves.
    */
   reliefNodesCountMax: 96,
   reliefCopiesCountMax: 16,
@@ -96,7 +99,7 @@ export const limits = {
   reliefRoundsCount: 50,
   /** Maximum number of copies of an index that are placed by the log entry that creates it. */
   copiesPlacedAtCreationCountMax: 200,
-  /** If the mean copy is smaller than this, sizes count less in the balance of the planner. */
+  /** If the mean size of a copy is below this value, the planner gives sizes less weight. */
   weighedBytesMin: 67_108_864,
   assignmentsPerCommandCountMax: 1_000,
   /**
@@ -111,8 +114,9 @@ export const limits = {
   /** Maximum number of steps that one allocator run scans, for example to reserve their nodes. */
   placesPerPlanCountMax: 2_000,
   /**
-   * Maximum number of steps of one kind (forced moves, role swaps or other moves) that wait for a
-   * recovery slot. At this limit, later steps are not checked.
+   * Maximum number of steps of one kind (moves of copies that must leave their node, swaps of
+   * primary and replica, or other moves) that wait for a recovery slot. At this limit, later steps
+   * are not checked.
    */
   waitingMovesCountMax: 250,
   /** Number of nodes with the fewest copies that are checked before all others. */
@@ -120,8 +124,8 @@ export const limits = {
   /** Maximum number of lists of nodes whose order is cached between allocator runs. */
   loadOrdersCountMax: 8,
   /**
-   * Maximum number of reservations of a node that are checked for a transfer to a better node (see
-   * `exchangePlaces` in placing/placement.ts).
+   * Maximum number of waiting copies that have reserved the same node, and whose reservations are
+   * checked for a transfer to a better node (see `exchangePlaces` in placing/placement.ts).
    */
   exchangesCountMax: 16,
   /** Maximum number of waiting shards that are checked when one recovery slot becomes free. */
@@ -144,13 +148,16 @@ export const limits = {
   movesPerPageCountMax: 1_000,
   /** Maximum number of shards that an answer lists by name. The others are only counted. */
   listedShardsCountMax: 20,
-  /** Maximum number of sets of changes that are tried for one piece of advice. */
+  /** Maximum number of sets of changes that `shard explain` tries in one search for advice. */
   adviceTrialsCountMax: 100,
-  /** Maximum number of times that an insufficient set of changes is extended. */
+  /** Maximum number of times that this search adds further changes to an insufficient set. */
   adviceExtensionsCountMax: 6,
-  /** Maximum number of running recoveries that a simulation completes first. */
+  /** Maximum number of running recoveries that a simulation for advice completes at its start. */
   supposedRecoveriesCountMax: 256,
-  /** Maximum number of other unassigned shards that a simulation places. */
+  /**
+   * Limits of a simulation for advice about one shard: the other unassigned shards that it places
+   * (rivals), and its allocator runs (plans).
+   */
   supposedRivalsCountMax: 50,
   supposedPlansCountMax: 50,
   /** Maximum number of pairs of copy and node that are checked for the progress of a drain. */
@@ -192,8 +199,8 @@ export const limits = {
   interimAfterMs: 40,
   interimGrowthRatio: 3,
   /**
-   * Maximum number of changes that wait for the end of a search. At this limit, the planner applies
-   * them and restarts the search.
+   * Maximum number of changes of the cluster that the planner queues until its search ends. At this
+   * limit, the planner applies them and restarts the search.
    */
   untakenItemsCountMax: 200_000,
   /**
@@ -215,15 +222,15 @@ export const limits = {
   /** Maximum number of moves per cause in one plan. The next plan contains the others. */
   relocationsListedCountMax: 50_000,
   /**
-   * The planner caches the copies per node of an index if the number of nodes is at most this
-   * multiple of the index's number of copies.
+   * The planner caches how many copies of an index each node has, if the number of nodes is at most
+   * this multiple of the index's number of copies.
    */
   nodesPerCopyCountMax: 2,
   passesPerPlanCountMax: 64,
   swapsPerPlanCountMax: 10_000,
   /**
-   * The tolerated difference between the primaries of two nodes grows by 1 for every this many
-   * primaries on the node that has the most.
+   * The tolerated difference between the numbers of primaries on two nodes grows by 1 for every
+   * this many primaries on the node that has the most.
    */
   primariesPerIdleGapCount: 40,
   /**
@@ -231,7 +238,7 @@ export const limits = {
    * node.
    */
   evenTotalsUnitsCountMax: 100_000,
-  /** Maximum number of nodes that one search for a chain of role changes visits. */
+  /** Maximum number of nodes that one search for a chain of swaps of primary and replica visits. */
   roleVisitsCountMax: 32,
 };
 

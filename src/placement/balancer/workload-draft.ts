@@ -1,8 +1,9 @@
 /**
- * Tracks the workload (search and write time) of each node while the planner adds steps, and
- * rejects steps that would overload a node. Workloads are in milliseconds per second. Nodes are
- * given by number, and `at` is the position of a copy's record (its cell) in `index.cells`. A copy
- * is busy if its workload is large enough to matter in its storage tier.
+ * Tracks the workload (search and write time) of each node while the planner adds steps, such as
+ * moves of shard copies, to its plan, and rejects steps that would overload a node. Workloads are
+ * in milliseconds per second. Nodes are given by number, and `at` is the position of a copy's
+ * record (its cell) in `index.cells`. A copy is busy if its workload is large enough to matter in
+ * its storage tier.
  */
 import { limits } from "../limits.js";
 import { fairWorkload, highWorkload } from "../rules/workload.js";
@@ -27,7 +28,10 @@ export class WorkloadDraft {
    * cannot move again for a long time, even if its node becomes too busy.
    */
   sparesBusyCopies = true;
-  /** True if `sparesBusyCopies` has prevented a move, so that a second run without it may help. */
+  /**
+   * True if `sparesBusyCopies` has prevented a move, so that a second search with that flag false
+   * may help.
+   */
   hasSparedCopies = false;
   readonly #ofNode: Float64Array;
   readonly #tierOf: Int32Array;
@@ -97,7 +101,7 @@ export class WorkloadDraft {
     const surplus = this.surplus(node);
     if (surplus <= 0 || this.rests(index, index.shardOf(at))) return 0;
     const workload = copyWorkload(index, at);
-    // A very small surplus is rounded up, so that nearly idle copies never move.
+    // The surplus counts as at least a fraction of the mean, so that nearly idle copies never move.
     const least = Math.max(surplus, this.meanAt(node) * limits.trimmedCopyRatioMin);
     return workload >= least * limits.trimmedCopyRatioMin ? workload : 0;
   }
@@ -125,7 +129,7 @@ export class WorkloadDraft {
     return true;
   }
 
-  /** Returns true if the primary role of the shard is too much work for the node of a replica. */
+  /** Returns true if `node` would be overloaded if its replica became the primary of the shard. */
   roleOverloads(index: IndexColumns, shard: number, node: number): boolean {
     const workload = primaryExtraWorkload(index, shard);
     if (workload < this.#busyCopyMin(node) || this.excess(node, workload) === 0) return false;
@@ -135,7 +139,7 @@ export class WorkloadDraft {
 
   /**
    * Returns true if a copy of the shard moved recently, so that the shard must not move yet. If
-   * `toNode` is given, moves to other nodes are ignored.
+   * `toNode` is given, only an earlier move to that node counts.
    */
   rests(index: IndexColumns, shard: number, toNode?: string): boolean {
     return this.#postpones(index, index.movedAtMs(shard, toNode) + limits.movedShardRestMs);
@@ -154,6 +158,7 @@ export class WorkloadDraft {
     this.#shift(copyWorkload(index, at), int(index.cells, at + plannedNodeAt), to);
   }
 
+  /** Moves the workload by which a primary exceeds a replica, when the two swap their roles. */
   handOver(index: IndexColumns, shard: number, from: number, to: number): void {
     this.#shift(primaryExtraWorkload(index, shard), from, to);
   }

@@ -102,7 +102,7 @@ function* adviseCopy(question: CopyQuestion): Steps<Advice> {
     return { kind: "nothing_to_do", slot, text: nothingToDoText(copy) };
   }
   const ref: CopyRef = { indexName: index.name, shard: shard.number, slot };
-  // `rivals`: the simulation places other unassigned copies before this one.
+  // The simulation places the other unassigned copies (`rivals`) before this one.
   const trial: Trial = { view, leaderStats, ref, rivals: "before" };
   const unchanged = yield* attempt(trial, []);
   const place = unchanged.simulation.view.place(question.key);

@@ -1,6 +1,6 @@
 /**
  * Defines the changes, such as a setting or a new node, by which an operator can get a shard copy
- * placed on a node.
+ * placed on a node, and converts each change into a command, a step of a simulation, or a text.
  */
 import { assertNever } from "../../base/assert.js";
 import type { Command } from "../../state/commands.js";
@@ -183,7 +183,7 @@ export function hypotheticalNode(
   return {
     nodeId,
     nodeType: "data",
-    // Each node has a separate host.
+    // Each hypothetical node has a separate host, so that `same_shard.host` does not reject it.
     bindAddr: `supposed-${nodeId.slice(1)}.invalid`,
     grpcPort: 1,
     attributes: { storageTier, maxShards: 0, simdEnabled: false, version, labels },

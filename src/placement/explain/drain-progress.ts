@@ -45,9 +45,10 @@ export interface DrainProgress {
   /** Number of copies on the node when the drain started, or -1 if it was not recorded. */
   readonly copiesAtStart: number;
   readonly bytesAtStart: number;
-  /** From 0 to 1. By bytes if they are known, else by copies. */
+  /** Fraction (0 to 1) of the bytes that have left or, if sizes are unknown, of the copies. */
   readonly fractionDone: number;
   readonly movingNow: number;
+  /** Number of copies that can move but have not started to, by reason. */
   readonly waiting: Readonly<Partial<Record<DeciderCode, number>>>;
   readonly waitingCount: number;
   /** The first few stuck copies, those with the fewest other copies first. */
@@ -63,9 +64,9 @@ export interface DrainProgress {
 }
 
 /**
- * Checks the copies that are on the drained node when the generator starts, where `intent` is the
- * operator's request for the drain. Other work can run between the steps, each of which checks at
- * most one copy in the current state.
+ * Returns the progress of the drain that an operator requested with `intent`, for the copies that
+ * are on the node when the generator starts. Other work can run between the steps, each of which
+ * checks at most one copy in the current state.
  */
 export function* checkDrainInSteps(
   view: ClusterView,
@@ -249,7 +250,10 @@ function leavingOf({ index, shard, copy, key, leaderStats }: CopyQuestion): Leav
   };
 }
 
-/** At equal risk, larger copies come first, because they take longest to move. */
+/**
+ * If two shards have equally many other copies, the larger shard comes first, because it takes
+ * longer to move.
+ */
 function compareRisk(a: LeavingCopy, b: LeavingCopy): number {
   return (
     a.otherCopies - b.otherCopies ||

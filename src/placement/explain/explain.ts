@@ -47,7 +47,7 @@ export interface NodeWeights {
    * allowed node with the lowest cost.
    */
   readonly cost: number;
-  /** Position among all data nodes by cost, allowed or not. Starts at 1. */
+  /** Position among all data nodes, allowed or not, where 1 is the node with the lowest cost. */
   readonly rank: number;
 }
 
@@ -98,7 +98,9 @@ export interface CopyExplanation {
   /** Decision about staying on the node, or undefined if the copy is unassigned. */
   readonly remain: Decision | undefined;
   readonly next: NextStep;
-  /** The node of the copy, then its target, then the other nodes by cost. */
+  /**
+   * The node of the copy, then the node that the copy goes to next, then the other nodes by cost.
+   */
   readonly nodes: readonly NodeExplanation[];
   readonly nodesCount: number;
 }
@@ -223,8 +225,8 @@ function leaveStep(question: CopyQuestion, remain: Decision): NextStep {
 }
 
 /**
- * Combines the step that the rules require with the planner's move for the copy, whose target node
- * has priority.
+ * Combines the step that the rules require with the planner's move for the copy, and uses the
+ * planner's target node if both move the copy.
  */
 function withPlan(step: NextStep, planned: NextStep | undefined): NextStep {
   if (planned?.kind !== "move") return step;

@@ -56,7 +56,7 @@ interface Proposal {
   readonly extensions: number;
 }
 
-/** Effort of each change for an operator. Decides between sets of the same size. */
+/** Effort of each change for an operator, which decides between sets with equally many changes. */
 const costs: Readonly<Record<Change["kind"], number>> = {
   retry: 1,
   clear_intent: 2,
@@ -76,8 +76,8 @@ function costOf(changes: readonly Change[]): number {
 }
 
 /**
- * Returns the extra cost of changing a setting: 0 for a limit, but more for zone awareness, which
- * gives up a rule, and for the tier preference, which moves a whole index.
+ * Returns the extra cost of changing a setting, which is 0 except for zone awareness (the change
+ * disables a rule) and the tier preference (the change moves a whole index).
  */
 function settingCost(change: Change): number {
   if (change.kind !== "setting") return 0;
@@ -118,7 +118,10 @@ class FixSearch {
     return undefined;
   }
 
-  /** Queues extensions of `from` with a remedy for each rule that still rejects its node. */
+  /**
+   * Queues new proposals, each with the changes of `from` plus one remedy for every rule that still
+   * rejects the copy on `from.nodeId`.
+   */
   #propose(simulation: Simulation, from: Proposal): void {
     const { indexName, shard, slot } = this.#trial.ref;
     const question = simulation.question(indexName, shard, slot);
@@ -137,7 +140,7 @@ class FixSearch {
     }
   }
 
-  /** Adds one more new node, in case another copy fills the new nodes of `from`. */
+  /** Queues `from` with one more new node, in case other copies fill the nodes that `from` adds. */
   #proposeAnotherNode(from: Proposal): void {
     const changes = from.changes.map((change): Change =>
       change.kind === "add_node" ? { ...change, count: change.count + 1 } : change,
@@ -178,7 +181,8 @@ function isBefore(a: Proposal, b: Proposal): boolean {
 
 /**
  * Returns the objections of the rules to this node that will not end without a change. Undefined if
- * no change can help, because an operator is emptying the node.
+ * no change can help, because the copy is on this node and an operator is draining or replacing the
+ * node.
  */
 function objectionsTo(question: NodeQuestion): Decision[] | undefined {
   const { copy, node } = question;
@@ -227,7 +231,7 @@ function subjectOf(change: Change): string {
   return `${change.kind} ${nodeId} ${what}`;
 }
 
-/** `change` was found with `known` already applied. */
+/** Combines two changes of the same thing, where `change` assumes that `known` was applied. */
 function merged(known: Change, change: Change): Change {
   if (known.kind === "setting" && change.kind === "setting") return { ...change, from: known.from };
   if (known.kind === "raise_max_shards" && change.kind === "raise_max_shards") {
@@ -314,6 +318,7 @@ export type Steps<Result> = Generator<undefined, Result>;
 
 export interface Outcome {
   readonly simulation: Simulation;
+  /** Also true if the copy was removed, or only waits for something that ends without a change. */
   readonly isPlaced: boolean;
   /** Empty if the node is unknown, or if the copy was removed. */
   readonly nodeId: string;
@@ -383,7 +388,7 @@ function outcomeOf(
   }
 }
 
-/** Completes the recoveries that nodes are receiving, which frees capacity. */
+/** Completes the running recoveries, up to a limit, which frees their recovery slots. */
 function* finishRecoveries(simulation: Simulation): Steps<void> {
   let count = 0;
   for (const { nodeId } of simulation.view.dataNodes) {

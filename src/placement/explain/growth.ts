@@ -9,7 +9,7 @@ import { diskRoom } from "../rules/capacity.js";
 import { type ClusterView, shardKey } from "../view/cluster-view.js";
 import type { DiskFigures, LeaderStats } from "../view/leader-stats.js";
 
-/** With fewer days, a single import would look like growth. */
+/** With fewer days of samples, a single bulk import of data would look like steady growth. */
 const historyDaysMin = 4;
 /** With eight days, the first and the last are the same day of the week. */
 export const historyDaysMax = 8;
@@ -58,15 +58,15 @@ export interface Trend {
 
 const noTrend: Trend = { riseBytes: 0, perDayBytes: 0 };
 
-/** Estimates the growth of disk usage from the samples of each day, the newest day first. */
+/** Estimates the growth of disk usage from `days`: the sampled bytes of each day, newest first. */
 export function trendOf(days: readonly (readonly number[])[], currentBytes: number): Trend {
   if (days.length < historyDaysMin) return noTrend;
   const means = days.map((samples) => sum(samples, (bytes) => bytes) / samples.length);
   const steps = means.slice(1).map((mean, day) => (means[day] ?? mean) - mean);
-  // `steps` are the changes of the mean from day to day. A single import can raise two of them, so
-  // the growth is capped at the third largest.
+  // `steps` are the changes of the mean from day to day. A single import can raise two steps, so
+  // the growth per day is capped at the third largest step.
   const third = steps.toSorted((a, b) => b - a)[2] ?? 0;
-  // The mean step also caps the growth: it is zero if a weekly deletion removes the added data.
+  // The mean step also caps the growth, because it is zero if weekly deletions remove the new data.
   const meanStep = sum(steps, (step) => step) / steps.length;
   const perDayBytes = Math.min(lowerMedian(steps), third, meanStep);
   // The rise to the daily peak is capped at the usual range within a day, because usage does not

@@ -18,7 +18,7 @@ export interface MovePage {
   readonly moves: readonly MoveRecord[];
   /** True if requested records that precede this page may have been overwritten. */
   readonly truncated: boolean;
-  /** Cursor of the next page. 0 if there are no more records now. */
+  /** Cursor of the next page, or 0 if there are no more records now. */
   readonly nextCursor: number;
 }
 

@@ -1,7 +1,8 @@
 /**
- * Simulates the loss of each data node and of each zone, now and at the predicted sizes, so that
- * `status` can warn of missing capacity. It uses the placement rules, but places only the lost
- * copies. So checking all nodes costs about as much as one run of `quidditch-admin plan`.
+ * Simulates the loss of each data node and of each zone, with the current and with the predicted
+ * sizes of shards and disks, so that `status` can warn of missing capacity. It uses the placement
+ * rules, but places only the lost copies. So checking all nodes costs about as much as one run of
+ * `quidditch-admin plan`.
  */
 import { PersistentMap } from "../../base/persistent-map.js";
 import { allocationSettings } from "../../state/allocation-settings.js";
@@ -32,7 +33,10 @@ import {
  * take a few minutes.
  */
 const searchChecksCountMax = 20_000_000;
-/** A prime. Steps of this size visit all nodes, and mix zones whose nodes have similar IDs. */
+/**
+ * Step size for the round-robin over the sorted nodes: a prime, so that the steps visit all nodes,
+ * and mix the zones even if the nodes of a zone have similar IDs.
+ */
 const nodeStride = 2_654_435_761;
 
 /**
@@ -71,8 +75,8 @@ export interface LossRisk extends Loss, Harm {
    */
   readonly days: number | undefined;
   /**
-   * True if the harm is expected after the loss of a zone: copies stay unassigned, but their shards
-   * keep a copy in each remaining zone.
+   * True if the harm is the normal result of losing a zone: copies stay unassigned, but their
+   * shards keep a copy in each remaining zone.
    */
   readonly isExpected: boolean;
   /** Other losses that do harm within the forecast, the earliest first. */
@@ -141,7 +145,7 @@ interface SearchInputs {
   readonly checksCountMax: number;
 }
 
-/** Day number for the current sizes. Day 0 stands for the daily peak. */
+/** Day number that stands for the current sizes, because day 0 stands for the next daily peak. */
 const currentDay = -1;
 
 class RiskSearch {
@@ -201,6 +205,7 @@ class RiskSearch {
     };
   }
 
+  /** Returns the first day on which the loss would do harm, by binary search, or else undefined. */
   #firstHarmfulDay(scenario: Scenario, options: TrialOptions): number | undefined {
     if (scenario.destroyedCount > 0) return currentDay;
     const harms = (day: number): boolean => this.#harmOn(scenario, day, options).unplacedCount > 0;
@@ -321,8 +326,8 @@ interface TrialInputs {
 }
 
 /**
- * Places the lost copies of one scenario round-robin, at the sizes of one day. Recoveries take no
- * time here, so throttling has no effect.
+ * Places the lost copies of one scenario round-robin, with the shard and disk sizes of today or of
+ * one day of the forecast. Recoveries take no time here, so throttling has no effect.
  */
 class Trial {
   readonly #view: ClusterView;
@@ -382,8 +387,8 @@ class Trial {
   }
 
   /**
-   * Returns the reason of a node that rejects the copy only for lack of capacity, or undefined if
-   * there is no such node.
+   * Finds a node on which the rules reject the copy only for lack of capacity, and returns the
+   * reason, or undefined if there is no such node.
    */
   #lackOfCapacity(question: CopyQuestion): string | undefined {
     let reason: string | undefined;

@@ -54,6 +54,7 @@ export class Rehearsal {
         this.#noteRisk(shardKey(index.name, shard.number));
       }
     }
+    // Searches for a plan and carries it out, until a plan has no step that can start.
     let imbalanceBefore: number | undefined;
     let result = this.#search(createPlanner());
     let isComplete = false;
@@ -119,7 +120,10 @@ export class Rehearsal {
     return items;
   }
 
-  /** Simulates the planned moves round by round, and returns 0 only if no step could start. */
+  /**
+   * Simulates the planned moves round by round, and returns the number of changed shards summed
+   * over all rounds, which is 0 only if no step could start.
+   */
   #carryOut(result: PlanResult): number {
     const { view, leaderStats } = this.simulation;
     const moves = new DesiredMoves();
@@ -194,7 +198,10 @@ export class Rehearsal {
     return remain.verdict === "no" ? "must_leave" : "balance";
   }
 
-  /** Completes the recoveries of a round. Until then, both nodes of a move have a copy. */
+  /**
+   * Completes the recoveries of a round. Records the peak disk usage first, while both nodes of
+   * each move still have the copy.
+   */
   #endRound(round: number, touched: ReadonlySet<string>, steps: readonly WhatIfStep[]): void {
     const { view, leaderStats } = this.simulation;
     const loads = new Loads(view, leaderStats);
@@ -277,8 +284,8 @@ function fromNodeOf(
 }
 
 /**
- * True if the assignment copies data, which an empty new copy and a copy that resumes on its former
- * node do not need.
+ * True if the assignment transfers data, so false for a copy that is created empty or that reuses
+ * its files on its former node.
  */
 function isCopied(assignment: Assignment): boolean {
   if (assignment.action === "relocate") return true;

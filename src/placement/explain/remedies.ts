@@ -21,7 +21,7 @@ const tierSetting = "index.routing.allocation.include._tier_preference";
 
 type Remedy = (question: NodeQuestion, objection: Decision) => readonly Change[];
 
-/** Returns alternatives: each change alone may be enough. Empty if no change helps. */
+/** Returns changes of which any one may remove the rejection, or none if no change helps. */
 export function remediesFor(question: NodeQuestion, objection: Decision): readonly Change[] {
   return remedies[objection.code]?.(question, objection) ?? [];
 }
@@ -40,7 +40,8 @@ const switchOn: Remedy = (question, { setting: key }) =>
   key === undefined ? [] : enableRemedies(question, key);
 
 /**
- * Reasons that are not listed, such as an existing copy or a missing capability, have no remedy.
+ * Rejections whose code is not listed, such as those for an existing copy or a missing capability,
+ * have no remedy.
  */
 const remedies: Readonly<Partial<Record<DeciderCode, Remedy>>> = {
   retry_limit: retry,
@@ -125,7 +126,10 @@ function fromIndex(index: IndexRecord, key: string): string | undefined {
   return index.settings.tiering.defaultTier;
 }
 
-/** Proposes first to remove the setting, so that the cluster setting or the default applies. */
+/**
+ * For a setting that forbids the placement, proposes first to remove the setting, so that the
+ * cluster setting or the default applies.
+ */
 function enableRemedies(question: CopyQuestion, key: string): readonly Change[] {
   if (key.endsWith(".same_shard.host")) return [setting(question, key, null)];
   return [setting(question, key, null), setting(question, key, "all")];

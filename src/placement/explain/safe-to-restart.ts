@@ -16,7 +16,7 @@ export interface ShardAtRisk {
   readonly indexName: string;
   readonly shard: number;
   readonly why:
-    /** Other copies are not started, or their nodes are not reliable. */
+    /** `last_in_sync_copy`: the other copies are not started, or their nodes are not reliable. */
     "last_in_sync_copy" | "no_replicas" | "already_down";
 }
 
@@ -31,7 +31,7 @@ export interface NodeRestart {
 }
 
 export interface RestartAdvice {
-  /** Largest set that was found of nodes that may restart at the same time. Sorted. */
+  /** Sorted IDs of nodes that may restart at the same time: the largest such set that was found. */
   readonly together: readonly string[];
   /** True if it is certain that there is no larger set. */
   readonly isLargest: boolean;
@@ -122,8 +122,8 @@ class RestartCheck {
 
   /**
    * Returns the positions of the candidates that must not restart even alone if the usable copies
-   * are on these nodes. If several candidates share the reliable copies, records them as a
-   * {@link Group} instead.
+   * are on these nodes. If the shard has several reliable copies and all are on candidates, records
+   * these candidates as a {@link Group} instead.
    */
   #check(nodeIds: readonly string[], at: Omit<ShardAtRisk, "why">): readonly number[] {
     const holders: number[] = [];
@@ -158,6 +158,7 @@ class RestartCheck {
     const isSafeAlone = this.#candidates.map(
       (nodeId, position) => this.#known.has(nodeId) && this.#risks[position]?.count === 0,
     );
+    // Renumbers the candidates that are safe alone from 0, for the search in `largestSet`.
     const members: number[] = [];
     for (const [position, isSafe] of isSafeAlone.entries()) if (isSafe) members.push(position);
     const numbers = new Map(members.map((position, number) => [position, number]));
@@ -222,8 +223,8 @@ class RestartCheck {
 }
 
 /**
- * Limits the combinations that `placementsOf` returns. If a shard has more moving copies than this,
- * the others do not count as usable.
+ * Limits the combinations that `placementsOf` returns. Moving copies of a shard beyond this number
+ * are ignored, as if they were not active.
  */
 const movingCopiesCountMax = 4;
 
@@ -266,7 +267,8 @@ export function largestSet(count: number, groups: readonly (readonly number[])[]
 
 /**
  * Returns an upper bound for the size of the set. In a clique (members of which each pair is a
- * group), only one member can be in the set. Each further disjoint group excludes one more member.
+ * group), only one member can be in the set. Each group that shares no member with the cliques and
+ * groups counted so far lowers the bound by one more.
  */
 function boundOf(count: number, groups: readonly (readonly number[])[]): number {
   const partners = Array.from({ length: count }, () => new Set<number>());

@@ -63,7 +63,7 @@ export class Simulation {
     return this.refusalOf(command) === undefined;
   }
 
-  /** Applies a command. Returns the reason for the first rejection, or undefined. */
+  /** Applies a command, and returns the reason for the first rejection, or undefined. */
   refusalOf(command: Command): string | undefined {
     const before = this.view.state;
     this.#ids += 1;
@@ -144,8 +144,9 @@ export class Simulation {
 }
 
 /**
- * Returns the statistics for a simulation, in which all healthy nodes count as ready. A node counts
- * as having the files of its copies, except for copies that were reported missing.
+ * Returns the statistics for a simulation, in which all nodes count as ready: reachable, and with
+ * their shards reported. A node counts as having the files of its copies, except for copies that
+ * were reported missing.
  */
 function simulatedLeaderStats(
   view: ClusterView,

@@ -37,11 +37,11 @@ export interface WhatIfStep {
   /** Empty for an unassigned copy. */
   readonly fromNode: string;
   readonly toNode: string;
-  /** Bytes to copy. 0 for a new primary, a new shard, or if unknown. */
+  /** Bytes to transfer, or 0 if the step transfers no data or the size is unknown. */
   readonly bytes: number;
   /** Minimum number of active copies of the shard during the step. */
   readonly activeCopiesLeast: number;
-  /** Version of the shard when the plan was created. */
+  /** Version of the shard's record when the plan was created. */
   readonly shardVersion: number;
 }
 
@@ -51,7 +51,7 @@ export interface WhatIfRound {
   readonly bytes: number;
   /** Minimum number of active copies of a shard that the round changes. */
   readonly activeCopiesLeast: number;
-  /** Number of shards with replicas that have at most one active copy. */
+  /** Number of shards that have at most one active copy, although their index has replicas. */
   readonly shardsAtRiskCount: number;
 }
 

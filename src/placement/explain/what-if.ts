@@ -2,6 +2,7 @@
  * Implements `quidditch-admin plan`: calculates the effects of hypothetical changes, such as a
  * drain, new or lost nodes, or other settings, and converts such a plan into commands. It uses the
  * same rules and the same planner (the search for the best placement) as the leader.
+ * {@link planRebalance} calculates the moves for a rebalance that an operator has requested.
  */
 import { ownValue } from "../../base/own-value.js";
 import { sortedStrings } from "../../base/sorted.js";
@@ -33,7 +34,10 @@ export type PlanApplication =
       readonly ok: true;
       /** Commands for the hypothetical changes, which must be proposed before the batches. */
       readonly commands: readonly Command[];
-      /** By round. Each batch must wait until the copies of the previous one have arrived. */
+      /**
+       * Assignments by round, where each batch must wait until the copies of the previous batch
+       * have arrived.
+       */
       readonly batches: readonly {
         readonly reason: string;
         readonly plan: string;
@@ -95,7 +99,7 @@ export function applyPlan(
   return { ok: true, commands: commandsOf(hypothetical), batches };
 }
 
-/** Adding or losing a node has no command. */
+/** Returns the commands for the settings and drains, because adding or losing a node has none. */
 function commandsOf(hypothetical: Hypothetical): Command[] {
   const { drain, settings, indexSettings } = hypothetical;
   const commands: Command[] = [];
@@ -247,8 +251,8 @@ export interface PlannedRelocation {
 
 /**
  * Returns moves that would balance the named indices, or all if there are no names. Works on any
- * member, because it needs only the state. Returns at most one move per shard, and only as many as
- * can start now, so that a very uneven cluster takes several rounds.
+ * master, because it needs only the cluster state. Returns at most one move per shard, and only as
+ * many as can start now, so that a very uneven cluster takes several rounds.
  */
 export function planRebalance(
   state: ClusterState,

@@ -31,7 +31,10 @@ export interface PlanBasis {
  */
 type StepResult = PlannedAssignment | "dropped" | "refused" | "wait" | "wait_all";
 
-/** Progress through the steps of one kind. `at` is the position of the next step to read. */
+/**
+ * Progress through the steps of one kind, which `isOf` selects. `at` is the position in the plan of
+ * the next step to read.
+ */
 interface StepQueue {
   readonly isOf: (move: DesiredMove) => boolean;
   /** Checked steps that wait for a recovery slot. */
@@ -45,9 +48,9 @@ interface Moved {
 }
 
 /**
- * Carries out the steps of a plan, starting with the copies that must leave their node. They move
- * even if rebalancing is off. Role changes need no data and happen immediately. A copy that was
- * moved for balance then stays for a while, unless nodes or settings change.
+ * Carries out the steps of a plan, starting with the copies that must leave their node. These
+ * copies move even if rebalancing is off. Swaps transfer no data, so they need no recovery slot. A
+ * copy that was moved for balance then stays for a while, unless nodes or settings change.
  */
 export class DesiredMoves {
   #planId = "";
@@ -168,7 +171,8 @@ export class DesiredMoves {
   }
 
   /**
-   * Yields the steps that waited in earlier runs, and then unread steps until `waiting` is full.
+   * Yields the steps that waited in earlier runs, and then unread steps until `waiting`, to which
+   * the caller adds the steps that must wait, reaches its limit.
    */
   *#nextOf(queue: StepQueue, waiting: readonly DesiredMove[]): Generator<DesiredMove, undefined> {
     for (let count = queue.waiting.length; count > 0; count -= 1) {
@@ -217,8 +221,8 @@ export class DesiredMoves {
     const { verdict, code } = (mustLeave ? decideNode : decideBalance)({ ...question, node: to });
     if (verdict === "throttle") return "wait";
     const isForLoad = move.cause === "load";
-    // A forced move accepts any node that is not preferred, and a move that relieves a busy node
-    // accepts an uneven spread of the index.
+    // The verdict `not_preferred` is good enough for a copy that must leave its node, and for a
+    // move that relieves a busy node if the reason is an uneven spread of the index.
     const isNeeded = mustLeave || (isForLoad && code === "index_spread");
     if (verdict === "no" || (verdict === "not_preferred" && !isNeeded)) return "refused";
     if (!mustLeave) this.#recordMove(question, to.nodeId);
@@ -342,8 +346,9 @@ function relocate(
 }
 
 /**
- * Returns undefined for a new shard while workloads (search and write time) affect placement,
- * because the planner chose its node without the workload that new shards are expected to cause.
+ * Returns the copy in the slot, or undefined if the shard is new and workloads (search and write
+ * time) affect placement: the planner chose the node without considering the workload that a new
+ * shard is expected to cause.
  */
 function copyToReserve(
   { view, leaderStats }: PlanScope,

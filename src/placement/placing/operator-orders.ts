@@ -1,7 +1,9 @@
 /**
  * Checks orders: manual commands of operators about single copies, such as those of the API call
  * `Reroute`. Converts them into assignments, which the caller proposes to the Raft log. Orders may
- * override preferences and delays, but not rules that protect data.
+ * override preferences and delays, but not rules that protect data. {@link planPlacement} serves
+ * the API call `AllocateShard`, which, unlike an order, names a copy by its role and may leave the
+ * choice of the node to the master.
  */
 import { counted } from "../../base/counted.js";
 import { type ClusterView, shardKey } from "../view/cluster-view.js";
@@ -44,7 +46,7 @@ export interface OrderResult {
   readonly order: Order;
   /** Undefined if the order is rejected. */
   readonly assignment: Assignment | undefined;
-  /** Reason for the rejection, or a warning. May be empty. */
+  /** Reason for the rejection or, for an accepted order, a warning or an empty string. */
   readonly text: string;
   /** Decision of each placement rule about the target node, or empty if none was checked. */
   readonly answers: readonly Answer[];
@@ -237,7 +239,7 @@ function mandatoryRejection(
   kind: "stalePrimary" | "emptyPrimary",
 ): Decision | undefined {
   const isMandatory = (code: DeciderCode): boolean =>
-    // Old files on the node block only an empty primary, because a stale primary uses them.
+    // Old files on the node block an empty primary, but not a stale primary, which uses them.
     mandatoryRules.includes(code) || (kind === "emptyPrimary" && code === "stale_files");
   return answers.find(({ decision }) => decision.verdict !== "yes" && isMandatory(decision.code))
     ?.decision;
@@ -333,8 +335,9 @@ export type PlacementAnswer =
   | { readonly kind: "refused"; readonly decision: Decision };
 
 /**
- * Assigns an unassigned copy, or moves a started copy to the preferred node. The delays that follow
- * a failure or the loss of a node are skipped, because an operator requested the copy.
+ * Assigns an unassigned copy, or moves a started copy to the preferred node. Because an operator
+ * requested the copy, the retry limit and all verdicts `throttle`, such as the delays after a
+ * failure or the loss of a node, do not block it.
  */
 export function planPlacement(
   { view, leaderStats }: LeaderData,

@@ -59,8 +59,9 @@ function findNode(question: CopyQuestion, effort?: Effort): PlaceFound {
 }
 
 /**
- * Returns the best node that the rules allow for a copy. If `effort` is given and no node is
- * allowed, the search for the reason skips the nodes that the index may not use, to save time.
+ * Returns the best node that the rules allow for a copy. If no node is allowed, returns the most
+ * helpful rejection, for which the allocator (the caller that passes `effort`) saves time by
+ * skipping the nodes that the index may not use.
  */
 export function bestOf(question: CopyQuestion, effort?: Effort): PlaceFound {
   const { view, loads } = question;
@@ -149,8 +150,9 @@ function reservedNode({ view, key, copy }: CopyQuestion): NodeRecord | undefined
 }
 
 /**
- * Cost of a node, compared from left to right: a penalty for an earlier failure or another copy's
- * reservation, the expected excess workload, the number of copies, and the number of primaries.
+ * Cost of a node, compared from left to right: a penalty if the copy failed there or another copy
+ * of the shard has reserved the node, the expected excess workload, and costs for the node's
+ * numbers of copies and of primaries.
  */
 type Cost = readonly [avoided: number, overload: number, copies: number, role: number];
 
@@ -210,10 +212,10 @@ const noNodes: Decision = {
 };
 
 /**
- * Reserves a node for an unassigned replica, for example until its primary has started. If the best
- * nodes already have a copy of this shard, the reservation of another shard may move to one of them
- * (see {@link exchangePlaces}). Otherwise, the last copies of an index would end up on nodes that
- * already have many copies.
+ * Reserves a node for an unassigned replica, for example until its primary has started. If a
+ * cheaper node than the chosen one already has a copy of this shard, a reservation of another shard
+ * may move from the chosen node to the cheaper one (see {@link exchangePlaces}). Otherwise, the
+ * last copies of an index would end up on nodes that already have many copies.
  */
 export function reservePlace(
   question: CopyQuestion,
@@ -239,8 +241,8 @@ export function reservePlace(
 }
 
 /**
- * True if the copy is an unassigned replica that may get a reservation, which excludes one that may
- * still return to its former node.
+ * True for an unassigned replica that may be placed now, or that has no former node to return to
+ * and waits for its primary to start.
  */
 function mayReserve(question: CopyQuestion): boolean {
   const { copy } = question;

@@ -23,18 +23,18 @@ export interface PlannedBatch {
 }
 
 /**
- * Result of one allocator run, not to be confused with the planner's result in `PlannedBatch.plan`.
+ * Result of one allocator run, which is not the planner's result that `PlannedBatch.plan` names.
  */
 export interface Plan {
   readonly batches: readonly PlannedBatch[];
   /** Changes of the flag `noPlace`, which marks new primaries for which no node is allowed. */
   readonly noPlace: readonly NoPlaceItem[];
   /**
-   * Earliest time at which a postponed shard is due again, on the leader's monotonic clock.
-   * Undefined if no shard is postponed until a fixed time.
+   * Earliest time at which a postponed shard must be checked again, on the leader's monotonic
+   * clock. Undefined if no shard is postponed until a fixed time.
    */
   readonly nextWakeMs: number | undefined;
-  /** True if the run reached its limit, so that another one should follow. */
+  /** True if the run reached its limit of work, so that another run should follow. */
   readonly more: boolean;
   /** Work of the run, in checked pairs of copy and node. */
   readonly units: number;
@@ -56,7 +56,7 @@ export function nextDecisions(view: ClusterView, inputs: PlanInputs): Plan {
   const scope = { view, loads, leaderStats, newId, effort, noPlace };
   moves?.reservePlaces(scope);
   const decided = placeUnassigned(scope);
-  // Moves wait while this run has assigned copies and further unassigned shards are due.
+  // Starts no moves if this run has assigned copies and more unassigned shards await a check.
   const isMovesTurn = decided.length === 0 || !view.pending.hasReady;
   if (isMovesTurn) decided.push(...(moves?.step(scope, keysOf(decided)) ?? []));
   return {

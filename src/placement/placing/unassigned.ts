@@ -1,7 +1,9 @@
 /**
  * The part of an allocator run that assigns unassigned copies to nodes, starting with the shards
  * that have the fewest copies left. Copies that must wait get a reserved node. A checked shard is
- * parked in `view.pending`: it is not due again until the time or event that it waits for.
+ * parked in `view.pending`: it is not due again until the time or event that it waits for. The file
+ * also chooses nodes for an index that is being created, and flags new shards for which no node is
+ * allowed.
  */
 import { allocationSettings } from "../../state/allocation-settings.js";
 import type { Assignment, NewCopyPlace } from "../../state/commands/shard-assign.js";
@@ -33,7 +35,9 @@ export interface PlanScope {
   readonly leaderStats: LeaderStats;
   readonly newId: () => string;
   readonly effort: Effort;
-  /** Collects changes of the flag `noPlace`, which marks new primaries that no node may have. */
+  /**
+   * Collects changes of the flag `noPlace`, which marks new primaries for which no node is allowed.
+   */
   readonly noPlace: NoPlaceItem[];
 }
 
@@ -236,7 +240,10 @@ function lacksCapacity({ decision }: Extract<PlaceFound, { kind: "none" }>): boo
   return decision.verdict === "no" && !nodeIndependentCodes.has(decision.code);
 }
 
-/** Reasons that do not depend on nodes. The shard is checked again when it changes. */
+/**
+ * Reasons for a `no` that more capacity on a node cannot remove. A shard with such a reason is
+ * checked again when its record changes.
+ */
 const nodeIndependentCodes: ReadonlySet<string> = new Set([
   "no_valid_copy",
   "primary_inactive",
@@ -315,7 +322,7 @@ interface PlacedIndex {
 
 /**
  * Chooses nodes for a new index, so that the log entry that creates it also assigns its copies.
- * Omits copies that no node may have.
+ * Omits copies for which no node is allowed, and all copies of an index that has too many.
  */
 export function placeNewIndex(
   view: ClusterView,
@@ -352,10 +359,11 @@ export function placeNewIndex(
 }
 
 /**
- * Returns an update that sets the flag `noPlace` if no node may have a new primary, or clears the
- * flag if a node may have the primary again. The flag makes the health of the shard red, although
- * no data was lost. Returns undefined while a node has yet to report its shards, or if the shard is
- * red for another reason.
+ * For the primary of a shard that has never started, returns an update of the flag `noPlace`: it is
+ * set if the rules reject all nodes, and cleared once they allow one. The flag makes the health of
+ * the shard red, although no data was lost. Returns undefined if the flag is already correct or the
+ * shard is red for another reason, and does not set the flag until all healthy nodes have reported
+ * their shards.
  */
 function noPlaceUpdate(
   question: CopyQuestion,

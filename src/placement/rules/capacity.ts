@@ -78,7 +78,7 @@ function tooManyShards(
   return { verdict: "no", code: "total_shards_per_node", text, setting };
 }
 
-/** Bytes that may still arrive on a disk. Negative above the watermark. */
+/** Bytes that fit on a disk until it reaches each watermark, negative if it is already above. */
 export interface DiskRoom {
   /** For copies that need new disk space. */
   readonly belowLowBytes: number;
@@ -118,8 +118,8 @@ export function excessBytes(
 }
 
 /**
- * Returns the disk if the watermarks apply to it. They do not apply if the node reports no disk
- * usage, or if it is the only data node.
+ * Returns the disk if the watermarks apply to it. They do not apply if they are disabled, if the
+ * node reports no disk usage, or if it is the only data node.
  */
 export function checkedDisk(
   view: ClusterView,
@@ -240,7 +240,8 @@ export function meanCpuPercent(heats: Iterable<NodeHeat | undefined>): number {
 }
 
 /**
- * A node with a busy CPU gets a copy only as a last resort, unless the mean CPU usage is also high.
+ * A node with a busy CPU gets a copy only as a last resort, unless the mean CPU usage of the nodes
+ * that the index may use is also high.
  */
 export function decideNodeHeat(question: NodeQuestion): Decision {
   const { node, leaderStats, loads } = question;

@@ -120,10 +120,10 @@ export function retryDelayMs(failedAttempts: number, allocationId: string): numb
 
 /**
  * A replica whose node left waits for that node to return, because a restart is faster than
- * building a new copy. The normal delay (`delayed_timeout`) restarts with each new leader, but the
- * longer delay after the loss of many nodes at once (state/mass-loss.ts) continues. If an operator
- * announced the restart, the replica waits until the announcement expires or is cancelled. The wait
- * ends when the node has returned and reported its shards.
+ * building a new copy. The normal delay (`delayed_timeout`) starts again after a change of leader,
+ * but the longer delay after the loss of many nodes at once (state/mass-loss.ts) does not. If an
+ * operator announced a restart of the node, the replica waits until the announcement expires or is
+ * cancelled. Each of these waits ends early when the node has returned and reported its shards.
  */
 export function decideDelayed(question: CopyQuestion): Decision {
   const { copy, view, index, shard, key, leaderStats } = question;
@@ -166,7 +166,9 @@ function waitFor({ copy, leaderStats }: CopyQuestion, { atMs, why, setting, ms }
   return { verdict: "throttle", code: "delayed", text, atMs, setting };
 }
 
-/** Copies that must leave their node move even if `rebalance.enable` stops rebalancing. */
+/**
+ * Applies the setting `rebalance.enable`, which does not stop copies that must leave their node.
+ */
 export function decideRebalanceEnable({ view, index, copy }: CopyQuestion): Decision {
   const ofIndex = indexAllocationSettings(index.settings).rebalanceEnable;
   const enable = ofIndex ?? allocationSettings(view.state.settings).rebalanceEnable;

@@ -1,8 +1,8 @@
 /**
- * The placement rules in the order in which they are checked. The worst verdict of a list counts:
- * `no`, then `throttle` (yes, but later), then `not_preferred`, then `yes`. The allocator and the
- * commands `shard explain` and `plan` of quidditch-admin all use these lists. The costs in
- * view/loads.ts decide between the allowed nodes.
+ * The placement rules in the order in which they are checked. The result of a list of rules is the
+ * worst of their verdicts, which are from worst to best: `no`, `throttle` (yes, but later),
+ * `not_preferred` and `yes`. The allocator and the commands `shard explain` and `plan` of
+ * quidditch-admin all use these lists. The costs in view/loads.ts decide between the allowed nodes.
  */
 import {
   decideAllowRebalance,
@@ -111,12 +111,13 @@ export function decideNode(question: NodeQuestion): Decision {
 
 /**
  * Decides whether a copy may move to a node if the move only improves the balance. Call
- * {@link decideRebalance} first.
+ * {@link decideRebalance} first, for the rules that do not depend on the node.
  */
 export function decideBalance(question: NodeQuestion): Decision {
   return worstOf(balanceRules, question);
 }
 
+/** Decides whether a copy may stay on its current node. */
 export function decideRemain(question: NodeQuestion): Decision {
   return worstOf(remainRules, question);
 }

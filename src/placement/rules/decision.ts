@@ -63,7 +63,7 @@ export interface Decision {
   readonly isBrief?: true;
 }
 
-/** The only decision with the verdict `yes`, so that callers can compare with it. */
+/** The only decision object with the verdict `yes`, so that callers can test for it with `===`. */
 export const yes: Decision = { verdict: "yes", code: "ok", text: "" };
 
 export interface Answer {

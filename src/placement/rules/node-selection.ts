@@ -111,7 +111,7 @@ export function decideLabels(settings: ClusterState["settings"], node: NodeRecor
   return yes;
 }
 
-/** Returns why the cluster settings keep the copies of all indices off a node, or undefined. */
+/** Returns the reason if the cluster settings forbid all copies on the node, or else undefined. */
 export function clusterSettingsAgainst(
   settings: ClusterState["settings"],
   node: NodeRecord,
@@ -121,7 +121,7 @@ export function clusterSettingsAgainst(
   return decision === yes ? undefined : decision.text;
 }
 
-/** Returns why the filters of an index keep its copies off a node, or undefined. */
+/** Returns the reason if the filters of an index forbid its copies on the node, or undefined. */
 export function indexFiltersAgainst(
   { settings }: Pick<IndexRecord, "settings">,
   node: NodeRecord,
@@ -160,7 +160,10 @@ export function eligibleNodes({
   return eligible;
 }
 
-/** Valid as long as the state has the same objects for settings and intents. */
+/**
+ * Cached results of {@link eligibleNodes}, valid while the state has the same objects for nodes,
+ * settings and intents.
+ */
 interface EligibleCache {
   readonly settings: Readonly<Record<string, string>>;
   readonly intents: PersistentMap<NodeIntent>;

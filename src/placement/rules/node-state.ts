@@ -113,9 +113,9 @@ function rejectedBy(intent: NodeIntent, text?: string): Decision {
 }
 
 /**
- * A copy with data needs the capability `peer_recovery` (copying shards between nodes) on the
- * sending and the receiving node. Without it, a replica would stay empty but look complete, and a
- * moved primary would lose its documents.
+ * To create a replica or to move a copy, the sending and the receiving node need the capability
+ * `peer_recovery` (copying shards between nodes). Without it, a replica would stay empty but look
+ * complete, and a moved primary would lose its documents.
  */
 export function decideCapabilities({ copy, shard, node, view }: NodeQuestion): Decision {
   if (copy.role === "primary" && copy.state === "UNASSIGNED") return yes;

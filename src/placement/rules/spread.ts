@@ -11,7 +11,10 @@ import { awarenessSetting, decideLabels, eligibleNodes } from "./node-selection.
 
 const hostSetting = "cluster.routing.allocation.same_shard.host";
 
-/** A node never has two copies of a shard. With `same_shard.host`, neither does a host. */
+/**
+ * A node never has two copies of a shard. With the setting `same_shard.host`, the same applies to a
+ * host.
+ */
 export function decideSameShard(question: NodeQuestion): Decision {
   const { loads, key, node, view } = question;
   if (loads.holds(node.nodeId, key)) {
@@ -37,9 +40,9 @@ function decideSameHost({ loads, key, node, view, shard, copy }: NodeQuestion): 
 }
 
 /**
- * The copies of a shard are spread over the values of node labels (`attribute`), such as zones.
- * Forced values (`awareness.force`) count even if no node has them: their share of the copies stays
- * unassigned, so that the other nodes are not overloaded.
+ * The copies of a shard are spread over the values of node labels (`attribute`), such as zones. A
+ * value that the setting `awareness.force` lists gets its share of the copies even if no node has
+ * that value: those copies stay unassigned, so that the other nodes are not overloaded.
  */
 export function decideAwareness(question: NodeQuestion): Decision {
   const { view, node, index } = question;

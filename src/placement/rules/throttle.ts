@@ -103,8 +103,8 @@ export function decideUnfencedNodeDelay({
 }
 
 /**
- * Node of the primary, which sends the data of new copies, or empty if the primary has no current
- * or former node.
+ * Returns the node of the primary, which sends the data of new copies, or an empty string if the
+ * primary has no current or former node.
  */
 function senderOf(shard: ShardRecord): string {
   return primaryOf(shard)?.nodeId ?? "";

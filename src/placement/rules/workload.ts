@@ -23,8 +23,8 @@ export function highWorkload(mean: number): number {
 }
 
 /**
- * Returns the workload up to which a node can receive busy copies, which is below
- * {@link highWorkload}.
+ * Returns the node workload, below {@link highWorkload}, up to which a node can receive busy copies
+ * (those with a large workload).
  */
 export function fairWorkload(mean: number): number {
   return (highWorkload(mean) * limits.fairWorkloadRatio) / limits.highWorkloadRatio;
@@ -45,7 +45,7 @@ export function causesOfHighWorkload(node: NodeWorkload, mean: number): CopyWork
 /**
  * A shard is not rebalanced soon after a move, because workloads change faster than copies can
  * follow them. The history of moves is part of the cluster state, so a new leader continues the
- * wait. If `toNode` is given, moves to other nodes are ignored.
+ * wait. If `toNode` is given, only an earlier move to that node starts the wait.
  */
 export function decideMoveCooldown(
   { view, shard, leaderStats }: CopyQuestion,
@@ -85,9 +85,9 @@ export type Overload = (node: NodeRecord) => number;
 /**
  * For a copy of a new shard, returns a function that tells how far a node is expected to exceed
  * {@link fairWorkload}. Returns undefined if the shard has started before, or if no node was busy
- * recently. Each recently placed copy of a new shard is assumed to cause a multiple of the typical
- * workload. Otherwise, an empty node would get all new shards before the first of them shows a
- * workload.
+ * recently. Each recently placed copy of a new shard is assumed to cause `limits.newWorkloadWeight`
+ * times the workload of a typical copy. Otherwise, an empty node would get all new shards before
+ * the first of them shows a workload.
  */
 export function overloadFor(question: CopyQuestion): Overload | undefined {
   const { shard, loads, leaderStats } = question;
@@ -108,7 +108,10 @@ export function overloadFor(question: CopyQuestion): Overload | undefined {
 interface Sums {
   /** Mean workload of the nodes that report one. */
   readonly mean: number;
-  /** Copies of new shards that the nodes got recently, excluding {@link Loads.addedCount}. */
+  /**
+   * Number of copies of new shards that the nodes got recently, without those that the current
+   * allocator run has added ({@link Loads.addedCount}).
+   */
   readonly newCopiesCount: number;
 }
 

@@ -100,7 +100,7 @@ interface NodeStats {
 export interface SnapshotPortion {
   readonly items: readonly Item[];
   readonly nodes: readonly NodeStats[];
-  /** Bytes of a copy by shard key, if they are known. */
+  /** Size of one copy of each shard whose size is known, by shard key (`index/shard`). */
   readonly sizes: readonly (readonly [key: string, bytes: number])[];
   readonly workloads?: readonly (readonly [key: string, workload: ShardWorkload])[];
   readonly summary?: WorkloadSummary | undefined;
@@ -180,7 +180,10 @@ export class PlacementDecoder {
     return new ClusterView(decoded.state, 0);
   }
 
-  /** Returns the data for a simulation, in which all nodes are ready and all waits have ended. */
+  /**
+   * Returns the received statistics, in which all nodes count as ready to get copies, and no
+   * request of a previous leader delays a copy.
+   */
   leaderStats(): LeaderStats {
     return {
       ...noLeaderStats,

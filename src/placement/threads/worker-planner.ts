@@ -30,7 +30,7 @@ interface Unpacking {
 /**
  * Collects changes of the cluster (`feed`), and sends them to the thread with the next request for
  * a plan, or when many are waiting. Packing changes into arrays of integers and unpacking results
- * happen in small parts, one per iteration of the event loop. There is one thread per leader.
+ * happen in small parts, one per iteration of the event loop. Each leader has one such thread.
  */
 export class WorkerPlanner implements PlannerPort {
   readonly #defer: (callback: () => void) => void;
@@ -107,6 +107,9 @@ export class WorkerPlanner implements PlannerPort {
     });
   }
 
+  /**
+   * Sends a limited part of the queued changes and orders to the thread, in their original order.
+   */
   #sendSome(): void {
     let items: PackedItem[] = [];
     let buffers: ArrayBuffer[] = [];
@@ -117,9 +120,9 @@ export class WorkerPlanner implements PlannerPort {
       items = [];
       buffers = [];
     };
-    let copies = 0;
+    let packedCount = 0;
     let sentCount = 0;
-    while (sentCount < this.#unsent.length && copies < limits.packedCopiesPerSliceCountMax) {
+    while (sentCount < this.#unsent.length && packedCount < limits.packedCopiesPerSliceCountMax) {
       const unsent = assertDefined(this.#unsent[sentCount], "the unsent item exists");
       if (unsent.kind === "order") {
         post();
@@ -134,11 +137,11 @@ export class WorkerPlanner implements PlannerPort {
       }
       for (const packed of this.#packer.pack(next.value)) {
         items.push(packed);
-        copies += 1;
+        packedCount += 1;
         if (packed.kind !== "packedIndex") continue;
         // The array with the packed copies of an index is transferred to the thread, not copied.
         buffers.push(packed.cells.buffer);
-        copies += packed.shardsCount * packed.width;
+        packedCount += packed.shardsCount * packed.width;
       }
     }
     post();

@@ -1,8 +1,8 @@
 /**
- * Lookup tables that the leader derives from the cluster state to place copies and to manage data
- * nodes: the copies on each node, the spread of each index, and the unassigned copies. Each applied
- * log entry updates the tables, so that a change of one shard takes the same time in a cluster of
- * any size.
+ * The view is the cluster state plus lookup tables that the leader derives from it to place shard
+ * copies and to manage data nodes: the copies on each node (its load), in total and per index, and
+ * the unassigned copies. Each applied log entry updates the tables, so that applying a change of
+ * one shard takes the same time in a cluster of any size.
  */
 import { assert } from "../../base/assert.js";
 import { compareStrings } from "../../base/sorted.js";
@@ -65,13 +65,14 @@ export interface NodeLoad {
   readonly returning: Set<string>;
   /** Number of copies in `returning` that were lost because the node left. */
   awaited: number;
-  /** Shards with a replaced copy whose files the node has not deleted yet. */
+  /** Shards whose copy on the node was replaced, but whose files the node has not deleted yet. */
   readonly superseded: Set<string>;
   /** UUIDs of deleted indices whose files may be on the node, by index name. */
   readonly deleted: Map<string, Set<string>>;
   /** UUIDs in `deleted` whose files the node must delete now. */
   readonly deleting: Set<string>;
   readonly indices: Map<string, IndexLoad>;
+  /** Number of copies, excluding those that are leaving. */
   copies: number;
   primaries: number;
   /** Shards with a copy that the node is receiving from a primary. */
@@ -146,8 +147,8 @@ export class ClusterView {
    *
    * @param nowMs Current monotonic time.
    * @param timeMs Current wall-clock time, comparable to the timestamps in the state. Without
-   *   `timeMs`, lost nodes count as lost just now, so the longer wait after the loss of many nodes
-   *   starts again.
+   *   `timeMs`, lost nodes count as lost just now, so the longer time for which replicas wait after
+   *   the loss of many nodes at once starts again.
    */
   static *buildInSteps(
     state: ClusterState,
@@ -170,8 +171,8 @@ export class ClusterView {
 
   /**
    * Returns a clone of the view (a fork) for simulations. Cloning takes time in proportion to the
-   * number of nodes, not to the number of shards. The fork knows only the pending and unassigned
-   * shards that change in it, or that {@link include} adds.
+   * number of nodes, not to the number of shards. In the fork, `pending` and `unassigned` start
+   * empty, and get only the shards that change there or that {@link include} adds.
    */
   fork(): ClusterView {
     const fork = new ClusterView(initialState(), this.#topologyAtMs);
@@ -249,12 +250,15 @@ export class ClusterView {
     return this.#intents().byNode.get(nodeId) ?? none;
   }
 
-  /** Intents of the nodes that this node replaces. */
+  /** Returns the `replace` intents that name this node as the replacement of another node. */
   replacedBy(nodeId: string): readonly NodeIntent[] {
     return this.#intents().byReplacement.get(nodeId) ?? none;
   }
 
-  /** Returns true while copies may still return to a node, so that rebalancing should wait. */
+  /**
+   * Returns true while a node that left may still return with its copies, so that rebalancing
+   * should wait.
+   */
   awaitsNodes(nowMs: number): boolean {
     return this.lostNodes.isAnyAwaited(nowMs);
   }
@@ -422,7 +426,8 @@ export class ClusterView {
   }
 
   /**
-   * Discards the reservations and sorted node lists, which depend on nodes, settings and intents.
+   * Discards the nodes that were chosen for waiting copies (`reserved`) and the sorted node lists,
+   * because both depend on nodes, settings and intents.
    */
   #invalidateChoices(): void {
     this.#topologyNo += 1;
@@ -571,6 +576,10 @@ function affectsPlacement(before: NodeRecord | undefined, after: NodeRecord | un
   );
 }
 
+/**
+ * Returns 0 (most urgent) if the primary is unassigned, or else the number of in-sync copies,
+ * limited to the range from 1 to 3.
+ */
 function urgencyOf(shard: ShardRecord): Urgency {
   if (primaryOf(shard)?.state === "UNASSIGNED") return 0;
   if (shard.inSync.length >= 3) return 3;

@@ -35,13 +35,13 @@ export interface NodeWorkload {
   busiest(): readonly CopyWorkload[];
 }
 
-/** Plain data, so that threads can receive it. */
+/** Workload figures of the whole cluster, as plain data that can be sent to another thread. */
 export interface WorkloadSummary {
   /** Current wall-clock time, comparable with the times in the cluster state. */
   readonly timeMs: number;
   /** Workload of a typical busy copy: the mean of all copies, weighted by their workloads. */
   readonly typicalMsPerSec: number;
-  /** False while the figures are too new or incomplete to be the reason for a move. */
+  /** False while the figures are too new or incomplete to justify moving a copy. */
   readonly isSteady: boolean;
   /**
    * Uncertainty of the average workloads: 1 when measuring starts, and 0 once they cover their full
@@ -95,9 +95,9 @@ export interface NodeConnectionProblem {
   readonly address: string;
   /** Cause, as a sentence without a full stop. */
   readonly reason: string;
-  /** Starts with a lower-case letter. May be empty. */
+  /** Advice for the operator, which is empty or starts with a lower-case letter. */
   readonly remedy: string;
-  /** Time from the first to the last failure since the last success. */
+  /** Time from the first to the latest failed call, counting only calls since the last success. */
   readonly lastsMs: number;
   readonly isMaster: boolean;
 }
@@ -146,8 +146,9 @@ export interface ReportedStats {
 }
 
 /**
- * Input of placement decisions, in addition to the cluster state. A decision depends only on its
- * arguments, so members without this data use {@link noLeaderStats}.
+ * Input of placement decisions, in addition to the cluster state. Placement functions read only
+ * their arguments, so a master that is not the leader can call them with the empty
+ * {@link noLeaderStats}.
  */
 export interface LeaderStats {
   /** Time on the leader's monotonic clock. */
@@ -166,7 +167,7 @@ export interface LeaderStats {
    * has failed on it. This ends after a while, or when the node restarts.
    */
   isRefused(nodeId: string, shard: ShardRef): boolean;
-  /** Returns the keys of all shards for which {@link isRefused} returns true. */
+  /** Returns the keys (`index/shard`) of all shards for which {@link isRefused} returns true. */
   refusedBy(nodeId: string): Iterable<string>;
   /**
    * Returns the monotonic time until which an order of the previous leader may still affect this
@@ -187,13 +188,12 @@ export interface LeaderStats {
    */
   heat(nodeId: string): NodeHeat | undefined;
   /**
-   * Undefined while no node has recently reached the workload `limits.busyMsPerSecMin`, so that
-   * decisions ignore workloads.
+   * Undefined, so that placement ignores workloads, unless the workload of a node has recently
+   * reached `limits.busyMsPerSecMin`.
    */
   readonly workloads?: Workloads | undefined;
 }
 
-/** Used by members that do not lead. */
 export const noLeaderStats: LeaderStats = {
   nowMs: 0,
   isReady: () => true,

@@ -1,6 +1,7 @@
 /**
- * Sorts nodes by their number of copies, so that the allocator's search for a node can start with
- * the nodes that have the fewest. The order is updated for each copy instead of being sorted again.
+ * Sorts nodes by their number of shard copies, so that the allocator's search for a node can start
+ * with the nodes that have the fewest. A {@link LoadOrder} is updated for each added or removed
+ * copy instead of being sorted again, and {@link LoadOrders} caches such orders.
  */
 import { assert } from "../../base/assert.js";
 import { compareStrings } from "../../base/sorted.js";
@@ -67,8 +68,8 @@ export class LoadOrder {
   }
 
   /**
-   * Adds or removes one copy. This method needs only a binary search, but leaves nodes with equal
-   * numbers of copies unsorted.
+   * Adds or removes one copy. This method needs only a binary search, but nodes with equal numbers
+   * of copies are then no longer sorted by ID.
    */
   count(nodeId: string, by: 1 | -1): void {
     const number = this.#numbered.numbers.get(nodeId);
@@ -84,8 +85,8 @@ export class LoadOrder {
   }
 
   /**
-   * Adds or removes any number of copies, and keeps nodes with equal numbers sorted by ID. Such
-   * nodes must already be sorted by ID, so do not call this after {@link count}.
+   * Adds or removes any number of copies, and keeps nodes with equal numbers of copies sorted by
+   * ID. Such nodes must already be sorted by ID, so do not call this after {@link count}.
    */
   countSorted(nodeId: string, by: number): void {
     const number = this.#numbered.numbers.get(nodeId);
@@ -101,7 +102,8 @@ export class LoadOrder {
   }
 
   /**
-   * Returns the position of the first node that has more copies, or as many and a higher number.
+   * Returns the position of the first node that has more than `copies` copies, or that has exactly
+   * as many and a node number above `number`.
    */
   #firstAfter(copies: number, number: number): number {
     let from = 0;
@@ -141,7 +143,7 @@ export class LoadOrders {
    */
   readonly #changes = new Map<string, number>();
 
-  /** Returns the cached order of these nodes, which callers must copy before they change it. */
+  /** Returns the cached order of these nodes, which callers must clone before they change it. */
   of(nodes: readonly NodeRecord[], copiesOn: (nodeId: string) => number): LoadOrder {
     for (const [nodeId, by] of this.#changes) {
       for (const order of this.#orders.values()) order.countSorted(nodeId, by);
@@ -157,7 +159,7 @@ export class LoadOrders {
     return order;
   }
 
-  /** Adds or removes one assigned or reserved copy. */
+  /** Adds or removes one copy that is on the node, or that is waiting to be assigned to it. */
   count(nodeId: string, by: 1 | -1): void {
     if (this.#orders.size === 0) return;
     const sum = (this.#changes.get(nodeId) ?? 0) + by;

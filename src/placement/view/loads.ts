@@ -42,8 +42,8 @@ interface LoadChange {
 }
 
 /**
- * The loads in a {@link ClusterView}, plus the decisions of the current allocator run. Each
- * allocator run creates its own object. The view stays unchanged, except for reservations.
+ * The loads in a {@link ClusterView}, plus the decisions of the current allocator run. The view
+ * stays unchanged, except for reservations.
  */
 export class Loads {
   readonly #view: ClusterView;
@@ -79,7 +79,10 @@ export class Loads {
     return (this.#viewLoad(nodeId).indices.get(indexName)?.primaries ?? 0) + planned;
   }
 
-  /** Like {@link copies}, plus the unassigned copies for which the node is reserved. */
+  /**
+   * Number of copies that stay on the node, plus the unassigned copies for which the node is
+   * reserved.
+   */
   expected(nodeId: string): number {
     return this.copies(nodeId) + this.#view.reserved.copies(nodeId);
   }
@@ -226,7 +229,10 @@ export class Loads {
     this.#addCopy(placement, 1);
   }
 
-  /** Moves a copy away. It still occupies the node, but no longer counts for the balance. */
+  /**
+   * Records that a copy starts to move away. The copy still occupies the node, but no longer counts
+   * for the balance.
+   */
   leave(copy: Departure): void {
     this.#mutableNodesOf(copy.key).delete(copy.nodeId);
     this.#relocations += 1;
@@ -310,10 +316,11 @@ function addTo(counts: Map<string, number>, name: string, by: number): void {
 }
 
 /**
- * Weights of the imbalance: the sum over all nodes of the squared number of copies, per index and
- * in total. Each move must lower this sum, so balancing ends. The numbers of primaries are not part
- * of the sum, because a change of roles copies no data. An even spread of each index counts
- * slightly more than even totals.
+ * The imbalance is a sum over all nodes: `indexWeight` times the squared number of copies of each
+ * index on the node, plus `totalWeight` times the squared number of all its copies. Each move must
+ * lower this sum, so balancing ends. The numbers of primaries are not part of the sum, because
+ * swapping the roles of a primary and a replica transfers no data. An even spread of each index
+ * counts slightly more than even totals.
  */
 const indexWeight = 5;
 const totalWeight = 4;
@@ -335,8 +342,8 @@ export function copyGain(loads: Loads, nodeId: string, indexName: string): numbe
 }
 
 /**
- * Decides between nodes with the same {@link copyCost}. A lower value is better for a new primary,
- * and a higher one for a new replica.
+ * Returns a cost that grows with the primaries on the node, to decide between nodes with the same
+ * {@link copyCost}. A lower value is better for a new primary, and a higher one for a new replica.
  */
 export function primaryCost(loads: Loads, nodeId: string, indexName: string): number {
   return (
