@@ -28,18 +28,17 @@ import {
   type VoteResponseMessage,
 } from "./types.js";
 
-/** State that only a leader has. */
 export interface Leadership {
   readonly progress: Map<MemberId, Progress>;
   /** All other members, sorted, so that broadcasts need no sorting. */
   peers: readonly Progress[];
-  /** Position of the empty entry with which this leadership started. */
+  /** Log position of the empty entry that the leader appended after its election. */
   readonly firstLogIndex: number;
   readonly reads: ReadQueue;
   readonly matchOf: AckedOf;
   readonly activeOf: VoteOf;
   transferTarget: MemberId;
-  /** Membership changes are rejected until this position is applied. */
+  /** Membership changes are rejected until this log position is applied. */
   pendingMembershipLogIndex: number;
   /** Payload bytes that were proposed in this leadership and are not committed. */
   uncommittedBytes: number;
@@ -86,7 +85,7 @@ export interface Core {
   membership: Membership;
   /**
    * Membership entries that the driver has received in `Ready.committed` but not applied yet. They
-   * are separate from the log, because a snapshot can replace the log in the meantime.
+   * are kept here as well as in the log, because a snapshot can replace the log in the meantime.
    */
   handedOutChanges: Entry[];
   electionElapsedTicks: number;
@@ -192,7 +191,7 @@ export function appendAsLeader(
   return firstLogIndex;
 }
 
-/** Resets all state of the previous role. */
+/** Resets the leader, the timers and the vote count, and clears the vote if `term` is new. */
 export function resetForTerm(core: Core, term: number): void {
   if (core.term !== term) {
     core.term = term;

@@ -75,8 +75,8 @@ function askForVotes(core: Core, kind: "vote" | "preVote", reason: CampaignReaso
 
 /**
  * Adopts the commit position from a response that rejects this member's vote request, if both logs
- * have the same term at that position. The term of the message does not matter, because a committed
- * entry stays committed.
+ * have the same term at that log position. The term of the message does not matter, because a
+ * committed entry stays committed.
  *
  * Example: a leader commits its own removal and steps down before the others learn of the commit.
  * The others still need its vote, but the former leader rejects their requests because its log is
@@ -95,7 +95,10 @@ export function learnCommit(core: Core, message: VoteResponseMessage): void {
   }
 }
 
-/** Counts a vote or pre-vote, unless it responds to an earlier campaign. */
+/**
+ * Counts a vote or pre-vote, unless it was granted for an earlier campaign, and acts once the
+ * election is won or lost.
+ */
 export function onVoteResponse(core: Core, message: VoteResponseMessage): void {
   assert(core.role !== "leader", "a leader does not count votes");
   const expected = core.role === "candidate" ? "voteResponse" : "preVoteResponse";
@@ -112,8 +115,8 @@ export function onVoteResponse(core: Core, message: VoteResponseMessage): void {
 }
 
 /**
- * True if the leader was active recently, so that an election is not needed (Raft dissertation,
- * 4.2.3).
+ * True if the leader was active within the last election timeout (its lease), so that an election
+ * is not needed (Raft dissertation, 4.2.3).
  */
 export function isInLease(core: Core): boolean {
   const { checkQuorum, electionTimeoutTicks } = core.config;

@@ -81,8 +81,8 @@ function onAppend(core: Core, message: AppendMessage): void {
     acknowledgeTo(core, from, log.commit);
     return;
   }
-  // A new member without a configuration rejects even the first entry: the initial members are not
-  // in the log, so it needs a snapshot.
+  // A new member without a Raft configuration (`outsider`) rejects even the first entry: the
+  // initial members are not in the log, so it needs a snapshot.
   const outsider = core.membership.voters.length === 0 && prevLogIndex === 0;
   const lastNew = outsider ? undefined : log.maybeAppend(prevLogIndex, prevLogTerm, entries);
   if (lastNew === undefined) {
@@ -116,8 +116,8 @@ function rejectAppend(core: Core, message: AppendMessage): void {
 }
 
 /**
- * If the heartbeat's commit position is beyond the end of this member's log, this member has lost
- * entries that it had acknowledged.
+ * Ignores a heartbeat whose commit position is beyond the end of this member's log, which means
+ * that this member has lost entries that it had acknowledged.
  */
 function onHeartbeat(core: Core, message: HeartbeatMessage): void {
   const { log } = core;
@@ -147,8 +147,9 @@ function onSnapshot(core: Core, message: SnapshotMessage): void {
 }
 
 /**
- * Replaces the log with a snapshot and returns true, unless the log already contains the snapshot's
- * last entry. The snapshot's configuration may lack this member, if a later entry adds it.
+ * Replaces the log with a snapshot and returns true, unless the snapshot's last entry is already
+ * committed here or in the log. The snapshot's configuration may lack this member, if a later entry
+ * adds it.
  */
 function maybeInstall(core: Core, snapshot: SnapshotMeta): boolean {
   assert(core.role === "follower", "only a follower installs a snapshot");

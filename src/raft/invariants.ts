@@ -56,7 +56,7 @@ function checkProgress(view: RaftView, progress: ProgressView): void {
   assert(!own || progress.match <= view.stableLogIndex, "a leader counts only its durable entries");
 }
 
-/** Checks two states of a running member, the earlier one first. */
+/** Checks the change between two states of a member that has not restarted in between. */
 export function checkStep(before: RaftView, after: RaftView): void {
   assert(before.memberId === after.memberId, "both views are of the same member");
   assert(after.term >= before.term, "the term never decreases");

@@ -112,8 +112,8 @@ function peersOf(progress: ReadonlyMap<MemberId, Progress>, self: MemberId): rea
 }
 
 /**
- * Updates the leader after a membership change. The new quorum may commit entries and confirm
- * reads.
+ * After a membership change, tracks the new set of members, whose quorum may already commit entries
+ * and confirm reads.
  *
  * The leader sends each new member an append immediately, to find out where its log ends.
  * Otherwise, the first append to a new member could already carry the entry that leaves the joint
@@ -230,6 +230,7 @@ function onResponse(
   else onHeartbeatResponse(core, progress, message);
 }
 
+/** Handles a local report that a member is unreachable or that its snapshot transfer has ended. */
 export function onLeaderLocal(core: Core, input: LocalInput): void {
   assert(core.role === "leader", "the report is for a leader");
   if (input.kind !== "unreachable" && input.kind !== "snapshotStatus") return;
@@ -265,8 +266,8 @@ export function proposeChange(core: Core, change: MembershipChange): ProposeResu
 
 /**
  * Appends the entry that leaves a joint configuration, if `autoLeave` is set and the entry that
- * started the configuration is applied. The new entry is exempt from `uncommittedBytesMax`, because
- * nothing else can end a joint configuration.
+ * started the joint configuration is applied. The new entry is exempt from `uncommittedBytesMax`,
+ * because the joint configuration cannot end without that entry.
  */
 export function maybeLeaveJoint(core: Core): void {
   const leadership = leadershipOf(core);
@@ -347,8 +348,8 @@ export function addRead(core: Core, request: ReadRequest): void {
 /**
  * True if a read needs no round of heartbeats, because the requester and this leader are a quorum.
  * The member that requests a read follows this leader, so it had not voted in a later term when the
- * read started. No later leader can therefore have committed anything before the read started. This
- * holds only for the requester's own read.
+ * read started. No later leader can therefore have committed anything before the read started.
+ * Reads of other members may have started later, so this request does not confirm them.
  */
 function isQuorumWithRequester(core: Core, requester: MemberId): boolean {
   const { voters, votersOutgoing } = core.membership;

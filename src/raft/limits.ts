@@ -22,8 +22,8 @@ export const readWaitingCountMax = 65_536;
 export const batchOutstandingCountMax = 1_048_576;
 
 /**
- * Payload bytes that a compaction may keep in memory for followers that are slightly behind.
- * Entries after the snapshot are kept even if they exceed this limit.
+ * Payload bytes that may stay in the in-memory log after a compaction, for followers that are
+ * slightly behind. Entries after the snapshot are kept even if they exceed this limit.
  */
 export const compactedLogBytesMax: number = 16 * mebibyteBytes;
 
@@ -32,8 +32,8 @@ export const membershipStepCountMax = 64;
 export const membershipContextBytesMax: number = 64 * kibibyteBytes;
 
 /**
- * A snapshot is offered again after this many election timeouts without an acknowledgement, because
- * the offer or the transfer may have been lost.
+ * The leader offers its snapshot to a follower again after this many election timeouts without an
+ * acknowledgement, because the offer or the transfer may have been lost.
  */
 export const snapshotOfferElectionTimeoutCount = 3;
 

@@ -23,8 +23,8 @@ export interface PersistRequest {
 const noEntries: readonly Entry[] = [];
 
 /**
- * Invariant: applied <= handedOut <= commit <= lastLogIndex. Also baseLogIndex <= applied, unless a
- * snapshot is being installed.
+ * Invariant: applied <= handedOut <= commit <= lastLogIndex. The position before the first entry
+ * (`baseLogIndex`) is at most `applied`, unless a snapshot is being installed.
  */
 export class RaftLog {
   readonly #durability: Durability;
@@ -114,8 +114,8 @@ export class RaftLog {
   }
 
   /**
-   * Returns entries within both limits. The first one is always included, even if it exceeds the
-   * byte limit.
+   * Returns entries from `fromLogIndex` on, within `countMax` and `bytesMax`. The first one is
+   * always included, even if it exceeds the byte limit.
    */
   slice(fromLogIndex: number, countMax: number, bytesMax: number): readonly Entry[] {
     assert(fromLogIndex > this.#baseLogIndex, "the slice was not compacted away");
@@ -147,9 +147,9 @@ export class RaftLog {
   }
 
   /**
-   * Appends entries of the leader. Returns the last position that now matches, or undefined if the
-   * logs differ at `prevLogIndex`. Matching entries stay, so that a delayed message never shortens
-   * the log.
+   * Returns the last position that matches the leader's log after appending its entries, or
+   * undefined if the logs differ at `prevLogIndex`. Matching entries stay, so that a delayed
+   * message never shortens the log.
    */
   maybeAppend(
     prevLogIndex: number,
@@ -166,7 +166,7 @@ export class RaftLog {
     return lastNew;
   }
 
-  /** Existing entries from the first new position on are removed. */
+  /** First removes any existing entries at or after the position of the first new entry. */
   append(entries: readonly Entry[]): void {
     const first = entries[0];
     if (first === undefined) return;
@@ -223,7 +223,10 @@ export class RaftLog {
     this.#commit = snapshot.logIndex;
   }
 
-  /** Removes entries up to `compactTo`, or further if too many bytes would stay in memory. */
+  /**
+   * Records the snapshot and removes the entries up to `compactTo`. If more than
+   * `compactedLogBytesMax` would remain, it removes further entries that the snapshot covers.
+   */
   compact(snapshot: SnapshotMeta, compactTo: number): void {
     assert(compactTo <= snapshot.logIndex, "compacted entries are in the snapshot");
     if (snapshot.logIndex > this.#snapshot.logIndex) {
@@ -287,8 +290,8 @@ export class RaftLog {
   }
 
   /**
-   * Marks the oldest outstanding batch as durable and returns it. Returns undefined if no
-   * outstanding batch has a mark up to `mark`.
+   * Marks the oldest outstanding batch as durable and returns it. Returns undefined if there is
+   * none, or if its sequence number is higher than `mark`.
    */
   completeBatch(mark: number): Batch | undefined {
     const batch = this.#durability.complete(mark);
@@ -358,8 +361,8 @@ interface Batch {
  * Tracks the durable part of the log. Several batches can be on their way to the disk while a new
  * leader overwrites entries. The batches complete in order.
  *
- * A rewrite lowers `validTo` of earlier batches, so that their completion never marks a rewritten
- * position as durable, even if a later rewrite restores the old term.
+ * Overwriting entries lowers `validTo` of the outstanding batches. So their completion never marks
+ * an overwritten position as durable, even if that position later gets its old term back.
  */
 class Durability {
   #stable: number;
@@ -398,8 +401,8 @@ class Durability {
   }
 
   /**
-   * Records that a snapshot has replaced the log. Positions up to `commitBefore` stay valid, because
-   * their entries are committed.
+   * Records that a snapshot has replaced the log. Durable positions up to the previous commit
+   * position (`commitBefore`) stay durable, because committed entries never change.
    */
   replacedBySnapshot(snapshotLogIndex: number, commitBefore: number): void {
     assert(snapshotLogIndex > commitBefore, "a snapshot only replaces a shorter history");

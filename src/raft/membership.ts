@@ -41,8 +41,9 @@ interface Draft {
 }
 
 /**
- * `simple` changes at most one voter, so that the majorities before and after it overlap. Larger
- * changes need `enterJoint` and `leaveJoint`.
+ * The three kinds of change: `simple` adds or removes at most one voter, so that the majorities
+ * before and after it overlap. Larger changes use `enterJoint` and then `leaveJoint`, between which
+ * a quorum needs majorities of both the new (incoming) and the old (outgoing) voters.
  */
 export const changer = {
   simple(from: Membership, steps: readonly MembershipStep[]): MembershipOutcome {
@@ -183,8 +184,7 @@ function applySteps(draft: Draft, steps: readonly MembershipStep[]): boolean {
       case "remove":
         remove(draft, step.member);
         break;
-      // Only the `context` of the change matters, such as a new address, and the lists stay as they
-      // are.
+      // This step changes no list, and only carries the change's `context`, such as a new address.
       case "update":
         break;
       default:
@@ -203,8 +203,8 @@ function addVoter(draft: Draft, member: MemberId): void {
 }
 
 /**
- * An outgoing voter keeps its vote in the outgoing half, and becomes a learner when the joint
- * configuration ends.
+ * An outgoing voter keeps its vote until the joint configuration ends, and waits in `learnersNext`
+ * to become a learner then.
  */
 function addLearner(draft: Draft, member: MemberId): void {
   if (draft.learners.has(member)) return;

@@ -1,7 +1,7 @@
 /**
  * The entry point of the Raft core, which has no I/O and no clock. Its caller, the driver, passes
  * ticks, messages and proposals to {@link RaftNode}, and collects the effects with `ready()`, in
- * batches that are numbered by `mark`.
+ * batches (`Ready`) with a sequence number (`mark`).
  */
 import { assert } from "../base/assert.js";
 import { startCampaign } from "./elections.js";
@@ -117,7 +117,7 @@ export class RaftNode implements RaftNodeApi {
     }
     if (core.leader === noMember) return { ok: false, reason: "noLeader" };
     if (!isMember(core.membership, to)) return { ok: false, reason: "unknownMember" };
-    // In this message, `from` names the new leader, and term 0 marks a forwarded request.
+    // In this message, `from` names the intended new leader, and term 0 marks a forwarded request.
     send(core, { kind: "transferLeader", from: to, to: core.leader, term: 0 });
     return { ok: true };
   }
@@ -254,8 +254,8 @@ function takeReady(core: Core): Ready {
 }
 
 /**
- * Handles the Ready batches up to number `mark`, which are now durable. This member's own vote and
- * entries in them count towards the quorum, and a snapshot in them counts as applied.
+ * Once the Ready batches up to number `mark` are durable, this member's own vote and entries in
+ * them count towards the quorum, and a snapshot in them counts as applied.
  */
 function onPersisted(core: Core, mark: number): void {
   const { log } = core;
@@ -274,6 +274,7 @@ function leaderHasWork(core: Core): boolean {
   return appendsWanted || reads.roundWanted;
 }
 
+/** Queues the leader's appends and read heartbeats only now, so that requests share messages. */
 function flushLeader(core: Core): void {
   if (core.role !== "leader") return;
   const { appendsWanted, reads } = leadershipOf(core);

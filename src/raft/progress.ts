@@ -89,7 +89,10 @@ export class Progress {
   #next: number;
   #state: ProgressView["state"] = "probe";
   #pendingSnapshotLogIndex = 0;
-  /** Set after a probe, and when the window is full. A heartbeat response resets it. */
+  /**
+   * True after a probe was sent, or when `inflights` is full. Any heartbeat response resumes the
+   * appends.
+   */
   #appendsPaused = false;
   /**
    * Last commit position sent to the member. It can be higher than the last entry that the member
@@ -110,7 +113,7 @@ export class Progress {
     return this.#match;
   }
 
-  /** The next position to send. Always higher than {@link match}. */
+  /** Log position of the next entry to send, always higher than {@link match}. */
   get next(): number {
     return this.#next;
   }
@@ -190,8 +193,8 @@ export class Progress {
   }
 
   /**
-   * True if sending `commit` could raise the member's commit position: it is higher than the last
-   * one sent, which did not cover all entries sent.
+   * True if sending `commit` could raise the member's commit position. For that, the last commit
+   * position sent must be lower than both `commit` and the last entry sent.
    */
   canBumpCommit(commit: number): boolean {
     return commit > this.#sentCommit && this.#sentCommit < this.#next - 1;

@@ -1,13 +1,11 @@
 /**
  * Counts votes and acknowledgements. A joint configuration needs a majority in each of its two
- * halves, the incoming and the outgoing voters.
+ * halves, the incoming (`voters`) and the outgoing voters (`votersOutgoing`).
  */
 import { assert, assertDefined } from "../base/assert.js";
 import type { MemberId } from "./types.js";
 
-/**
- * Returns the last position that a member has acknowledged. Callers treat undefined as position 0.
- */
+/** Returns the last log position that a member has acknowledged, where undefined counts as 0. */
 export type AckedOf = (member: MemberId) => number | undefined;
 
 /** Returns the vote of a member, or undefined if it has not responded. */
@@ -48,10 +46,7 @@ export function voteResult(
   return "pending";
 }
 
-/**
- * Returns the highest position that a majority has acknowledged. The usual numbers of voters, one
- * and three (the median), need no array.
- */
+/** Avoids sorting for the usual cases of one voter and of three, where the result is the median. */
 function majorityAcked(voters: readonly MemberId[], ackedOf: AckedOf): number {
   const count = voters.length;
   if (count === 0) return Number.POSITIVE_INFINITY;

@@ -73,7 +73,10 @@ export class ReadQueue {
     for (const request of held) this.add(request, logIndex);
   }
 
-  /** Returns the round number for the next heartbeats, or 0 if no read is waiting. */
+  /**
+   * Starts a new round if a read needs one. Returns the round number for the next heartbeats, or 0
+   * if no read is waiting.
+   */
   beginRound(): number {
     if (this.#waiting.length === 0) return 0;
     if (this.roundWanted) this.#round += 1;
@@ -90,7 +93,10 @@ export class ReadQueue {
     return this.#round > 0 && this.#ackedRounds.get(member) === this.#round;
   }
 
-  /** Records the response of `member` to `round`. Returns true if it may confirm a waiting read. */
+  /**
+   * Records the response of `member` to `round`. Returns true if the response is new and reads are
+   * waiting.
+   */
   acknowledge(member: MemberId, round: number): boolean {
     assert(member !== this.#self, "the leader's own confirmation is part of the round");
     assert(round > 0, "round 0 confirms nothing");

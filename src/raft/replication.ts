@@ -1,6 +1,7 @@
 /**
- * Raft log replication: the leader sends entries, heartbeats and snapshot offers, and calculates
- * the commit position from the acknowledgements.
+ * Raft log replication: the leader sends entries (in appends), heartbeats and snapshot offers, and
+ * calculates the commit position from the acknowledgements. Each round of heartbeats also confirms
+ * the linearizable reads that wait for it (read-index.ts).
  */
 import { assert, assertDefined } from "../base/assert.js";
 import { emit, leadershipOf, send, sendAfterPersist } from "./core.js";
@@ -18,9 +19,9 @@ export type EmptyAppend = "send" | "skip";
 
 /**
  * Sends one append, or offers a snapshot if the entries were compacted. Returns false if nothing
- * was sent. If too many appends are in flight, the append has no entries, and is sent only if
- * `empty` is "send". Such an empty append reveals lost appends, because the follower then rejects
- * it.
+ * was sent. If there are no new entries or too many appends are in flight, the append is empty, and
+ * is sent only if `empty` is "send". An empty append reveals that earlier appends were lost,
+ * because the follower then rejects it.
  */
 export function sendAppend(core: Core, progress: Progress, empty: EmptyAppend): boolean {
   assert(core.role === "leader", "only a leader replicates");
@@ -125,7 +126,7 @@ function sendHeartbeats(core: Core, peers: readonly Progress[]): void {
 
 /**
  * Starts a round of heartbeats for the waiting reads, with as few members as possible. If one of
- * them does not respond, the next heartbeat repeats the round with all members.
+ * them does not respond, the next periodic heartbeat repeats the round with all members.
  */
 export function flushReads(core: Core): void {
   const { reads, peers } = leadershipOf(core);
@@ -207,6 +208,7 @@ function reduceUncommittedBytes(core: Core, before: number, after: number): void
   );
 }
 
+/** Counts the leader's own durable entries towards the quorum. */
 export function acknowledgeOwnLog(core: Core): void {
   const leadership = leadershipOf(core);
   const own = leadership.progress.get(core.memberId);
@@ -261,8 +263,8 @@ function resumeAfterAcknowledgement(core: Core, progress: Progress): void {
 
 /**
  * Calculates the next position to probe from the terms in both logs, so that each term needs at
- * most one probe (Raft paper, end of 5.3). A member that rejects even the first entry of the log
- * has no configuration, and needs a snapshot.
+ * most one probe (Raft paper, end of 5.3). A member that rejects even the first entry of the log is
+ * new, has no Raft configuration yet, and needs a snapshot.
  */
 function onAppendRejected(core: Core, progress: Progress, message: AppendResponseMessage): void {
   assert(message.from === progress.member, "the progress record belongs to the sender");

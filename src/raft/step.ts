@@ -1,6 +1,6 @@
 /**
  * Validates each incoming Raft message, compares its term, and passes it to elections.ts, leader.ts
- * or follower.ts. Only this file changes the term because of a message.
+ * or follower.ts. A message's higher term is adopted only in this file.
  */
 import { assert } from "../base/assert.js";
 import { answerVote, isInLease, learnCommit, onVoteRequest } from "./elections.js";
@@ -19,7 +19,7 @@ export function onMessage(core: Core, message: Message): void {
   stepInTerm(core, message);
 }
 
-/** Handles a valid message, or this member's vote for itself. */
+/** Compares the term of a valid message, or of this member's vote for itself, and dispatches it. */
 export function stepInTerm(core: Core, message: Message): void {
   assert(message.to === core.memberId, "the message is for this member");
   if (message.kind === "voteResponse" || message.kind === "preVoteResponse") {

@@ -1,7 +1,8 @@
 /**
  * The interface between the Raft core (node.ts) and the driver that does its I/O
  * (cluster/raft/replica/driver.ts): messages, outputs ({@link Ready}), options and views. The kinds
- * of messages match those of etcd/raft, so that its test suites can run on this core.
+ * of messages match those of etcd/raft, so that its test suites can run on this core, and names
+ * such as MsgApp are etcd's.
  *
  * `logIndex` is a position in the log. The first entry has position 1, and 0 means before the first
  * entry.
@@ -64,7 +65,7 @@ export interface MembershipChange {
   readonly context: Uint8Array;
 }
 
-/** Describes a snapshot. Only the driver has its data. */
+/** Describes a snapshot, whose data only the driver has. */
 export interface SnapshotMeta {
   readonly logIndex: number;
   readonly term: number;
@@ -115,16 +116,16 @@ export interface VoteResponseMessage extends MessageBase {
   readonly kind: "voteResponse" | "preVoteResponse";
   readonly reject: boolean;
   /**
-   * If rejected, the commit position of the sender, and the term of the entry there. The candidate
-   * may have the entry of a membership change without knowing that it is committed. Both are
-   * omitted or 0 if unknown.
+   * If rejected, the commit position of the sender, and the term of the entry there. From these
+   * fields, the candidate can learn that a membership change in its log is committed. Both fields
+   * are omitted or 0 if unknown.
    */
   readonly commit?: number;
   readonly commitTerm?: number;
 }
 /**
- * MsgHeartbeat and MsgHeartbeatResp. `readRound` is the number of the round that confirms waiting
- * reads (read-index.ts), or 0 if no read is waiting.
+ * MsgHeartbeat and MsgHeartbeatResp. `readRound` is the number of the round of heartbeats that
+ * confirms waiting reads (read-index.ts), or 0 if no read is waiting.
  */
 export interface HeartbeatMessage extends MessageBase {
   readonly kind: "heartbeat";
@@ -140,7 +141,7 @@ export interface SnapshotMessage extends MessageBase {
   readonly kind: "snapshot";
   readonly snapshot: SnapshotMeta;
 }
-/** MsgReadIndex, from a follower to the leader, and its response. */
+/** MsgReadIndex: a follower requests a log position for a linearizable read from the leader. */
 export interface ReadIndexMessage extends MessageBase {
   readonly kind: "readIndex";
   readonly requestId: number;
@@ -191,7 +192,7 @@ export interface ReadState {
   readonly logIndex: number;
 }
 
-/** A learner is a follower that is not in `voters`. */
+/** There is no role for learners: they are followers that are listed in `Membership.learners`. */
 export type Role = "follower" | "preCandidate" | "candidate" | "leader";
 
 /** State that is not stored on disk. A Ready contains it only if it has changed. */
@@ -211,20 +212,21 @@ export interface RaftEvent {
  * Effects that the driver must carry out:
  *
  * - Send `sendNow`.
- * - Hand `hardState`, `entries` and `snapshot` to the log as one atomic batch, without waiting.
+ * - Hand `hardState`, `entries` and `snapshot` to the log on disk as one atomic batch, without
+ * waiting.
  * - When that batch is durable, send `sendAfterPersist` in order, and call `persisted(mark)`.
  * - Apply `committed`, and then call `applied`.
  */
 export interface Ready {
-  /** Sequence number of this Ready. It increases by one each time. */
+  /** Sequence number, which increases by one with each Ready. */
   readonly mark: number;
   readonly hardState: HardState | undefined;
   /** Entries to write. They replace all stored entries from their first position on. */
   readonly entries: readonly Entry[];
   /**
    * A snapshot to install before `entries`. It replaces the whole log, including later entries,
-   * because they belong to another history. Once this batch is durable, the snapshot counts as
-   * applied and its membership is in effect.
+   * because those entries conflict with the leader's log. Once this batch is durable, the snapshot
+   * counts as applied and its membership is in effect.
    */
   readonly snapshot: SnapshotMeta | undefined;
   /** False if the batch needs no fsync, because only `commit` has changed. */
@@ -255,8 +257,8 @@ export interface RestoredState {
 export interface RaftConfig {
   readonly memberId: MemberId;
   /**
-   * A follower without a leader campaigns after a random number of ticks between this value and
-   * twice this value.
+   * A follower that receives nothing from a leader campaigns after a random number of ticks between
+   * this value and twice this value.
    */
   readonly electionTimeoutTicks: number;
   readonly heartbeatTicks: number;
@@ -266,7 +268,7 @@ export interface RaftConfig {
   readonly appendBytesMax: number;
   readonly inflightCountMax: number;
   readonly inflightBytesMax: number;
-  /** Limit on uncommitted payloads. Further proposals are rejected. 0 = no limit. */
+  /** Uncommitted payload bytes beyond which proposals are rejected, or 0 for no limit. */
   readonly uncommittedBytesMax: number;
   /** Maximum number of bytes in one `Ready.committed`. */
   readonly committedBytesMax: number;
@@ -298,7 +300,7 @@ export interface ProgressView {
   readonly state: "probe" | "replicate" | "snapshot";
   /** True if nothing is sent until the member responds. */
   readonly paused: boolean;
-  /** Position of the snapshot that was offered and is not acknowledged. 0 = none. */
+  /** Position of the snapshot that was offered and is not acknowledged, or 0 if there is none. */
   readonly pendingSnapshotLogIndex: number;
   readonly recentActive: boolean;
   readonly inflightCount: number;
@@ -326,7 +328,7 @@ export interface RaftView extends RaftPosition {
   readonly transferTarget: MemberId;
   /** Sorted by member. Empty unless this member is the leader. */
   readonly progress: readonly ProgressView[];
-  /** Payload bytes in memory. */
+  /** Payload bytes of the log entries in memory. */
   readonly logBytes: number;
 }
 

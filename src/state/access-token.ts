@@ -18,7 +18,7 @@ interface FormerSecret {
 }
 
 export interface AccessToken {
-  /** Unique name of the token. For the token of a node, it is the node ID. */
+  /** Unique among all tokens, and equal to the node ID if the role is `node`. */
   readonly name: string;
   readonly role: AccessRole;
   /** SHA-256 of the secret: 64 lower-case hexadecimal digits. Unique, also among former secrets. */

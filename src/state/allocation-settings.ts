@@ -26,7 +26,7 @@ type Settings = Readonly<Record<string, string>>;
 /** Matches nodes by one attribute: `_name`, `_id`, `_ip`, `_host`, `_tier` or a label. */
 export interface NodeFilter {
   readonly attribute: string;
-  /** At least one. `*` matches any characters. */
+  /** At least one pattern, in which `*` matches any characters. */
   readonly values: readonly string[];
   readonly key: string;
 }
@@ -57,8 +57,9 @@ export interface IndexAllocationSettings {
   readonly totalShardsPerNode: number;
   readonly maxRetries: number;
   readonly filters: NodeFilters;
-  /** Allowed tiers, the preferred one first. Empty = any. */
+  /** Allowed tiers, the preferred one first, or empty if all tiers are allowed. */
   readonly tiers: readonly string[];
+  /** Name of the setting from which `tiers` comes. */
   readonly tiersSetting: string;
   /** True while a full disk blocks writes. */
   readonly readOnlyAllowDelete: boolean;
@@ -69,11 +70,17 @@ export const delayedTimeoutDefaultMs: number = ofIndex.delayedTimeout.fallback;
 export const delayedTimeoutForm: SettingForm<number> = ofIndex.delayedTimeout.form;
 
 const specialAttributes: readonly string[] = ["_name", "_id", "_ip", "_host", "_tier"];
-/** Filters may use these attributes once the feature version enables `addressFilters`. */
+/**
+ * Filters may use these attributes once the cluster has enabled the feature `addressFilters`
+ * (versions.ts), which all masters must know.
+ */
 const addressAttributes: readonly string[] = ["_host_ip", "_publish_ip"];
 
 const clusterForms = formsByKey(Object.values(cluster));
-/** Index settings whose values `apply` checks. It accepts any value for the others. */
+/**
+ * Parsers (forms) of the index settings whose values the state machine checks. Other index settings
+ * may have any value.
+ */
 const indexForms = formsByKey([
   ofIndex.allocationEnable,
   ofIndex.rebalanceEnable,
@@ -142,7 +149,8 @@ export function replaceLostMastersAfterMs(settings: Settings): number {
 
 /**
  * Returns the time for which a deleted index can be restored, or 0 if its files are deleted at
- * once. `apply` uses the result, so a changed rule needs a feature version (versions.ts).
+ * once. The state machine uses the result, so any change to this calculation needs a new feature
+ * version (versions.ts).
  */
 export function keepDeletedMs(settings: Settings): number {
   return read(settings, requestSettings.keepDeleted);
@@ -162,7 +170,7 @@ export function clusterDefaults(settings: Settings): SettingDefault[] {
   });
 }
 
-/** True if the masters use the cluster setting. */
+/** True if `key` is a cluster setting that the masters interpret, and do not merely store. */
 export function isClusterSetting(key: string): boolean {
   return (
     clusterForms.has(key) ||
@@ -209,7 +217,7 @@ export function isAddressFilter(key: string): boolean {
   return filters.some((filter) => addressAttributes.includes(filter?.attribute ?? ""));
 }
 
-/** Returns a message if the three disk watermarks are of different kinds, or out of order. */
+/** Returns a message if the three disk watermarks mix used and free space, or are out of order. */
 export function clusterSettingsConflict(settings: Settings): string | undefined {
   const marks = [cluster.diskLow, cluster.diskHigh, cluster.diskFlood] as const;
   const named = marks.map((mark) => ({ key: mark.key, value: read(settings, mark) }));

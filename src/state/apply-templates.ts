@@ -28,7 +28,7 @@ export interface ResolvedTemplate {
   readonly aliases: JsonObject;
 }
 
-/** A new index in a request. All APIs convert it to this form. */
+/** A new index in a request. All APIs convert their requests to this type. */
 export interface RequestedIndex extends Pick<IndexCreate, "mappings" | "aliases" | "aliasOptions"> {
   readonly settings: RequestedSettings;
 }
@@ -41,7 +41,11 @@ export interface TemplatePart {
 
 const emptyTemplate: ResolvedTemplate = { settings: new Map(), mapping: {}, aliases: {} };
 
-/** Adds the templates for this name to a request. @throws MasterError for an invalid template. */
+/**
+ * Adds the settings, mappings and aliases of the templates that match the index name to a request.
+ *
+ * @throws MasterError for an invalid template.
+ */
 export function withTemplates(
   name: string,
   requested: RequestedIndex,
@@ -59,7 +63,11 @@ export function withTemplates(
   };
 }
 
-/** Combines all templates for this name. @throws MasterError for an invalid template. */
+/**
+ * Combines the templates that apply to an index with this name.
+ *
+ * @throws MasterError for an invalid template.
+ */
 export function templateFor(name: string, state: ClusterState): ResolvedTemplate {
   const best = bestTemplate(name, state);
   if (best === undefined) {
@@ -90,8 +98,9 @@ export function partsOf(body: JsonObject, state: ClusterState): readonly Templat
 }
 
 /**
- * Merges the parts, of which later ones override earlier ones. @throws MasterError for an invalid
- * part.
+ * Merges the parts, of which later ones override earlier ones.
+ *
+ * @throws MasterError for an invalid part.
  */
 export function resolved(parts: readonly TemplatePart[]): ResolvedTemplate {
   return parts.reduce<ResolvedTemplate>((below, part) => {
@@ -161,7 +170,7 @@ function mappingOver(
   throw new MasterError("invalid_argument", "the merged template mappings nest too deep");
 }
 
-/** Flat names of the settings that each field of a request sets. */
+/** For each typed field of a request, the names of the index settings that it sets. */
 const namesOfFields: Readonly<Record<keyof RequestedSettings["fields"], readonly string[]>> = {
   numberOfShards: [indexFields.numberOfShards.key],
   numberOfReplicas: [indexFields.numberOfReplicas.key],

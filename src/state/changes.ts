@@ -55,7 +55,9 @@ export type Change =
     }
   | {
       readonly kind: "intent";
-      /** Key of an operator's intent for a node, such as a restart, from `intentKey`. */
+      /**
+       * Result of `intentKey` for an operator's intent, such as the announced restart of a node.
+       */
       readonly key: string;
       readonly before: NodeIntent | undefined;
       readonly after: NodeIntent | undefined;
@@ -75,7 +77,7 @@ export type Change =
     }
   | {
       readonly kind: "move";
-      /** Key in `ClusterState.moves`, the ring buffer with the history of shard copies. */
+      /** Key in `ClusterState.moves`, the ring buffer of recent events of shard copies. */
       readonly slot: string;
       /** The older record that `after` overwrites in the ring buffer, if any. */
       readonly before: MoveRecord | undefined;

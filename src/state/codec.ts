@@ -1,24 +1,25 @@
 /**
  * Building blocks for the JSON codecs of records and commands.
  *
- * Encoding is canonical: fields have the order of their declaration, and records are sorted by key.
- * Decoding is strict: if a field is missing, unknown or of another type, the result is undefined,
- * so that a member never acts on a value that it understands only in part.
+ * Encoding is canonical: fields have the order of their declaration, and the entries of a `record`
+ * are sorted by key. Decoding is strict: if a field is missing, unknown or of another type, the
+ * result is undefined, so that a member never acts on a value that it understands only in part.
  */
 import { compareStrings } from "../base/sorted.js";
 
 export interface Codec<T> {
   encode(value: T): unknown;
   /**
-   * Returns undefined if `json` does not have exactly this form. The result reuses the objects of
-   * `json`, to save memory. Decoding can modify `json`, so the caller must not use it afterwards.
+   * Returns undefined if `json` is not exactly a value of this type. The result reuses the objects
+   * of `json`, to save memory. Decoding can modify `json`, so the caller must not use it
+   * afterwards.
    */
   decode(json: unknown): T | undefined;
 }
 
 export interface TextCodec<T> extends Codec<T> {
   text(value: T): string;
-  /** Returns undefined if `text` is not JSON, or does not have exactly this form. */
+  /** Returns undefined if `text` is not JSON, or is not exactly a value of this type. */
   parse(text: string): T | undefined;
 }
 
@@ -70,7 +71,7 @@ export const stringOrNull: Codec<string | null> = {
   decode: (json) => (typeof json === "string" || json === null ? json : undefined),
 };
 
-/** Shared, because most lists are empty. */
+/** All decoded empty lists share this array to save memory, because most lists are empty. */
 const emptyList: readonly never[] = [];
 
 export function list<T>(item: Codec<T>): Codec<readonly T[]> {
@@ -159,6 +160,7 @@ export function union<T extends object, K extends keyof T & string>(
   };
 }
 
+/** Looks up the codec only when it is used, which allows recursive types. */
 export function lazily<T>(codec: () => Codec<T>): Codec<T> {
   return {
     encode: (value) => codec().encode(value),

@@ -1,6 +1,7 @@
 /**
- * Tracks the lost nodes that unassigned copies wait for. After a mass loss (many nodes or a whole
- * zone at once, see state/mass-loss.ts), copies wait longer before they are rebuilt.
+ * Tracks the lost data nodes that unassigned shard copies wait for before the allocator rebuilds
+ * them elsewhere. After a mass loss (many nodes or a whole zone at once, see state/mass-loss.ts),
+ * copies wait longer.
  */
 import {
   findMassLoss,
@@ -18,8 +19,8 @@ import {
 import { limits } from "../limits.js";
 
 /**
- * When enough nodes have returned, the missing ones no longer count as a mass loss. Copies wait at
- * most this much longer for the missing nodes, which may just start more slowly.
+ * When enough nodes have returned, a mass loss ends. From then on, copies wait at most this long
+ * for the remaining nodes, which may just start more slowly.
  */
 export const lateNodeWaitMs = 300_000;
 
@@ -32,8 +33,8 @@ interface LostNode extends NodeLoss {
    */
   isAnnounced: boolean;
   /**
-   * Upper limit for the end of the wait, on the leader's monotonic clock. Infinite while the node
-   * is part of a mass loss, and undefined if it never was.
+   * Latest time at which the wait after a mass loss ends, on the leader's monotonic clock. Infinite
+   * while the node is part of a mass loss, and undefined if it never was.
    */
   latestMs: number | undefined;
 }
@@ -89,14 +90,15 @@ export class LostNodes {
     return found;
   }
 
-  /** End of the wait for a node, or undefined if the node was not part of a mass loss. */
+  /** End of the longer wait for a node, or undefined if the node was not part of a mass loss. */
   massLossEnd(nodeId: string): MassLossEnd | undefined {
     return this.#massLossEnds.get(nodeId);
   }
 
   /**
-   * Records the loss of a node, if that loss has made `copy` unassigned. `nowMs` is the monotonic
-   * time. `timeMs` is the wall-clock time, or 0 to count the node as lost just now.
+   * Records the loss of a node, if that loss has made `copy` unassigned. `nowMs` is the current
+   * monotonic time. `timeMs` is the current wall-clock time, from which the age of the loss is
+   * calculated, or 0 to count the node as lost just now.
    */
   note(indexName: string, copy: UnassignedCopy, nowMs: number, timeMs: number): void {
     const { nodeId, sinceMs, detail } = copy;
@@ -146,7 +148,7 @@ export class LostNodes {
     const { state } = this.#view;
     const unannounced = new Map<string, LostNode>();
     for (const [nodeId, entry] of this.#entries) {
-      // An offline node still counts after its copies were replaced.
+      // An offline node counts as lost even after its copies were rebuilt elsewhere.
       const isOffline = state.nodes.get(nodeId)?.status === "offline";
       const isResolved = !isOffline && this.#view.load(nodeId).awaited === 0;
       entry.isAnnounced ||= state.intents.has(intentKey("restart", nodeId));

@@ -1,6 +1,7 @@
 /**
  * The allocator's queue of shards with unassigned copies, and the nodes that it has reserved for
- * these copies.
+ * these copies. To check a shard means to try to assign its copies. A shard is identified by its
+ * key, `INDEX/NUMBER`.
  */
 import { assert, assertDefined } from "../../base/assert.js";
 import { limits } from "../limits.js";
@@ -31,7 +32,7 @@ export type Urgency = 0 | 1 | 2 | 3;
 
 interface Entry {
   urgency: Urgency;
-  /** Round of the last check, or in which the shard became ready. */
+  /** Value of `#round` when the shard was last checked or marked as ready. */
   round: number;
   /** For `passOn`: value of `#releasesCount` at the shard's last check, or -1 before the first. */
   releasesCount: number;
@@ -45,13 +46,16 @@ const nothing: readonly string[] = [];
  * Chooses the next shard to check, the most endangered first. A shard is ready after a change that
  * affects it. If a check leaves copies unassigned, the shard is parked until a time or an event, so
  * that an allocator run does not check all unassigned shards. When nodes or settings change, a new
- * round starts, in which every shard is checked once. A shard is given by its key, `INDEX/NUMBER`.
+ * round starts, in which every shard is checked once.
  */
 export class PendingShards {
   readonly #entries = new Map<string, Entry>();
-  /** By urgency. The shards that became ready first come first. */
+  /** The ready shards, in one first-in, first-out queue for each urgency. */
   readonly #ready: readonly KeyQueue[] = makeQueues();
-  /** All shards by urgency. A check moves a shard to the end, so older rounds come first. */
+  /**
+   * All shards, in one queue for each urgency. A check moves a shard to the end of its queue, so
+   * shards that were not checked in this round come first.
+   */
   readonly #all: readonly KeyQueue[] = makeQueues();
   readonly #byEvent = new Map<string, KeyQueue>();
   readonly #times = new TimeQueue((key, atMs) => this.#entries.get(key)?.atMs === atMs);
@@ -151,8 +155,8 @@ export class PendingShards {
   }
 
   /**
-   * Offers a free recovery slot of the node to other waiting shards, because the shard that
-   * `release` chose could not use it. Skips shards that were checked since the last release.
+   * Marks more shards that wait for the node as ready, because a checked shard could not use the
+   * node's free recovery slot. Skips shards that were checked since the last call of `release`.
    * Otherwise, two shards could pass the slot to each other forever.
    */
   passOn(nodeId: string): void {
@@ -166,6 +170,7 @@ export class PendingShards {
     }
   }
 
+  /** Marks the shards that have waited longest as ready, in case an event was missed. */
   releaseOldest(): void {
     for (const all of this.#all) {
       for (const key of all.firstFew(limits.releasedPerRoomCountMax)) this.touch(key);
@@ -272,9 +277,10 @@ const noneOfIndex: ReadonlyMap<string, number> = new Map();
 
 /**
  * Nodes that are reserved for unassigned copies. The allocator chooses these nodes when it first
- * checks a shard. Copies of one index are placed in many allocator runs, each when its primary has
- * started. Reservations spread these copies as if one run had placed them all. Reservations affect
- * only the choice of nodes: the allocation rules are checked again before a copy is placed.
+ * checks a shard. Copies of one index are placed in many allocator runs, because each replica must
+ * wait until its primary has started. Reservations spread these copies as if one run had placed
+ * them all. Reservations affect only the choice of nodes: the allocation rules are checked again
+ * before a copy is placed.
  */
 export class NodeReservations {
   /** ID of the reserved node, by shard key and then by the slot of the copy. */
@@ -290,7 +296,6 @@ export class NodeReservations {
     return this.#nodeBySlot.get(key)?.get(slot);
   }
 
-  /** True if the node is reserved for a copy of the shard. */
   isReservedFor(key: string, nodeId: string): boolean {
     return this.#nodes.get(nodeId)?.indices.get(indexNameOf(key))?.has(key) === true;
   }
@@ -307,7 +312,7 @@ export class NodeReservations {
     return this.#nodes.get(nodeId)?.indices.get(indexName)?.size ?? 0;
   }
 
-  /** Returns the slots of an index for which the node is reserved, by the key of their shard. */
+  /** Returns the copies of an index for which the node is reserved, as slots by shard key. */
   ofIndexOn(nodeId: string, indexName: string): ReadonlyMap<string, number> {
     return this.#nodes.get(nodeId)?.indices.get(indexName) ?? noneOfIndex;
   }

@@ -8,9 +8,9 @@ interface Due {
 }
 
 /**
- * A min-heap in which `add` never removes an earlier entry of the same key. The caller's `isValid`
- * must return true only for the current time of a key. Invalid entries are skipped when their time
- * comes, or removed by a sweep once the heap has twice the size that the last sweep left.
+ * A min-heap in which `add` never removes a previous entry of the same key. The caller's `isValid`
+ * must return true only for the time at which the key is now due. Invalid entries are skipped when
+ * they reach the top, or removed by a sweep once the heap has doubled in size since the last sweep.
  */
 export class TimeQueue {
   readonly #isValid: (key: string, atMs: number) => boolean;

@@ -1,6 +1,6 @@
 /**
- * Callers, their roles, and the permissions of each role. permissions.ts lists the permission that
- * each method requires.
+ * Callers (the clients and masters that send requests), their roles, and the permissions of each
+ * role. permissions.ts lists the permission that each method requires.
  */
 import type { Duplex } from "node:stream";
 
@@ -36,7 +36,7 @@ export function certifiedCaller(holder: {
   switch (role) {
     case "master":
       return { name, via, roles: ["admin"], isMember: true };
-    // The role `client` predates access roles.
+    // Certificates with the role `client` predate finer roles, and keep their full access.
     case "client":
       return { name, via, roles: ["admin"] };
     case "node":
@@ -90,6 +90,7 @@ export function isAllowed({ roles }: Caller, permission: Permission): boolean {
   return permission === "open" || roles.some((role) => permissionsOf[role].has(permission));
 }
 
+/** Returns the least privileged role that has the permission. */
 export function leastRoleFor(permission: Exclude<Permission, "open">): AccessRole {
   return accessRoles.findLast((role) => permissionsOf[role].has(permission)) ?? "admin";
 }
@@ -109,7 +110,7 @@ export function setConnectionCaller(connection: Duplex, caller: Caller): void {
   (connection as WithCaller)[callerKey] = caller;
 }
 
-/** Returns undefined if the connection has only the permissions of a caller without TLS. */
+/** Returns undefined if no caller was stored, so that the permissions for plain text apply. */
 export function connectionCaller(connection: Duplex): Caller | undefined {
   return (connection as WithCaller)[callerKey];
 }

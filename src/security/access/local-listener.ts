@@ -24,7 +24,7 @@ export class LocalListener {
   readonly #path: string;
   readonly #listener: PipeServer;
   readonly #injector: ReturnType<Server["createConnectionInjector"]>;
-  /** The key is a made-up host:port, which calls on the connection report as their peer. */
+  /** Open connections by their made-up host:port, which gRPC reports as the peer of their calls. */
   readonly #connections = new Map<string, Socket>();
   #acceptedCount = 0;
 
@@ -38,7 +38,7 @@ export class LocalListener {
   }
 
   /**
-   * Replaces a stale socket that a previous process has left.
+   * Starts listening, and replaces a stale socket that a previous process has left.
    *
    * @throws NoSocketError
    */
@@ -110,7 +110,10 @@ export class LocalListener {
   }
 }
 
-/** Without Raft, a master has no data directory, so the folder can be missing. */
+/**
+ * Creates the socket's folder, which can be missing because a master without Raft has no data
+ * directory.
+ */
 function makeFolder(path: string): void {
   if (!isAbsent(path)) return;
   makeFolder(dirname(path));

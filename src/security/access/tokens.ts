@@ -1,7 +1,7 @@
 /**
  * Creates and checks the secrets of access tokens. The cluster state only contains their hashes.
- * Each member uses the state that it has applied, so a revocation takes effect there with a short
- * delay.
+ * Each master checks secrets against its own copy of that state, so a revocation reaches each
+ * master with a short delay.
  */
 import { hash, randomBytes, timingSafeEqual } from "node:crypto";
 
@@ -86,6 +86,7 @@ export class TokenReader {
       for (const { hash: hexHash, expiresAtMs } of token.former === undefined
         ? [token]
         : [token, token.former]) {
+        // A known secret keeps its monotonic expiry, which clock jumps must not move.
         const before = this.#find(hexHash);
         const isSameExpiry = before?.expiresAtMs === expiresAtMs;
         const dueAtMs = isSameExpiry

@@ -24,7 +24,7 @@ export const retryMs = 1_000;
 /** With less free space, changes are rejected if `audit.required` is set. */
 const freeBytesMin: number = 1024 * 1024;
 const nameLengthMax = 256;
-/** Maximum number of names that a line shows of a list. */
+/** Maximum number of items that a line shows from each list in a request. */
 const namesCountMax = 10;
 /** Rate limit for lines about denied requests, so that a client cannot fill the log. */
 export const deniedBurstCount = 1_000;
@@ -44,14 +44,14 @@ export interface AuditEntry {
   readonly from: string;
   /** The original caller, if another master has forwarded the request. */
   readonly onBehalfOf?: string | undefined;
-  /** ID that the response and other log lines contain, too. */
+  /** ID of the request, which also appears in its response and in other log lines. */
   readonly requestId?: string | undefined;
   readonly call: string;
   /** Only the names of indices, nodes and so on are logged: see {@link namesIn}. */
   readonly request?: unknown;
   readonly outcome: "allowed" | "denied" | "failed";
   readonly code?: string | undefined;
-  /** Reason why the caller was not authenticated. One of a fixed set of texts. */
+  /** Reason why the caller was not authenticated, from a fixed set of texts. */
   readonly reason?: string | undefined;
   readonly version?: number | undefined;
 }
@@ -141,7 +141,7 @@ export class AuditLog implements Audit {
     return `the audit log ${path} cannot be written (${this.#failure}): ${counts}${effect}`;
   }
 
-  /** Must be called after the file was moved. */
+  /** Reopens the file at its path, and must be called after another program has moved it. */
   reopen(): void {
     this.#mustReopen = true;
     this.#startWriting();
@@ -297,6 +297,9 @@ export function namesIn(request: unknown): Names | undefined {
 /** Greater than the depth of any valid request. */
 const depthMax = 4;
 
+/**
+ * Copies only the `loggedFields` of a value, shortens long texts and lists, and omits empty values.
+ */
 function pick(value: unknown, depth: number): NameValue | undefined {
   if (typeof value === "string") return value === "" ? undefined : value.slice(0, nameLengthMax);
   if (typeof value === "number" || value === true) return value;
@@ -342,7 +345,7 @@ class AuditFile {
     this.#options = options;
   }
 
-  /** After an error, the file contains none of the lines. */
+  /** After a failed write, tries to remove any part of `lines` that has reached the file. */
   async append(lines: Buffer): Promise<void> {
     const { fileBytesMax } = this.#options;
     if (this.#opened !== undefined && !(await this.#isStillAtPath(this.#opened)))

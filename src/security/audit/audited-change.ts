@@ -2,7 +2,7 @@
 import { type ErrorCode, MasterError } from "../../base/errors.js";
 import type { Audit, AuditEntry } from "./audit-log.js";
 
-/** The handler of a change fills in these facts for the audit line. */
+/** Results for the audit line, which the function that makes the change sets while it runs. */
 export interface ChangeFacts {
   /** Version of the cluster state that contains the change. */
   version?: number;
@@ -11,7 +11,7 @@ export interface ChangeFacts {
 }
 
 export interface RequestedChange extends Omit<AuditEntry, "outcome" | "code" | "version"> {
-  /** With `denied`, only denials are logged. This is for requests that are very frequent. */
+  /** With `denied`, which is meant for very frequent requests, only denials are logged. */
   readonly lines: "all" | "denied";
   /**
    * True if the change must be rejected when `audit.required` is set and the log is not writable.

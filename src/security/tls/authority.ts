@@ -31,9 +31,9 @@ export interface IssuedCertificate {
   readonly name: string;
   readonly role: Role;
   readonly hosts: readonly string[];
-  /** In hexadecimal digits. */
+  /** Serial number in hexadecimal digits. */
   readonly serial: string;
-  /** Time of the expiry in ISO 8601, like the time of the revocation in `revoked`. */
+  /** Time of the expiry in ISO 8601, which is also the format of the time in `revoked`. */
   readonly expires: string;
   readonly revoked?: string;
 }
@@ -115,7 +115,7 @@ export class CertificateAuthority {
   }
 
   /**
-   * Previous certificates of the name stay valid until they expire.
+   * Previous certificates with the same name stay valid until they expire.
    *
    * @returns the folder of the certificate.
    * @throws FatalError if the name was issued with another role, or is a file name of the CA.
@@ -160,7 +160,7 @@ export class CertificateAuthority {
 
   /**
    * Revokes all certificates of a name, and returns the path of the file with the revoked serial
-   * numbers, which listeners read.
+   * numbers, which the masters' TLS listeners read.
    *
    * @throws FatalError if there is no certificate.
    */
@@ -226,7 +226,6 @@ interface CertificateContent {
   readonly names: { readonly uri: string; readonly hosts: readonly string[] } | undefined;
 }
 
-/** The CA that signs a certificate. */
 interface Issuer {
   readonly subject: string;
   readonly publicKey: KeyObject;
@@ -348,7 +347,7 @@ function nameOf(subject: string): Buffer {
   return sequence(tagged(tags.set, sequence(objectId("commonName"), name)));
 }
 
-/** From 2050 on, years have four digits, and the time has another type. */
+/** RFC 5280 requires UTCTime (two-digit years) before 2050, and GeneralizedTime from then on. */
 function time(date: Date): Buffer {
   const digits = `${date.toISOString().replace(/\D/g, "").slice(0, 14)}Z`;
   return date.getUTCFullYear() < 2050
@@ -368,6 +367,7 @@ function sequence(...parts: readonly Buffer[]): Buffer {
   return tagged(tags.sequence, ...parts);
 }
 
+/** Encodes a DER value: tag, length (from 128 on, preceded by its number of bytes), content. */
 function tagged(tag: number, ...parts: readonly Buffer[]): Buffer {
   const content = Buffer.concat(parts);
   const { length } = content;

@@ -4,7 +4,7 @@
  * content of the TLS files.
  *
  * An expired certificate does not prevent a start. So `checkMasterCertificate` and
- * `checkHttpCertificate` ignore the time, and `validityProblems` reports it.
+ * `checkHttpCertificate` ignore the time, and `validityProblems` reports an expiry.
  */
 import type { X509Certificate } from "node:crypto";
 
@@ -118,12 +118,13 @@ function missingUsageText(
   return undefined;
 }
 
-/** A certificate without the extension is valid for every usage. */
+/** A certificate without the extension "extended key usage" is valid for every usage. */
 export function hasUsage(certificate: X509Certificate, usage: Usage): boolean {
   const usages = certificate.keyUsage as readonly string[] | undefined;
   return usages === undefined || usages.includes(usageIds[usage]);
 }
 
+/** Explains why the certificate has no path to a trusted CA, or returns undefined if it has one. */
 export function trustProblem(
   paths: TlsPaths,
   { cas, chain }: Material,
@@ -177,14 +178,14 @@ interface CertificatePath {
   readonly isTrusted: boolean;
 }
 
-/** Longer paths do not occur. The limit ends a search among CAs that have signed each other. */
+/** Exceeds any real path, and ends the search if CAs have signed each other in a cycle. */
 const pathLengthMax = 10;
 
 /**
  * Finds the path from a certificate to a trusted CA, as OpenSSL does in a handshake.
  *
  * @param chain The certificate, and intermediate certificates in any order.
- * @param nowMs Time for the choice between an expired CA certificate and its renewal.
+ * @param nowMs If several certificates match as the issuer, one that is valid at this time wins.
  */
 function pathToCa(
   chain: readonly [X509Certificate, ...X509Certificate[]],
@@ -254,8 +255,8 @@ const warningPeriodMsMax = 30 * dayMs;
 const ifClockIsRight = "if the clock of this machine is right, ";
 
 /**
- * Returns the remaining validity at which a warning starts. Renewal usually happens when a third of
- * the lifetime is left, so at a fifth it has probably failed.
+ * Returns how long before its expiry a certificate causes a warning. Renewal usually happens when a
+ * third of the lifetime is left, so the renewal has probably failed if only a fifth is left.
  */
 function warningPeriodMs(lifetimeMs: number): number {
   return Math.min(lifetimeMs / 5, warningPeriodMsMax);
@@ -289,7 +290,10 @@ export function validityProblems(
   ];
 }
 
-/** Returns the reason for which servers with the same CA file reject the certificate of a client. */
+/**
+ * Returns a problem with the usage or validity of a client's own certificate, for which servers
+ * with the same CA file would reject it.
+ */
 export function clientProblem(
   paths: TlsPaths,
   material: Material,
@@ -315,7 +319,7 @@ export function clientProblem(
 interface Lifetime {
   readonly startMs: number;
   readonly endMs: number;
-  /** Time from which the renewal is overdue. */
+  /** Time from which the renewal is overdue and a warning is reported. */
   readonly noticedMs: number;
 }
 

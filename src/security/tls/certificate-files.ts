@@ -1,7 +1,7 @@
 /**
  * Loads the certificate files of a listener, and reloads them every 10 s and on request. New
  * connections use the newest files that passed the checks, in parsed form (`Material`).
- * `quidditch-admin status` shows the problems of the files as findings.
+ * `certificateFindings` describes the problems of the files for `quidditch-admin status`.
  */
 import type { Clock, TimerHandle } from "../../base/clock.js";
 import type { Finding } from "../../base/finding.js";
@@ -66,7 +66,7 @@ export class CertificateFiles {
   #warnedDays = Infinity;
   #timer: TimerHandle | undefined;
   #isClosed = false;
-  /** The last reload. The next one waits for it. */
+  /** Resolves when the latest reload has ended, so that reloads never overlap. */
   #reloaded: Promise<void> = Promise.resolve();
 
   private constructor(paths: TlsPaths, check: Check, deps: FilesDeps, material: Material) {
@@ -144,8 +144,8 @@ export class CertificateFiles {
     await this.#check(this.paths, material);
     const { revokedSerials } = material;
     const [problem] = this.#blockingProblems(material);
-    // Accepts a certificate with problems only if the one in use has problems too, given the new
-    // revocation list.
+    // Accepts a new certificate with problems only if the certificate in use has problems too, or
+    // is on the new revocation list.
     if (
       problem !== undefined &&
       this.#blockingProblems({ ...this.#material, revokedSerials }).length === 0
@@ -192,7 +192,7 @@ export class CertificateFiles {
 
   #logProblems(): void {
     this.#warnOfExpiry();
-    // The expiry of the certificate has its own log lines.
+    // `#warnOfExpiry` has already logged an expired certificate.
     const distrust = this.#blockingProblems(this.#material).filter(
       ({ kind }) => kind !== "certificate_expired",
     );
@@ -313,8 +313,8 @@ export function checkerOf(
 }
 
 /**
- * Returns a cache key. Listeners with the same paths share the files, and only the check of the
- * first of these listeners is applied to them.
+ * Returns a cache key. Listeners with the same paths share the files, and the files are checked
+ * only with the first listener's `checkerOf` function.
  */
 export function keyOf(paths: TlsPaths): string {
   return JSON.stringify({ ...paths, namedBy: undefined });

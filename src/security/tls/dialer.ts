@@ -1,6 +1,6 @@
 /**
- * Opens outgoing TLS connections, also as gRPC channel credentials. Each connection uses the
- * current content of the certificate files (`Material`).
+ * Opens outgoing TLS connections, directly or as the credentials of a gRPC channel. Each connection
+ * uses the current content of the certificate files (`Material`).
  *
  * If `tls.mode` is `optional`, and the other end does not speak TLS, the dialer connects in plain
  * text. It never does so if the other end speaks TLS, even with an invalid certificate. Because of
@@ -30,7 +30,9 @@ type Connected = experimental.SecureConnectResult;
 
 export interface DialerOptions {
   readonly expected: Expected;
-  /** True if a certificate without a role is accepted when it is valid for the host name. */
+  /**
+   * True if a server's certificate needs no `quidditch://` identity when it matches the host name.
+   */
   readonly trustsHostNames: boolean;
   /** Called before a connection continues in plain text. Undefined if plain text is not allowed. */
   readonly onPlain: ((address: string) => void) | undefined;
@@ -167,8 +169,9 @@ function isNotTls(thrown: unknown): boolean {
 }
 
 /**
- * Creates a dialer for programs that call masters: data nodes and `quidditch-admin`. It accepts
- * masters at any address if they belong to the cluster that the client's own certificate names.
+ * Creates a dialer for programs that call masters: data nodes and `quidditch-admin`. It accepts a
+ * master's certificate at any address, if that certificate names the same cluster as the client's
+ * own.
  */
 export function dialerOfClient(material: () => Material, clock: Pick<Clock, "after">): Dialer {
   const expected = { cluster: material().identity?.cluster, roles: ["master"] } as const;

@@ -11,7 +11,7 @@ import type { TlsRefusal } from "./identity.js";
 import { distrustedCountMax, distrustKeptMs, refusalLogMs } from "./limits.js";
 import type { Material } from "./material.js";
 
-/** Explains a rejected certificate. Both fields are fixed texts: clauses without a full stop. */
+/** Explanation of a rejected certificate, in fixed texts: clauses without a full stop. */
 export interface Distrust {
   readonly reason: string;
   readonly remedy: string;
@@ -147,7 +147,7 @@ export class DistrustedPeers {
     this.#deps.log.warn(fields, "no connection to another master: it is not trusted");
   }
 
-  /** One sentence for each reason. */
+  /** One message for each reason, with the addresses of all masters that are affected. */
   get texts(): readonly string[] {
     this.#forgetOld();
     const addresses = new Map<string, string[]>();
@@ -174,7 +174,7 @@ export class DistrustedPeers {
 function distrustIn(thrown: unknown): Distrust | undefined {
   if (!(thrown instanceof Error)) return undefined;
   if ("code" in thrown) return distrustOf(String(thrown.code));
-  // The dialer itself has rejected the certificate.
+  // Without a code from OpenSSL, the cause may be a failed identity check of dialer.ts.
   const refusal = thrown.cause as TlsRefusal | undefined;
   if (refusal === undefined) return undefined;
   const remedy =

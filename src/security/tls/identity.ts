@@ -1,15 +1,18 @@
 /**
  * Reads the identity of a certificate's holder from the URI `quidditch://CLUSTER/ROLE/NAME` in its
- * alternative names. Host names are not sufficient, because they do not contain a role.
+ * subject alternative names, and decides whether that holder is accepted. Host names are not
+ * sufficient, because they do not contain a role.
  *
- * Certificates are checked for each connection. There are no resumed sessions, which would skip the
- * check.
+ * Each connection is checked, because TLS session resumption is disabled.
  */
 import type { X509Certificate } from "node:crypto";
 
 import { type AccessRole, accessRoles } from "../../base/access-role.js";
 
-/** The role `client` predates access roles, and has the permissions of an administrator. */
+/**
+ * The role `client` predates the finer roles in `AccessRole`, and has the permissions of an
+ * administrator.
+ */
 export type Role = "master" | "client" | AccessRole;
 
 export const roles: readonly Role[] = ["master", "client", ...accessRoles];
@@ -28,7 +31,8 @@ export function identityUri({ cluster, role, name }: Identity): string {
 
 /** Returns undefined if the certificate has no such URI, or more than one. */
 export function identityOf(certificate: X509Certificate): Identity | undefined {
-  // Node.js quotes names that contain a comma, so one name cannot pass as two.
+  // Node.js quotes names that contain a comma, so splitting at commas cannot turn one name into
+  // two.
   const names = certificate.subjectAltName?.split(", ") ?? [];
   const [uri, ...others] = names.filter((name) => name.startsWith(`URI:${scheme}`));
   if (uri === undefined || others.length > 0) return undefined;

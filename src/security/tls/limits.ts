@@ -6,17 +6,20 @@ export const tlsHandshakeMsMax = 10_000;
 export const timerMsMax: number = 2 ** 31 - 1;
 /** Maximum number of incomplete handshakes, beyond which the oldest connection is closed. */
 export const halfOpenCountMax = 256;
-/** The same limit for one host, so that it cannot block the handshakes of others. */
+/**
+ * Maximum number of incomplete handshakes of one host, so that it cannot block the handshakes of
+ * others.
+ */
 export const halfOpenPerHostCountMax = 64;
 /** Rate limit for the handshakes of one host, each of which takes about 1 ms of processor time. */
 export const handshakesPerHost: BucketSize = { burst: 5_000, perSecond: 500 };
 /** Maximum number of open connections with the same certificate. */
 export const connectionsPerHolderMax = 2_048;
-/** Minimum interval between log lines with the same reason for a refusal. */
+/** Minimum interval between log lines about connections refused for the same reason. */
 export const refusalLogMs = 60_000;
 /**
- * A master whose certificate was rejected stays in the list of distrusted masters for this long
- * after the last connection attempt.
+ * A master whose certificate was rejected is reported as distrusted (distrust.ts) for this long
+ * after the last failed attempt to connect to it.
  */
 export const distrustKeptMs: number = 2 * 60_000;
 export const distrustedCountMax = 64;

@@ -29,7 +29,7 @@ export type TlsTexts = Readonly<Record<TlsFile, string>>;
 
 export interface Material extends TlsTexts {
   readonly cas: readonly X509Certificate[];
-  /** The certificate, then intermediate certificates. Undefined for a client without one. */
+  /** The certificate, then intermediate certificates. Undefined if a client has no certificate. */
   readonly chain: readonly [X509Certificate, ...X509Certificate[]] | undefined;
   readonly identity: Identity | undefined;
   readonly revokedSerials: ReadonlySet<string>;
@@ -198,6 +198,7 @@ function pemLines(text: string): string {
   return `${lines.filter((line) => line !== "").join("\n")}\n`;
 }
 
+/** Explains why a file has no usable certificate or key, from what the file contains instead. */
 function missingContentProblem(
   content: Content,
   path: string,
@@ -233,9 +234,9 @@ export interface FileProblem {
   readonly namedBy?: string | undefined;
   /** Clause without a full stop. */
   readonly reason: string;
-  /** Remedy as a clause. Empty if the commands are enough. */
+  /** Remedy as a clause, or empty if `commands` are enough. */
   readonly advice: string;
-  /** Commands that help, without the program name `quidditch-admin`. */
+  /** Commands that repair the problem, without the program name `quidditch-admin`. */
   readonly commands: readonly string[];
 }
 

@@ -36,7 +36,7 @@ export function newContext(
 
 /**
  * Creates a server that accepts connections with any certificate or none. `authorized` and
- * `authorizationError` of a connection have the result of the check.
+ * `authorizationError` of a connection then show whether OpenSSL trusts the client's certificate.
  */
 export function newTlsServer(
   context: SecureContext,

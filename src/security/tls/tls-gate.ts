@@ -39,7 +39,7 @@ export interface GateOptions {
   readonly isRequired: boolean;
   /**
    * Treatment of TLS clients without a certificate, which are refused if this is undefined. With
-   * `plain`, they have the same permissions as in plain text. With `nobody`, they have no
+   * `plain`, they have the same permissions as clients without TLS. With `nobody`, they have no
    * role unless they send a token.
    */
   readonly uncertified: "nobody" | "plain" | undefined;
@@ -78,14 +78,15 @@ export class TlsGate implements Gate {
     this.#holders = new CertificateHolders(deps.clock);
     this.#refusals = new RefusalLog(options.listener, deps);
     const { protocol } = options;
-    // The server accepts all certificates, so that the log can contain the reason for a rejection.
+    // The handshake succeeds with any certificate, and `#authenticate` checks it afterwards, so
+    // that the log can contain the reason for a rejection.
     this.#server = newTlsServer(files.material.context, { ALPNProtocols: [protocol] });
     this.#server.on("secureConnection", (connection) => {
       this.#onSecured(connection);
     });
     this.#server.on("tlsClientError", (error, { remoteAddress }) => {
       const reason = "code" in error ? String(error.code) : "the handshake failed";
-      // Port scans reset the connection.
+      // A reset is not logged, because port scans cause resets.
       if (reason !== "ECONNRESET") this.#refusals.add(remoteAddress, { reason });
     });
     files.onChange(() => {
@@ -159,6 +160,7 @@ export class TlsGate implements Gate {
     this.#serve(connection);
   }
 
+  /** Stores the caller on the connection, or returns the reason to refuse the connection. */
   #authenticate(connection: TLSSocket): TlsRefusal | undefined {
     const certificate = connection.getPeerX509Certificate();
     if (certificate === undefined) {
@@ -251,7 +253,7 @@ interface CertifiedConnection {
   timer: TimerHandle;
 }
 
-/** Closes connections when their certificate expires or is revoked. */
+/** Limits the connections per certificate, and closes them when it expires or is revoked. */
 class CertificateHolders {
   readonly #clock: Pick<Clock, "after" | "wallMs">;
   readonly #connections = new Map<TLSSocket, CertifiedConnection>();

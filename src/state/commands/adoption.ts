@@ -47,7 +47,9 @@ import {
   type NewIndex,
 } from "./indices.js";
 
-/** A shard on a data node, with all its documents. */
+/**
+ * An existing copy with all its documents on a data node, which becomes the primary of its shard.
+ */
 export interface AdoptedShard {
   readonly nodeId: string;
   /** Allocation ID of the copy, or a new ID if the node has not stored one. */
@@ -57,9 +59,9 @@ export interface AdoptedShard {
 }
 
 /**
- * Creates an index from shards on data nodes. Its primaries are unassigned and in-sync. When a node
- * reports its primary, the leader starts that primary from the existing files, as after a restart,
- * and never creates it empty.
+ * Creates an index from shards on data nodes. Its primaries start as unassigned, but count as
+ * in-sync. When a node reports that it has the files of a primary, the leader starts that primary
+ * from the existing files, as after a restart, and never creates it empty.
  */
 export interface IndexAdopt extends NewIndex {
   readonly kind: "index.adopt";
@@ -70,7 +72,7 @@ export interface IndexAdopt extends NewIndex {
   readonly shards: readonly AdoptedShard[];
 }
 
-/** A dangling copy of a shard. */
+/** A dangling ("stray") copy of a shard. */
 export interface StrayShard {
   readonly nodeId: string;
   readonly shard: number;
@@ -80,8 +82,8 @@ export interface StrayShard {
 /**
  * Allows the leader to delete dangling shards. If the index exists, the copies are added to
  * `superseded`, the list of copies whose files may be deleted. Otherwise they are recorded in a
- * tombstone, which lists the nodes (`holders`) that still have files of a deleted index. The
- * proposer checks that the nodes have these copies.
+ * tombstone, which lists the nodes (`holders`) that still have files of a deleted index. The code
+ * that proposes the command checks that the nodes have these copies.
  */
 export interface IndexDiscard {
   readonly kind: "index.discard";
@@ -215,7 +217,7 @@ function adoptedNodesProblem(draft: Draft, { name, shards }: IndexAdopt): Reject
       return rejection("wrong_state", text, details);
     }
     // A node without the capability `peer_recovery` identifies shards only by name, and keeps the
-    // files of deleted shards.
+    // files of deleted shards, which must not be adopted.
     const isDeleted =
       !hasCapability(node, "peer_recovery") &&
       isInTombstones(tombstones, { nodeId, shard: number });

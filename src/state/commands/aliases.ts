@@ -265,7 +265,8 @@ function crossIndexProblem(before: ClusterState, plan: Plan, alias: string): Rej
   const isUnchanged = (name: string): boolean => !plan.has(name);
   const optionsIn = (name: string): AliasOptions =>
     optionsOf(before.indices.get(name) ?? {}, alias);
-  // All unchanged indices agree on `isHidden`, so it is enough to check one of them.
+  // The indices of the alias that the command does not change already agree on `isHidden`, so it is
+  // enough to check one of them.
   const other = names.find(isUnchanged);
   const all =
     other === undefined ? planned : [...planned, { name: other, options: optionsIn(other) }];

@@ -8,7 +8,7 @@ import { integerProblem, wordProblem } from "../validation.js";
 import { featureVersionProblem, introducedBy } from "../versions.js";
 import type { CommandTable } from "./definition.js";
 
-/** Names the cluster. The first leader proposes it. */
+/** Sets the cluster's name and UUID, and is proposed by the first leader. */
 export interface ClusterInit {
   readonly kind: "cluster.init";
   readonly clusterUuid: string;
@@ -17,7 +17,10 @@ export interface ClusterInit {
   readonly featureVersion?: number;
 }
 
-/** Raises the feature version. It is proposed only if every member knows the new one. */
+/**
+ * Raises the feature version, which selects the commands and rules that the cluster may use. The
+ * command is proposed only if every member knows the new version.
+ */
 export interface ClusterUpgrade {
   readonly kind: "cluster.upgrade";
   readonly featureVersion: number;
@@ -25,9 +28,9 @@ export interface ClusterUpgrade {
 
 /**
  * Moves the cluster to the other backend (`Home`) for its log: Raft or the Kubernetes API. From
- * then on, the masters on the old backend reject all changes. A move back to the old backend
- * cancels the first move. The code that proposes a move back checks whether the first move can
- * still be cancelled.
+ * then on, the masters on the old backend reject all changes. A second `cluster.move` back to the
+ * old backend cancels the move. The code that proposes that second command must check that the move
+ * can still be cancelled.
  */
 export interface ClusterMove {
   readonly kind: "cluster.move";

@@ -23,8 +23,9 @@ export interface CommandDefinition<C extends AnyCommand> {
    */
   readonly apply: (draft: Draft, command: C) => CommandResult;
   /**
-   * Rejects a command that some members may not know yet. Omitted if all releases know the command.
-   * Most commands use `introducedBy` from versions.ts.
+   * Rejects a command that is newer than the cluster's feature version, because some members may
+   * not know it. Omitted if all releases know the command. Most commands use `introducedBy` from
+   * versions.ts.
    */
   readonly since?: (state: Versioned, command: C) => Rejection | undefined;
 }

@@ -1,7 +1,9 @@
 /**
- * Commands that delete, restore and purge an index. Until the purge, the tombstone contains the
- * record of the index (`kept`), and data nodes (`holders`) keep its files. A purged index cannot be
- * restored. The copies do not change while the index is deleted, so the in-sync sets stay correct.
+ * Commands that delete, restore and purge an index. A deletion leaves a tombstone in the state,
+ * with the record of the index (`kept`) and the data nodes that have its files (`holders`). A purge
+ * removes `kept`, so that the files are deleted and the index can no longer be restored. The shard
+ * copies do not change while the index is deleted, so its in-sync sets are still correct at a
+ * restore.
  */
 import { assertDefined } from "../../base/assert.js";
 import { boolean, list, natural, optional, string } from "../codec.js";
@@ -135,9 +137,9 @@ function restoreConflict(draft: Draft, index: IndexRecord): Rejection | undefine
 
 /**
  * Returns the tombstone that prevents restoring the deleted index `uuid`, if there is one. That
- * tombstone belongs to an index of the same name that was deleted later, and that is either still
- * restorable or has files on a running node that also has files of `uuid`. If a request names the
- * index without its UUID, such a node would use the files of the wrong index.
+ * tombstone belongs to an index of the same name that was deleted later. That later index is still
+ * restorable, or a running node has files of both indices. If a request names the index without its
+ * UUID, a node with both could use the wrong files.
  */
 export function laterIndexOf(
   { tombstones, nodes }: ClusterState,
@@ -155,9 +157,9 @@ export function laterIndexOf(
 }
 
 /**
- * Cancels recoveries, and unassigns the copies on nodes that were lost after the deletion. If all
- * copies are lost, the one that is unassigned last stays in-sync: preferably one on a registered
- * node, then the primary.
+ * For a restored shard, cancels recoveries, and unassigns the copies on nodes that were lost after
+ * the deletion. If all copies are lost, the one that is unassigned last stays in-sync. So copies on
+ * registered nodes are unassigned after the others, and within each group the primary comes last.
  */
 function withLostCopiesUnassigned(
   draft: Draft,

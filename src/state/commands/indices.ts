@@ -1,4 +1,7 @@
-/** Commands that create and change indices. */
+/**
+ * Commands that create an index, change its settings, and open or close it. A function named
+ * `...Problem` or `...Conflict` returns the reason to reject a command, or undefined.
+ */
 import { counted } from "../../base/counted.js";
 import {
   delayedTimeoutDefaultMs,
@@ -69,14 +72,17 @@ export interface NewIndex {
   readonly name: string;
   readonly settings: IndexSettings;
   readonly mappings: Mappings;
-  /** Maps each alias to its filter query. Empty = no filter. */
+  /** Maps each alias to its filter query, or to an empty text if it has no filter. */
   readonly aliases: Readonly<Record<string, string>>;
   readonly aliasOptions?: Readonly<Record<string, AliasOptions>>;
 }
 
 export interface IndexCreate extends NewIndex {
   readonly kind: "index.create";
-  /** Initial assignments, which the leader adds to the command. Other copies are assigned later. */
+  /**
+   * Nodes for the first shard copies, which the leader adds to the command. Other copies are
+   * assigned later.
+   */
   readonly places?: readonly NewCopyPlace[];
   readonly rollover?: Rollover;
 }
@@ -166,8 +172,8 @@ export const indexCommands: CommandTable<IndexCreate | IndexSettingsUpdate | Ind
 };
 
 /**
- * Rejects a mapping in OpenSearch's format if masters of an older release cannot read it, or would
- * round a number in it.
+ * Rejects a mapping given as JSON text (OpenSearch's format) if masters of an older release cannot
+ * read it, or would round a number in it.
  */
 export function exactMappingsProblem(state: Versioned, mappings: Mappings): Rejection | undefined {
   if (typeof mappings !== "string") return undefined;
@@ -274,8 +280,8 @@ function hasHealthyDataNode({ before }: Draft): boolean {
 }
 
 /**
- * Records that no node is allowed for the primary, so that the leader need not record this with a
- * separate command (`shard.noPlace`).
+ * Marks the primary as having no node that can take it (`noPlace`), which saves the leader a
+ * separate `shard.noPlace` command.
  */
 function withNoPlaceMark(shard: ShardRecord): ShardRecord {
   const primary = primaryOf(shard);
@@ -397,7 +403,7 @@ function patchSettings(settings: IndexSettings, patch: IndexSettingsPatch): Inde
 
 /**
  * If `given` has `delayed_timeout`, moves it from the custom settings to the field
- * `delayedTimeoutMs`, where null restores the default.
+ * `delayedTimeoutMs`. The value null restores the default.
  */
 function withDelayedTimeout(
   settings: IndexSettings,

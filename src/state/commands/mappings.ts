@@ -14,8 +14,8 @@ import { exactNumberProblem, introducedBy } from "../versions.js";
 import type { CommandTable } from "./definition.js";
 
 /**
- * Adds fields to the mapping of an index, and updates those parameters of existing fields that are
- * not fixed.
+ * Adds fields to the mapping of an index, and updates existing fields in the parameters that may
+ * change after their creation.
  */
 export interface IndexMappings extends IndexTarget {
   readonly kind: "index.mappings";
@@ -61,7 +61,7 @@ function extendMapping(draft: Draft, command: IndexMappings): CommandResult {
   return done(uuid);
 }
 
-/** Number of fields that a mapping may still have, over all levels. */
+/** Number of further fields that the validation accepts, shared by all nesting levels. */
 interface Budget {
   fieldsLeft: number;
 }
