@@ -15,8 +15,8 @@ const names: ReadonlySet<string> = new Set(
 );
 
 /**
- * Returns the first letter outside quoted text that is not a valid pattern letter, or undefined if
- * there is none.
+ * Returns the first unquoted letter in the patterns of `format` that has no meaning in a Java date
+ * pattern, or undefined if there is none.
  */
 export function unknownDateLetter(format: string): string | undefined {
   const patterns = format.split("||").filter((one) => !names.has(one.replace(/^strict_/, "")));

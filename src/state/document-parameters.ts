@@ -83,6 +83,7 @@ function unknownParameter(name: string, key: string): MasterError {
   return mappingError(`unknown parameter [${key}] on mapper [${name}] of type [null]`);
 }
 
+/** Returns a check for an object of booleans that removes those with their default value. */
 function nonDefaultFlags(
   defaults: Readonly<Record<string, boolean>>,
 ): (value: unknown, name: string) => JsonObject {

@@ -1,7 +1,8 @@
 /**
  * A command changes the state through a draft. The draft collects the new records, and `finish`
  * turns them into the next state and a list of changes. A command, or each item of a batch, checks
- * everything before it changes the draft.
+ * everything before it changes the draft. This file also has the lookups and checks that commands
+ * share.
  */
 import { assert, assertDefined } from "../base/assert.js";
 import { counted } from "../base/counted.js";
@@ -45,7 +46,8 @@ import { isEnabled } from "./versions.js";
 
 /**
  * Metadata of the log entry that is being applied. The leader writes `nowMs` and `uuid` into the
- * entry, while `home` and `epoch` come from the member that applies it.
+ * entry, while the master that applies the entry supplies `epoch` and `home` (the backend of the
+ * log).
  */
 export interface ApplyContext extends WithHome {
   /** Wall-clock time of the leader. It never decreases from one entry to the next. */
@@ -53,15 +55,16 @@ export interface ApplyContext extends WithHome {
   /** Random UUID for the index that the entry creates: 22 characters of base64url. */
   readonly uuid: string;
   /**
-   * Epoch of the newest leader that has an applied entry. An epoch is a number that increases with
-   * each new leader. `home` is the backend of that leader: Raft or Kubernetes.
+   * Epoch of the most recent leader from which a log entry has been applied. An epoch is a number
+   * that increases with each new leader. `home` is the backend that stores the log of this leader:
+   * Raft or Kubernetes.
    */
   readonly epoch: number;
 }
 
 export interface Applied {
   readonly state: ClusterState;
-  /** Empty only if nothing changed. In a fixed order, at most one for each record. */
+  /** Empty only if nothing changed. Has at most one change for each record, in a fixed order. */
   readonly changes: readonly Change[];
   readonly result: CommandResult;
 }
@@ -95,7 +98,7 @@ export class Draft {
   #intents: PersistentMap<NodeIntent>;
   #tokens: PersistentMap<AccessToken>;
   #templates: PersistentMap<Template>;
-  /** History of all shard copies, in which every event is called a move. */
+  /** History of all shard copies, in which any event (even a failure) is called a move. */
   #moves: PersistentMap<MoveRecord>;
   #lastMoveSeq: number;
 
@@ -153,7 +156,9 @@ export class Draft {
     this.#changes.set(`node/${nodeId}`, { kind: "node", nodeId, before, after });
   }
 
-  /** A new tombstone can evict the oldest one (`limits.tombstonesCountMax`). */
+  /**
+   * At `limits.tombstonesCountMax`, a new tombstone (record of a deleted index) evicts the oldest.
+   */
   setTombstone(indexUuid: string, after: Tombstone | undefined): void {
     if (after !== undefined && !this.#tombstones.has(indexUuid)) this.#forgetOldestTombstone();
     const before = this.before.tombstones.get(indexUuid);
@@ -180,7 +185,8 @@ export class Draft {
   }
 
   /**
-   * `histories` contains the events to record for each shard number, such as immediate assignments.
+   * `histories` maps shard numbers to the first events of their history, such as the assignment of
+   * copies by the same command.
    */
   createIndex(record: IndexRecord, histories?: ReadonlyMap<number, History>): void {
     assert(this.index(record.name) === undefined, "an index is created once");
@@ -368,7 +374,6 @@ export function sortedRecord<V>(entries: Iterable<readonly [string, V]>): Record
   return Object.fromEntries([...entries].sort(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0)));
 }
 
-/** A record of the draft, or the reason why a command cannot use it. */
 export type Found<T> =
   ({ readonly found: true } & T) | { readonly found: false; readonly why: Rejection };
 
@@ -401,7 +406,6 @@ export function findIndex(
   return { found: false, why };
 }
 
-/** Rejects the deletion of an index with `index.blocks.delete`. */
 export function deleteBlock(state: ClusterState, index: IndexRecord): Rejection | undefined {
   const { key } = indexSettings.deleteBlock;
   if (index.settings.custom[key] !== "true" || !isEnabled(state, "undelete")) return undefined;

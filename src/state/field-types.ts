@@ -54,7 +54,7 @@ const parameterTexts: Readonly<Record<string, string>> = {
   geo_point: `${indexed} boost:float=1 ignore_malformed:bool ignore_z_value:bool null_value:any`,
 };
 
-/** Types that require exactly the listed parameters. */
+/** Types whose fields must have all of the listed parameters, and no others. */
 const strictTypes: ReadonlyMap<string, readonly string[]> = new Map([
   ["alias", ["path"]],
   ["constant_keyword", ["value"]],
@@ -68,7 +68,7 @@ const otherTypes: ReadonlySet<string> = new Set(
     token_count version xy_point xy_shape`),
 );
 
-/** A type in {@link parameterTexts} that lacks one of these parameters accepts and ignores it. */
+/** These parameters are ignored, not rejected, if {@link parameterTexts} omits them for a type. */
 const ignoredParameters = new Set(words("boost doc_values index index_options similarity store"));
 
 /** Parameters that responses always contain, by type, with their defaults. */
@@ -160,7 +160,10 @@ function requireStrict({ name, type }: FieldRef, field: JsonObject): void {
   if (unknown !== undefined) throw unsupported(`Mapping definition for [${name}]`, [unknown]);
 }
 
-/** Adds the analyzers that OpenSearch also returns if a field sets a more specific analyzer. */
+/**
+ * Adds the analyzers that OpenSearch also returns: `analyzer` if a field sets `search_analyzer`,
+ * and both of these if it sets `search_quote_analyzer`.
+ */
 function withAnalyzers(field: JsonObject): JsonObject {
   const { analyzer, search_analyzer: search, search_quote_analyzer: quote } = field;
   if (search === undefined && quote === undefined) return field;
@@ -176,7 +179,7 @@ interface ParameterRef extends FieldRef {
   readonly key: string;
 }
 
-/** Values of omitted parameters that have no default in {@link parameterTexts}. */
+/** Defaults for {@link withDefaults}, for parameters without one in {@link parameterTexts}. */
 const impliedValues: JsonObject = {
   coerce: true,
   doc_values: false,
@@ -331,8 +334,9 @@ export function unsupported(where: string, unknown: readonly [string, unknown][]
 }
 
 /**
- * `type` is OpenSearch's name of the error. `cause` is the reason of the error in `caused_by`. Each
- * further line of `cause` becomes a nested `caused_by`.
+ * `type` is OpenSearch's name of the error. `cause` is the message of the underlying error, which
+ * an error response shows in `caused_by`. Each further line of `cause` becomes a nested
+ * `caused_by`.
  */
 export function mappingError(
   text: string,

@@ -1,7 +1,8 @@
 /**
  * The hash by which the masters compare their cluster states. It is the sum of the hashes of all
- * items (the key-value pairs into which items.ts splits the state), modulo 2^128, so that a change
- * needs only the hashes of the changed items. It detects damage and divergence, but not attacks.
+ * items (the key-value pairs into which items.ts splits the state), modulo 2^128, so that an update
+ * of the sum needs only the hashes of the changed items. The hash detects damage and divergence,
+ * but not attacks.
  */
 import type { ClusterState } from "./model.js";
 import { itemsOf, type ItemDelta } from "./items.js";

@@ -19,8 +19,8 @@ import {
 } from "./model.js";
 
 /**
- * Green: all copies are active. Yellow: all primaries are active, or their shards are new. Red: a
- * primary is lost, has failed, or is not allowed on any node.
+ * Green: all copies are active. Yellow: some copies are not active, but each primary is active or
+ * belongs to a new shard. Red: a primary is lost, has failed, or is not allowed on any node.
  */
 export type HealthStatus = "GREEN" | "YELLOW" | "RED";
 
@@ -36,7 +36,7 @@ export interface ShardTotals {
   readonly unassignedShards: number;
   /**
    * Replicas that are unassigned because their node left, whether or not their delay has ended.
-   * {@link isDelayed} is true for those that still wait for the node to return.
+   * {@link isDelayed} is true for the replicas that still wait for the node to return.
    */
   readonly awaitedShards: number;
   /** Includes relocation targets. */
@@ -205,7 +205,7 @@ function changeIndex(
   if (before === undefined || after === undefined) {
     return addIndex(addIndex(totals, before, -1), after, 1);
   }
-  // The shards of an updated index are counted through their own changes.
+  // Only aliases are updated here, because each changed shard has a separate change in the list.
   if (before.aliases === after.aliases) return totals;
   const gone = Object.keys(before.aliases).filter((name) => !Object.hasOwn(after.aliases, name));
   const added = Object.keys(after.aliases).filter((name) => !Object.hasOwn(before.aliases, name));

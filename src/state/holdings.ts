@@ -1,8 +1,9 @@
 /**
  * A lookup table from each node to its shards, so that the loss of a node does not require a scan
  * of all shards. The owner of the table passes the changes of each applied log entry to `follow`.
- * The table is optional: without it, `apply` (commands.ts) returns the same result, but more
- * slowly. A copy needs one small integer, so a million copies take a few megabytes.
+ * Code that has no table uses {@link heldIn}, which finds the same shards by scanning all copies in
+ * each call. The table stores one small integer for each shard copy, so a million copies take a few
+ * megabytes.
  */
 import { assert, assertDefined } from "../base/assert.js";
 import { compareStrings } from "../base/sorted.js";
@@ -22,13 +23,13 @@ export class Holdings {
   readonly #indexNames: string[] = [];
   readonly #indexNumbers = new Map<string, number>();
   readonly #freeIndexNumbers: number[] = [];
-  /** A ref encodes a shard in one integer, from a number for its index and its shard number. */
+  /** A ref is one integer that combines a position in `#indexNames` with a shard number. */
   readonly #refsByNode = new Map<string, number[]>();
 
   /** Returns the table that {@link prepareFor} created for this state, or builds a new one. */
   static of(state: ClusterState): Holdings {
     const known = prepared.get(state);
-    // `follow` modifies the table, so only one caller may get it.
+    // `follow` modifies the table, so a prepared table is returned only once.
     prepared.delete(state);
     if (known !== undefined) return known;
     const holdings = new Holdings();
@@ -37,8 +38,9 @@ export class Holdings {
   }
 
   /**
-   * Returns an empty table, so that the caller can fill it in small steps for a large state. The
-   * caller must add every index before it calls {@link of}.
+   * Returns an empty table that {@link of} will return for this state, so that the caller can add
+   * the indices of a large state in small steps. The caller must add every index before it calls
+   * {@link of}.
    */
   static prepareFor(state: ClusterState): Holdings {
     const holdings = new Holdings();
@@ -127,7 +129,6 @@ function haveSameNodes(before: ShardRecord, after: ShardRecord): boolean {
   });
 }
 
-/** Returns a lookup that scans all copies of the cluster in each call, instead of using a table. */
 export function heldIn(state: ClusterState): HeldBy {
   return (nodeId) => {
     const held: HeldShard[] = [];

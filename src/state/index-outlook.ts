@@ -1,8 +1,8 @@
 /**
- * Predicts for the API whether the registered data nodes can hold a new index, and warns about
- * copies that no node can ever have. Nodes that are full, busy or offline count as available,
- * because this can change without an operator. A tier is a class of storage, such as hot or cold,
- * to which an index can be restricted.
+ * Predicts for the API whether the registered data nodes can hold a new index, warns about shard
+ * copies that cannot be allocated, and chooses the default number of replicas. Nodes that are full,
+ * busy or offline count as available, because this can change without an operator. A tier is a
+ * class of storage, such as hot or cold, to which an index can be restricted.
  */
 import { counted } from "../base/counted.js";
 import { MasterError } from "../base/errors.js";
@@ -83,15 +83,15 @@ interface TierNodes {
 }
 
 /**
- * Data nodes by tier, where the tier "" contains all of them. Cached for each map of nodes, because
- * each new index needs the result several times.
+ * Data nodes by tier, where the tier "" contains all of them. Cached for each version of
+ * `state.nodes`, because each creation of an index reads it several times.
  */
 const tiersOf = new WeakMap<ClusterState["nodes"], ReadonlyMap<string, TierNodes>>();
 
 /**
- * Returns the nodes of the first of the index's preferred tiers that has a healthy node, as the
- * allocator does, or else of the first that has any node. An index without a tier can be on all
- * data nodes.
+ * Returns the nodes of the tier that the index uses. This is the first of its preferred tiers with
+ * a healthy node (as in the allocator), or else the first with any node. An index without a tier
+ * can be on all data nodes.
  */
 function nodesOfIndexTier(
   { nodes }: ReplicasBasis,
@@ -169,9 +169,6 @@ interface CopiesBound {
   readonly why: string;
 }
 
-/**
- * Returns warnings about copies that cannot be allocated, but none in a cluster without data nodes.
- */
 export function replicaWarnings(
   state: ClusterState,
   { name, settings }: { readonly name: string; readonly settings: IndexSettings },
@@ -225,7 +222,7 @@ function hasAllocationRules(state: ClusterState, ofIndex: IndexSettings): boolea
   );
 }
 
-/** Cached, because each new index needs the number. */
+/** Number of data nodes that can copy shards, cached because each index creation reads it. */
 const copyingNodesCounts = new WeakMap<ClusterState["nodes"], number>();
 
 function copyingNodesCount({ nodes }: ClusterState): number {
@@ -247,9 +244,10 @@ function disabledBy({ settings }: ClusterState, ofIndex: IndexSettings): string 
 }
 
 /**
- * Returns the nodes that match the tier, the filters and the labels, can copy shards, and have no
- * permanent intent (a request of an operator to drain, exclude or replace the node). `why`
- * describes the other nodes, as a suffix for a warning.
+ * Returns the nodes that match the tier and the allocation filters, have all awareness labels, can
+ * copy shards, and have no permanent intent (an operator's request to drain, exclude or replace the
+ * node, without an expiry). `why` is a suffix for a warning that says why the other nodes are left
+ * out.
  */
 function eligibleNodes(
   dataNodes: readonly NodeRecord[],
@@ -322,6 +320,8 @@ function tightestBound(
       const value = labelOf(node, attribute) ?? "";
       perValue.set(value, (perValue.get(value) ?? 0) + 1);
     }
+    // Each value of the attribute (each zone, for example) holds at most an equal share of the
+    // copies, and at most one copy for each of its nodes.
     const countMax = Math.ceil(copies / Math.max(1, perValue.size));
     const count = [...perValue.values()].reduce((sum, held) => sum + Math.min(held, countMax), 0);
     const limit = `[cluster.routing.allocation.awareness.attributes=${attribute}]`;

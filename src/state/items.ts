@@ -81,8 +81,9 @@ function* lazyItemsOf(state: ClusterState): Generator<LazyItem, undefined> {
 }
 
 /**
- * Combines the changes of consecutive state versions into the items to write and to delete. An item
- * that changed several times has its first old value and its last new value.
+ * Combines the changes of consecutive state versions into the items to write and to delete. For an
+ * item that changed several times, the result has only the value before the first change and the
+ * value after the last.
  */
 export function itemDelta(...deltas: readonly PastDelta[]): ItemDelta {
   const first = new Map<string, ValueText | undefined>();
@@ -192,14 +193,14 @@ function metaItem(state: ClusterMeta): LazyItem {
   return [metaKey, () => metaText(state)];
 }
 
-/** An empty history has no item, so the hash is the same as in older releases. */
+/** An empty history of settings has no item, so that the state hash matches older releases. */
 function settingsItems({ settings, settingsHistory }: StateHead): readonly LazyItem[] {
   const values: LazyItem = [settingsKey, () => clusterSettingsCodec.text(settings)];
   if (settingsHistory.records.length === 0) return [values];
   return [values, [historyKey, () => settingsHistoryCodec.text(settingsHistory)]];
 }
 
-/** Without backups there is no item, so the hash is the same as in older releases. */
+/** Without backups there is no item, so that the state hash matches older releases. */
 function backupsItems({ backups }: StateHead): readonly LazyItem[] {
   return backups.length === 0 ? [] : [[backupsKey, () => backupsCodec.text(backups)]];
 }
@@ -408,7 +409,7 @@ function addRecord<T>(
 /**
  * The rest of this file is a faster parser for settled shards, whose copies are all started and
  * in-sync. Nearly all shards of a large cluster are settled, and a master reads all of them when it
- * starts.
+ * starts. For any other shard, the parser returns undefined, and the caller uses `shardCodec`.
  */
 
 const natural = "(0|[1-9]\\d{0,14})";
@@ -457,7 +458,7 @@ export function parseSettledShard(text: string): ShardRecord | undefined {
   };
 }
 
-/** Takes the allocation ID from the in-sync set, so that both share one string in memory. */
+/** Takes the allocation ID from the in-sync set, so that the copy and the set share one string. */
 function startedCopy(
   [slot, role, nodeId = "", id = ""]: readonly (string | undefined)[],
   inSync: readonly string[],

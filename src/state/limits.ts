@@ -14,7 +14,10 @@ export const limits = {
   aliasesPerIndexCountMax: 256,
   aliasFilterLengthMax: 16_384,
   aliasRoutingLengthMax: 1_024,
-  /** All aliases of an index together, because each response about the index contains them. */
+  /**
+   * Total length of all aliases of an index, limited because each response about the index contains
+   * them.
+   */
   aliasesLengthMax: 262_144,
   aliasActionsCountMax: 1_000,
   mappingDepthMax: 20,
@@ -23,7 +26,7 @@ export const limits = {
   mappingNameLengthMax: 512,
   /** Characters of a mapping as JSON in OpenSearch's format. */
   mappingLengthMax: 1_048_576,
-  /** Nested objects and lists in stored JSON. */
+  /** Levels of nested objects and lists in stored JSON. */
   jsonDepthMax: 100,
   /** Names such as those of analyzers, types, codecs and tiers. */
   wordLengthMax: 255,
@@ -50,14 +53,13 @@ export const limits = {
   labelsPerNodeCountMax: 64,
   labelValueLengthMax: 1_024,
   danglingShardsPerNodeMax: 1_000,
-  /** For names that nodes report from their disks. Such names can be invalid. */
+  /** For names that nodes report from their disks. Such names need not be valid index names. */
   reportedNameLengthMax: 1_024,
   allocationIdLengthMax: 64,
   clusterNameLengthMax: 255,
   uuidLengthMax: 64,
   /** Messages in the state, such as the reason of a failure. Longer ones are cut. */
   detailLengthMax: 1_024,
-  /** Items in one command. */
   batchItemsCountMax: 20_000,
   /**
    * Replaced copies of a shard whose files are not deleted yet. If there are more, the oldest is
@@ -90,7 +92,7 @@ export const limits = {
   tokenNameLengthMax: 255,
   templatesCountMax: 2_000,
   templateNameLengthMax: 255,
-  /** All templates together. */
+  /** Characters in the bodies of all templates together. */
   templatesLengthMax: 33_554_432,
   /** Records of backups, enough for several per master if each master makes its own backups. */
   backupsCountMax: 32,

@@ -69,8 +69,7 @@ export function requireDefined(mapping: MappingTree, settings: Settings): void {
 }
 
 /**
- * Checks the mapping against the `index.mapping.*.limit` settings of the index. If they are not
- * set, only the fixed limits in limits.ts apply.
+ * If the index has no `index.mapping.*.limit` settings, only the fixed limits in limits.ts apply.
  *
  * @throws MasterError `invalid_argument`
  */

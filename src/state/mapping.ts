@@ -1,7 +1,7 @@
 /**
  * Mappings in their two formats. A mapping from gRPC is stored as {@link FieldMapping}s. A mapping
  * in OpenSearch's format is stored as JSON text, because it can have parameters that FieldMapping
- * lacks. Each can be converted to the other.
+ * lacks. This file converts between the formats, and merges new fields into a mapping.
  */
 import { canonicalJson, isJsonObject, type JsonObject } from "../base/canonical-json.js";
 import { parseJson } from "../base/exact-number.js";
@@ -19,7 +19,7 @@ export function toMappingTree(mappings: Mappings): MappingTree {
   return typeof mappings === "string" ? (parseJson(mappings) as MappingTree) : toTree(mappings);
 }
 
-/** Returns the text to store, or undefined if there are too many levels. */
+/** Returns the text to store, or undefined if the mapping is nested too deeply. */
 export function mappingText(tree: MappingTree): string | undefined {
   return canonicalJson(tree, limits.jsonDepthMax);
 }
@@ -29,7 +29,6 @@ export function propertiesOf(parent: JsonObject): Readonly<Record<string, JsonOb
   return isJsonObject(properties) ? (properties as Readonly<Record<string, JsonObject>>) : {};
 }
 
-/** Objects can omit their type. */
 export function typeOf(field: JsonObject): string {
   const { type } = field as { readonly type?: unknown };
   return typeof type === "string" ? type : "object";

@@ -42,8 +42,9 @@ export function isUnassignedByNodeLoss(copy: ShardCopy): copy is UnassignedCopy 
 }
 
 /**
- * Returns true if the lost replicas of a shard may wait for their nodes during a mass loss. Waiting
- * requires two assigned copies, so a shard with only one gets its second copy without this wait.
+ * Returns true if the lost replicas of a shard may wait for their nodes during a mass loss, longer
+ * than the index's usual delay. A shard with fewer than two assigned copies, or whose index has no
+ * delay, gets no such wait.
  */
 export function canWaitLonger({ settings }: IndexRecord, { copies }: ShardRecord): boolean {
   let count = 0;
@@ -52,8 +53,8 @@ export function canWaitLonger({ settings }: IndexRecord, { copies }: ShardRecord
 }
 
 /**
- * Returns true if an operator removed the node after its loss, so it is not expected back. A node
- * that lost its copies by unregistering does not count, because it may only be restarting.
+ * Returns true if an operator removed the node after its loss, so the node is not expected back. A
+ * node that lost its copies by unregistering does not count, because it may only be restarting.
  */
 export function isRemovedAfterLoss(
   { nodes }: ClusterState,
@@ -64,8 +65,8 @@ export function isRemovedAfterLoss(
 }
 
 /**
- * The result omits lost nodes that have returned, that an operator has removed, or that have an
- * announced restart.
+ * Returns the IDs of the nodes in `losses` that are part of a mass loss. The result omits lost
+ * nodes that have returned, that an operator has removed, or that have an announced restart.
  */
 export function findMassLoss(
   state: ClusterState,
@@ -92,7 +93,8 @@ export function findMassLoss(
       inZone.push(one);
     }
     for (const inZone of byZone.values()) {
-      // A majority is enough, because the other nodes of the zone may have failed long before.
+      // In a zone without a running node, only a majority of the lost nodes must have failed within
+      // one minute, because the others may have failed long before.
       const countMin = Math.floor(inZone.length / 2) + 1;
       for (const nodeId of lostTogether(inZone, countMin)) found.add(nodeId);
     }
@@ -130,9 +132,9 @@ function lostTogether(lost: readonly LostNode[], countMin: number): string[] {
 export type MassLossWait = (index: IndexRecord, shard: ShardRecord, copy: ShardCopy) => boolean;
 
 /**
- * Returns a predicate that is true for copies that wait because of a mass loss. It needs only the
- * state, so followers can use it. `nowMs` is wall clock time. The generator yields for each index,
- * so that the caller can pause the scan.
+ * Returns a predicate that is true for unassigned copies that wait for their node because of a mass
+ * loss. The scan needs only the state, so followers can run it. `nowMs` is wall clock time. The
+ * generator yields for each index, so that the caller can pause the scan.
  */
 export function* scanMassLoss(
   state: ClusterState,

@@ -56,7 +56,10 @@ function matchesAll(filter: NodeFilter, node: NodeRecord): boolean {
   return true;
 }
 
-/** Matches `*` wildcards. After a mismatch, the last `*` consumes one more character. */
+/**
+ * Matches `text` against a pattern with `*` wildcards. After a mismatch, the most recent `*`
+ * consumes one more character of the text, and matching resumes behind that `*`.
+ */
 function matchesPattern(pattern: string, text: string): boolean {
   if (pattern === text) return true;
   let star = -1;
@@ -109,7 +112,6 @@ export function attributeOf(node: NodeRecord, attribute: string): string | undef
   }
 }
 
-/** Returns `host:port` of the node's gRPC API. */
 export function addressOf(node: Pick<NodeRecord, "bindAddr" | "grpcPort">): string {
   return hostPortText({ host: node.bindAddr, port: node.grpcPort });
 }

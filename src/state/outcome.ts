@@ -6,7 +6,7 @@
 import type { ErrorCode, ErrorDetails } from "../base/errors.js";
 import type { Home, IndexRecord } from "./model.js";
 
-/** A rejected command, or item of a batch, has changed nothing. */
+/** A rejected command, or a rejected item of a batch, has not changed the state. */
 export interface Rejection {
   readonly code: ErrorCode;
   readonly message: string;
@@ -48,7 +48,6 @@ export function indexNotFound(name: string): Rejection {
   return rejection("index_not_found", `index not found: ${name}`, { index: name });
 }
 
-/** For a reference to an index that was deleted, and perhaps created again under the same name. */
 export function indexUuidNotFound(name: string, uuid: string): Rejection {
   return rejection(
     "index_not_found",

@@ -1,7 +1,7 @@
 /**
  * Parses mappings in OpenSearch's format, and combines the mappings of templates. The rules are
- * those of OpenSearch. They run before a command is proposed, so changing them needs no feature
- * version (versions.ts).
+ * those of OpenSearch. These checks run before a command is proposed to the replicated log, so
+ * changing them needs no feature version (versions.ts).
  */
 import { canonicalJson, isJsonObject, type JsonObject } from "../base/canonical-json.js";
 import { MasterError } from "../base/errors.js";
@@ -263,7 +263,10 @@ function joinedMetaAndTemplates(
   };
 }
 
-/** The first dynamic template that matches a field wins, so a replaced one keeps its position. */
+/**
+ * The first dynamic template that matches a field wins, so a template in `upper` takes the position
+ * of the template with the same name in `lower`.
+ */
 function joinedByName(lower: readonly unknown[], upper: readonly unknown[]): readonly unknown[] {
   return [...new Map([...lower, ...upper].map((one) => [nameOf(one), one])).values()];
 }
@@ -272,6 +275,10 @@ function nameOf(named: unknown): string | undefined {
   return isJsonObject(named) ? Object.keys(named)[0] : undefined;
 }
 
+/**
+ * Merges two `_meta` values recursively, and prefers `value` in a conflict. Lists of objects with a
+ * single key are merged by that key, and other lists are joined without duplicates.
+ */
 function mergedMeta(value: unknown, defaults: unknown): unknown {
   if (isJsonObject(value) && isJsonObject(defaults)) {
     const both = Object.entries(defaults).map(([key, fallback]) => {

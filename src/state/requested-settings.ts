@@ -44,7 +44,7 @@ interface CheckedSetting {
   readonly key: string;
   /** Null resets the setting to its default. */
   readonly value: string | null;
-  /** Undefined for a name of a family, or a name that the masters do not use. */
+  /** Undefined if the name contains a node attribute, or if the masters do not use the setting. */
   readonly row: OwnedSetting | undefined;
   readonly hasEffect: boolean;
 }
@@ -166,7 +166,7 @@ function isOfFamily(scope: SettingScope, key: string): boolean {
 }
 
 interface NamedSetting extends CheckedSetting {
-  /** As in the request. */
+  /** Name as in the request, whereas `key` is the normalized name. */
   readonly name: string;
 }
 
@@ -196,8 +196,9 @@ function checkChange(name: string, value: string | null, target: Target): NamedS
     throw settingError(checked, name);
   }
   const { key, row } = checked;
-  // An older release stored this name in `custom`, where it has no effect. The request removes only
-  // that entry, and must not reset the field of `IndexSettings` that the name now refers to.
+  // This setting now has a field in `IndexSettings`, but an older release stored it in the map
+  // `custom`, where it has no effect. The request removes only the entry in `custom`, and must not
+  // reset the field.
   if (removesStored && isField(row)) return removal;
   if (row?.isFixed === true && value === null) {
     throw settingError(`[${key}] is fixed when an index is created`, name);
@@ -257,7 +258,7 @@ const defaultSettings: IndexSettings = {
 };
 
 /**
- * Checks index settings by flat name, and converts them to the fields of commands. `current`
+ * Checks index settings by flat name, and converts them to a patch for a command. `current`
  * contains the settings of the index, or the defaults of a new one.
  *
  * @throws MasterError for the first invalid setting.
@@ -302,6 +303,7 @@ function withCustom(settings: IndexSettings, changes: Changes): IndexSettings {
   return { ...settings, custom: patchRecord(settings.custom, changes) ?? settings.custom };
 }
 
+/** True if the request sets the number of replicas, even to 0. */
 export function hasReplicas({ fields, named }: RequestedSettings): boolean {
   const names = Object.keys(named).map((name) => fullName("index", name));
   return fields.numberOfReplicas !== undefined || names.includes(indexFields.numberOfReplicas.key);
@@ -313,7 +315,7 @@ export function newIndexSettings(
   state: ClusterState,
 ): { readonly settings: IndexSettings; readonly warnings: readonly string[] } {
   const { fields } = requested;
-  // If the request has no number of replicas, an empty value selects the default number.
+  // If the request does not set the number of replicas, an empty value selects the default.
   const replicas = hasReplicas(requested) ? {} : { [indexFields.numberOfReplicas.key]: "" };
   const named = { ...requested.named, ...replicas };
   const settings = { ...defaultSettings, ...fields };

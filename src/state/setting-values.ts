@@ -34,7 +34,7 @@ const msPerUnit: Readonly<Record<string, number>> = {
   d: 86_400_000,
 };
 
-/** Other spellings of units, each with the spelling that a {@link SettingForm} accepts. */
+/** Patterns for the spellings of each unit, with the one that a {@link SettingForm} accepts. */
 const writtenUnits: readonly (readonly [written: RegExp, unit: string])[] = [
   [/^(ms|msecs?|millis|milliseconds?)$/, "ms"],
   [/^(s|secs?|seconds?)$/, "s"],
@@ -72,7 +72,6 @@ export function wordForm<T extends string>(...words: readonly T[]): SettingForm<
   };
 }
 
-/** A negative `min` is the value for "no limit". */
 export function integerForm(min: number): SettingForm<number> {
   const allowed =
     min < 0
@@ -193,7 +192,7 @@ export function indexSettingsOf(given: unknown, where: string): FlatSettings {
   return uniqueNames(named, where);
 }
 
-/** Converts to the form for requests about index settings, in which an empty text means null. */
+/** Replaces null with an empty text, which is how requests reset an index setting. */
 export function withEmptyForNull(flat: FlatSettings): Record<string, string> {
   return Object.fromEntries([...flat].map(([name, value]) => [name, value ?? ""]));
 }
@@ -223,8 +222,8 @@ function* entriesOf(
 }
 
 /**
- * A list is stored as comma-separated words with a trailing comma, which distinguishes it from a
- * text. If a word is empty or contains a comma, the list is stored as JSON.
+ * A list is stored as comma-separated words with a trailing comma, which distinguishes a list from
+ * a string. If a word is empty or contains a comma, the list is stored as JSON.
  */
 function textOf(value: unknown, name: string): string | null {
   if (value === null) return null;

@@ -26,7 +26,7 @@ export interface ChangedSetting {
   readonly key: string;
   readonly from: string | null;
   readonly to: string | null;
-  /** Expiry of the old value, which a revert restores. */
+  /** Expiry that the old value had, kept so that a revert can restore the expiry too. */
   readonly fromExpiry?: Expiry | undefined;
   readonly expiresAtMs?: number | undefined;
 }

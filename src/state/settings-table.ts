@@ -179,8 +179,8 @@ export const clusterSettings: SettingsTable<ClusterSettings> = {
 };
 
 /**
- * Cluster settings that are checked only in requests. The state machine accepts any value, as in
- * older releases.
+ * Cluster settings whose values are checked only before a request is proposed. The state machine
+ * accepts any value, as in older releases.
  */
 export const requestSettings: SettingsTable<{
   readonly namesRequired: boolean;
@@ -399,7 +399,7 @@ export const ownedNamespaces: readonly string[] = [
 
 export type FilterAction = "include" | "require" | "exclude";
 
-/** In the order of the manual. */
+/** In the order in which the manual lists them. */
 export const filterActions: readonly FilterAction[] = ["include", "require", "exclude"];
 
 const filterHelps: Readonly<Record<FilterAction, string>> = {

@@ -1,5 +1,5 @@
 /**
- * State transitions of the copies of one shard, which the commands share. Each function returns a
+ * State transitions of the copies of one shard, which the commands share. Each transition returns a
  * new record and keeps these rules:
  *
  * - An active copy is in-sync.
@@ -142,7 +142,7 @@ export function isLegal(copy: ShardCopy, event: CopyEvent): boolean {
 
 export type Cause = Pick<MoveRecord, "reason" | "plan" | "origin">;
 
-/** One event for the history of a shard. draft.ts completes it to a {@link MoveRecord}. */
+/** One event for the history of a shard, from which draft.ts builds a {@link MoveRecord}. */
 export type Step = Pick<MoveRecord, "event" | "slot" | "allocationId" | "fromNode" | "toNode">;
 
 export interface History {
@@ -377,8 +377,8 @@ export function startCopy(shard: ShardRecord, copy: InitializingCopy): ShardReco
 }
 
 /**
- * Makes the new primary the only in-sync copy. Marks the former primary as superseded, unless the
- * new primary uses its files.
+ * Makes the new primary the only in-sync copy. If it was forced, the lost primary (`former`) is
+ * marked as superseded, unless the new primary uses the files of the lost one.
  */
 function startPrimary(started: ShardRecord, copy: InitializingCopy): ShardRecord {
   const { former, source, nodeId, allocationId } = copy;
@@ -425,7 +425,7 @@ export function cancelCopy(shard: ShardRecord, copy: InitializingCopy, nowMs: nu
   return loseCopy(shard, copy, { reason: "allocation_cancelled", nowMs, detail: "" });
 }
 
-/** The primary is unassigned after the active replicas, so that it stays in-sync. */
+/** Unassigns all active copies, the primary last, so that the primary stays in the in-sync set. */
 export function withoutActive(shard: ShardRecord, loss: Loss): ShardRecord {
   const lost = activeReplicas(shard).reduce((rest, copy) => loseCopy(rest, copy, loss), shard);
   const primary = activePrimary(lost);
@@ -450,7 +450,8 @@ export function loseCopy(shard: ShardRecord, copy: ShardCopy, loss: Loss): Shard
     case "RELOCATING": {
       const target = assertDefined(copyInSlot(shard, copy.targetSlot), "a move has a target");
       assert(target.state === "INITIALIZING", "the target of a move is INITIALIZING");
-      // The target of a lost primary is removed, but that of a lost replica takes its place.
+      // If a moving primary is lost, the target of the move is removed. If a moving replica is
+      // lost, the target takes its place.
       if (copy.role === "primary") return loseActive(withoutCopy(shard, target), copy, loss);
       return withoutCopy(withCopy(shard, { ...target, relocatesSlot: -1 }), copy);
     }
@@ -474,7 +475,8 @@ function loseForced(
   const detail = `${copy.source} primary on node ${copy.nodeId} given up: ${loss.detail}`;
   const back = { ...unassignedFrom(copy, { ...loss, detail }), ...loss.to };
   const waiting = withCopy(shard, back);
-  // The files of a stale primary may be the only data left, so their node must not delete them.
+  // A stale primary uses existing files, which may be the only data left, so their node must not
+  // delete them.
   return copy.source === "empty" ? withSuperseded(waiting, copy) : waiting;
 }
 

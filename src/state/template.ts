@@ -40,7 +40,6 @@ export function templateKey(kind: TemplateKind, name: string): string {
 
 const outlines = new WeakMap<Template, TemplateOutline>();
 
-/** A component template has no patterns, priority or components, so its outline is empty. */
 export function outlineOf(template: Template): TemplateOutline {
   const known = outlines.get(template);
   if (known !== undefined) return known;

@@ -1,7 +1,7 @@
 /**
- * Commands that set and clear an operator's intent to drain, exclude, restart or replace a node. An
- * intent stays when its node unregisters, because a node that is drained or restarted can be
- * offline for a while.
+ * Commands that set and clear an intent: an operator's request to drain, exclude, restart or
+ * replace a node. An intent stays when its node unregisters, because a node that is drained or
+ * restarted can be offline for a while.
  */
 import { boolean, natural, string } from "../codec.js";
 import { staleEpoch, type Draft } from "../draft.js";
@@ -28,7 +28,7 @@ export interface NodeIntentClear {
   readonly kind: "node.intentClear";
   readonly nodeId: string;
   readonly intent: NodeIntentKind;
-  /** Set by the leader's cleanup, which must not remove an intent that has not expired. */
+  /** If true, an intent that has not expired is kept, as the leader's cleanup requires. */
   readonly onlyExpired: boolean;
   /**
    * Epoch (term) of the proposing leader, or 0 for an operator's command, valid under any leader.
@@ -38,7 +38,7 @@ export interface NodeIntentClear {
 
 /**
  * Records the shard copies and bytes on a node when an intent begins, as the baseline for measuring
- * its progress.
+ * the progress of the intent.
  */
 export interface NodeIntentNoted {
   readonly kind: "node.intentNoted";
@@ -104,8 +104,8 @@ function replacementProblem(command: NodeIntentSet): Rejection | undefined {
 }
 
 /**
- * If the same intent is set again, only the owner, the reason and the expiry change. A new intent
- * has a baseline of -1 until `node.intentNoted` records it.
+ * If the same intent is set again, only the owner, the reason and the expiry change. In a new
+ * intent, `copiesAtStart` and `bytesAtStart` are -1 until the command `node.intentNoted` sets them.
  */
 function setIntent(draft: Draft, command: NodeIntentSet): CommandResult {
   const { nowMs } = draft.context;
@@ -164,7 +164,6 @@ function expiryProblem(command: NodeIntentSet, nowMs: number): Rejection | undef
   return rejection("invalid_argument", text, { nodeId, expiresAtMs, nowMs });
 }
 
-/** A node cannot replace another one while it is itself being drained or replaced. */
 function leavingReplacementProblem(draft: Draft, command: NodeIntentSet): Rejection | undefined {
   const { replacementId, nodeId } = command;
   if (replacementId === "") return undefined;

@@ -43,7 +43,9 @@ import {
 } from "../validation.js";
 import type { CommandTable } from "./definition.js";
 
-/** Text that `node.unregister` stores in `detail` of the copies that were still on the node. */
+/**
+ * Failure text (`detail`) of the shard copies that become unassigned when their node unregisters.
+ */
 export const unregisteredDetail = "the node unregistered";
 
 /** Adds a node, or replaces its earlier registration. */
@@ -83,8 +85,8 @@ export interface NodeVerdict {
   readonly status: NodeStatus;
   readonly reason: string;
   /**
-   * Incarnation of the node that the leader has judged. The command is rejected if the node has
-   * registered again since then.
+   * Incarnation (number of registrations) that the node had when the leader judged its status. The
+   * command is rejected if the node has registered again since then.
    */
   readonly incarnation: number;
 }
@@ -191,8 +193,8 @@ function danglingProblem({ nodeId, epoch, dangling }: NodeDangling): Rejection |
 }
 
 /**
- * Each registration increases the incarnation, because it can come from a new process. The copies
- * of the node stay assigned until that process reports which of them it still has.
+ * Each registration increases the incarnation, because the node may have restarted. The shard
+ * copies of the node stay assigned until the node reports which of them it still has.
  */
 function register(draft: Draft, command: NodeRegister): CommandResult {
   const known = draft.node(command.nodeId);

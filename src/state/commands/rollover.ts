@@ -1,4 +1,7 @@
-/** The part of `index.create` that lets the new index replace the write index of an alias. */
+/**
+ * Rollover: the part of the command `index.create` that makes the new index the write index of an
+ * alias.
+ */
 import { object, string, type Codec } from "../codec.js";
 import { sortedRecord } from "../draft.js";
 import { indexNamesOfAlias } from "../health.js";
@@ -48,8 +51,8 @@ interface AliasesAfter {
 
 /**
  * Returns the aliases that the new index (`next`) and the previous write index have after the
- * rollover. The new index gets the alias with its filter and options. The previous index keeps the
- * alias for searches only if it has `isWriteIndex: true`.
+ * rollover. The new index gets the alias with its filter and options. If the previous index had
+ * `isWriteIndex: true`, it keeps the alias for searches, and otherwise it loses the alias.
  */
 export function rolledOver(
   state: ClusterState,

@@ -38,8 +38,9 @@ export interface ClusterSettingsUpdate {
   readonly changes: Readonly<Record<string, string | null>>;
   readonly author?: Author;
   /**
-   * Time after which the settings return to their permanent values. If omitted, the new values are
-   * permanent, and pending expiries of these settings are cancelled.
+   * Duration after which the changed settings return to their last values without an expiry (their
+   * permanent values). If omitted, the new values are permanent, and pending expiries of these
+   * settings are cancelled.
    */
   readonly expiresInMs?: number;
 }
@@ -54,8 +55,8 @@ export interface ClusterSettingsRevert {
 export interface ClusterSettingsExpire {
   readonly kind: "cluster.expireSettings";
   /**
-   * Expires the settings that are due by this wall-clock time, or by the time of the log entry if
-   * that is earlier.
+   * Temporary values that are due by this wall-clock time expire, except those that are not yet due
+   * at the time of the log entry.
    */
   readonly untilMs: number;
 }
@@ -138,8 +139,8 @@ function update(draft: Draft, command: ClusterSettingsUpdate): CommandResult {
   };
   for (const [key, value] of Object.entries(changes)) {
     add(key, value);
-    // A transient setting has a second entry, the mark `transient.NAME` (transient-settings.ts),
-    // which must expire together with the setting.
+    // A transient setting has a second entry `transient.NAME`, called its mark, which holds the
+    // overridden persistent value and must expire together with the setting.
     const mark = transientMarkOf(key);
     if (!Object.hasOwn(changes, mark)) add(mark, settingOf(draft.before, mark).value);
   }
@@ -248,7 +249,7 @@ function conflictOf(
   return undefined;
 }
 
-/** Only watermarks can conflict with each other. */
+/** The disk watermarks are the only settings that can conflict with each other. */
 function isWatermark(key: string): boolean {
   return key.startsWith("cluster.routing.allocation.disk.watermark.");
 }

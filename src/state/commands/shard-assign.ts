@@ -137,7 +137,7 @@ export interface ShardAssign {
   readonly epoch: number;
   /** Human-readable reason, such as "index created" or "node n4 joined". */
   readonly reason: string;
-  /** ID of the plan that the decisions belong to. Empty if there is no plan. */
+  /** ID of the allocation plan that the decisions belong to, or empty. */
   readonly plan: string;
   /** Author of the decisions, such as "planner" or "operator ann". */
   readonly origin: string;
@@ -232,7 +232,8 @@ function applyAssignment(draft: Draft, item: Assignment, cause: Cause): ItemResu
   if (!found.found) return rejected(found.why);
   const { index, shard } = found;
   // One log entry may assign a primary and its empty replicas. The first assignment changes the
-  // version of the shard, so all are compared with the version before the entry.
+  // version of the shard, so each of them compares its expected version with the version before the
+  // entry.
   const isEmpty = item.action === "assign" && item.source === "empty";
   const mayShareEntry = isEmpty && isEnabled(draft.before, "emptyReplicas");
   const expected = (mayShareEntry ? shardBefore(draft, item) : undefined) ?? shard;
@@ -322,8 +323,8 @@ function replicaSourceProblem(
 
 /**
  * Assigns the copies of a new shard in the order of `places`, which must begin with the primary. A
- * copy stays unassigned if its node is not allowed, and so do all replicas of an unassigned
- * primary.
+ * copy stays unassigned if its node cannot take it, for example because the node is offline. If the
+ * primary stays unassigned, so do all replicas.
  */
 export function placeNewCopies(
   subject: Subject,
@@ -361,8 +362,8 @@ function emptyReplicaProblem(
   if (shard.everStarted) {
     return shardRejection(index, shard, "its primary was started, so a replica is copied from it");
   }
-  // A primary on a node without the capability `empty_replicas` might accept documents before it
-  // knows its replicas.
+  // The nodes of both the replica and the primary need the capability `empty_replicas`. Without it,
+  // the primary might accept documents before it knows its replicas.
   const unfit = [nodeId, primaryOf(shard)?.nodeId ?? ""].find(
     (id) => !hasCapabilityNow(draft, id, "empty_replicas"),
   );
@@ -445,6 +446,8 @@ function decideForced(
   const isReplacing = item.action === "stalePrimary" && item.replacesActive === true;
   const detail = `an operator chose the copy on node ${nodeId}`;
   const loss = { reason: "allocation_cancelled", nowMs: sinceMs, detail } as const;
+  // With `replacesActive`, the active copies are unassigned first, so that the shard can be treated
+  // like one that has lost them.
   const shard = isReplacing ? withoutActive(before, loss) : before;
   const prepared = { draft, index, shard };
   const copy = copyInSlot(shard, item.slot);
@@ -487,7 +490,7 @@ function forceProblem({ index, shard }: Subject, copy: ShardCopy): Rejection | u
   return shardRejection(index, shard, `slot ${slot} is ${copy.state}, not unassigned`);
 }
 
-/** Rejects the loss of documents while a complete copy may still return. */
+/** Rejects a forced primary while a healthy node may still have an in-sync copy to resume. */
 function mayReturnProblem({ draft, index, shard }: Subject): Rejection | undefined {
   const waiting = shard.copies.find(
     (other) =>

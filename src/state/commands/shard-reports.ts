@@ -1,7 +1,8 @@
 /**
- * Commands that record what data nodes and the leader report about shard copies. Reports can be
- * repeated or late. A report whose result is already in the state is accepted and changes nothing.
- * A report from an older primary term is rejected.
+ * Commands that record that shard copies have started, failed or been deleted, that mark primaries
+ * that cannot be allocated, and that retry failed copies. The reports from data nodes and from the
+ * leader can be repeated or late. A report whose result is already in the state is accepted and
+ * changes nothing. A report from an older primary term is rejected.
  */
 import {
   boolean,
@@ -76,7 +77,7 @@ import {
 import { introducedBy } from "../versions.js";
 import type { CommandTable } from "./definition.js";
 
-/** A report is rejected unless it comes from the registered process of the node. */
+/** A report is rejected unless its sender is the process that last registered with this node ID. */
 export interface ReportingProcess {
   readonly nodeId: string;
   readonly processUuid: string;
@@ -141,7 +142,7 @@ export interface NoPlaceItem extends ShardRef {
 
 /**
  * Marks new primaries for which the allocation rules allow no node, so that all masters report the
- * same health. The mark disappears when the copy is assigned, or when the leader removes it.
+ * same health. The mark disappears when the copy is assigned, or when an item has `hasPlace: true`.
  */
 export interface ShardNoPlace {
   readonly kind: "shard.noPlace";
@@ -293,16 +294,17 @@ function start(draft: Draft, item: ShardStartedItem): ItemResult {
     const text = `copy ${item.allocationId} is ${copy.state}, so it cannot start`;
     return rejected(shardRejection(index, shard, text));
   }
-  // A new primary may accept documents once an earlier log entry has started it, or at any time if
-  // its node lacks the capability `empty_replicas`.
+  // A replica that was created empty starts too late if the primary may already have documents.
+  // This is so if an earlier log entry started the primary, or if the primary's node lacks the
+  // capability `empty_replicas` and therefore does not wait for its list of in-sync copies.
   const wasStarted = shardBefore(draft, item)?.everStarted === true;
   const primaryId = primaryOf(shard)?.nodeId ?? "";
   const isLate = wasStarted || !hasCapabilityNow(draft, primaryId, "empty_replicas");
   const problem = startProblem(shard, { copy, primaryTerm: item.primaryTerm, isLate });
   if (problem !== undefined) return rejected(shardRejection(index, shard, problem));
   const source = copyInSlot(shard, copy.relocatesSlot);
-  // Only the end of a move is recorded in the history. Other copies were recorded when they were
-  // assigned.
+  // The shard's history records a start only if it completes a move. For other copies, the history
+  // already has their assignment.
   const steps = source === undefined ? [] : [stepTo("moved", copy, source.nodeId)];
   const origin = `node ${copy.nodeId}`;
   const cause = { reason: "the new copy is complete", plan: "", origin };
@@ -311,9 +313,8 @@ function start(draft: Draft, item: ShardStartedItem): ItemResult {
 }
 
 /**
- * Returns the reason why a copy may not start. A started copy is in-sync, so its report must name
- * the current primary term: a copy that was recovered from an earlier primary may lack documents
- * that the current primary has acknowledged.
+ * A started copy is in-sync, so its report must name the current primary term: a copy that was
+ * recovered from an earlier primary may lack documents that the current primary has acknowledged.
  */
 function startProblem(
   shard: ShardRecord,
@@ -361,8 +362,8 @@ function fail(draft: Draft, item: ShardFailedItem): ItemResult {
   if (!found.found) return rejected(found.why);
   const { index, shard } = found;
   const { allocationId, reason } = item;
-  // The reporting primary must be checked before the copy, because a report about an unknown copy
-  // is accepted below. A former primary whose report is accepted would wrongly acknowledge a write.
+  // The sender is checked first, because a report about an unknown copy is accepted below. A former
+  // primary whose report is accepted would wrongly acknowledge a write.
   if (reason === "primary_failed" && !isCurrentPrimary(shard, item.byPrimary)) {
     const text = "only the current primary, in the current primary term, can fail a replica";
     return rejected(shardRejection(index, shard, text));
@@ -416,8 +417,8 @@ function failureCause(copy: ShardCopy, { reason, detail }: ShardFailedItem): Cau
 }
 
 /**
- * Records that a node has returned without its in-sync copy, or returns undefined if the report
- * changes nothing.
+ * Records that a lost node has returned without its unassigned, in-sync copy, or returns undefined
+ * if the report changes nothing. The copy stays in the in-sync set, which must never become empty.
  */
 function missingOnReturn(
   shard: ShardRecord,

@@ -95,7 +95,10 @@ function setToken(draft: Draft, command: TokenSet): CommandResult {
   return done();
 }
 
-/** An unknown name is an error, because after a typo the intended token is still valid. */
+/**
+ * An unknown name is an error, so that an operator who mistypes a name notices that the intended
+ * token is still valid.
+ */
 function deleteToken(draft: Draft, { name }: TokenDelete): CommandResult {
   if (!draft.before.tokens.has(name)) {
     const text = `there is no token [${name}]; \`quidditch-admin token list\` lists all tokens`;
@@ -128,8 +131,8 @@ function sameSecretProblem(draft: Draft, hash: string): Rejection | undefined {
 }
 
 /**
- * A rotation that keeps the former secret valid must not change the role, because the list of
- * tokens shows only one role for each token.
+ * A new secret must not change the role of a token while the former secret stays valid, because the
+ * list of tokens shows only one role for each token.
  */
 function roleProblem({ name, role }: AccessToken, newRole: string): Rejection {
   const text =
@@ -138,7 +141,6 @@ function roleProblem({ name, role }: AccessToken, newRole: string): Rejection {
   return rejection("wrong_state", text, { token: name, role });
 }
 
-/** At the token limit, deletes the token that expired first, or rejects if none has expired. */
 function evictExpiredIfFull(draft: Draft): Rejection | undefined {
   const { tokens } = draft.before;
   if (tokens.size < limits.tokensCountMax) return undefined;

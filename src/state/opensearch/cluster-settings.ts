@@ -1,6 +1,7 @@
 /**
- * Cluster settings of OpenSearch 2.19 that can change at any time. Each line has a name, the kind
- * of the values with their range (setting-kinds.ts), and the default.
+ * Cluster settings of OpenSearch 2.19 that can change at any time. Each line has a name, the type
+ * of the value with an optional range (such as `int:1..`, see setting-kinds.ts), and the default,
+ * if there is one.
  */
 export const dynamicClusterSettings = `
   action.auto_create_index text true

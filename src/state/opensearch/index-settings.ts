@@ -1,6 +1,7 @@
 /**
- * Index settings of OpenSearch 2.19, without `index.`. Each line has a name, the kind of its values
- * with their range (setting-kinds.ts), and the default.
+ * Index settings of OpenSearch 2.19, without the prefix `index.`. Each line has a name, the type of
+ * the value with an optional range (such as `int:1..`, see setting-kinds.ts), and the default, if
+ * there is one.
  */
 
 /** Settings that can change at any time. */

@@ -20,7 +20,7 @@ export type SettingChanges = "dynamic" | "static" | "final" | "private";
 export interface KnownSetting {
   /** `*` stands for any part of the name. */
   readonly key: string;
-  /** Allowed values, as in setting-kinds.ts. */
+  /** Type and range of the allowed values, such as `int:1..` (setting-kinds.ts). */
   readonly kind: string;
   readonly fallback: string;
   readonly changes: SettingChanges;

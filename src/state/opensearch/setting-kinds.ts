@@ -83,7 +83,6 @@ export function valueProblem(key: string, kind: string, text: string): ValueProb
   return checks[name]?.({ key, text, range });
 }
 
-/** Checks the IP addresses in an allocation filter, which may also be patterns with `*`. */
 function addressProblem(key: string, text: string): ValueProblem | undefined {
   const isAddress = (one: string): boolean =>
     one.includes("*") ||
