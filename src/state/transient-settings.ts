@@ -86,8 +86,8 @@ function valueAfter(changes: Changes, settings: Settings, name: string): string 
 }
 
 /**
- * Extends `changes` so that each changed setting loses its mark and becomes persistent. A mark that
- * `changes` already sets or removes is not touched.
+ * Extends `changes` so that each changed setting loses its mark (the entry `transient.NAME`) and so
+ * becomes persistent. A mark that `changes` already sets or removes is not touched.
  */
 export function overridingTransient(settings: Settings, changes: Changes): Changes {
   const marks = Object.keys(changes)

@@ -44,8 +44,8 @@ export function indexNameProblem(kind: "index" | "alias", name: string): Rejecti
 }
 
 /**
- * Checks a reference to an existing index. The rules for new index names do not apply, because a
- * name that breaks them is later reported as not found.
+ * Checks a reference to an existing index. The rules for new index names do not apply, because the
+ * later lookup rejects an invalid name with "not found".
  */
 export function indexTargetProblem(target: {
   readonly name: string;
@@ -134,7 +134,8 @@ export function naturalProblem(label: string, value: number): Rejection | undefi
 }
 
 /**
- * Checks the size, keys and values of a record, where a null value means the removal of its key.
+ * Checks the number of keys in `record`, and each key and value, where null means that the key is
+ * to be removed.
  */
 export function recordProblem(
   label: string,
@@ -159,7 +160,7 @@ function keyProblem(label: string, key: string): Rejection | undefined {
   return wordProblem(`${label} key [${printable(key)}]`, key, limits.settingKeyLengthMax);
 }
 
-/** Values can have several lines. */
+/** Allows control characters, because a value can have several lines. */
 function valueProblem(
   label: string,
   value: string | null,

@@ -2,7 +2,7 @@
  * The layout of a Raft member's data directory, and two files that the member reads at startup. The
  * identity file names the member, and is created when the empty directory is formatted. The
  * formation file names the cluster and its founding members, and is created when the member founds
- * or joins it.
+ * or joins the cluster.
  *
  * A directory with the data of a member but no identity is rejected, and so is the directory of a
  * Go master (the earlier implementation in Go). set-aside.ts replaces the identity of a member.
@@ -33,14 +33,14 @@ export interface Identity {
   readonly createdMs: number;
   readonly replaces?: PreviousIdentity | undefined;
   /**
-   * Set during a revival (the restart of a cluster from the data of one member) to the name of the
-   * directory below `set-aside/` with that data. Until the revival is done, everything else in the
-   * data directory is ignored.
+   * During a revival (the restart of a cluster from the data of one member), the name of the
+   * directory below `set-aside/` that contains this data. Until the revival is done, everything
+   * else in the data directory is ignored.
    */
   readonly revives?: string | undefined;
   /**
    * Addresses of other masters, set if this member has left its empty cluster of one to form a
-   * cluster with them. It contacts these addresses while no peers are configured.
+   * cluster with them. The member contacts these addresses while no peers are configured.
    */
   readonly founders?: readonly string[] | undefined;
   /**
@@ -86,7 +86,7 @@ export interface DataPaths {
   readonly formation: string;
   /** File that counts how often this member and each of its peers have started. */
   readonly boots: string;
-  /** Exists while the data is not trusted. */
+  /** File that exists while the data of this member is not trusted. */
   readonly suspect: string;
   /** File with the new identity, which exists while the old one is being replaced. */
   readonly rebirth: string;
@@ -104,7 +104,8 @@ const identityKind: SmallFileKind = { name: "identity", version: 1, remedy };
 const formationKind: SmallFileKind = { name: "formation", version: 1, remedy };
 
 export function dataPaths(directory: string): DataPaths {
-  // One `join` for all paths, because this is called often. For ".", the prefix is empty.
+  // Computes "directory/" by joining a dummy name, so that this frequently called function needs
+  // only one `join`. For ".", the prefix is empty.
   const prefix = join(directory, "_").slice(0, -1);
   return {
     directory,
@@ -183,8 +184,8 @@ export function writeIdentity(disk: Disk, directory: string, identity: Identity)
 }
 
 /**
- * Clears `revives`, after the data of the previous identity was restored or if it is not needed.
- * From now on, the directory belongs to `nodeId`.
+ * Clears `Identity.revives`, once the data of the previous identity has been restored or is not
+ * needed. Also changes the name of the member to `nodeId`.
  */
 export function forgetRevival(disk: Disk, directory: string, nodeId: string): void {
   const { revives, ...identity } = assertDefined(readIdentity(disk, directory), "identity exists");
@@ -269,8 +270,8 @@ export async function noteAddresses(
 }
 
 /**
- * Rejects a directory that has lost its log. Under its old ID, this member would have forgotten its
- * votes and acknowledgements.
+ * Rejects a directory that has lost its log. Otherwise, this member would rejoin under its old ID,
+ * but without its earlier votes and acknowledgements.
  *
  * @throws FatalError (data refused)
  */
@@ -285,7 +286,8 @@ export function refuseLostLog(disk: Disk, directory: string): void {
 }
 
 /**
- * A crash between the creation of the log and this call is harmless, because the member has not
+ * Sets `logCreated` in the formation file, so that a later loss of the log is noticed. A crash
+ * between the creation of the log and this call is harmless, because the member has not
  * acknowledged anything.
  */
 export function markLogCreated(disk: Disk, directory: string): void {
@@ -315,7 +317,10 @@ function findMemberDataPath(disk: Disk, paths: DataPaths): string | undefined {
   return [paths.snapshots, paths.state].find((path) => disk.stat(path) !== undefined);
 }
 
-/** A directory without segments is not a log. It can be a mount point. */
+/**
+ * True if the log directory contains a segment (log file). The directory alone is not enough,
+ * because it can be an empty mount point.
+ */
 function holdsLog(disk: Disk, { wal }: DataPaths): boolean {
   if (disk.stat(wal) === undefined) return false;
   return disk.list(wal).some((name) => parseSegmentName(name) !== undefined);
@@ -337,8 +342,8 @@ function refuseOrphanedData(disk: Disk, paths: DataPaths): void {
 const goMasterLogs = ["raft/raft-log.db", "raft/raft/raft-log.db"];
 
 /**
- * A new member next to the data of a Go master would start an empty cluster. Its health would be
- * green, although it would know none of the shards on the data nodes.
+ * A new member next to the data of a Go master would start an empty cluster. The health of that
+ * cluster would be green, although the member would know none of the shards on the data nodes.
  */
 function refuseGoMaster(disk: Disk, { directory, identity }: DataPaths): void {
   assert(

@@ -43,7 +43,7 @@ export interface Finding {
   readonly offset: number;
   readonly expected: string;
   readonly actual: string;
-  /** Log positions that cannot be read. */
+  /** First and last log position that the damage makes unreadable, if known. */
   readonly firstLogIndex?: number | undefined;
   readonly lastLogIndex?: number | undefined;
 }
@@ -58,7 +58,7 @@ export interface WalVerdict {
   /** The readable entries are those after `floorLogIndex`, up to `lastLogIndex`. */
   readonly floorLogIndex: number;
   readonly lastLogIndex: number;
-  /** 0 if unknown. */
+  /** Term at `lastLogIndex`, or 0 if unknown. */
   readonly lastTerm: number;
   readonly hardState: HardState;
   /** The last installed snapshot, or position 0. */
@@ -95,7 +95,6 @@ export function inspectWal(
   return { ...verdict, directory, segments, tornCopies };
 }
 
-/** Like {@link inspectWal}, but without the lists of segments and `.torn` files. */
 export function verifyWal(
   disk: Disk,
   directory: string,
@@ -126,8 +125,11 @@ function verdictOf(disk: Disk, { directory, claims, segments }: VerdictInput): W
     const isLast = order === segments.length - 1;
     for (const problem of segment.problems) {
       const isTail = problem.fact === "tailWritten" || problem.fact === "laterWritten";
-      // All segments except the last one are sealed (complete), so none has an unfinished batch.
+      // All segments except the last one are sealed (complete), so a problem after their header
+      // always counts as `sealedDamaged`.
       const fact = isLast || problem.fact.startsWith("header") ? problem.fact : "sealedDamaged";
+      // Skips a duplicate: a finding at the same offset or, for leftovers of an incomplete batch
+      // (`isTail`), any finding in the same file.
       const isKnown = findings.some(
         (known) => known.file === problem.file && (known.offset === problem.offset || isTail),
       );
@@ -204,7 +206,8 @@ interface InspectedBatch {
   readonly snapshot: LogMarker | undefined;
   readonly floorLogIndex: number | undefined;
   /**
-   * True if its number and chained checksum (wal/batch.ts) continue those of the previous batch.
+   * True if this batch's number and chained checksum (wal/batch.ts) continue those of the previous
+   * batch.
    */
   readonly isChained: boolean;
 }
@@ -215,7 +218,7 @@ export interface InspectedSegment {
   readonly bytes: number;
   /** Offset after the last sector that is not all zero. */
   readonly writtenBytes: number;
-  /** Undefined if it cannot be read. */
+  /** Undefined if the header is unreadable. */
   readonly header: SegmentHeader | undefined;
   /** Last position of the log before the first batch. */
   readonly startLogIndex: number | undefined;
@@ -288,7 +291,7 @@ class SegmentInspector {
     return header;
   }
 
-  /** After a problem, continues with the next valid batch. */
+  /** Reads all batches of the segment, and resumes at the next valid batch after a problem. */
   #walk(header: SegmentHeader | undefined): void {
     assert(this.#batches.length === 0, "segments are scanned once");
     let next: BatchExpectation | undefined = header;
@@ -337,6 +340,7 @@ class SegmentInspector {
     return undefined;
   }
 
+  /** Reports a sector outside any valid batch unless it is zero, and returns the next offset. */
   #skipSector(offset: number): number {
     assertAligned(offset);
     const reading = readSector(this.#reader.sector(offset), { sequence: this.#sequence, offset });
@@ -440,7 +444,7 @@ function rangeOf(bytes: Uint8Array, record: WalRecord): EntryRange | undefined {
 export interface SnapshotInspection {
   readonly file: string;
   readonly bytes: number;
-  /** Undefined if it cannot be read. */
+  /** Undefined if the header is unreadable. */
   readonly header: SnapshotHeader | undefined;
   /** Number of chunks with a valid checksum. */
   readonly chunkCount: number;

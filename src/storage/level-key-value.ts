@@ -77,8 +77,7 @@ async function* pages(
 }
 
 /**
- * True if the lock is already held. LevelDB uses one code for all failures of a lock, so only the
- * system's message shows the reason.
+ * LevelDB uses one code for all failures of a lock, so only the system's message shows the reason.
  */
 export function isHeldElsewhere(error: unknown): boolean {
   if (codeOf(error) !== "LEVEL_LOCKED") return false;

@@ -11,7 +11,7 @@ import { assert } from "../base/assert.js";
  */
 export const sectorBytes = 512;
 
-/** Tests use this size to start new segments often. */
+/** Smallest allowed segment size, which tests use to start new segments often. */
 export const walSegmentBytesMin: number = 8 * sectorBytes;
 
 export const walBatchBytesMax: number = 16 * 1024 * 1024;
@@ -29,7 +29,7 @@ export const walEntryBytesMax: number = 3 * 1024 * 1024;
 /** Part of the next segment that is filled with zeros and synced in one step, between batches. */
 export const walPrepareStepBytes: number = 512 * 1024;
 
-/** A torn copy is a `.torn` file with an incomplete batch that recovery cut off. */
+/** Number of `.torn` files to keep, each with an incomplete batch that recovery cut off the log. */
 export const tornCopiesKeptCount = 8;
 
 export const walReadWindowBytes: number = 1024 * 1024;
@@ -37,7 +37,10 @@ export const walReadWindowBytes: number = 1024 * 1024;
 /** Maximum number of appends that are not durable yet. The Raft driver stays far below it. */
 export const walQueuedAppendsCountMax = 65_536;
 
-/** Higher than the limit of appends, because a large append has several records. */
+/**
+ * Maximum number of unwritten records, which exceeds the limit for appends because a large append
+ * has several records.
+ */
 export const walQueuedRecordsCountMax: number = 2 * walQueuedAppendsCountMax;
 
 /** Upper bounds of the histogram buckets for sync durations. A last bucket counts longer syncs. */
@@ -54,26 +57,25 @@ export const snapshotMetaBytesMax: number = 1024 * 1024;
 export const snapshotSyncEveryBytes: number = 8 * 1024 * 1024;
 
 /**
- * Number of usable snapshots to keep. The same limit applies to snapshots that are not yet
- * confirmed as usable.
+ * Number of usable snapshots (created or checked by this member) to keep. The same limit applies to
+ * snapshots that are not yet confirmed as usable.
  */
 export const snapshotsKeptCount = 2;
 
 export const smallFileBytesMax: number = 1024 * 1024;
 
 /**
- * Limit for the puts and deletes in a batch of the state store, because the main thread encodes
- * them.
+ * Limit for the puts and deletes in one write to the state store, because encoding them blocks the
+ * main thread.
  */
 export const stateBatchOperationsCountMax = 2000;
 
 /** Number of operations that are passed to LevelDB in one iteration of the event loop. */
 export const stateOperationsPerTurnCount = 500;
 
-/** Number of key-value pairs in each page that is read from the state store. */
 export const statePagePairsCount = 2000;
 
-/** A larger state store is read in a separate thread. */
+/** A state store of at least this size is read in a separate thread. */
 export const largeStateBytes: number = 8 * 1024 * 1024;
 
 export const stateReadAheadBytes: number = 1024 * 1024;
@@ -83,7 +85,7 @@ export const stateWriteBufferBytes: number = 16 * 1024 * 1024;
 
 /**
  * Maximum number of previous identities whose data is kept in `set-aside/` (set-aside.ts). At this
- * number, an operator must delete some before the member can get another identity.
+ * number, an operator must delete some of this data before the member can get another identity.
  */
 export const setAsideCountMax = 5;
 

@@ -1,7 +1,7 @@
 /**
- * The lock of a data directory, so that only one process uses it. Node.js has no file locks, so
- * this is the lock of an empty LevelDB store. The kernel releases it when the process ends. A
- * damaged store is repaired without removing its lock file.
+ * The lock of a data directory, so that only one process uses it. Node.js has no file locks, so the
+ * process opens an empty LevelDB store, which LevelDB locks. The kernel releases that lock when the
+ * process ends. A damaged store is repaired without removing its lock file.
  */
 import { dirname } from "node:path";
 

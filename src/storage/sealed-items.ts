@@ -11,9 +11,9 @@ import { statePagePairsCount } from "./limits.js";
 export interface AppliedState {
   readonly logIndex: number;
   readonly term: number;
-  /** Hash of all items, from the caller. */
+  /** Hash of all items, which the user of the state store computes. */
   readonly hash: string;
-  /** Other data of the caller, such as the membership. */
+  /** Other data that is stored with the position, such as the membership. */
   readonly meta: string;
 }
 
@@ -21,7 +21,10 @@ export const itemPrefix = "i:";
 export const appliedKey = "applied";
 const crcDigits = 8;
 
-/** The contents cannot be trusted. The message is the reason to rebuild the store. */
+/**
+ * Thrown if the contents of the store cannot be trusted. The message is the reason to rebuild the
+ * store.
+ */
 export class UntrustedStoreError extends Error {
   override readonly name = "UntrustedStoreError";
 }

@@ -1,11 +1,13 @@
 /**
  * Replaces the identity of a member whose data cannot be trusted. All data of the old identity is
- * moved below `set-aside/`, and nothing is deleted.
+ * moved below `set-aside/`, and nothing is deleted. This module also manages the file `suspect`,
+ * which marks the data as not trusted, and prepares a revival (the restart of a cluster from the
+ * data of one member).
  *
- * First, a plan with the new identity is written to the file `rebirth`. Until it is durable, the
- * directory belongs to the old identity, and from then on to the new one. Each start completes an
- * existing plan before it reads anything else, so exactly one of the two identities exists after a
- * crash.
+ * First, a plan with the new identity is written to the file `rebirth`. Until the plan is durable,
+ * the directory belongs to the old identity, and from then on to the new one. Each start completes
+ * an existing plan before it reads anything else, so exactly one of the two identities exists after
+ * a crash.
  */
 import { join } from "node:path";
 
@@ -63,7 +65,7 @@ const rebirthKind: SmallFileKind = {
 };
 
 /**
- * Returns the new path of the old data.
+ * Gives the member the identity in `plan`, and returns the path to which its old data was moved.
  *
  * @throws FatalError with exit status 79 if there are too many previous identities; 75 if the disk
  * fails. If the plan was already written, the next start completes the replacement.
@@ -78,6 +80,7 @@ export function replaceIdentity(
   const old = assertDefined(readIdentity(disk, directory), "an old identity exists");
   assert(old.memberId !== plan.identity.memberId, "a new identity has another ID");
   const replacedId = plan.identity.replaces?.memberId;
+  // If the old identity never joined the cluster, the cluster still knows the one before it.
   const replacesOld = replacedId === old.memberId || replacedId === old.replaces?.memberId;
   const wasAlone = plan.reason === foundedAloneReason;
   assert(
@@ -92,8 +95,8 @@ export function replaceIdentity(
 }
 
 /**
- * Completes a plan after a crash, if there is one. Call this before anything else in the directory
- * is read.
+ * Carries out the identity replacement that the file `rebirth` describes, if that file exists. Call
+ * this before anything else in the directory is read.
  *
  * @throws FatalError with exit status 79 if the plan is damaged; 75 if a file cannot be moved.
  */
@@ -124,8 +127,8 @@ function partsOf(paths: DataPaths): readonly string[] {
 }
 
 /**
- * Moves `path` into the directory `target`, unless it was already moved before a crash. If a moved
- * path exists again, it belongs to the new identity.
+ * Moves `path` into the directory `target`, unless it was already moved before a crash. If the name
+ * exists in both places, `path` stays, because it already belongs to the new identity.
  */
 function moveInto(disk: Disk, path: string, target: string): void {
   const name = path.slice(path.lastIndexOf("/") + 1);
@@ -210,7 +213,6 @@ export function writeSuspicion(disk: Disk, directory: string, suspicion: Suspici
   assert(readSuspicion(disk, directory)?.reason === suspicion.reason, "the marker was written");
 }
 
-/** Returns undefined if there is no file `suspect`, and `mark-damaged` if it is unreadable. */
 export function readSuspicion(disk: Disk, directory: string): Suspicion | undefined {
   const path = dataPaths(directory).suspect;
   try {
@@ -238,7 +240,8 @@ export interface OfflineMemberData {
 /**
  * Reads a data directory that no process uses.
  *
- * @throws FatalError with exit status 79 if it does not contain a member of a cluster.
+ * @throws FatalError with exit status 79 if the directory does not contain a member of a cluster,
+ * or if an earlier revival (`Identity.revives`) is not finished.
  */
 export function readOfflineMemberData(disk: Disk, directory: string): OfflineMemberData {
   const identity = readIdentity(disk, directory);

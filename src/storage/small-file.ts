@@ -13,7 +13,7 @@ import { smallFileBytesMax } from "./limits.js";
 
 export interface SmallFileKind {
   /**
-   * Name for operators. The file stores a checksum of it, so that a file of another kind is
+   * Name for operators. The file stores a checksum of this name, so that a file of another kind is
    * rejected.
    */
   readonly name: string;

@@ -86,8 +86,9 @@ export function readBootId(disk: Disk): string {
 }
 
 /**
- * Returns the applied position that the next start will find, or 0 if it will not trust the store.
- * The store is not opened, because that would write to it.
+ * Returns the applied position in the file `session`, which the store must have reached, or 0 if
+ * the next start will not trust the store. The store is not opened, because LevelDB writes files
+ * when it opens a store.
  */
 export function knownAppliedLogIndex(place: StatePlace): number {
   try {
@@ -139,7 +140,7 @@ export class StateStore {
   #itemCount = 0;
   #applied: AppliedState = nothingApplied;
   #distrustReason: string | undefined = "the store was not loaded yet";
-  /** Applied position according to `session`. A store with a lower position has lost batches. */
+  /** Applied position in the file `session`. A store with a lower position has lost batches. */
   #knownLogIndex = 0;
   #isBusy = false;
 
@@ -173,7 +174,7 @@ export class StateStore {
 
   /**
    * Reads and checks all items. After damage, the result can be an older state. If the log no
-   * longer contains the entries after it, the caller must use a snapshot.
+   * longer contains the entries after that state, the caller must use a snapshot.
    *
    * @param gather Returns the hash of the items, which must equal the stored hash unless nothing
    * was applied.
@@ -334,8 +335,8 @@ export class StateStore {
   }
 
   /**
-   * Returns the next `#distrustReason`: even after success, the store is not trusted until it is
-   * loaded.
+   * Returns the reason not to trust the store yet: either it cannot be opened, or it is open but
+   * not loaded.
    */
   async #openCurrent(): Promise<string> {
     const { directory, openKeyValue } = this.#options;

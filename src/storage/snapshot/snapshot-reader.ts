@@ -1,6 +1,6 @@
 /**
  * Reads a snapshot file and checks all of it: each chunk before it is returned, and the whole file
- * before the iteration ends. The main thread is blocked only while it checks one chunk.
+ * before the iteration ends. The main thread is blocked only for the check of one chunk at a time.
  */
 import { createHash } from "node:crypto";
 import { assert } from "../../base/assert.js";
@@ -30,7 +30,7 @@ export interface SnapshotReading {
 }
 
 /**
- * Opens a snapshot and checks its header. The caller must iterate `chunks`, or end the iteration.
+ * The caller must iterate `chunks`, or end the iteration, so that the file is closed.
  *
  * @throws MasterError (corrupt) with the file and offset.
  */

@@ -185,8 +185,8 @@ export class SnapshotStore {
   }
 
   /**
-   * Returns a part of a snapshot file, with up to `snapshotChunkBytesMax` bytes. It is empty at the
-   * end of the file. It is not checked: use {@link verify}.
+   * Returns a part of a snapshot file, with up to `snapshotChunkBytesMax` bytes. The part is empty
+   * at the end of the file. Its bytes are not checked: use {@link verify}.
    *
    * @throws MasterError (corrupt) if the disk cannot read it; (invalid_argument) if the snapshot
    * does not exist.
@@ -247,8 +247,8 @@ export class SnapshotStore {
   }
 
   /**
-   * Keeps the two newest usable snapshots, and deletes all older files. Of the remaining
-   * unconfirmed snapshots, keeps only the newest two.
+   * Deletes all snapshots that are older than the second-newest usable one. Of the remaining
+   * snapshots that are not confirmed as usable, keeps only the newest two.
    */
   async #deleteOld(): Promise<void> {
     const { disk, directory } = this.#options;
@@ -399,7 +399,9 @@ function parseName(name: string): { term: number; logIndex: number } | undefined
   return term === undefined || logIndex === undefined ? undefined : { term, logIndex };
 }
 
-/** Closes the file. Reads one chunk first, because an unstarted generator skips its `finally`. */
+/**
+ * Reads one chunk first, because an unstarted generator skips the `finally` that closes the file.
+ */
 export async function closeReading(reading: SnapshotReading): Promise<void> {
   await reading.chunks.next();
   await reading.chunks.return?.();

@@ -1,7 +1,7 @@
 /**
  * The write-ahead log that a Raft member uses in production. Batches (groups of appends) are
  * encoded on the calling thread, and written and synced in the background with one system call
- * each. At startup, a separate thread reads the log, because that can take long.
+ * each. At startup, a separate thread reads the log, because reading can take a long time.
  */
 import { Worker } from "node:worker_threads";
 import { assert } from "../../base/assert.js";

@@ -3,8 +3,8 @@
  * has a header, records and a chain value. The chain value is a checksum that is seeded with the
  * chain value of the previous batch, so that a batch is valid only in its original place.
  *
- * A batch is stored in sectors of a segment (log file), each with a tag that contains the number of
- * the batch, its count of sectors, and the index (`ordinal`) of the sector among them.
+ * A batch is stored in sectors of a segment (log file), and each sector has a tag with the batch
+ * number, the batch's sector count, and the sector's index in the batch (`ordinal`).
  */
 import { assert } from "../../base/assert.js";
 import { checksum, getUint64, hex32, putUint64, viewOf } from "../bytes.js";
@@ -141,7 +141,10 @@ type BatchReading =
     }
   | { readonly kind: "batch"; readonly batch: DecodedBatch; readonly sectorCount: number };
 
-/** All sectors of the batch must be valid, and it must follow the previous batch. */
+/**
+ * All sectors of the batch must be valid, and the batch must have the number and previous chain
+ * value that `location` expects.
+ */
 export function readBatch(reader: SegmentReader, location: BatchLocation): BatchReading {
   const { sequence, offset, batchNo, prevChain } = location;
   assertAligned(offset);
@@ -167,7 +170,7 @@ export function readBatch(reader: SegmentReader, location: BatchLocation): Batch
 }
 
 /**
- * Returns the batch number and previous chain value that the sector at `offset` states, or
+ * Returns the batch number and previous chain value that are stored in the sector at `offset`, or
  * undefined if no batch starts there.
  */
 export function announcedBatch(

@@ -35,7 +35,7 @@ export class WalEngine {
   readonly #mergedBytesMax: number;
   #queue: Uint8Array[] = [];
   #isWriting = false;
-  /** Position up to which the log was truncated (its floor) when segments were last deleted. */
+  /** Value of `floorLogIndex` (up to which the log is truncated) at the last segment deletion. */
   #deletedUpTo = 0;
 
   constructor(
@@ -95,9 +95,9 @@ export class WalEngine {
   }
 
   /**
-   * Chores and batches share the disk, so while there are batches to write, the next segment is
-   * prepared only if it would otherwise not be ready in time. Returns true if there may be another
-   * chore.
+   * Does one chore: deletes unneeded segments, or else prepares a part of the next segment. Chores
+   * and batches share the disk, so while there are batches to write, the next segment is prepared
+   * only if it would otherwise not be ready in time. Returns true if there may be another chore.
    */
   *choreStep(): DiskWork<boolean> {
     assertWalState(this.#writer.state);

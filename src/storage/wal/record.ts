@@ -80,9 +80,10 @@ export function encodeAppend(
 
 /**
  * Returns the commit position of the append, but at most the position of the record's last entry.
- * Each record stores this position, so that a record with a membership change also shows that the
- * previous change is committed. Otherwise, a member could restart with an outdated set of voters,
- * and elect a leader that lacks committed entries.
+ * Every record of an append stores a commit position, so that a record with a membership change
+ * also shows that the previous change is committed. Otherwise, a crash between two records could
+ * make a member restart with an outdated set of voters, and help elect a leader that lacks
+ * committed entries.
  */
 function commitWith(entries: readonly Entry[], hardState?: HardState): number | undefined {
   if (hardState === undefined) return undefined;
@@ -263,8 +264,9 @@ const brokenEntries: RecordProblem = {
 };
 
 /**
- * Returns the state after `record`, or the reason why the record cannot follow `state`. Writer and
- * recovery share this function, so that the header of a segment matches the result of a replay.
+ * Returns the state after `record`, or the reason why the record cannot follow `state`. The writer
+ * and recovery share this function, so that the state in a segment's header equals the state after
+ * replaying all earlier records.
  */
 export function advancedState(state: WalState, record: WalRecord): WalState | string {
   assertWalState(state);
@@ -309,7 +311,7 @@ function hasImpossibleNumber(record: WalRecord): boolean {
   const { vote, snapshot, commit = 0, floorLogIndex = 0, firstLogIndex } = record;
   const votes = vote === undefined ? 0 : vote.term + vote.vote;
   const snapshots = snapshot === undefined ? 0 : snapshot.logIndex + snapshot.term;
-  // If one of them is NaN, the sum is NaN.
+  // `getUint64` returns NaN for a number that is too large, and one NaN makes the whole sum NaN.
   return Number.isNaN(votes + snapshots + commit + floorLogIndex + firstLogIndex);
 }
 
@@ -321,7 +323,7 @@ function recordChecksum(bytes: Uint8Array): number {
 
 const tagBytes = 16;
 const sectorContentBytes: number = sectorBytes - tagBytes;
-/** Maximum number of sectors in a batch, because their numbers have 16 bits. */
+/** Maximum number of sectors in a batch, because a sector's tag stores the count in 16 bits. */
 const batchSectorsMax = 65_535;
 
 const fields = { crc: 0, batchLow: 4, batchHigh: 8, ordinal: 10, count: 12, mark: 14 } as const;

@@ -72,7 +72,7 @@ const nothingRefuses: Partial<RecoveryFacts> = Object.fromEntries(
   refusingFacts.map((fact) => [fact, false]),
 );
 
-/** Each row requires the facts of all earlier rows to be false, so that only one row matches. */
+/** A row requires each fact that triggers an earlier row to be false, so only one row matches. */
 export const recoveryTable: readonly RecoveryRow[] = [
   ...refusingFacts.map((fact, order): RecoveryRow => {
     const before = refusingFacts.slice(0, order).map((earlier) => [earlier, false] as const);

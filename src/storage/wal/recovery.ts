@@ -2,8 +2,8 @@
  * Opens the write-ahead log at startup. Files are changed only after the whole log was scanned and
  * the table in recovery-table.ts has accepted it.
  *
- * The last segment (log file) is always copied to a new, synced file, because after a failed sync,
- * the page cache can contain bytes that are not on the disk.
+ * The last segment (log file) is always replaced with a synced copy of its valid part, because
+ * after a failed sync, the page cache can contain bytes that are not on the disk.
  */
 import { basename, dirname, join } from "node:path";
 import { assert, assertDefined } from "../../base/assert.js";
@@ -187,12 +187,12 @@ function saveTornTail(disk: Disk, directory: string, last: ScannedSegment): stri
   assertAligned(last.end);
   assertAligned(last.writtenEnd);
   assert(last.end < last.writtenEnd, "the part to copy is not empty");
-  const earlier = disk
+  const earlierAttempts = disk
     .list(directory)
     .map((name) => tornSortKey(name) ?? [])
     .filter(([sequence, end]) => sequence === last.header.sequence && end === last.end)
     .map(([, , attempt = 0]) => attempt);
-  const path = join(directory, tornName(last, 1 + Math.max(0, ...earlier)));
+  const path = join(directory, tornName(last, 1 + Math.max(0, ...earlierAttempts)));
   const source = disk.open(join(directory, last.name), "read");
   const target = disk.open(path, "create");
   try {
@@ -222,6 +222,7 @@ function removeOldTornCopies(disk: Disk, directory: string, newest: string): voi
   assert(disk.stat(newest) !== undefined, "the newest copy remains");
 }
 
+/** Parses the name of a `.torn` file into segment number, offset of the cut, and attempt. */
 function tornSortKey(name: string): readonly number[] | undefined {
   const match = /^(.*\.wal)-([0-9]{1,12})-([0-9]{1,6})\.torn$/.exec(name);
   const segment = match === null ? undefined : parseSegmentName(match[1] ?? "");
@@ -230,7 +231,7 @@ function tornSortKey(name: string): readonly number[] | undefined {
 }
 
 function compareSortKeys(a: readonly number[] = [], b: readonly number[] = []): number {
-  assert(a.length === b.length, "the sort keys of saved torn segments have the same length");
+  assert(a.length === b.length, "the sort keys of all .torn files have the same length");
   const at = a.findIndex((number, n) => number !== b[n]);
   return at === -1 ? 0 : (a[at] ?? 0) - (b[at] ?? 0);
 }
@@ -275,6 +276,7 @@ interface CopyRange {
   readonly target: FileId;
   readonly from: number;
   readonly to: number;
+  /** Subtracted from an offset in `source` to get the offset in `target`. */
   readonly shift: number;
 }
 

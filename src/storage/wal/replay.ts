@@ -16,7 +16,7 @@ import {
 } from "./record.js";
 import type { WalState } from "./types.js";
 
-/** Starts with the state in the header of the oldest segment. */
+/** Starts from the state of the log before the first batch to apply, as in a segment header. */
 export class Replay {
   #state: WalState;
   #entries: Entry[] = [];
@@ -45,8 +45,8 @@ export class Replay {
   }
 
   /**
-   * All entries that were not replaced, including those up to the floor (`floorLogIndex`), which a
-   * snapshot covers.
+   * All replayed entries that no later record has replaced, even those that a snapshot covers (up
+   * to the floor, `floorLogIndex`).
    */
   get held(): readonly Entry[] {
     return this.#entries;

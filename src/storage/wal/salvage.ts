@@ -37,7 +37,8 @@ export interface Salvage {
   readonly last: LogMarker;
   readonly termMax: number;
   /**
-   * Last of the valid entries that are omitted, because they cannot be proven to follow `entries`.
+   * Set if readable entries were omitted because they cannot be proven to follow `entries`, and
+   * then the position of the last such entry.
    */
   readonly leftOut: LogMarker | undefined;
 }
@@ -87,7 +88,10 @@ class History {
     return { logIndex, term };
   }
 
-  /** Adds the entries of a stretch, if it certainly belongs to this history. */
+  /**
+   * Adds the entries of a stretch if it provably continues this history, and otherwise only removes
+   * the entries that the stretch has overwritten.
+   */
   join({ held, state }: Replay): void {
     const [first] = held;
     const last = held.at(-1);
@@ -109,7 +113,7 @@ class History {
   /**
    * By the Log Matching property of Raft, the stretch continues this history if both have the same
    * term at one position, or if its first entry has the same term as the preceding entry of this
-   * history. Otherwise, both the stretch and this history must show that the position before the
+   * history. Otherwise, both the stretch and this history must record that the position before the
    * stretch is committed.
    */
   #isContinuedBy(held: readonly Entry[], first: Entry, committed: number): boolean {
@@ -220,13 +224,13 @@ class StretchReader {
   }
 
   /**
-   * Adds a batch to `stretch`, or starts a new stretch if that is undefined. Returns false if the
-   * records of the batch cannot be applied.
+   * Adds a batch to `stretch`, or starts a new stretch if `stretch` is undefined. Returns false if
+   * the records of the batch cannot be applied.
    */
   #apply(batch: DecodedBatch, stretch: Replay | undefined): boolean {
     const { lastLogIndex } = batch;
-    // A new stretch must guess where the log ended before this batch: anywhere, or at the batch's
-    // own last position if it appends nothing.
+    // A new stretch does not know where the log ended before this batch, so it tries two values:
+    // `unknownEnd` for a batch with entries, and `lastLogIndex` for a batch without any.
     const newStretches = [unknownEnd, lastLogIndex].map(
       (end) => new Replay({ ...emptyWalState, lastLogIndex: end }),
     );

@@ -118,8 +118,8 @@ class LogScanner {
   }
 
   /**
-   * The scan still reads the segments before a gap in the numbers, but neither of two segments with
-   * the same number.
+   * Reports a gap in the segment numbers at the segment after the gap, and a repeated number
+   * already at the first of the two segments, so that neither is read.
    */
   #checkSequence(sequences: readonly number[], order: number): void {
     const sequence = assertDefined(sequences[order], "each segment has a number");
@@ -301,7 +301,7 @@ class LogScanner {
     return assertDefined(this.#replay, "a replay exists once a segment was opened").state;
   }
 
-  /** Returns the number of sectors of the batch, or 0 if it is incomplete. */
+  /** Returns the number of sectors of the batch, or 0 if it is missing, incomplete or invalid. */
   #applyBatch(reader: SegmentReader, sequence: number, offset: number): number {
     assertAligned(offset);
     const place = { sequence, offset, batchNo: this.#batchNo, prevChain: this.#chain };
@@ -324,7 +324,10 @@ class LogScanner {
     return sectorCount;
   }
 
-  /** A literal `offset` from a caller is that of a field in the segment header (segment.ts). */
+  /**
+   * A constant that a caller passes as `offset` is the byte offset of a field in the segment header
+   * (segment.ts).
+   */
   #report(fact: RecoveryFact, offset: number, expected: string, actual: string): void {
     assert(expected !== "" && actual !== "", "a problem says what was expected and found");
     if (this.#problems.some((problem) => problem.fact === fact)) return;

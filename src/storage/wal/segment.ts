@@ -145,7 +145,7 @@ export function decodeHeader(bytes: Uint8Array, sequence: number): SegmentHeader
 /** True if a writer can have produced the header. A valid checksum does not prove that. */
 function isPossible({ sequence, byteLength, memberId, batchNo, state }: SegmentHeader): boolean {
   const { hardState, marker, floorLogIndex, lastLogIndex } = state;
-  // If one of them is NaN, the sum is NaN.
+  // `getUint64` returns NaN for a number that is too large, and one NaN makes the whole sum NaN.
   const votes = hardState.term + hardState.vote + hardState.commit + marker.term;
   const isNumbered = sequence > 0 && memberId > 0 && batchNo > 0 && !Number.isNaN(votes);
   const isOrdered = marker.logIndex <= floorLogIndex && floorLogIndex <= lastLogIndex;
@@ -173,7 +173,8 @@ export interface NamedSegment {
 
 /**
  * The next segment. It is filled with zeros and synced in steps, between batches. Then it gets a
- * header and its name. From then on, its length never changes, so writes change no metadata.
+ * header and its name. From then on, its length never changes, so writes change no metadata in the
+ * file system.
  */
 export class PreparedSegment {
   readonly #directory: string;
@@ -292,7 +293,10 @@ export class SegmentReader {
     return this.#window.subarray(offset - start, offset - start + sectorBytes);
   }
 
-  /** Returns the next offset to examine, or the end of the last whole sector (`sectorsEnd`). */
+  /**
+   * Moves `offset` forward, one window at a time, while the rest of its window is all zeros, and
+   * returns the new offset (at most `sectorsEnd`).
+   */
   skipZeroWindows(offset: number): number {
     assertAligned(offset);
     assert(offset <= this.sectorsEnd, "the offset is in the file");

@@ -82,7 +82,7 @@ export type WalFinding =
 export interface RecoveredLog {
   readonly hardState: HardState;
   readonly marker: LogMarker;
-  /** The member needs a snapshot at this position or later. The entries start after it. */
+  /** The log is truncated up to here, so the member needs a snapshot at this position or later. */
   readonly floorLogIndex: number;
   readonly lastLogIndex: number;
   /** Consecutive, from `floorLogIndex + 1` to `lastLogIndex`. */

@@ -81,7 +81,7 @@ export class Children {
     return readFileSync(child.plan.logFile, "utf8").trimEnd().split("\n").slice(-logTailLines);
   }
 
-  /** Stops the groups of IDs one after the other, with SIGTERM and later SIGKILL. */
+  /** Stops the children one list of IDs at a time, with SIGTERM and, after a timeout, SIGKILL. */
   async stop(groups: readonly (readonly string[])[]): Promise<void> {
     this.#stopping = true;
     for (const group of groups) {
@@ -187,11 +187,11 @@ export class ApiServer {
   }
 
   /**
-   * Runs a command of apiserver.sh in a separate process group, so that Ctrl-C leaves no server
-   * half started.
+   * Runs a command of apiserver.sh in a separate process group, so that Ctrl-C cannot interrupt it
+   * while a server is half started.
    */
   async #run(verb: string): Promise<void> {
-    // The script stops etcd and the API server when the process in OWNER ends.
+    // The script stops etcd and the API server when this process, whose ID is in OWNER, ends.
     const args = [`OWNER=${String(process.pid)}`, apiServerScript, verb, this.#directory];
     const child = spawn("env", args, { stdio: ["ignore", "ignore", "pipe"], detached: true });
     const stderrChunks: Buffer[] = [];
@@ -218,7 +218,7 @@ export interface DemoTls {
   readonly flags: ReadonlyMap<string, readonly string[]>;
   /** Client certificate for the commands that the user runs against the demo. */
   readonly guest: HolderFiles;
-  /** For calls of the demo itself. */
+  /** TLS settings for the calls that the demo itself makes to the masters. */
   readonly security: OutgoingSecurity;
 }
 

@@ -1,4 +1,7 @@
-/** Renders the state of the demo cluster as text: a full screen, or one line for each change. */
+/**
+ * Checks whether the demo cluster is green, and renders it as text: a full screen, one line for
+ * each change, or example commands.
+ */
 import { type DemoPlan, demoShards } from "./plan.js";
 import { flagsOf, type HolderFiles } from "./children.js";
 
@@ -98,7 +101,6 @@ function processLine(kind: string, one: ProcessView, what: string): string {
   return `  ${kind.padEnd(7)}${one.id.padEnd(4)}${one.address.padEnd(17)}${state.padEnd(13)}${what}`;
 }
 
-/** One row for each shard, one column for each node, and one column for unassigned copies. */
 function shardTable(view: ClusterView): string[] {
   const columns = [...view.nodes.map((node) => node.id), "unassigned"];
   const width = 18;

@@ -1,7 +1,7 @@
 /**
  * `npm start`: starts masters, data nodes and an index on this machine, and shows the leader and
- * the shards. The placement of a demo is its directory and its plan, which lists the ports of its
- * processes.
+ * the shards. Here, a placement is not about shards: it is the directory of the demo and its plan
+ * (the IDs and ports of its processes).
  */
 import { existsSync } from "node:fs";
 import { mkdir, readFile, readdir, writeFile } from "node:fs/promises";
@@ -205,7 +205,7 @@ class Demo {
 
   /**
    * An exit is an error until the cluster is green for the first time. After that, the child is
-   * restarted, because users kill processes to try failures.
+   * restarted, because users kill processes to see how the cluster handles failures.
    */
   #childEnded(id: string, how: string): void {
     if (!this.#wasGreen) {

@@ -2,7 +2,7 @@
  * Parses the arguments of the demo, and chooses its directory and ports. The first process of each
  * kind gets the default port, and each further one a port that is higher by ten. If a port is in
  * use, a free one replaces it. The plan (the IDs and ports of all processes) is stored with the
- * data, because masters know each other by address.
+ * data, because masters know each other by address and so need the same ports in the next run.
  */
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";

@@ -15,7 +15,7 @@ export interface Terminal {
   show(view: ClusterView, before: ClusterView | undefined): void;
   /** Adds a message line, which later calls of `show` do not replace. */
   say(line: string): void;
-  /** Replaces the lines below the view (the state of the cluster) and the messages. */
+  /** Sets the lines at the bottom, below both the cluster state and the messages. */
   footer(lines: readonly string[]): void;
   close(): void;
 }
@@ -48,7 +48,7 @@ class Lines implements Terminal {
   }
 }
 
-/** Range for the number of recent messages on the screen, which depends on the free rows. */
+/** The screen shows as many recent messages as fit, within these two limits. */
 const messageLinesMax = 8;
 const messageLinesMin = 2;
 

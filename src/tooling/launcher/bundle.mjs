@@ -30,8 +30,9 @@ const programs = [
 const wrapperParameters = "exports, require, module, __filename, __dirname, __places";
 
 /**
- * An esbuild plugin that replaces `import.meta.url` and `__dirname` with calls of `__places`, so
- * that bundled modules still find files relative to their original folders.
+ * An esbuild plugin that replaces `import.meta.url` and `__dirname` with calls of `__places` (an
+ * object from run-bundle.cjs that computes these paths), so that bundled modules still find files
+ * relative to their original folders.
  */
 const places = {
   name: "places",
@@ -121,6 +122,7 @@ function lineTableOf(path, text) {
   const numbers = new Map(map.sources.map((source, number) => [source, number]));
   const lines = new SourceMap(map);
   const found = Uint32Array.from({ length: lineCount }, (_, line) => {
+    // Finds the last mapping up to column 1000, which is on an earlier line if this line has none.
     const { generatedLine, originalSource, originalLine } = lines.findEntry(line, 1000);
     if (generatedLine !== line) return 0xffffffff;
     return numbers.get(originalSource) * 2 ** 16 + originalLine + 1;

@@ -40,7 +40,8 @@ async function rehearse() {
 }
 
 /**
- * Runs a program without the environment variables of this process, because they may be settings.
+ * Runs a program without the environment variables of this process, because the program could read
+ * them as settings.
  */
 function run(program, ...args) {
   return spawn(process.execPath, ["--require", keepCode, join(target, program), ...args], {

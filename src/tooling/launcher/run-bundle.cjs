@@ -1,7 +1,7 @@
 /**
  * Runs a program of dist/: loads its bundle with the V8 code cache from the build. V8 rejects a
  * cache from another version or processor, and then compiles the bundle again. Stack traces are
- * mapped to the lines of the source files.
+ * mapped to the lines of the source files. The build writes the cache with `keepCode`.
  */
 "use strict";
 const { readFileSync, renameSync, writeFileSync } = require("node:fs");
@@ -55,8 +55,8 @@ exports.keepCode = (path, script) => {
 
 /**
  * Returns the code cache of a bundle, or undefined if it is damaged or belongs to another bundle.
- * The checksum is necessary because V8 only compares the length of the bundle. With a damaged
- * cache, V8 would run wrong code or crash.
+ * The checksum is necessary because V8 only checks that the cache was created for a bundle of the
+ * same length. With a damaged cache, V8 would run wrong code or crash.
  */
 function keptCode(path, bundle) {
   const content = contentOf(`${path}.${process.arch}.cache`);
@@ -77,9 +77,6 @@ function contentOf(path) {
   }
 }
 
-/**
- * Makes stack traces contain files and lines of the sources, which are read from the `.lines` file.
- */
 function mapStackTraces(path) {
   const place = new RegExp(`${RegExp.escape(path)}:(\\d+):\\d+`);
   let lines;

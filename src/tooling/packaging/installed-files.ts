@@ -1,4 +1,7 @@
-/** Lists the files that the tarball and the Debian package install, and generates manual pages. */
+/**
+ * Lists the files that the tarball and the Debian package install, generates manual pages, and
+ * provides the Node.js binary that both include.
+ */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join, matchesGlob } from "node:path";
 import { gzipSync } from "node:zlib";
@@ -83,7 +86,7 @@ function withDependencies(
   return found;
 }
 
-/** True if the `files` field in package.json includes a file. All package formats use this list. */
+/** True if the `files` field in package.json includes a file. */
 function isListed(path: string, patterns: readonly string[]): boolean {
   const has = (pattern: string): boolean => matchesGlob(path, pattern.replace(/\/$/, "/**"));
   const [leftOut, listed] = [true, false].map((negated) =>
@@ -202,8 +205,8 @@ function entry(term: string, text: string): readonly string[] {
 }
 
 /**
- * Returns the directory of the Node.js package for an architecture. Downloads it to `work` if
- * necessary.
+ * Returns the npm package of Node.js that package-lock.json pins for `arch`, with its directory.
+ * Downloads the package to the directory `work` if it is not installed.
  *
  * @throws an error if package-lock.json has no such package, or if the download fails.
  */

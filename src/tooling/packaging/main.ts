@@ -1,5 +1,5 @@
 /**
- * `npm run package`: creates a tarball and a Debian package for each architecture in
+ * `npm run package`: for each architecture, writes a tarball and a Debian package to
  * dist-packages/. Run it in a checkout, after the build.
  */
 import { spawnSync } from "node:child_process";

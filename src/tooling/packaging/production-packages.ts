@@ -92,8 +92,8 @@ function packageAt(path: string, entry: LockEntry, entries: LockEntries): Produc
 }
 
 /**
- * Finds a dependency in the same way as Node.js: in the package itself, then in the directories
- * above.
+ * Finds a dependency in the same way as Node.js: in the `node_modules` of the package at `from`,
+ * then in the directories above.
  */
 function resolved(from: string, name: string, entries: LockEntries): string {
   for (let folder = from; ; folder = folder.slice(0, folder.lastIndexOf("/node_modules/"))) {
@@ -115,8 +115,8 @@ interface Component {
 }
 
 /**
- * A bill of materials in CycloneDX JSON, for scanners. It has no serial number and no time, so that
- * two builds of the same sources produce the same file.
+ * A bill of materials in CycloneDX JSON, for vulnerability scanners. It has no serial number and no
+ * time, so that two builds of the same sources produce the same file.
  */
 export function billOfMaterials(
   manifest: Manifest,

@@ -62,7 +62,6 @@ export function readManifest(root: string): Manifest {
   return JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as Manifest;
 }
 
-/** Creates the archive `path`, with `folder` as its top-level directory. */
 export async function makeTarball(
   path: string,
   folder: string,
