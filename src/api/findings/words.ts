@@ -4,7 +4,9 @@ const namesMax = 5;
 
 /** Unlike `counted` in base/counted.ts, this function separates thousands: `1,200 shards`. */
 export function counted(count: number, one: string, many: string = `${one}s`): string {
-  return `${count.toLocaleString("en-US")} ${count === 1 ? one : many}`;
+  // `toLocaleString` would load 5 MiB of locale data into the leader.
+  const digits = String(count).replace(/\B(?=(\d{3})+$)/g, ",");
+  return `${digits} ${count === 1 ? one : many}`;
 }
 
 /**
