@@ -88,8 +88,9 @@ export const toolCommands: readonly Command[] = [
     summary: "Send a GET request to the HTTP API of a master",
     details: [
       "PATH is a path such as /_cluster/health. If the response is an error, the command prints",
-      "it and exits with status 1. Without --endpoint, it uses the HTTP ports of the masters in",
-      "QUIDDITCH_ADMIN_ENDPOINT.",
+      "it and exits with status 1. Without --endpoint, it asks the masters at the gRPC addresses",
+      "in QUIDDITCH_ADMIN_ENDPOINT for their HTTP ports. If that variable is not set, it uses",
+      "127.0.0.1:9400.",
     ],
     hasJson: false,
     read: (line) => {

@@ -100,10 +100,10 @@ stores it in the Kubernetes API. auto chooses raft with --peers, --join or --fro
 the data directory has a Raft cluster. Otherwise, auto chooses kubernetes in a pod or if a
 kubernetes_* setting is set, and raft in all other cases.
 
---plain-text-roles: the setting tls.mode enables TLS; tls.grpc.mode and tls.http.mode override it
-for one port. A port in the mode "optional" also accepts plain text, and these roles limit what such
-clients can do. The default is coordination,node (change indices, act as a data node) if gRPC is
-"optional", and reader if only HTTP accepts plain text. Without TLS, every client is an admin.
+--plain-text-roles limits what clients without TLS can do while you switch a cluster to TLS. The
+same list applies to the gRPC and HTTP ports. If the setting tls.grpc.mode is "optional", the
+default is coordination,node: such clients can change indices and act as data nodes. If only the
+HTTP port accepts plain text, the default is reader. Without any TLS, every client is an admin.
 
 Defaults are in parentheses.
 Each setting can also come from a QUIDDITCH_* variable or the configuration file. Flags override
