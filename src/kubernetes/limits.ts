@@ -13,13 +13,13 @@ export const ringObjectsCount = 8192;
 export const objectTextLengthMax = 1_000_000;
 export const commandBytesMax: number = 1024 * 1024;
 /**
- * Size after which no entry is added to a batch, so that the batch fits into an object even if it
+ * Maximum size of a batch with several entries, so that the batch fits into an object even if it
  * cannot be compressed.
  */
 export const batchBytesMax: number = 700 * 1024;
 /** Maximum number of entries in a batch, so that applying it takes only a few milliseconds. */
 export const batchEntriesMax = 500;
-/** Maximum decompressed size of an object. A larger one does not come from a master. */
+/** Maximum decompressed size of an object. Masters never write a larger one. */
 export const unpackedBytesMax: number = 64 * 1024 * 1024;
 /** Characters of a snapshot that are compressed in one step, which takes a few milliseconds. */
 export const partTextChars: number = 64 * 1024;
@@ -44,7 +44,7 @@ export const retryMs = 100;
 export const slowRetryMs = 1000;
 /** Time without a watch event after which the log is polled, because a watch can fail silently. */
 export const idleReadMs = 5000;
-/** Time after which failing requests are reported. */
+/** Time for which requests to the API must keep failing before a master reports the problem. */
 export const troubleMs = 3000;
 /**
  * Time for which other masters wait for the first snapshot of a rewritten log: a new log that
@@ -62,11 +62,14 @@ export const busyMs = 500;
  * that, on a busy log, the proposal is rejected, so that the caller sends it to the leader.
  */
 export const lossesMax = 2;
-/** Time after such a rejection during which new proposals are rejected immediately. */
+/**
+ * Time after a rejection because of `lossesMax` during which new proposals are rejected
+ * immediately, as long as the log stays busy.
+ */
 export const deferMs = 1000;
 /**
  * Average pause after a successful write, if another master wrote within `yieldWindowMs`. Without
- * the pause, the same master would also get the next position.
+ * the pause, the master that has just written would also get the next position.
  */
 export const yieldMs = 12;
 export const yieldWindowMs = 250;
@@ -90,7 +93,6 @@ export const logBytesMin: number = 8 * 1024 * 1024;
  * largest objects whose entries are already in a snapshot.
  */
 export const averageTextLengthMax = 8192;
-/** Smaller objects are not emptied. */
 export const emptiedTextLengthMin: number = 4096;
 export const emptyingPauseMs = 50;
 /** Interval at which the leader checks that the newest snapshot exists. */
@@ -108,12 +110,18 @@ export const masterForgottenMs: number = 10 * 60_000;
 
 /** Time limit for the last requests of a stopping member. */
 export const stopRequestsMs = 500;
-/** A rewritten log skips this many positions, entries and versions after the highest known one. */
+/**
+ * A rewritten log continues this far beyond the highest known position, entry index and state
+ * version.
+ */
 export const rewriteGapCount = 1_000_000_000;
 /** Delay before a member repeats a failed start. */
 export const joinRetryMs = 1000;
 
-/** Time limit for committing the entry that closes or reopens the log during a move. */
+/**
+ * Time limit for committing the entry that closes the old log for writes during a move, or reopens
+ * it to cancel the move.
+ */
 export const moveProposeMs = 5000;
 /** A move to Raft is cancelled if no Raft master takes over the cluster within this time. */
 export const takeoverMs = 10_000;
@@ -125,13 +133,14 @@ export const logReadTimeoutMs = 60_000;
 /** Delay after a failed write to that log, doubled with each consecutive failure. */
 export const logRetryMs = 50;
 export const logRetryMaxMs = 1000;
-/** Interval at which the leader checks whether a move must be continued. */
+/** Interval at which the Raft leader checks whether a move to Kubernetes must be continued. */
 export const moveCheckMs = 1000;
 /**
- * Interval at which applied entries are copied while the move waits for masters in Kubernetes mode.
+ * Interval at which the Raft leader copies new entries to the log on the API, while its move waits
+ * for masters in Kubernetes mode to start.
  */
 export const copyIntervalMs = 250;
-/** Interval at which the leader checks whether a master in Kubernetes mode leads the cluster. */
+/** Interval at which the Raft leader checks whether a master in Kubernetes mode has taken over. */
 export const startCheckMs = 100;
 /**
  * Maximum number of entries that remain to be copied when a move closes the Raft log for writes.
@@ -156,7 +165,10 @@ export const answerBytesMax: number = 128 * 1024 * 1024;
 export const eventCharsMax: number = 8 * 1024 * 1024;
 /** Time after which the server ends a watch. The caller then opens the next one. */
 export const watchSeconds = 290;
-/** Time without data after which a watch counts as lost. Bookmarks arrive about once per minute. */
+/**
+ * Time without data after which a watch counts as lost. Even an idle watch receives a bookmark
+ * event about once per minute.
+ */
 export const watchIdleMs = 90_000;
 
 assert(

@@ -1,6 +1,6 @@
 /**
- * Address of the Kubernetes API, with its CA certificate and token. A pod reads them from the files
- * of its service account. Other processes read them from configured files.
+ * Address of the Kubernetes API, with its CA certificate and token. A pod reads the certificate and
+ * the token from the files of its service account. Other processes read both from configured files.
  */
 import { readFailure } from "../../base/files.js";
 import { readFileSync } from "node:fs";

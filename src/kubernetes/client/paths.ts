@@ -21,9 +21,9 @@ export function leasePath(namespace: string): string {
   return `/apis/${leaseGroup}/namespaces/${namespace}/leases`;
 }
 
-/** The objects of a cluster with this name are named `quidditch`. */
+/** For this cluster name, the prefix of object names is shortened to `quidditch`. */
 const defaultClusterName = "quidditch-cluster";
-/** Maximum length of the prefix, to leave space for the rest of the name. */
+/** Maximum length of the prefix of object names, to leave space for the rest of a name. */
 const clusterNameMax = 40;
 const allowedName = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/;
 
@@ -35,7 +35,8 @@ export function clusterObjectName(clusterName: string): string {
 
 /**
  * Returns `name` if Kubernetes allows it for an object and it has at most `lengthMax` characters.
- * Otherwise returns a valid form with eight hexadecimal digits that make it unique.
+ * Otherwise returns a valid form that ends with eight hexadecimal digits of a hash, so that
+ * different names stay different.
  */
 export function objectName(name: string, lengthMax = 63): string {
   if (allowedName.test(name) && name.length <= lengthMax) return name;

@@ -7,8 +7,9 @@ import type { Clock } from "../../base/clock.js";
 import type { KubeApi, KubeCallOptions, KubeMethod, KubeResponse, KubeWatchSink } from "./types.js";
 
 /**
- * Returns the time until the request may be sent again. The header has seconds or a date. Returns 0
- * if it is absent or invalid. `nowMs` is the server's clock in milliseconds since the Unix epoch.
+ * Returns the time until the request may be sent again. The `Retry-After` header has seconds or a
+ * date. Returns 0 if the header is absent or invalid. `nowMs` is the server's clock in milliseconds
+ * since the Unix epoch.
  */
 export function parseRetryAfter(header: string | undefined, nowMs: number): number {
   const text = header?.trim() ?? "";

@@ -1,8 +1,8 @@
 /**
  * Implements the member and upgrade operations of the admin API in Kubernetes mode, where the
  * replicated log is stored in the Kubernetes API and a Lease selects the leader. Any number of
- * masters can start and stop, so none is added, promoted or removed. Leadership can be transferred,
- * and the feature version upgraded.
+ * masters can start and stop, so the operations that add, promote or remove a member are rejected.
+ * Leadership can be transferred, and the feature version upgraded.
  */
 import type { Clock } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
@@ -127,7 +127,10 @@ export class KubernetesAdmin implements MemberAdmin, UpgradeAdmin {
   }
 }
 
-/** Describes a master in the format of a Raft member, with constants for what only Raft has. */
+/**
+ * Describes a master in the format of a Raft member, with constants in the fields that apply only
+ * to Raft.
+ */
 function memberView(master: ListedMaster, leads: boolean, highestPosition: number): MemberView {
   const { memberId, nodeId, grpcAddress, position, silentMs } = master;
   return {

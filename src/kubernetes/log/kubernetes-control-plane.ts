@@ -195,7 +195,7 @@ export class KubernetesControlPlane implements ControlPlane {
     this.lease.start();
   }
 
-  /** Rejects all waiting and new calls, and ends all watches. */
+  /** Rejects all waiting and new proposals and linearizable reads, and ends all watches. */
   endCalls(): void {
     if (this.#isStopped) return;
     this.#isStopped = true;
@@ -260,7 +260,8 @@ export class KubernetesControlPlane implements ControlPlane {
 
   async confirmLeadership(epoch: number, options: CallOptions): Promise<boolean> {
     const leads = (): boolean => this.#election.leads(epoch);
-    // If there is a later leader, the read applies its first entry, and the second check fails.
+    // If there is a later leader, the read applies its first entry, and the second call of `leads`
+    // returns false.
     return leads() && (await this.#confirmNewest(options)) && leads();
   }
 
@@ -279,7 +280,7 @@ export class KubernetesControlPlane implements ControlPlane {
       // one.
       const reading = this.#started.then(() => this.follower.sync());
       reading.then(() => {
-        // A damaged log never confirms the state.
+        // If the log is damaged, the wait is not resolved, so it ends when the budget expires.
         if (this.follower.damage === undefined) resolve(true);
       }, this.#deps.onFatal);
       return () => undefined;
@@ -389,8 +390,8 @@ function refuseLarge(payload: Uint8Array): void {
 
 /**
  * Completes commands with details that only the leader knows, such as the nodes for the shards of a
- * new index. The result is cached for the epoch, because a write is repeated if another master
- * takes its position.
+ * new index. The completed command is cached for the current epoch, because its write is repeated
+ * if another master takes the log position first.
  */
 class CompletedCommands {
   readonly #commands: Pick<Machine["commands"], "decode" | "encode">;
@@ -415,7 +416,6 @@ class CompletedCommands {
     };
   }
 
-  /** Returns the payload to write, which includes the details if this member leads. */
   payloadOf(proposal: LogProposal): Uint8Array {
     if (this.#complete === undefined || proposal.kind !== "command") return proposal.payload;
     const { epoch, isSelf } = this.#leader();
@@ -432,7 +432,8 @@ class CompletedCommands {
     const completed = command && complete(command);
     if (completed === undefined || completed === command) return payload;
     const longer = this.#commands.encode(completed);
-    // If the details make the command too large, omit them: the leader can add them later.
+    // If the completed command is too large, write the original: the leader can add the details
+    // later.
     return longer.length > batchBytesMax ? payload : longer;
   }
 }

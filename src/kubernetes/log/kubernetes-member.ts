@@ -49,7 +49,9 @@ export class KubernetesMember implements ClusterMember {
   readonly log: LogAdmin;
   readonly backups: BackupAdmin;
   readonly move: MoveAdmin;
-  /** UUID of the new cluster, if this member becomes its first leader. */
+  /**
+   * UUID for a new cluster, used if this member becomes its first leader and none is configured.
+   */
   readonly #newUuid: string;
   #hasJoined = false;
   #isStopped = false;
@@ -259,14 +261,17 @@ export interface KubernetesMemberOptions {
   readonly release: string;
   /** UUID of the only cluster that this member may belong to, if configured. */
   readonly clusterUuid: string | undefined;
-  /** Newest feature version that this member reports. Absent = the one of this release. */
+  /**
+   * Newest feature version that this member reports. Absent = the newest one that this release
+   * supports.
+   */
   readonly featureVersion?: number;
   /** Number of objects in the log, if not `ringObjectsCount`. Only tests set it. */
   readonly ringSize?: number;
 }
 
 export interface KubernetesMemberDeps {
-  /** Closed by the member. */
+  /** The member closes this client in its own `close`. */
   readonly kube: KubeApi;
   readonly clock: Clock;
   readonly random: Random;

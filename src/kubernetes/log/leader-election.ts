@@ -42,7 +42,7 @@ export class LeaderElection {
   readonly #listeners = new Set<(leader: LeaderView) => void>();
   /** Epoch in which this process leads, or 0. */
   #ownEpoch = 0;
-  #isClaiming = false;
+  #isProposingEpoch = false;
   #epochSeenMs = Number.NEGATIVE_INFINITY;
   #lastLeader: LeaderView;
 
@@ -60,6 +60,8 @@ export class LeaderElection {
     const newBackend = movedTo(machine.state, "kubernetes");
     if (newBackend !== undefined) return { ...unknownLeader, epoch, movedTo: newBackend };
     const isSelf = epoch !== 0 && epoch === this.#ownEpoch;
+    // A new epoch entry can arrive before this member has read the Lease again, so a recent entry
+    // also shows that its leader is alive.
     const isAlive = lease.isHeld || clock.monotonicMs() - this.#epochSeenMs < leaseDurationMs;
     const isOtherLeading = !this.isOwn(epoch) && isAlive && isFollowing();
     if (isSelf || isOtherLeading) return { epoch, nodeId, grpcAddress, electedAtMs, isSelf };
@@ -100,12 +102,12 @@ export class LeaderElection {
   onLease(): void {
     this.announce();
     const { lease, machine, isFollowing, claim } = this.#deps;
-    if (!lease.isMine || this.#ownEpoch !== 0 || this.#isClaiming || !isFollowing()) return;
-    // The log may be only a copy of a cluster that still runs in Raft mode.
+    if (!lease.isMine || this.#ownEpoch !== 0 || this.#isProposingEpoch || !isFollowing()) return;
+    // No epoch may start while this log is only a copy of a cluster that still runs in Raft mode.
     if (!mayWrite(machine.state, "kubernetes", "epoch")) return;
-    this.#isClaiming = true;
+    this.#isProposingEpoch = true;
     const done = (): void => {
-      this.#isClaiming = false;
+      this.#isProposingEpoch = false;
     };
     // A failed attempt is repeated at the next check of the Lease.
     claim().then(done, done);
@@ -160,8 +162,9 @@ const positionAnnotation = "quidditch.io/position";
  * with its own clock how long the Lease has not changed. Two members may believe for a moment that
  * they hold it; the log decides which one leads.
  *
- * The Lease also records the last position of the log (log-ring.ts). The Lease remains if the log
- * is deleted, so that a master can distinguish a lost cluster from a new one.
+ * The Lease also records the highest log position (log-ring.ts) that its writers have applied. The
+ * Lease remains if the log is deleted, so that a master can distinguish a lost cluster from a new
+ * one.
  */
 export class Lease {
   readonly #deps: LeaseDeps;
@@ -212,7 +215,6 @@ export class Lease {
     else throw failure(answer);
   }
 
-  /** Renews or tries to acquire the Lease, and repeats that until {@link stop} is called. */
   start(): void {
     this.#renewOrAcquire()
       .then(
@@ -228,7 +230,7 @@ export class Lease {
       .then((retryAfterMs) => {
         if (this.#isStopped) return;
         this.#deps.onChecked();
-        // A rejected renewal is sent again as soon as the server allows it.
+        // If `Retry-After` is shorter than the usual interval, the next attempt starts that early.
         const { retryMs } = this.#options.times;
         const delayMs = retryAfterMs > 0 ? Math.min(retryAfterMs, retryMs) : retryMs;
         this.#timer = this.#deps.clock.after(delayMs, () => {

@@ -41,7 +41,7 @@ export interface FollowerDeps {
   readonly ring: LogRing;
   readonly snapshots: Pick<Snapshots, "load" | "newest">;
   readonly clock: Clock;
-  /** Called with a bug, or with an entry that this release does not support. */
+  /** Called with the error from a bug, or from data that this release cannot use. */
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -56,10 +56,10 @@ export interface NextPlace {
 const missingText = "the log continues after a snapshot that does not exist yet";
 
 /**
- * A watch reports new positions. To be sure that none is missing, the follower also reads the next
- * position, which the API server reads directly from etcd. If the log differs from what this member
- * has applied, because objects were deleted or etcd was restored from a backup, the follower stops
- * and keeps its state.
+ * A watch reports new positions. To be sure that none is missing, the follower also requests the
+ * object for the next position, and the API server answers that request from etcd, not from a
+ * cache. If the log differs from what this member has applied, because objects were deleted or etcd
+ * was restored from a backup, the follower stops and keeps its state.
  */
 export class LogFollower {
   readonly #deps: FollowerDeps;
@@ -112,7 +112,10 @@ export class LogFollower {
     return this.#damage;
   }
 
-  /** Reason why the last request failed or a snapshot is awaited, or undefined if all is well. */
+  /**
+   * Text that describes the last failed request or the wait for a missing snapshot, or undefined if
+   * there is no such problem.
+   */
   get trouble(): string | undefined {
     return this.#missingSinceMs === undefined ? this.#trouble?.text : missingText;
   }
@@ -178,7 +181,7 @@ export class LogFollower {
   }
 
   onWritten(slot: Slot, entries: readonly Uint8Array[]): void {
-    // The watch may have reported it first.
+    // The watch may have reported this member's own write before the response arrived.
     if (slot.position > this.#position) this.#apply(slot, entries);
   }
 
@@ -250,7 +253,7 @@ export class LogFollower {
         this.#scheduleWatch(this.#watchBackoff.nextMs(retryAfterMs), next);
       },
     });
-    // The watch does not report earlier writes.
+    // A watch from the current version does not report earlier writes, so read those from the log.
     if (known === undefined) this.#syncSoon();
   }
 
@@ -287,8 +290,9 @@ export class LogFollower {
   }
 
   /**
-   * Loads the newest snapshot if it is ahead of this member. After damage to the log itself, only
-   * the snapshot of a rewritten log is accepted. An unusable snapshot is not read again.
+   * Loads the newest snapshot if it is ahead of this member. After damage to the log, as opposed to
+   * a missing or unusable snapshot, only the snapshot of a rewritten log is accepted. An unusable
+   * snapshot is not read again.
    *
    * @throws MasterError `no_leader`, `corrupt`.
    */
@@ -307,8 +311,9 @@ export class LogFollower {
   }
 
   /**
-   * Checks the last applied object for damage if necessary, tests whether the next position is
-   * free, and otherwise reads more and more positions in parallel until it finds a free one.
+   * Reads and applies the log up to the first unwritten (free) position. After checking the last
+   * applied object for damage if necessary, it tests only the next position, and then reads growing
+   * numbers of positions in parallel.
    */
   async #catchUp(): Promise<void> {
     const countMax = Math.min(positionsFetchedMax, this.#deps.ring.size);
@@ -409,12 +414,16 @@ export class LogFollower {
     else this.restore(found);
   }
 
-  /** Waits for the snapshot of a rewritten log, which is written after the log's first position. */
+  /**
+   * Pauses before the next search for a missing snapshot, because a rewritten log gets its first
+   * position before its snapshot, and reports damage after `rewriteSnapshotWaitMs`.
+   */
   async #awaitSnapshot(position: number, data: string): Promise<void> {
     const [first] = decodeBatch(data) ?? [];
     const copier = first && takeoverLeader(first);
     if (copier !== undefined) {
-      // A move to this log has begun, but its snapshot never follows if the move was cancelled.
+      // A Raft leader has begun to copy its cluster to this log. Stop waiting, because its snapshot
+      // never follows if that move was cancelled.
       this.#fail(damage.takenOver(copier));
       return;
     }
@@ -470,7 +479,7 @@ export class LogFollower {
     this.#sink.onDamage(found);
   }
 
-  /** Failed requests are repeated. Other errors are bugs or unusable data. */
+  /** A failed request (`no_leader`) is only recorded, because the follower repeats it. */
   readonly #onFailure = (thrown: unknown): void => {
     this.#isEndChecked = false;
     const { code, message } = MasterError.from(thrown);
@@ -485,8 +494,8 @@ export class LogFollower {
   }
 
   /**
-   * Returns early if another position is applied, because the next read is then for a different
-   * object.
+   * Pauses for `delayMs`, but returns early if another position is applied, because the next read
+   * is then for a different object.
    */
   async #pauseBeforeRetry(delayMs: number): Promise<void> {
     const { clock } = this.#deps;

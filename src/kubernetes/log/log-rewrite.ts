@@ -31,8 +31,8 @@ export interface LogStore {
  * Starts a log with `state`, beyond everything that may have been written after position `after`.
  * `found` is the current content of the object for position `after + 1`, if that object exists.
  *
- * @throws MasterError `version_conflict` if another master writes there now; `no_leader` if the API
- *   does not respond. The call can be repeated in both cases.
+ * @throws MasterError `version_conflict` if another master has just written that object;
+ *   `no_leader` if the API does not respond. The call can be repeated in both cases.
  */
 async function beginLog(
   { ring, snapshots }: LogStore,
@@ -130,7 +130,7 @@ export class LogRewriter implements LogAdmin {
     throw new MasterError("version_conflict", text);
   }
 
-  /** Rejects the operation if another master has applied more, because that would be lost. */
+  /** Rejects the operation if another master has applied more entries, which would be lost. */
   async #refuseIfOthersAreAhead(): Promise<void> {
     const { masters, follower } = this.#deps;
     const all = await masters.refresh();
@@ -143,7 +143,6 @@ export class LogRewriter implements LogAdmin {
   }
 }
 
-/** Returns the same state with a higher version and log index than any known one. */
 function withVersionGap(state: MachineState): MachineState {
   const before = state.cluster;
   const after = { ...before, version: before.version + rewriteGapCount };

@@ -3,7 +3,7 @@
  * of entries. Position p is stored in the object with number p mod size (its place), and replaces
  * position p - size. Each write names the `resourceVersion` that the writer has read, so exactly
  * one of several writers gets a position, however late their requests arrive. No object is ever
- * deleted: a delayed old request could create it again.
+ * deleted: a delayed old request could create a deleted object again, with outdated content.
  */
 import { pause } from "../../host/pause.js";
 import { gunzipSync, gzipSync } from "node:zlib";
@@ -210,7 +210,7 @@ interface RingCleanerDeps {
   readonly leads: () => boolean;
 }
 
-interface Kept {
+interface LargeObject {
   readonly position: number;
   readonly textLength: number;
 }
@@ -219,12 +219,12 @@ interface Kept {
  * Keeps the log small, because etcd is shared. Each object keeps its text (the encoded batch) until
  * its place in the ring is reused, so after days of large batches, the log could have gigabytes.
  * The leader empties the largest objects that are covered by a snapshot. An emptied object keeps
- * its position, so that no writer mistakes it for unused.
+ * its `position` field, so that no writer mistakes it for unused.
  */
 export class RingCleaner {
   readonly #deps: RingCleanerDeps;
   /** Large objects that this process has seen, by place. */
-  readonly #large = new Map<number, Kept>();
+  readonly #large = new Map<number, LargeObject>();
   #largeTextLength = 0;
 
   constructor(deps: RingCleanerDeps) {
@@ -250,7 +250,8 @@ export class RingCleaner {
       // Undefined if the object was reused or its version is unknown.
       const version = versionOf(position);
       const answer = version === undefined ? undefined : await ring.put(position, "", version);
-      // If the update was rejected, keeps the object listed, to retry after the next snapshot.
+      // If the update was rejected, the object stays in `#large`, for a retry after the next
+      // snapshot.
       const isRejected = answer?.kind === "refused";
       if (!isRejected && this.#large.get(place)?.position === position) this.#forget(place);
       await pause(clock, emptyingPauseMs);
@@ -263,6 +264,9 @@ export class RingCleaner {
   }
 }
 
-function byLength([, a]: readonly [number, Kept], [, b]: readonly [number, Kept]): number {
+function byLength(
+  [, a]: readonly [number, LargeObject],
+  [, b]: readonly [number, LargeObject],
+): number {
   return b.textLength - a.textLength;
 }

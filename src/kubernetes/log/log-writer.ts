@@ -67,6 +67,7 @@ interface Waiting extends LogProposal {
   readonly origin: string;
   /** Last position for which a write with this proposal was sent, or 0. */
   offeredAt: number;
+  /** Number of writes with this proposal whose position another write took first. */
   lossesCount: number;
   readonly settle: (outcome: Proposed | MasterError) => void;
 }
@@ -231,8 +232,8 @@ export class LogWriter {
         await obstacle;
         continue;
       }
-      // There must be no `await` between the selection and the write: a call that ends in between
-      // would report that nothing was proposed.
+      // There must be no `await` between `#nextBatch` and `#write`: a call that ends in between
+      // would report that nothing was proposed, although its entry is then written.
       const place = hasWork ? this.#deps.follower.nextPlace() : undefined;
       const batch = place === undefined ? [] : this.#nextBatch();
       if (place === undefined || batch.length === 0) {
@@ -250,7 +251,8 @@ export class LogWriter {
     if (limits.waitMs > 0) return pause(this.#deps.clock, limits.waitMs);
     const place = follower.nextPlace();
     if (place === undefined) return follower.sync();
-    // Checked again soon, because another member may take this position in the meantime.
+    // After a failed write, wait in steps of at most `retryMs`, because another member may take
+    // this position in the meantime.
     const waitMs = this.#retryWaitMs(place.position);
     return waitMs > 0
       ? pause(this.#deps.clock, Math.min(waitMs, retryMs))
@@ -273,7 +275,8 @@ export class LogWriter {
         continue;
       }
       if (!mayWrite(machine.state, "kubernetes", one.kind)) {
-        // Commands wait for the first leader. They fail if the cluster has moved away permanently.
+        // Proposals wait while this log is not writable, for example before the first leader. They
+        // fail if the cluster has finished a move to Raft.
         const home = moveFinishedTo(machine.state, "kubernetes");
         if (home !== undefined && !this.#mayTakeEffect(one)) this.#end(one, movedError(home));
         continue;
@@ -332,14 +335,14 @@ export class LogWriter {
       if (others.wroteWithin(yieldWindowMs)) await pause(this.#deps.clock, this.#yieldPauseMs());
       return;
     }
-    // A rejected write did not take effect, but an earlier one without a response still may. A
-    // conflict proves nothing until the position is read, because a proxy may have sent the write
-    // twice.
+    // A rejected write did not take effect, but an earlier one without a response still may. After
+    // a conflict ("taken"), the outcome is unknown until the position is read, because a proxy may
+    // have sent this write twice, so that it conflicts with itself.
     if (answer.kind === "refused" || answer.kind === "gone") {
       for (const [at, one] of batch.entries()) one.offeredAt = offeredBefore[at] ?? 0;
     }
     await this.#onFailure(answer, position);
-    if (answer.kind === "taken") this.#onTaken(batch);
+    if (answer.kind === "taken") this.#onPositionTaken(batch);
   }
 
   async #onFailure(answer: Failure, position: number): Promise<void> {
@@ -360,7 +363,7 @@ export class LogWriter {
     await follower.sync();
   }
 
-  #onTaken(batch: readonly Waiting[]): void {
+  #onPositionTaken(batch: readonly Waiting[]): void {
     for (const one of batch) one.lossesCount += 1;
     const { others } = this.#deps;
     if (!others.isLeaderBusy) return;

@@ -1,7 +1,7 @@
 /**
  * The list of running masters in Kubernetes mode, where the replicated log is stored in the
  * Kubernetes API. Each master regularly renews an object with its addresses and log position.
- * Administrators see them with `kubectl get quidditchmasters`.
+ * Administrators list these objects with `kubectl get quidditchmasters`.
  */
 import type { Clock, TimerHandle } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";

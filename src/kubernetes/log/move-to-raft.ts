@@ -1,9 +1,9 @@
 /**
  * Moves a cluster from the Kubernetes API to Raft, seen from a master in Kubernetes mode. This
- * master closes the log for writes with the command `cluster.move`, which sets the home of the
- * cluster (the backend of its log) to Raft. The first Raft master waits for this command and takes
- * over the cluster (moving/takeover.ts). If no Raft master does so, the move is cancelled after 10
- * s, so that a mistake costs only seconds.
+ * master closes the log on the API for writes with the command `cluster.move`, which sets the home
+ * of the cluster (the backend of its log) to Raft. The first Raft master waits for this command and
+ * takes over the cluster (moving/takeover.ts). If no Raft master does so, the move is cancelled
+ * after 10 s, so that a mistake costs only seconds.
  */
 import type { Clock } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
@@ -66,7 +66,6 @@ export class MoveToRaft implements MoveAdmin {
     return this.#deps.machine.state;
   }
 
-  /** True once the newest leader in the log is a Raft master. */
   get #isTakenOver(): boolean {
     return homeOf(this.#state.leader) === "raft";
   }

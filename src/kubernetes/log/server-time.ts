@@ -43,8 +43,8 @@ export class ServerTime implements Pick<Clock, "wallMs" | "monotonicMs"> {
 
   /**
    * Updates the clock after a response to a request that was sent at `sentMs`. At some moment
-   * between request and response, the server's time was in the second that starts at `dateMs`. The
-   * estimate is corrected only if it is outside that range.
+   * between request and response, the server's time was in the second that starts at `dateMs`. This
+   * gives a range of possible offsets, and an offset outside the range moves to its nearest end.
    */
   onAnswer(dateMs: number, sentMs: number): void {
     const earliestMs = dateMs - this.#clock.monotonicMs();

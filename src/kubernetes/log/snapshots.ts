@@ -49,9 +49,10 @@ export interface Restored extends SnapshotPlace {
 
 /**
  * Content of the pointer object, which names the newest snapshot. `data` is a {@link Head} as JSON.
- * A chunk has only `position` and `data`, which is then a text from {@link textsOf}.
+ * The objects that hold the snapshot (chunks) use this type too, but have only `position` and
+ * `data`, which is then a text from {@link textsOf}.
  */
-interface Named {
+interface Pointer {
   readonly position: number;
   readonly chunks: number;
   readonly writer: string;
@@ -134,8 +135,8 @@ export class Snapshots {
   async save({ position, base, state }: Restored): Promise<{ position: number; bytes: number }> {
     const { logIndex, term } = state;
     const { writer, pause, beforeBytes } = this.#deps;
-    // `metaOf` reads the hash of the state. This happens before the first `await`, because the hash
-    // must be recomputed once newer entries have been applied.
+    // `metaOf` reads the hash of the state. This happens before the first `await`, because after
+    // newer entries have been applied, reading the hash of this state would need a recomputation.
     const head: Head = {
       logIndex,
       term,
@@ -148,7 +149,7 @@ export class Snapshots {
       await beforeBytes(data.length);
       const name = this.#chunkName({ position, writer }, chunks);
       const answer = await this.#sendChunk(name, { position, data });
-      // The chunk exists if the response to an earlier attempt was lost.
+      // 409 means that the chunk exists from an earlier attempt whose response was lost.
       if (answer.status !== 201 && answer.status !== 409) throw failure(answer);
       chunks += 1;
       bytes += data.length;
@@ -162,7 +163,7 @@ export class Snapshots {
   /**
    * Retries a chunk after HTTP 429, because a large snapshot would otherwise never be completed.
    */
-  async #sendChunk(name: string, spec: Partial<Named>): Promise<KubeResponse> {
+  async #sendChunk(name: string, spec: Partial<Pointer>): Promise<KubeResponse> {
     for (let triesCount = 1; ; triesCount += 1) {
       const answer = await this.#send("POST", { name }, spec);
       if (answer.status !== 429 || triesCount === chunkTriesMax) return answer;
@@ -173,7 +174,7 @@ export class Snapshots {
   /**
    * Updates the pointer object to this snapshot, unless a newer one exists. Returns the newest one.
    */
-  async #updatePointer(named: Named): Promise<Named> {
+  async #updatePointer(named: Pointer): Promise<Pointer> {
     for (;;) {
       const before = await this.#readPointer();
       if (before !== undefined && before.named.position >= named.position) return before.named;
@@ -188,14 +189,15 @@ export class Snapshots {
   }
 
   /** Deletes the chunks of older snapshots, including incomplete ones. */
-  async #deleteOldChunks(newest: Named): Promise<void> {
+  async #deleteOldChunks(newest: Pointer): Promise<void> {
     for (let next = ""; ;) {
       const path = `${this.#path}?limit=500&continue=${encodeURIComponent(next)}`;
       const answer = await this.#deps.kube.call("GET", path, {
         timeoutMs: this.#timeoutMs,
         metadataOf: "list",
       });
-      // The list expired while it was read. The next snapshot deletes the rest.
+      // The list expired while it was read. The remaining chunks are deleted after the next
+      // snapshot.
       if (answer.status === 410) return;
       if (answer.status !== 200) throw failure(answer);
       const names = (answer.body.items ?? []).map(({ metadata }) => metadata?.name ?? "");
@@ -208,7 +210,7 @@ export class Snapshots {
     }
   }
 
-  #isOutdated(name: string, { position, writer }: Named): boolean {
+  #isOutdated(name: string, { position, writer }: Pointer): boolean {
     if (!name.startsWith(`${this.#cluster}-`)) return false;
     const parts = /^(\d+)-(\d+)-\d+$/.exec(name.slice(this.#cluster.length + 1));
     if (parts === null) return false;
@@ -216,7 +218,7 @@ export class Snapshots {
     return at < position || (at === position && parts[2] !== writer);
   }
 
-  async #read(named: Named): Promise<MachineState | undefined> {
+  async #read(named: Pointer): Promise<MachineState | undefined> {
     const { position } = named;
     const { logIndex, term, meta: text } = headOf(named);
     const meta = decodeMeta(text, []);
@@ -233,7 +235,7 @@ export class Snapshots {
   }
 
   async *#pages(
-    named: Named,
+    named: Pointer,
     progress: { isWhole: boolean },
   ): AsyncGenerator<readonly Item[], undefined> {
     for (let chunk = 0; chunk < named.chunks; chunk += 1) {
@@ -243,19 +245,19 @@ export class Snapshots {
         return undefined;
       }
       if (answer.status !== 200) throw failure(answer);
-      yield* pagesOf((answer.body.spec as Named).data);
+      yield* pagesOf((answer.body.spec as Pointer).data);
     }
     return undefined;
   }
 
   async #readPointer(): Promise<
-    { readonly named: Named; readonly resourceVersion: string } | undefined
+    { readonly named: Pointer; readonly resourceVersion: string } | undefined
   > {
     const answer = await this.#get(this.#cluster);
     if (answer.status === 404) return undefined;
     if (answer.status !== 200) throw failure(answer);
     const { spec, metadata } = answer.body;
-    return { named: spec as Named, resourceVersion: metadata?.resourceVersion ?? "" };
+    return { named: spec as Pointer, resourceVersion: metadata?.resourceVersion ?? "" };
   }
 
   #get(name: string): Promise<KubeResponse> {
@@ -265,19 +267,19 @@ export class Snapshots {
   #send(
     method: "POST" | "PUT",
     metadata: KubeMetadata,
-    spec: Partial<Named>,
+    spec: Partial<Pointer>,
   ): Promise<KubeResponse> {
     const body = { apiVersion: customGroup, kind: "QuidditchSnapshot", metadata, spec };
     const path = method === "POST" ? this.#path : `${this.#path}/${metadata.name ?? ""}`;
     return this.#deps.kube.call(method, path, { body, timeoutMs: this.#timeoutMs });
   }
 
-  #chunkName({ position, writer }: Pick<Named, "position" | "writer">, chunk: number): string {
+  #chunkName({ position, writer }: Pick<Pointer, "position" | "writer">, chunk: number): string {
     return `${this.#cluster}-${String(position)}-${writer}-${String(chunk)}`;
   }
 }
 
-function headOf({ position, data }: Named): Head {
+function headOf({ position, data }: Pointer): Head {
   try {
     return JSON.parse(data) as Head;
   } catch {
@@ -418,8 +420,8 @@ export class SnapshotKeeper {
   }
 
   /**
-   * Returns undefined if the position may be written. Otherwise, the promise resolves when the
-   * caller should check again.
+   * Returns undefined if the position may be written. Otherwise writes a snapshot, and returns a
+   * promise that resolves when the caller should check again.
    */
   awaitSpace(position: number): Promise<void> | undefined {
     return this.#hasRoom(position) ? undefined : this.#freeSpace(position);

@@ -56,8 +56,8 @@ export class WriteLimits {
 }
 
 /**
- * A token bucket. {@link take} may exceed the available amount; then {@link waitMs} includes the
- * debt.
+ * A token bucket. {@link take} may take more than is available; {@link waitMs} then includes the
+ * time to refill the deficit.
  */
 export class RateBudget {
   readonly #clock: Pick<Clock, "monotonicMs">;

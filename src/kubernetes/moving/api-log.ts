@@ -138,8 +138,8 @@ export class ApiLog {
     if (isRead !== true) throw logUnusable(trouble);
     const next = await this.ring.get(position + 1);
     const claim = next === undefined || next.position <= position ? undefined : claimOf(next);
-    // The follower also reports a claim without a snapshot as damage, but that is only an
-    // unfinished copy.
+    // The follower also reports damage if a copy has its first entry (the claim) but no snapshot,
+    // although that copy is only unfinished.
     if (damage !== undefined && claim === undefined) {
       throw new MasterError("wrong_state", `the log on the Kubernetes API: ${damage.text}`);
     }
@@ -156,6 +156,8 @@ export class ApiLog {
   async begin(found: FoundLog, state: MachineState): Promise<LogCopy> {
     const { position, next } = found;
     const { size } = this.ring;
+    // Skip whole passes (laps) through the ring: at least one, and enough to get beyond the
+    // position that the object holds now.
     const laps = Math.floor(Math.max(0, (next?.position ?? 0) - position - 1) / size) + 1;
     const first = position + 1 + laps * size;
     const logIndex = Math.max(state.logIndex, found.logIndex + 1);
@@ -211,7 +213,10 @@ export class LogCopy {
     return this.#position;
   }
 
-  /** Number of written positions. It must stay below the size of the ring. */
+  /**
+   * Number of written positions. The caller must keep it below the size of the ring, or the copy
+   * would overwrite its own start.
+   */
   get length(): number {
     return this.#position - this.first + 1;
   }

@@ -17,7 +17,7 @@
  * The leader copies this entry after its commit, and masters in Kubernetes mode cannot lead before
  * they have read it. To cancel the move, the leader first writes to the next position of the log on
  * the API, and then reopens Raft. A new leader in Kubernetes mode would write to the same position,
- * and only one of them can.
+ * and only one of the two writes can succeed.
  */
 import { homeOf, type Home } from "../../state/model.js";
 import type { MachineState } from "../../cluster/machine/machine.js";
@@ -57,8 +57,8 @@ export const steps: Readonly<Record<Home, Readonly<Record<LogStatus, Step>>>> = 
 
 export interface ApiLogSummary extends Pick<MachineState, "cluster" | "leader"> {
   /**
-   * Epoch (term) of a Raft leader that has claimed a position beyond the end of this log, to copy
-   * the cluster state there, or 0 if there is no such claim.
+   * Epoch (term) of a Raft leader that has started to copy the cluster state by writing a first
+   * entry (its claim) beyond the end of this log, or 0 if there is no such entry.
    */
   readonly claimedEpoch: number;
 }

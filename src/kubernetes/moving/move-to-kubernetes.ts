@@ -194,7 +194,8 @@ export class MoveToKubernetes implements MoveAdmin {
     if (this.#progressText !== message)
       this.#deps.logger.warn({ event: "move-waits", code }, message);
     this.#progressText = message;
-    // Other errors are temporary. The next check tries again.
+    // Only `wrong_state` before the Raft log is closed ends the move. After any other error, the
+    // next periodic check tries again.
     if (code !== "wrong_state" || this.#home !== "raft") return;
     this.#isRequested = false;
     this.#refusal = thrown;
@@ -235,8 +236,8 @@ export class MoveToKubernetes implements MoveAdmin {
    */
   async #moveOut(log: ApiLog, found: FoundLog, epoch: number): Promise<void> {
     const { side, logger } = this.#deps;
-    // These calls must be synchronous, so that no entry is applied between the state and the first
-    // recorded entry.
+    // There must be no `await` between these two calls, so that no entry is applied between the
+    // state and the first recorded entry.
     const recording = side.record();
     const state = side.state();
     const shouldContinue = (): boolean => this.#isRequested && this.#mayContinue(epoch);
@@ -288,6 +289,10 @@ export class MoveToKubernetes implements MoveAdmin {
     return false;
   }
 
+  /**
+   * Waits for a write to the log after `position`, normally the first entry of a leader in
+   * Kubernetes mode, and then determines the next step of the move.
+   */
   async #awaitNewLeader(log: ApiLog, position: number, epoch: number): Promise<void> {
     this.#report("waiting for a master in Kubernetes mode to lead the cluster");
     while (this.#mayContinue(epoch)) {

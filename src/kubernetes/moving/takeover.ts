@@ -41,9 +41,10 @@ export interface TakeoverDeps {
 }
 
 /**
- * Waits until the cluster is moved, and takes it over. Resolves with the state, led by this member,
- * and the monotonic time at which this member learned of the move. While it waits, it keeps a copy
- * of the cluster in the data directory up to date, so that the move interrupts writes only briefly.
+ * Waits until a move to Raft is requested, and takes over the cluster. Resolves with the state, led
+ * by this member, and the monotonic time at which this member learned of the move. While it waits,
+ * it keeps a copy of the cluster in the data directory up to date, so that the move interrupts
+ * writes only briefly.
  *
  * @throws FatalError with exit status 79 if another Raft member has taken over the cluster.
  * @throws MasterError `stopping` if the signal is aborted.
@@ -77,6 +78,7 @@ export async function takeOver(self: TakeoverMember, deps: TakeoverDeps): Promis
   let sinceMs: number | undefined;
   try {
     for (;;) {
+      // Resolves at the next change of the log or of the local copy, or when the signal is aborted.
       const changed = new Promise<void>((resolve) => {
         wake = resolve;
       });
@@ -94,9 +96,9 @@ export async function takeOver(self: TakeoverMember, deps: TakeoverDeps): Promis
         await changed;
       } else {
         sinceMs ??= clock.monotonicMs();
-        // The copy must be complete before this member takes over.
         await copying;
-        const isMine = isTaken || (await claim(self, { follower, machine, backoff }, deps));
+        const isMine =
+          isTaken || (await writeTakeoverEntry(self, { follower, machine, backoff }, deps));
         if (isMine) return { state: machine.state, sinceMs };
       }
     }
@@ -116,7 +118,7 @@ function isLedInRaft(state: MachineState): boolean {
   return isMoving(state) && homeOf(state.leader) === "raft";
 }
 
-interface Claiming {
+interface TakeoverProgress {
   readonly follower: LogFollower;
   readonly machine: Machine;
   readonly backoff: Backoff;
@@ -124,11 +126,12 @@ interface Claiming {
 
 /**
  * Appends the entry that makes this member the leader, directly after all applied entries. Returns
- * false if the write failed or its result is unknown. The log must then be read again.
+ * false if the write failed or its result is unknown. In that case it first reads the log again, so
+ * that `machine` shows whether the entry was written.
  */
-async function claim(
+async function writeTakeoverEntry(
   self: TakeoverMember,
-  { follower, machine, backoff }: Claiming,
+  { follower, machine, backoff }: TakeoverProgress,
   { log, clock, newUuid }: TakeoverDeps,
 ): Promise<boolean> {
   const { leader: last, timeMs } = machine.state;
@@ -156,7 +159,6 @@ async function claim(
       follower.onWritten({ position, data, resourceVersion: answer.resourceVersion }, [entry]);
       return true;
     }
-    // The next read of the log shows the result.
     if (answer?.kind !== "taken") {
       follower.onUnknownResult();
       const delayMs = backoff.nextMs(answer?.kind === "refused" ? answer.retryAfterMs : 0);

@@ -44,10 +44,10 @@ export function startCustomResources(given: CustomResourcesDeps): { readonly clo
 type Subject = "cluster" | `${"index" | "node"}/${string}`;
 
 /**
- * Reconciles the custom resources while this member leads. It watches the cluster state and,
- * through local caches (mirrors), the objects, and handles each changed subject (an index, a node
- * or the cluster) in turn. It stops immediately when the leadership ends. The next leader completes
- * unfinished work.
+ * Reconciles the custom resources while this member leads. It watches the cluster state, and
+ * watches the Kubernetes objects through local caches (mirrors). It handles one changed subject (an
+ * index, a node or the cluster) at a time. When the leadership ends, it stops immediately, and the
+ * next leader completes unfinished work.
  */
 class ResourceController {
   readonly #deps: CustomResourcesDeps;
@@ -62,8 +62,8 @@ class ResourceController {
   readonly #failures = new Map<Subject, number>();
   #currentSubject: Subject = "cluster";
   /**
-   * After a status update, a subject waits until this monotonic time, so that it does not delay
-   * others.
+   * Monotonic time until which a subject is not reconciled after its status was written, so that a
+   * subject that changes often does not delay the others.
    */
   readonly #throttledUntilMs = new Map<Subject, number>();
   #rejectedCheck: TimerHandle | undefined;
@@ -318,8 +318,8 @@ class ResourceController {
   }
 
   /**
-   * Returns true and retries later if the subject was updated too recently. Changes that a user
-   * waits for are never delayed.
+   * Returns true and retries later if the status of the subject was written too recently. A user's
+   * new spec or deletion is never delayed.
    */
   #deferIfThrottled(subject: Subject): boolean {
     const waitMs = (this.#throttledUntilMs.get(subject) ?? 0) - this.#deps.clock.monotonicMs();
@@ -338,6 +338,7 @@ class ResourceController {
     const { controlPlane, clock, copiesOn } = this.#deps;
     const { state } = controlPlane.local();
     const node = state.nodes.get(nodeId);
+    // A name is taken if the object with that name shows another node.
     const name = viewNameOf(nodeId, (one) => {
       const spec = (mirror.get(one)?.spec ?? { nodeId }) as { readonly nodeId?: string };
       return spec.nodeId !== nodeId;
@@ -377,8 +378,9 @@ interface Entry<Key> {
 }
 
 /**
- * An entry of {@link WorkQueue} is outdated if its key was queued again or taken from the queue.
- * Outdated entries are removed when they outnumber the valid ones by more than this.
+ * An entry of {@link WorkQueue} is outdated if its key was queued again or taken from the queue
+ * after the entry was added. Outdated entries are removed when they outnumber the valid ones by
+ * more than this count.
  */
 const outdatedCountMax = 1_000;
 

@@ -15,12 +15,13 @@
  * not written back to the spec either: GitOps tools and the master would overwrite each other
  * forever.
  *
- * **Deletion.** `spec.deletionPolicy` decides. With `Delete`, the default for users, the index is
- * deleted with its object. With `Retain`, the index stays and gets a new view. Views have `Retain`
- * and keep it when a user takes them over, so by default `kubectl delete qidx --all` deletes only
- * indices whose objects users created. An index also stays if its namespace or the CRD is being
- * deleted, because uninstalling must not delete all documents. Only the index that the object
- * created or took over is deleted, never a later one with the same name.
+ * **Deletion.** `spec.deletionPolicy` decides what happens to the index when its object is deleted.
+ * With `Delete`, the default for users, the index is deleted with its object. With `Retain`, the
+ * index stays and gets a new view. Views have `Retain` and keep it when a user takes them over, so
+ * by default `kubectl delete qidx --all` deletes only indices whose objects users created. An index
+ * also stays if the namespace of its object or the CRD is being deleted, because uninstalling must
+ * not delete all documents. Only the index that the object created or took over is deleted, never a
+ * later one with the same name.
  */
 import {
   clusterLabel,

@@ -58,7 +58,7 @@ export class IndexReconciler {
   readonly #deps: IndexReconcilerDeps;
   readonly #rejected = new Set<string>();
   /** Indices whose object was deleted since this process became the leader. */
-  readonly #orphans = new Set<string>();
+  readonly #withDeletedObject = new Set<string>();
 
   constructor(deps: IndexReconcilerDeps) {
     this.#deps = deps;
@@ -78,7 +78,7 @@ export class IndexReconciler {
     this.#rejected.delete(indexName);
     const { state } = controlPlane.local();
     const index = state.indices.get(indexName);
-    if (index === undefined) this.#orphans.delete(indexName);
+    if (index === undefined) this.#withDeletedObject.delete(indexName);
     const [object, ...others] = objects;
     if (object === undefined) {
       await this.#createView(indexName, index);
@@ -93,9 +93,12 @@ export class IndexReconciler {
     else await this.#reconcileSpec(pair);
   }
 
-  /** Notes a deleted object, so that the view that replaces it gets an event about the deletion. */
+  /**
+   * Notes that the object of an index was deleted, so that the view that replaces the object gets a
+   * Kubernetes Event, which says that the index was kept.
+   */
   noteDeletion(indexName: string): void {
-    this.#orphans.add(indexName);
+    this.#withDeletedObject.add(indexName);
   }
 
   /**
@@ -133,7 +136,7 @@ export class IndexReconciler {
       return;
     }
     await this.#updateStatus(pair, undefined);
-    if (!this.#orphans.delete(pair.indexName)) return;
+    if (!this.#withDeletedObject.delete(pair.indexName)) return;
     const message =
       "the object was deleted and the index was kept; to delete an index with its object, set " +
       "spec.deletionPolicy to Delete first";
@@ -181,6 +184,10 @@ export class IndexReconciler {
     }
   }
 
+  /**
+   * Returns the patch that adds the cluster label and the finalizer and removes the view label, or
+   * undefined if the object needs none of that.
+   */
   #missingMetadata({ metadata }: IndexObject): Fields | undefined {
     const { labels = {}, finalizers = [] } = metadata;
     const marks = { [clusterLabel]: this.#deps.clusterName };

@@ -107,7 +107,7 @@ function fieldsOf(spec: IndexSpec, compressionLevel: number): RequestedFields {
 }
 
 /**
- * Returns `spec.settings` by full name.
+ * Returns `spec.settings` with full names as keys, which normally start with `index.`.
  *
  * @throws MasterError if OpenSearch has no such setting.
  */
@@ -127,7 +127,10 @@ function namedSettingsOf(
   return Object.fromEntries(named);
 }
 
-/** The prefix `index.` is optional. Older releases stored some names without it. */
+/**
+ * Adds the prefix `index.`, which is optional in a spec. A name that the index already stores stays
+ * unchanged, because older releases stored some names without the prefix.
+ */
 function settingKey(name: string, stored: Readonly<Record<string, string>>): string {
   return name.startsWith("index.") || Object.hasOwn(stored, name) ? name : `index.${name}`;
 }
@@ -284,6 +287,7 @@ export function evaluateSpec(
   state: ClusterState,
 ): SpecDecision {
   const last = lastResultOf(object)?.reason;
+  // Each generation of the spec is applied only once, so after that a difference is only reported.
   const wasAccepted = last !== undefined && last !== "Pending" && last !== "Refused";
   try {
     if (wasAccepted && index?.uuid !== object.status?.uuid) return deletedElsewhere(index);

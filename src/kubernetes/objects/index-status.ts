@@ -11,7 +11,7 @@ import { limits } from "./limits.js";
 
 /**
  * Result of applying the spec, where "InForce" means that the index matches the spec, and
- * "Elsewhere" means through another API than Kubernetes.
+ * "Elsewhere" means that the index was changed or deleted through an API other than Kubernetes.
  */
 export interface SpecResult {
   readonly reason: "InForce" | "Pending" | "Refused" | "ChangedElsewhere" | "DeletedElsewhere";
@@ -129,12 +129,12 @@ function shardStatusOf(index: IndexRecord): Partial<IndexStatus> {
   };
 }
 
-/** Copies that are not started come first, because the list is limited. */
+/** Lists all shard copies, with the unstarted ones first if the status cannot show them all. */
 function copiesOf({ shards }: IndexRecord): ListedCopy[] {
   const copies = shards.flatMap(({ number: shardId, copies: all }) =>
     all.map(({ nodeId, state, role }) => ({
-      // In the cluster state, an unassigned copy keeps the ID of its last node, which is hidden
-      // here.
+      // In the cluster state, an unassigned copy keeps the ID of its last node, but the status
+      // shows no node for it.
       nodeId: state === "UNASSIGNED" ? "" : nodeId,
       shardId,
       state,

@@ -20,7 +20,6 @@ export interface KubeObject<Spec = unknown, Status = unknown> {
   readonly version: string;
   readonly metadata: KubeMetadata & { readonly managedFields?: readonly FieldManager[] };
   readonly spec: Spec;
-  /** Undefined until it is written. */
   readonly status: Status | undefined;
 }
 
@@ -40,7 +39,7 @@ export function toKubeObject(body: KubeBody): KubeObject {
   return { name, version, metadata, spec: body.spec, status: body.status };
 }
 
-/** `kubectl apply` sets this annotation even if it changes no field of the spec. */
+/** `kubectl apply` sets this annotation even if the command changes no field of the spec. */
 const appliedAnnotation = "kubectl.kubernetes.io/last-applied-configuration";
 
 /** True if anyone other than the masters has written the `spec`. */
@@ -104,8 +103,8 @@ const subdomain = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])
 const lengthMax = 253;
 
 /**
- * Name of an object that the leader creates: the name of its index or node, unless Kubernetes does
- * not allow it or another object has it.
+ * Name of an object that the leader creates: the name of its index or node, with a hash added if
+ * Kubernetes does not allow that name or another object has it.
  */
 export function viewNameOf(preferred: string, isTaken: (name: string) => boolean): string {
   const isAllowed = subdomain.test(preferred) && preferred.length <= lengthMax;

@@ -11,8 +11,8 @@ export const limits = {
    */
   shownIndicesCountMax: 5_000,
   /**
-   * Number of indices below which the leader creates objects again. Lower than the maximum, so that
-   * objects are not deleted and created repeatedly near the limit.
+   * Number of indices at or below which the leader creates the deleted objects again. Lower than
+   * the maximum, so that objects are not deleted and created repeatedly near the limit.
    */
   shownAgainIndicesCount: 4_500,
   /** Maximum number of shard copies in the status of an index. */

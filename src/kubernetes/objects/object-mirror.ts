@@ -1,8 +1,8 @@
 /**
  * Local cache of the objects of one kind, filled by a list and then a watch, like an informer in
  * client-go. If the server rejects the watch, except with 429, the cache is filled again. Writes of
- * this process also reach the cache only through the watch. Until then the object is not current,
- * and reconcilers skip it.
+ * this process also reach the cache only through the watch. Until the watch reports such a write,
+ * the cached object is not current, and reconcilers skip it.
  */
 import type { Clock } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";

@@ -112,7 +112,7 @@ export class KindWriter {
   readonly #deps: KindWriterDeps;
   /**
    * Last patch that had no effect, by object name, so that it is not sent again. An outdated CRD
-   * can cause such patches.
+   * can cause such patches, because the API server drops fields that the CRD lacks.
    */
   readonly #ineffectivePatches = new Map<string, string>();
 

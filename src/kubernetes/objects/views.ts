@@ -147,7 +147,8 @@ export function nodeStatusOf(
 
 /**
  * Returns what an operator has requested for the node, such as `drain`, or "" if nothing. Of
- * several such intents, it returns the most permanent one.
+ * several such requests (intents), it returns the first in `kinds`, which is the most permanent
+ * one.
  */
 function intentOf(nodeId: string, { intents }: ClusterState): string {
   const kinds = ["replace", "drain", "restart", "exclude"] as const;

@@ -1,14 +1,14 @@
 /**
  * Makes the leader's unary gRPC calls to a data node, with much less processor time than the client
- * of grpc-js. Errors have the same status codes.
+ * of grpc-js. Errors have the same status codes as in grpc-js.
  *
  * - The connection opens with the first call.
  * - A request is repeated once if the server has certainly not processed it, and never otherwise.
- * - After a call without any response, the next call uses a new connection. After a network
- *   failure, TCP retransmits with increasing pauses, up to minutes, while a new connection works
- *   immediately.
- * - If a new connection is silent as well, the server itself hangs. That connection is kept for
- *   {@link firstResponseMsMax}.
+ * - If a call times out and the connection has received nothing in that time, the next call uses a
+ *   new connection. The reason is that after a network failure, TCP retransmits with increasing
+ *   pauses, up to minutes, while a new connection works immediately.
+ * - If a new connection is silent as well, the server itself hangs. That connection is kept for at
+ *   least {@link firstResponseMsMax}.
  */
 import type { Duplex } from "node:stream";
 
@@ -35,7 +35,7 @@ export interface UnaryClientOptions<Failure> {
   readonly authority: string;
   readonly scheme: "http" | "https";
   readonly dial: (dialling: ConnectCallbacks) => Duplex;
-  /** With many calls, this should be a SharedTimer. */
+  /** With many calls, pass a SharedTimer, so that their deadlines share one system timer. */
   readonly clock: Clock;
   readonly answerBytesMax: number;
   /** Called when the server closes an idle connection. */
@@ -248,15 +248,14 @@ interface CallParts {
 
 const okCode: number = grpcCodes.OK;
 
-/** A call ends once: with the response, at the deadline, on abort, or with the connection. */
+/** A call ends once: with the response, at the deadline, on abort, or when its connection fails. */
 class ClientCall implements AnswerListener {
   readonly parts: CallParts;
   readonly #owner: CallOwner;
-  /** Only {@link UnaryClient} changes the following members. */
+  /** {@link UnaryClient} sets `timer`, `connection`, `stream` and `wasRetried`. */
   timer: TimerHandle | undefined;
   connection: ClientConnection | undefined;
   stream: ClientStream | undefined;
-  /** True once the call has used its one retry. */
   wasRetried = false;
   isOver = false;
   bagPosition = -1;
@@ -371,8 +370,9 @@ export class CallHeads {
   }
 
   /**
-   * The timeout in the block is slightly longer than `callLeftMs`. If `callLeftMs` is 0 or less,
-   * the timeout is the shortest possible, and if it is Infinity, the longest.
+   * Returns the header block for a call, with `callLeftMs` rounded up as its timeout. If
+   * `callLeftMs` is 0 or less, the timeout is the shortest possible, and if it is Infinity, the
+   * longest.
    */
   of(path: string, callLeftMs: number): Buffer {
     const leftMs = callLeftMs > 0 ? Math.min(callLeftMs, timeoutMsMax) : 0;

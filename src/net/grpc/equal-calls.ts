@@ -20,7 +20,7 @@ export interface HandlerResult {
   readonly trailer: Metadata | undefined;
 }
 
-/** One or several equal calls, as the handler sees them. */
+/** One call or several coalesced calls, as the handler sees them. */
 export interface ServedCall {
   readonly request: unknown;
   readonly caller: unknown;
@@ -80,7 +80,9 @@ export class EqualCalls implements ServedCall {
     return this.#first.request;
   }
 
-  /** All callers are the same, because equal calls have the same credentials. */
+  /**
+   * The first call's identity applies to all, because identical calls have the same credentials.
+   */
   get caller(): unknown {
     return this.#first.caller;
   }

@@ -5,7 +5,13 @@ export const sharedDeadlineMs = 10;
 /** Larger requests are not coalesced, because comparing them takes too long. */
 export const sharedRequestBytesMax = 1024;
 
-/** Time after which a connection attempt can be replaced. TCP retransmits only after a second. */
+/**
+ * Age from which the client may replace a pending connection attempt with a new one. TCP itself
+ * repeats the attempt only after a second.
+ */
 export const connectMsMax = 1_000;
-/** Maximum time for which a new connection may be silent before it is replaced. */
+/**
+ * Age from which the client replaces a connection that has never received data, if a call on it
+ * times out.
+ */
 export const firstResponseMsMax = 5_000;

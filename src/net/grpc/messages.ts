@@ -1,4 +1,7 @@
-/** Splits the body of a gRPC request or response into its length-prefixed messages. */
+/**
+ * Splits the body of a gRPC request or response into its length-prefixed messages, decompresses
+ * them, and builds the prefix for outgoing messages.
+ */
 import { gunzipSync, inflateSync } from "node:zlib";
 
 import { Metadata, status as grpcCodes } from "@grpc/grpc-js";
@@ -76,7 +79,10 @@ export class MessageReader {
     return this.#part.subarray(0, size);
   }
 
-  /** Copies the incomplete rest, because its buffer also contains the previous messages. */
+  /**
+   * Copies the start of an incomplete message to a new buffer, because its old buffer also contains
+   * the messages that `read` returns.
+   */
   #keep(rest: Buffer): void {
     this.#part = rest.length === 0 ? emptyBuffer : Buffer.from(rest);
     this.#partBytes = rest.length;

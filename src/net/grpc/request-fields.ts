@@ -71,7 +71,6 @@ export function metadataBytesOf({ fields }: RequestHead): number {
 
 function add(metadata: Metadata, { name, value }: HeaderField): void {
   if (name.endsWith("-bin")) {
-    // A field can contain several values.
     for (const part of value.split(",")) metadata.add(name, Buffer.from(part.trim(), "base64"));
   } else if (/^[ -~]*$/.test(value)) {
     metadata.add(name, value);

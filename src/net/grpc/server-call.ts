@@ -2,8 +2,8 @@
  * One call on the gRPC server of server.ts: decodes its requests, enforces its deadline, and sends
  * its responses and status, with HTTP/2 headers (`head`) and trailers (`tail`).
  *
- * The handler of a unary call receives this object instead of one from grpc-js. Metadata and other
- * parts are only created when the handler reads them.
+ * The handler of a unary call receives a {@link Call} instead of the call object of grpc-js.
+ * Metadata and other parts are only created when the handler reads them.
  */
 import { status as grpcCodes } from "@grpc/grpc-js";
 import type { Metadata } from "@grpc/grpc-js";
@@ -29,7 +29,8 @@ export interface Method {
   readonly decode: (bytes: Buffer) => unknown;
   readonly encode: (message: unknown) => Buffer;
   /**
-   * True if the client sends one message. Then `begin` is called after that message has arrived.
+   * True if the client sends one message. Then `begin`, which starts the handler, is called after
+   * that message has arrived.
    */
   readonly hasOneRequest: boolean;
   /** True if identical calls may share one run of the handler (see equal-calls.ts). */
@@ -77,6 +78,7 @@ export class Call implements StreamListener, ServedCall {
   #metadata: Metadata | undefined;
   #timer: TimerHandle | undefined;
   #listeners: (() => void)[] | undefined;
+  /** Received bytes that {@link resume} has not yet returned to the flow-control window. */
   #unreleasedWindowBytes = 0;
   #isPaused = false;
   #hasRequest = false;

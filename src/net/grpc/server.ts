@@ -1,7 +1,7 @@
 /**
  * The gRPC server for the API of a master and for the reference data node. It needs a fraction of
- * the processor time of grpc-js. It supports the same service definitions and handlers, and the
- * methods of the `Server` class of grpc-js that this program uses.
+ * the processor time of grpc-js. It accepts the service definitions and handlers of grpc-js, and
+ * has those methods of the grpc-js class `Server` that this program uses.
  */
 import { Duplex } from "node:stream";
 
@@ -34,11 +34,13 @@ export interface NativeServerOptions {
   readonly onMisbehaviour: (peer: string, text: string) => void;
   /** Identifies the caller before its request is read. Throws a status to reject the call. */
   readonly admit: (call: ArrivingCall) => unknown;
-  /** An unexpected error has ended the call or the connection. */
+  /**
+   * Called after an unexpected error has ended a call or a connection; `where` is the method path
+   * or the peer.
+   */
   readonly onThrown: (where: string, thrown: unknown) => void;
 }
 
-/** A call whose request is not read yet. */
 export interface ArrivingCall {
   readonly path: string;
   readonly socket: Duplex;

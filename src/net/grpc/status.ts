@@ -12,7 +12,6 @@ export interface CallStatus {
   readonly metadata?: Metadata | undefined;
 }
 
-/** Encoded response of a unary call, or a status. */
 export type Outcome = Required<HttpMessage> | CallStatus;
 
 const okCode: number = grpcCodes.OK;
@@ -60,7 +59,7 @@ function headersOf(metadata: Metadata): Header[] {
 }
 
 /**
- * Encodes everything except printable ASCII, and the percent sign. Also encodes a space at the
+ * Encodes the percent sign and every byte that is not printable ASCII. Also encodes a space at the
  * beginning or end, because clients reject such fields.
  */
 function percentEncode(text: string): string {

@@ -1,6 +1,6 @@
 /**
- * The client side of an HTTP/2 connection (RFC 9113), for the gRPC client. If a request fails, it
- * reports whether the server may have processed it.
+ * The client side of an HTTP/2 connection (RFC 9113), for the gRPC client. If a request fails, the
+ * connection reports whether the server may have processed it.
  */
 import type { Duplex } from "node:stream";
 
@@ -41,12 +41,12 @@ export type RequestFailure =
   | { readonly kind: "reset"; readonly code: number };
 
 /**
- * The last callback for a request is one with `isLast`, or `onTrailers`, or `onConnectionFailure` if the
- * request has failed.
+ * A request ends with one of these callbacks: `onHead` or `onData` with `isLast`, `onTrailers`, or,
+ * if it has failed, `onConnectionFailure`.
  */
 export interface AnswerListener {
   onHead(status: number, fields: readonly HeaderField[], isLast: boolean): void;
-  /** A part of the body. The next read overwrites it. */
+  /** A part of the body. The next read from a socket overwrites `bytes`. */
   onData(bytes: Buffer, isLast: boolean): void;
   onTrailers(fields: readonly HeaderField[]): void;
   onConnectionFailure(failure: RequestFailure): void;
@@ -73,7 +73,7 @@ export interface ClientConnectionOwner {
 export class ClientStream implements SendingStream {
   readonly id: number;
   readonly listener: AnswerListener;
-  /** Only the connection changes the following members. */
+  /** Only the connection changes this field and the mutable fields below. */
   sendWindow: number;
   waiting: SendingStream["waiting"];
   unreadMs = 0;
@@ -99,8 +99,8 @@ export class ClientStream implements SendingStream {
 }
 
 /**
- * Shared by all connections, which never read at the same time. They copy data that they need
- * later.
+ * Shared by all connections, which never read at the same time. A connection must copy any data
+ * that it needs after the read.
  */
 const readBuffer = Buffer.allocUnsafeSlow(readBytesMax);
 
@@ -183,7 +183,8 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
     const stream = new ClientStream(this.#nextStreamId, listener, init);
     this.#nextStreamId += 2;
     this.streams.add(stream);
-    // With one stream, no other data can share the write, so it is flushed immediately.
+    // The only open stream has no other data to share a socket write with, so its frames are
+    // collected (`isHeld`) and then flushed immediately.
     const isAlone = this.streams.size === 1;
     output.isHeld = isAlone;
     sender.message(stream, message);
@@ -401,7 +402,6 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
   }
 }
 
-/** If several addresses were tried, the text contains the error of each. */
 function textOf(error: Error): string {
   if (error instanceof AggregateError) return error.errors.map(String).join(", ");
   const isDnsError = "syscall" in error && error.syscall === "getaddrinfo";

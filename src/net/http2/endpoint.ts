@@ -87,7 +87,10 @@ export class Endpoint<Stream extends SendingStream> {
     this.#reader.stop();
   }
 
-  /** Fails the connection if the other side provokes control frames but does not read them. */
+  /**
+   * Sends a control frame, and fails the connection if too much output is unsent because the other
+   * side provokes such frames but does not read them.
+   */
   control(frame: Buffer): void {
     const { output } = this;
     output.write(frame);
@@ -97,8 +100,8 @@ export class Endpoint<Stream extends SendingStream> {
   }
 
   /**
-   * Calls back when the other side has received all previous frames, and its own previous frames
-   * have arrived here. Never calls back if the other side does not respond.
+   * Calls back when the other side has received all previous frames, and the frames that the other
+   * side sent before that have arrived here. Never calls back if the other side does not respond.
    */
   afterRoundTrip(callback: () => void): void {
     this.#onRoundTrip = callback;
@@ -309,7 +312,10 @@ export class FrameCounts {
     throw new ConnectionError(errorCode.enhanceYourCalm, `too many ${name} frames: ${allowed}`);
   }
 
-  /** Call it after sending DATA frames. A client may answer each with a PING and window updates. */
+  /**
+   * Lowers the counts of PING and WINDOW_UPDATE frames after DATA frames were sent. The other side
+   * may answer each DATA frame with a PING and window updates.
+   */
   sentData(framesCount: number): void {
     const counts = this.#counts;
     const { ping, windowUpdate } = counts;
