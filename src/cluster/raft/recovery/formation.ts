@@ -264,12 +264,8 @@ function findPlaceholder(
   if (placeholder === undefined) return undefined;
   const { clusterUuid } = formation;
   const addresses = members.map((member) => member.address);
-  const memberToReplace = {
-    memberId: placeholder.memberId,
-    reason: restoreReason,
-    clusterUuid,
-    addresses,
-  };
+  const { memberId } = placeholder;
+  const memberToReplace = { memberId, reason: restoreReason, clusterUuid, addresses };
   const why = `cluster ${clusterUuid} was restored from a backup and is adding this member`;
   return { kind: "wait", why, memberToReplace };
 }
