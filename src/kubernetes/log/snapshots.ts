@@ -385,6 +385,8 @@ export class SnapshotKeeper {
   /** Size of the batches in the log after `#floor`. */
   #logBytes = 0;
   #snapshotBytes = 0;
+  /** True from the deletion of the newest snapshot until another one is known. */
+  #isMissing = false;
   #saving: Promise<void> | undefined;
   #retryAtMs = Number.NEGATIVE_INFINITY;
   #nextCheckMs = Number.NEGATIVE_INFINITY;
@@ -409,7 +411,8 @@ export class SnapshotKeeper {
   /** Called about once per second. Writes a new snapshot if the newest one was deleted. */
   onTick(): void {
     const nowMs = this.#deps.clock.monotonicMs();
-    if (this.#floor === 0 || nowMs < this.#nextCheckMs || !this.#deps.leads()) return;
+    const expectsSnapshot = this.#floor > 0 || this.#isMissing;
+    if (!expectsSnapshot || nowMs < this.#nextCheckMs || !this.#deps.leads()) return;
     this.#nextCheckMs = nowMs + snapshotCheckMs;
     this.#replaceDeleted().catch(this.#onFailure);
   }
@@ -444,8 +447,9 @@ export class SnapshotKeeper {
 
   async #replaceDeleted(): Promise<void> {
     const newest = await this.#deps.snapshots.newest();
-    if ((newest?.position ?? 0) >= this.#floor) return;
-    this.#floor = newest?.position ?? 0;
+    if (!this.#isMissing && (newest?.position ?? 0) >= this.#floor) return;
+    this.#floor = Math.min(this.#floor, newest?.position ?? 0);
+    this.#isMissing = true;
     await this.#save();
   }
 
@@ -456,7 +460,8 @@ export class SnapshotKeeper {
   #isDue(): boolean {
     const { ringSize, place } = this.#deps;
     const isHalfFull = place().position - this.#floor >= ringSize / 2;
-    return isHalfFull || this.#logBytes > Math.max(logBytesMin, this.#snapshotBytes);
+    const isLarge = this.#logBytes > Math.max(logBytesMin, this.#snapshotBytes);
+    return this.#isMissing || isHalfFull || isLarge;
   }
 
   #save(): Promise<void> {
@@ -479,6 +484,7 @@ export class SnapshotKeeper {
       state: machine.state,
     });
     this.#floor = Math.max(this.#floor, position);
+    this.#isMissing = false;
     this.#deps.onSaved(this.#floor);
     this.#logBytes -= bytesBefore;
     this.#snapshotBytes = bytes;
@@ -490,6 +496,7 @@ export class SnapshotKeeper {
     const newest = await this.#deps.snapshots.newest();
     if (newest === undefined || newest.position <= this.#floor) return;
     this.#floor = newest.position;
+    this.#isMissing = false;
     this.#logBytes = 0;
   }
 

@@ -1,10 +1,12 @@
 /** Snapshots in objects: written and read back, replaced only by later ones, and swept. */
 import { describe, expect, it } from "vitest";
-import { Snapshots } from "../../../../src/kubernetes/log/snapshots.js";
-import type { MachineState } from "../../../../src/cluster/machine/machine.js";
+import { SnapshotKeeper, Snapshots } from "../../../../src/kubernetes/log/snapshots.js";
+import type { Machine, MachineState } from "../../../../src/cluster/machine/machine.js";
 import { emptyMachineState, hashText } from "../../../../src/cluster/machine/machine-codec.js";
 import { hashState } from "../../../../src/state/hash.js";
 import { createRandom } from "../../../../src/base/random.js";
+import { silentLogger } from "../../../support/cluster/silent-logger.js";
+import { ManualClock } from "../../../support/api/manual-clock.js";
 import { ModelClient } from "../../../support/kubernetes/model-client.js";
 import { ModelServer } from "../../../support/kubernetes/model-server.js";
 import { largeState } from "../../../support/api/large-state.js";
@@ -89,4 +91,21 @@ describe("a snapshot", () => {
     await expect(loading).rejects.toMatchObject({ code: "corrupt" });
     await expect(loading).rejects.toThrow(message);
   });
+});
+
+it.each([3, 100, 400])("a deleted snapshot is replaced at position %i of 512", async (position) => {
+  const snapshots = setUp().writerOf("1");
+  const saved: unknown[] = [];
+  const keeper = new SnapshotKeeper({
+    ...{ snapshots, ringSize: 512, clock: new ManualClock(), logger: silentLogger },
+    machine: { state: stateOf(1) } as Machine,
+    place: () => ({ position, base: 0 }),
+    leads: () => true,
+    onSaved: (floor) => saved.push(floor),
+    onFatal: (error) => saved.push(error),
+  });
+  keeper.onRestored(2);
+  keeper.onTick();
+  await expect.poll(() => saved, { timeout: 10_000 }).toEqual([position]);
+  expect(await snapshots.newest()).toEqual({ position, base: 0 });
 });
