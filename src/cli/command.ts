@@ -74,7 +74,7 @@ const flags = {
     text: "continue even if more nodes or copies are down than when the rollout began",
   },
   "take-over": {
-    text: "resume without waiting; use only if the previous run or script has stopped",
+    text: "resume now, because the previous run (or your script) was interrupted",
   },
   future: { text: "accept a NODE that has not joined the cluster yet" },
   follow: { text: "wait for new changes until Ctrl-C" },

@@ -118,7 +118,7 @@ export class NodeTracker {
   readonly deleted: Set<string> = new Set<string>();
 
   /** Allocation IDs of recoveries that the node has accepted, by shard. */
-  readonly begun: Map<string, string> = new Map<string, string>();
+  readonly acceptedRecoveries: Map<string, string> = new Map<string, string>();
   /** Number of consecutive failures of started copies, by shard, and the time of the last one. */
   readonly #failures = new Map<string, { readonly times: number; readonly atMs: number }>();
 

@@ -2,6 +2,7 @@
  * Brings the data nodes in line with the cluster state. For each shard that is marked for a check
  * (see shard-marks.ts), it runs the reconciler (shard-reconciler.ts), sends the resulting order (to
  * create, update or delete a copy) to the node, and proposes the resulting changes of the state.
+ * A shard is _open_ if it must be checked again with the node's next report, even without a mark.
  *
  * The leader requests a full report of a node's shards only in these cases:
  *
@@ -133,8 +134,8 @@ export class OrderDriver {
     // Deletions are not recorded until a node with `fencing` has accepted this leader's epoch,
     // because a late order of an earlier leader could recreate a shard.
     const mayRecord = !hasCapability(tracker.record, "fencing") || tracker.heldEpoch >= epoch;
-    // A node without `peer_recovery` shows that files are gone only in its first report after a
-    // start, so its deleted indices are checked only after a check of all its shards.
+    // A node without the capability `peer_recovery` cannot delete files, so only its first report
+    // after a start shows that an operator has removed them. That report causes a full check.
     if (hasCheckedAll || hasCapability(tracker.record, "peer_recovery")) {
       cleaned.tombstones.push(...this.#finishedTombstones(tracker, context, mayRecord));
     }
@@ -148,33 +149,34 @@ export class OrderDriver {
     key: string,
     { context, cleaned }: { readonly context: NodeContext; readonly cleaned: CleanedItems },
   ): void {
-    const { found: reconciled, noted } = this.#reconcile(context, key);
-    if (tracker.marks.note(key, noted)) tracker.danglingSettled = false;
+    const { reconciled, noted } = this.#reconcile(context, key);
+    const hasDanglingChanged = tracker.marks.note(key, noted);
+    if (hasDanglingChanged) tracker.danglingSettled = false;
     // The shard is marked again when its order ends.
     if (tracker.inFlight.has(key)) return;
     const { view } = this.#session;
     // An unassigned copy waits for this node to return, so the allocator must check whether the
     // node has reported it.
     if (view.load(tracker.nodeId).returning.has(key)) view.pending.touch(key);
-    this.#applyResult(tracker, key, { found: reconciled, cleaned });
+    this.#applyResult(tracker, key, { reconciled, cleaned });
   }
 
   #reconcile(
     context: NodeContext,
     key: string,
-  ): { readonly found: Reconciled; readonly noted: ShardCheckResult } {
+  ): { readonly reconciled: Reconciled; readonly noted: ShardCheckResult } {
     const reconciled = reconcileShard(context, key);
     const shard = this.#session.view.place(key)?.shard;
     const dangling = danglingOf(context, context.held.of(key));
-    return { found: reconciled, noted: { isOpen: isOpen(context, shard, reconciled), dangling } };
+    return { reconciled, noted: { isOpen: isOpen(context, shard, reconciled), dangling } };
   }
 
   #applyResult(
     tracker: NodeTracker,
     key: string,
-    result: { readonly found: Reconciled; readonly cleaned: CleanedItems },
+    result: { readonly reconciled: Reconciled; readonly cleaned: CleanedItems },
   ): void {
-    const { found: reconciled, cleaned } = result;
+    const { reconciled, cleaned } = result;
     const nowMs = this.#session.clock.monotonicMs();
     const delayMs = reconciled.opening === true ? limits.pollMs : limits.recoveryPollMs;
     if (reconciled.recovering === true) tracker.startRecovering(key, nowMs, delayMs);
@@ -196,7 +198,7 @@ export class OrderDriver {
       return;
     }
     tracker.retries.delete(key);
-    if (reconciled.recovering !== true) tracker.begun.delete(key);
+    if (reconciled.recovering !== true) tracker.acceptedRecoveries.delete(key);
   }
 
   /**
@@ -218,9 +220,9 @@ export class OrderDriver {
   }
 
   #overlooked(tracker: NodeTracker, context: NodeContext, keys: readonly string[]): string[] {
-    const isRight = (key: string): boolean =>
-      tracker.inFlight.has(key) || tracker.marks.wasRight(key, this.#reconcile(context, key).noted);
-    return keys.filter((key) => !isRight(key));
+    const isAsRecorded = (key: string): boolean =>
+      tracker.inFlight.has(key) || tracker.marks.matches(key, this.#reconcile(context, key).noted);
+    return keys.filter((key) => !isAsRecorded(key));
   }
 
   /**

@@ -164,7 +164,7 @@ export class OrderSender {
           this.#retryLater(tracker, sent, detail);
           return;
         }
-        tracker.begun.set(key, order.allocationId);
+        tracker.acceptedRecoveries.set(key, order.allocationId);
         tracker.retries.delete(key);
         tracker.held?.acknowledge(order, false);
         return;
@@ -234,9 +234,12 @@ export class OrderSender {
   }
 }
 
-function isAcceptedButUnreported({ begun, held }: NodeTracker, { key, order }: SentOrder): boolean {
+function isAcceptedButUnreported(
+  { acceptedRecoveries, held }: NodeTracker,
+  { key, order }: SentOrder,
+): boolean {
   const { allocationId } = order;
-  if (begun.get(key) !== allocationId) return false;
+  if (acceptedRecoveries.get(key) !== allocationId) return false;
   return held?.of(key).every((entry) => entry.allocationId !== allocationId) === true;
 }
 

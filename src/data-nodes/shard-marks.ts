@@ -119,7 +119,7 @@ export class ShardMarks {
    * Returns true if a review has found nothing new: the shard is already recorded as open, or the
    * result matches what is recorded.
    */
-  wasRight(key: string, { isOpen, dangling }: ShardCheckResult): boolean {
+  matches(key: string, { isOpen, dangling }: ShardCheckResult): boolean {
     return this.#open.has(key) || (!isOpen && this.#hasSameDangling(key, dangling));
   }
 
