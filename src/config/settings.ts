@@ -377,7 +377,7 @@ export const raftSettings: {
     help: "time without a heartbeat after which a follower starts an election",
     more:
       "The wait is random, up to twice this time. " +
-      `At least ${limits.electionHeartbeatsCountMin} heartbeat intervals.`,
+      `This setting must be at least ${limits.electionHeartbeatsCountMin} heartbeat intervals.`,
   },
   appendEntriesCountMax: {
     keys: ["raft.max_append_entries"],

@@ -19,7 +19,10 @@ export interface LeaderStatsSources {
   readonly workloads: WorkloadTracker;
 }
 
-/** Returns the input of placement decisions, whose functions read `sources` on each call. */
+/**
+ * Returns the input of placement decisions, whose functions read `sources` on each call. The type
+ * `LeaderStats` describes each of them.
+ */
 export function leaderStatsOf(sources: LeaderStatsSources, nowMs: number): LeaderStats {
   const { trackers, unfencedDelays, sizes } = sources;
   return {
@@ -52,7 +55,9 @@ function hasUsableCopy(
   const key = shardKey(ref.indexName, ref.shard);
   const shard = view.place(key)?.shard;
   if (held === undefined || shard === undefined) return false;
+  // The node's report must be newer than the last change of the shard.
   if (held.requestedAtVersion < shard.version) return false;
+  // Go data nodes report empty IDs, which match any copy.
   return held
     .of(key)
     .some(
@@ -124,8 +129,8 @@ interface ChangedKeys {
 }
 
 /**
- * Collects changes of statistics that may affect a plan. Values are compared with those that the
- * planner has, so that small changes add up.
+ * Collects the nodes and shards whose statistics may affect a plan. Callers note one when its value
+ * differs enough from the value that the planner has, so that small changes add up.
  */
 export class ChangedStats {
   readonly #nodes = new Set<string>();
@@ -147,8 +152,8 @@ export class ChangedStats {
   }
 
   /**
-   * Returns true if `figuresQuietMs` have passed since the first change after the previous true
-   * result.
+   * Returns true once when the timer has expired. A change starts this timer of `figuresQuietMs`,
+   * unless it is already running.
    */
   isDue(nowMs: number): boolean {
     if (nowMs < this.#dueAtMs) return false;

@@ -140,7 +140,7 @@ function enableRemedies(question: CopyQuestion, key: string): readonly Change[] 
  * those that involve this node, and those of the copy's current or last node.
  */
 function blockingIntents({ view, node, copy }: NodeQuestion): NodeIntent[] {
-  const found = [...view.intentsOf(node.nodeId), ...view.replacedBy(node.nodeId)];
+  const found = [...view.intentsOf(node.nodeId), ...view.intentsWithReplacement(node.nodeId)];
   if (copy.nodeId !== "" && copy.nodeId !== node.nodeId) {
     const kinds: readonly NodeIntentKind[] =
       copy.state === "UNASSIGNED" ? ["restart", "replace"] : ["replace"];

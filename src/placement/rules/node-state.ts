@@ -88,7 +88,7 @@ export function replaceConflict(
       if (intent.kind === "replace" && intent.replacementId !== to) return intent;
     }
   }
-  const replaced = view.replacedBy(to);
+  const replaced = view.intentsWithReplacement(to);
   if (replaced.some((intent) => intent.nodeId === from.nodeId)) return undefined;
   return replaced.findLast((intent) => hasCopies(intent.nodeId));
 }

@@ -147,8 +147,8 @@ export class ClusterView {
    *
    * @param nowMs Current monotonic time.
    * @param timeMs Current wall-clock time, comparable to the timestamps in the state. Without
-   *   `timeMs`, lost nodes count as lost just now, so the longer time for which replicas wait after
-   *   the loss of many nodes at once starts again.
+   *   `timeMs`, lost nodes count as lost just now. This restarts the delay before replicas are
+   *   rebuilt after the loss of many nodes (mass-loss.ts).
    */
   static *buildInSteps(
     state: ClusterState,
@@ -251,7 +251,7 @@ export class ClusterView {
   }
 
   /** Returns the `replace` intents that name this node as the replacement of another node. */
-  replacedBy(nodeId: string): readonly NodeIntent[] {
+  intentsWithReplacement(nodeId: string): readonly NodeIntent[] {
     return this.#intents().byReplacement.get(nodeId) ?? none;
   }
 

@@ -18,8 +18,8 @@ import { clusterHash, decodeHeader, parseSegmentName, SegmentReader } from "./se
 import { emptyWalState, type LogMarker, type SegmentHeader, type WalIdentity } from "./types.js";
 
 /**
- * Assumed end of the log before a stretch if the real end is unknown. It is higher than all
- * positions, so that the first entry of the stretch never leaves a gap.
+ * Placeholder for the last position before a run of undamaged batches, if damage hides it. Replay
+ * rejects entries that start beyond the end of the log, so this value makes it accept any start.
  */
 const unknownEnd = Number.MAX_SAFE_INTEGER - 1;
 
