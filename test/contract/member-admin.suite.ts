@@ -71,8 +71,10 @@ function describeLooks(start: () => Promise<MemberAdminFixture>): void {
     const { members } = await look(cluster, 0);
     const leader = members.find(({ isLeader }) => isLeader)?.nodeId;
     // A leader without followers steps down only after an election timeout.
-    const left = [0, 1, 2].find((at) => adminOf(cluster, at).known()?.seenBy !== leader) ?? 0;
-    for (const at of [0, 1, 2]) if (at !== left) await cluster.stop(at);
+    const leads = (at: number): number => Number(adminOf(cluster, at).known()?.seenBy === leader);
+    // The leader stops last. Otherwise, the two others could hold an election while it stops.
+    const [left = 0, ...stopped] = [0, 1, 2].sort((one, other) => leads(one) - leads(other));
+    for (const at of stopped) await cluster.stop(at);
     const asked = adminOf(cluster, left).members({ budgetMs: 5000 });
     expect(await cluster.settle(codeOf(asked))).toBe("no_leader");
     const known = adminOf(cluster, left).known();
