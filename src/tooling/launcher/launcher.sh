@@ -26,16 +26,13 @@ for node in "${QUIDDITCH_NODE:-}" "$here/node" "$below" "$beside"; do
     # Size of the young generation in MiB. With a larger one, V8 starts a major garbage collection
     # every few seconds, which delays writes.
     young=8
-    # Growth of the heap between two major collections, in percent. After an idle time, V8 would
-    # choose so little that each collection starts the next one, which halves the rate of reads.
-    growth=100
     # Number of V8's garbage collection threads. One processor stays free for the main thread, so
     # that they do not delay it or the log writes.
     helpers=$(($(nproc 2> /dev/null || echo 5) - 1))
     if [ "$helpers" -lt 1 ]; then helpers=1; elif [ "$helpers" -gt 4 ]; then helpers=4; fi
     # With this title, `pgrep -f @PROGRAM@` finds the process, and `ps` shows its arguments.
-    exec "$node" --max-semi-space-size="$young" --heap-growing-percent="$growth" \
-      --v8-pool-size="$helpers" --title="@PROGRAM@ $*" "$here/@MAIN@" "$@"
+    exec "$node" --max-semi-space-size="$young" --v8-pool-size="$helpers" \
+      --title="@PROGRAM@ $*" "$here/@MAIN@" "$@"
   fi
 done
 

@@ -82,7 +82,6 @@ export async function startDaemon(
       // As the launcher sets all but the probe.
       execArgv: [
         "--max-semi-space-size=8",
-        "--heap-growing-percent=100",
         `--v8-pool-size=${String(helpersCount)}`,
         ...probes.flatMap((file) => ["--import", file]),
       ],
