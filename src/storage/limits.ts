@@ -26,7 +26,7 @@ export const walMergedBytesMax: number = 1024 * 1024;
 
 export const walEntryBytesMax: number = 3 * 1024 * 1024;
 
-/** Part of the next segment that is filled with zeros and synced in one step, between batches. */
+/** Part of the next segment that is filled with zeros and synced in one step. */
 export const walPrepareStepBytes: number = 512 * 1024;
 
 /** Number of `.torn` files to keep, each with an incomplete batch that recovery cut off the log. */

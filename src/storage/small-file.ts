@@ -1,7 +1,7 @@
 /**
  * Reads and writes small JSON files with a checksum, such as the identity of a member. A file is
  * written under a temporary name, synced and renamed, so a crash leaves either the old or the new
- * file. Damaged files are rejected, never replaced.
+ * file. Reading a damaged file throws an error, and leaves the file unchanged.
  */
 import { dirname } from "node:path";
 import { assert } from "../base/assert.js";

@@ -335,8 +335,8 @@ export class StateStore {
   }
 
   /**
-   * Returns the reason not to trust the store yet: either it cannot be opened, or it is open but
-   * not loaded.
+   * Opens the current generation, and returns the reason not to trust it yet: either the error from
+   * opening it, or that it is not loaded.
    */
   async #openCurrent(): Promise<string> {
     const { directory, openKeyValue } = this.#options;

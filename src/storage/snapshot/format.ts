@@ -20,7 +20,7 @@ const at = { version: 8, logIndex: 16, term: 24, clusterBytes: 32, metaBytes: 36
 const fixedHeaderBytes = 40;
 const crcBytes = 4;
 const clusterUuidBytesMax = 256;
-/** Length and checksum before each chunk. A length of 0 starts the footer. */
+/** Length and checksum before each chunk. The footer follows a chunk header with length 0. */
 export const chunkHeaderBytes = 8;
 const shaBytes = 32;
 const footerAt = { magic: 0, chunkCount: 4, bodyBytes: 8, sha: 16, crc: 48 } as const;

@@ -30,7 +30,8 @@ export interface SnapshotReading {
 }
 
 /**
- * The caller must iterate `chunks`, or end the iteration, so that the file is closed.
+ * To close the file, the caller must read all `chunks`, or end the iteration after at least one
+ * call of `next()`, as `closeReading` in snapshot-store.ts does.
  *
  * @throws MasterError (corrupt) with the file and offset.
  */

@@ -1,7 +1,8 @@
 /**
  * Group commit for the write-ahead log: all appends that arrive during a sync become the next
- * batch. Between batches, maintenance steps (chores) delete old segments (log files) and prepare
- * the next one. The callers in wal.ts and background-wal.ts decide when this work runs.
+ * batch. Maintenance steps (chores), which can overlap with a batch, delete old segments (log
+ * files) and prepare the next one. The callers in wal.ts and background-wal.ts decide when batches
+ * and chores run.
  */
 import { assert } from "../../base/assert.js";
 import { assertWalState } from "../invariants.js";

@@ -80,10 +80,10 @@ export function encodeAppend(
 
 /**
  * Returns the commit position of the append, but at most the position of the record's last entry.
- * Every record of an append stores a commit position, so that a record with a membership change
- * also shows that the previous change is committed. Otherwise, a crash between two records could
- * make a member restart with an outdated set of voters, and help elect a leader that lacks
- * committed entries.
+ * If the append has a `hardState`, each of its records stores a commit position, so that a record
+ * with a membership change also shows that the previous change is committed. Otherwise, a crash
+ * between two records could make a member restart with an outdated set of voters, and help elect a
+ * leader that lacks committed entries.
  */
 function commitWith(entries: readonly Entry[], hardState?: HardState): number | undefined {
   if (hardState === undefined) return undefined;

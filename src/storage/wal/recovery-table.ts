@@ -38,8 +38,8 @@ export type RecoveryFact = keyof RecoveryFacts;
 /**
  * `open`: use the log. `torn`: the last batch was never synced and is incomplete; save a copy of it
  * and cut it off the log. `suspect`: the end is missing or damaged, and a synced batch may be lost.
- * `refuse`: another part is damaged, or the log belongs to another member. Both `suspect` and
- * `refuse` reject the log and change no file.
+ * `refuse`: another part is damaged, or the log is from another member, another cluster or a newer
+ * release. Both `suspect` and `refuse` reject the log and change no file.
  */
 export type RecoveryDecision = "open" | "torn" | "suspect" | "refuse";
 

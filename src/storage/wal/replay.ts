@@ -45,8 +45,8 @@ export class Replay {
   }
 
   /**
-   * All replayed entries that no later record has replaced, even those that a snapshot covers (up
-   * to the floor, `floorLogIndex`).
+   * All replayed entries that no later record has replaced, including those up to the floor
+   * (`floorLogIndex`, the position up to which the log is truncated).
    */
   get held(): readonly Entry[] {
     return this.#entries;

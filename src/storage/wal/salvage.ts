@@ -37,8 +37,8 @@ export interface Salvage {
   readonly last: LogMarker;
   readonly termMax: number;
   /**
-   * Set if readable entries were omitted because they cannot be proven to follow `entries`, and
-   * then the position of the last such entry.
+   * Position of the last readable entry that was omitted because it cannot be proven to follow
+   * `entries`, or undefined if there is no such entry.
    */
   readonly leftOut: LogMarker | undefined;
 }

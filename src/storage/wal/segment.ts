@@ -172,9 +172,9 @@ export interface NamedSegment {
 }
 
 /**
- * The next segment. It is filled with zeros and synced in steps, between batches. Then it gets a
- * header and its name. From then on, its length never changes, so writes change no metadata in the
- * file system.
+ * The next segment. It is filled with zeros and synced in steps, while the current segment is in
+ * use. Then it gets a header and its name. From then on, its length never changes, so writes change
+ * no metadata in the file system.
  */
 export class PreparedSegment {
   readonly #directory: string;

@@ -80,9 +80,9 @@ export interface Placement {
 }
 
 /**
- * A directory is usable if it is empty, or has an earlier demo with the same mode and size whose
- * ports are free. Tries the requested name, then that name with -2, -3 and so on, and returns
- * undefined if none is usable.
+ * Chooses the first usable directory among the requested name and that name with -2 to -100, or
+ * returns undefined if none is usable. A directory is usable if it is missing or empty, or has an
+ * earlier demo with the same mode and size whose ports are free.
  */
 export async function placeDemo(
   requested: DemoArguments,
