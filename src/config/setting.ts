@@ -22,7 +22,7 @@ export interface Setting<T> {
   readonly more?: string;
   /** Description of the default, for a setting without a fixed `fallback`. */
   readonly without?: string;
-  /** Example value that `config/master.yml` shows for a setting without a default. */
+  /** Example value that `config/master.yml` shows in place of the default. */
   readonly example?: string;
   /** True if a reload changes the value at once. */
   readonly isReloaded?: true;

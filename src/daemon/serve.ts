@@ -1,7 +1,7 @@
 /**
  * The main routine of a master: starts its cluster member (the replicated log and state), the
- * controller that manages the data nodes, and the gRPC and HTTP servers. It handles signals, and
- * stops these parts in reverse order.
+ * controller that manages the data nodes, and the gRPC and HTTP servers. It also handles signals
+ * and the shutdown.
  */
 import { logVerbosity, setLogVerbosity } from "@grpc/grpc-js";
 
@@ -145,10 +145,7 @@ async function chosenMode(invocation: ServeInvocation, log: ProcessLogger): Prom
 }
 type Mode = "raft" | "kubernetes";
 
-/**
- * Code that stops the daemon must first remove it from this object, so that it is stopped only
- * once.
- */
+/** Code that stops the daemon must first delete `daemon` here, to prevent a second stop. */
 interface Started {
   daemon?: Daemon;
 }

@@ -27,8 +27,8 @@ import type { Command } from "../state/commands.js";
 interface PlanRequest {
   readonly sinceMs: number;
   /**
-   * True if nodes, settings or statistics have changed, so that copies may have to leave their
-   * nodes.
+   * True if nodes, settings, intents (such as drains) or statistics have changed, so that copies
+   * may have to leave their nodes.
    */
   readonly isUrgent: boolean;
 }
@@ -212,7 +212,7 @@ export class Allocator {
     wake();
   }
 
-  /** Regularly checks copies that wait for a recovery slot, in case an event was missed. */
+  /** Regularly retries some unassigned copies and the planned moves, in case of a missed event. */
   #recheck(nowMs: number): void {
     if (nowMs < this.#recheckAtMs) return;
     this.#recheckAtMs = nowMs + limits.recheckMs;

@@ -43,7 +43,7 @@ import { ProtoBytes } from "../net/protocol/proto-bytes.js";
 export interface DataNodeExchanges {
   readonly GetNodeStats: {
     readonly request: GetNodeStatsRequest;
-    /** Parsed while it is read, because reports are large. */
+    /** Parsed directly from the bytes by {@link NodeAnswerReader}, because reports are large. */
     readonly response: NodeAnswer;
   };
   readonly GetShardInfo: {

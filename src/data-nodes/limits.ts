@@ -29,8 +29,8 @@ export const limits = {
   refusalsCountMax: 2,
   suspectAfterMs: 5_000,
   /**
-   * Silence after which a node counts as lost. `lostWithoutRecoveryAfterMs` applies instead to
-   * nodes without the capability `peer_recovery`, whose copies cannot be rebuilt elsewhere.
+   * Default silence after which a node counts as lost. `lostWithoutRecoveryAfterMs` applies instead
+   * to nodes without the capability `peer_recovery`, whose copies cannot be rebuilt elsewhere.
    */
   lostAfterMs: 10_000,
   lostWithoutRecoveryAfterMs: 30_000,
@@ -227,8 +227,8 @@ export const limits = {
    */
   lateVersionsCountMax: 10_000,
   /**
-   * Interval at which the allocator retries the copies that have been unassigned longest, in case
-   * it has missed an event.
+   * Interval at which the allocator retries the unassigned copies that have waited longest for a
+   * check, in case it has missed an event.
    */
   recheckMs: 500,
   proposeBudgetMs: 8_000,

@@ -1,7 +1,7 @@
 /**
  * Pure functions that determine the status of a data node from its heartbeats, its responses to
- * probes, and its silence. prober.ts records each event as a {@link Sign}, and `NodeStatusProposer`
- * (node-checks.ts) proposes the status.
+ * probes, and its silence. prober.ts and leader-session.ts record each event as a {@link Sign}, and
+ * `NodeStatusProposer` (node-checks.ts) proposes the status.
  */
 import type { NodeStatus } from "../state/model.js";
 import { limits } from "./limits.js";
@@ -41,7 +41,7 @@ export type Sign =
   | { readonly kind: "heartbeat" }
   /** `disobeys` is the reason why the node rejects orders, if it does. */
   | { readonly kind: "answered"; readonly disobeys?: string }
-  /** Another node answered, or a node of another cluster. */
+  /** The answer came from another node, process or cluster. */
   | { readonly kind: "stranger"; readonly reason: string }
   /** The connection was refused or reset. */
   | { readonly kind: "refused" }

@@ -187,8 +187,8 @@ export class NodeStatusProposer {
     if (tracker.verdictProposed || !isNewVerdict(tracker.record, verdict)) return;
     // A node is marked as offline only if it was probed since its last heartbeat or answer.
     if (verdict.status === "offline" && tracker.liveness.unansweredCount === 0) return;
-    // Until a node answers a probe, its status cannot improve. Heartbeats are not enough, because
-    // the node may refuse connections.
+    // A node must answer a probe to become healthy or to leave the status `offline`. Heartbeats are
+    // not enough, because the node may refuse connections.
     const isBetter = verdict.status === "healthy" || tracker.record.status === "offline";
     if (isBetter && !tracker.liveness.reachable) return;
     tracker.verdictProposed = true;

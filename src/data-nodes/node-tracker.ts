@@ -56,7 +56,7 @@ export class NodeTracker {
   heldAtMs: number = -Infinity;
   /** Newest leader epoch that the node had accepted at its last report. */
   heldEpoch = 0;
-  /** CPU usage and request rates in the last answer, or undefined if the node reports none. */
+  /** Latest CPU usage and request rates, or undefined if the node reports none. */
   lastHeat: NodeHeat | undefined;
   lastSeenWallMs: number | undefined;
   /** Time of the last heartbeat or, before the first one, of the creation of this tracker. */
@@ -112,8 +112,8 @@ export class NodeTracker {
    */
   registeredAtVersion = -1;
   /**
-   * Shards that the node's current process was ordered to delete. Without the capability
-   * `peer_recovery`, the node keeps their files.
+   * Shards that the node's current process was ordered to delete. Recorded only for a node without
+   * the capability `peer_recovery`, which keeps their files.
    */
   readonly deleted: Set<string> = new Set<string>();
 
@@ -146,8 +146,8 @@ export class NodeTracker {
   }
 
   /**
-   * True if the node may get copies: it is healthy, has reported its shards, and the state lists
-   * its dangling shards.
+   * True if the node may get copies: it is healthy and reachable, it has reported its shards, and
+   * the state lists its dangling shards.
    */
   get ready(): boolean {
     return (
@@ -158,7 +158,10 @@ export class NodeTracker {
     );
   }
 
-  /** True while a healthy node has not sent its first report, or while that is being processed. */
+  /**
+   * True while a healthy node has not sent its first report, or while `danglingSettled` is false,
+   * which also happens after each later report with changes.
+   */
   get awaitsFirstReport(): boolean {
     return this.record.status === "healthy" && (this.held === undefined || !this.danglingSettled);
   }
@@ -268,7 +271,7 @@ export class NodeTracker {
     this.nextProbeAtMs = Math.max(this.nextProbeAtMs, Math.min(untilMs, latestMs));
   }
 
-  /** Removes the report, because the process has ended or was replaced. */
+  /** Discards the last report and requests a new one, when the node goes offline or returns. */
   forgetReport(nowMs: number): void {
     this.held = undefined;
     this.marks.clear();
