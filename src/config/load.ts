@@ -414,7 +414,7 @@ const knownVariables: ReadonlySet<string> = new Set([
   "QUIDDITCH_NODE",
   // Set by the systemd unit.
   "QUIDDITCH_PEERS_REQUIRED",
-  // Set by the demo, whose masters inherit it.
+  // Path of kube-apiserver for the demo and the tests, whose masters inherit the variable.
   "QUIDDITCH_API_SERVER",
   // Read by quidditch-admin.
   ...["ENDPOINT", "CA", "CERT", "KEY", "TOKEN_FILE"].map((one) => `QUIDDITCH_ADMIN_${one}`),

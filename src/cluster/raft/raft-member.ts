@@ -1,7 +1,7 @@
 /**
  * Implements {@link ClusterMember} on Raft: the daemon starts and stops a master through this
- * class. It opens its parts in this order and closes them in reverse: directory lock, identity,
- * Raft port, cluster discovery, log, snapshots, state store, Raft core, driver.
+ * class. It opens its parts in this order: directory lock, identity, Raft port, cluster discovery,
+ * state store, snapshots, log, Raft core, driver.
  *
  * The formation is the record of the cluster's UUID and its founders (initial members). A suspicion
  * is the reason why this member's data is not trusted: a running member then stops serving

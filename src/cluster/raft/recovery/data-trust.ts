@@ -57,7 +57,7 @@ export interface DataDirectoryDeps {
  * Opens the locked directory: finishes an interrupted replacement of the identity, reads or creates
  * the identity, and counts this start.
  *
- * @throws FatalError 79 if the data is damaged and no peers are known.
+ * @throws FatalError 79 if the directory is marked as damaged and no peers are known.
  */
 export function openDataDirectory(
   options: MemberOptions,
@@ -114,7 +114,7 @@ export function markSuspectTail(
  * the directory again.
  *
  * @throws FatalError 79 if the cluster has removed this member, if the member runs elsewhere, or if
- *   earlier recoveries have left too much data in `set-aside/`.
+ *   `set-aside/` already holds too many directories from earlier recoveries.
  * @throws MasterError `stopping` if the process stops meanwhile.
  */
 export async function healDirectory(

@@ -7,9 +7,10 @@
  * - One belongs to a cluster that includes this member.
  *
  * If the cluster does not include this member, the start fails, because the member may have lost
- * its disk. The member waits to be added instead if --join is set, or if that cluster never had a
- * second member. A peer that is alone in an empty cluster reports `leavesIfInvited`, counts as
- * having no cluster, and is invited to found the new one (single-member-cluster.ts).
+ * its disk. The member waits instead if --join is set, if that cluster never had a second member,
+ * or if it can replace a listed member (see `memberToReplace`). A peer that is alone in an empty
+ * cluster reports `leavesIfInvited`, counts as having no cluster, and is invited to found the new
+ * one (single-member-cluster.ts).
  */
 import { pause } from "../../../host/pause.js";
 import { assertDefined } from "../../../base/assert.js";
@@ -77,9 +78,7 @@ export interface FormingMember {
   readonly peers: readonly string[];
   /** True if it waits until an existing cluster adds it. */
   readonly joining: boolean;
-  /**
-   * True if no peers are configured, and `peers` come from a cluster that has probed this member.
-   */
+  /** True if no peers are configured: `peers` come from a cluster that has probed this member. */
   readonly isAlone?: boolean;
   /** The only cluster that it may belong to, if known. */
   readonly clusterUuid: string | undefined;
@@ -230,7 +229,7 @@ function decideForCluster(
   return decideForForeignCluster(address, answer, self);
 }
 
-/** The cluster does not know this member, which was not started with --join. */
+/** Decides for a member that the cluster does not list and that was started without --join. */
 function decideForForeignCluster(
   address: string,
   answer: ProbeAnswer & { readonly formation: FormationRecord },
@@ -270,7 +269,7 @@ function findPlaceholder(
   return { kind: "wait", why, memberToReplace };
 }
 
-/** Finds a member with the same name and address, whose disk was probably erased. */
+/** Finds a member with the same node ID and address, whose disk was probably erased. */
 function findPreviousIdentity(
   answer: ProbeAnswer & { readonly formation: FormationRecord },
   { nodeId, addresses: own }: MemberWithAddresses,
@@ -319,7 +318,7 @@ function isClusterOfOne({ formation, members, removed }: ProbeAnswer): boolean {
 }
 
 /**
- * Suggests `member replace` instead of `member add` if a member has the same name or address,
+ * Suggests `member replace` instead of `member add` if a member has the same node ID or address,
  * because that is probably the previous identity of this member.
  */
 function notAddedText(

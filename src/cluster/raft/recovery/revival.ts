@@ -266,8 +266,8 @@ const patienceText = `${String(revivalPatienceMs / 1000)} s`;
 const waitingText = `waiting ${patienceText} for other masters, then restarting the cluster alone`;
 
 /**
- * Waits until nothing has prevented the restart for 10 s (see {@link decideRevival}). Returns false
- * if the cluster has a leader.
+ * Waits until {@link decideRevival} has allowed the restart for 10 s without interruption. Returns
+ * false if the cluster has a leader with a majority.
  */
 async function awaitRestartAllowed(
   former: RestartSource,

@@ -1,9 +1,9 @@
 /**
- * Lets a member leave a cluster of one to form a cluster with others. The member must have founded
- * the cluster only because no peers were configured, and the cluster must never have stored
- * anything. The member leaves when it restarts with peers, or when it is invited (`onInvited`) by
- * founders: masters that form a new cluster and have this member in their `peers`. It moves all
- * data aside, takes a new ID and continues like a member with an empty directory.
+ * Lets a member leave a cluster of one to form a cluster with others. The cluster must never have
+ * stored anything or had a second member. The member leaves when it restarts with --join or several
+ * peers, or when it has no peers and is invited (`onInvited`) by founders: masters that form a new
+ * cluster and have this member in their `peers`. It moves all data aside, takes a new ID and
+ * continues like a member with an empty directory.
  *
  * The member checks its whole log at startup, before it serves requests. An invitation only
  * triggers a restart, so the member keeps its cluster if it has acknowledged a write in the

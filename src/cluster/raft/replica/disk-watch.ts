@@ -340,8 +340,8 @@ export interface WatchedMember {
 /**
  * Watches the latency of the log's disk. A slow sync causes a warning. A sync that takes longer
  * than an election timeout makes this member transfer its leadership. After 10 s, the process ends,
- * so that it can be restarted elsewhere. Time during which the process itself was paused does not
- * count.
+ * so that it can be restarted elsewhere. If the process itself was paused, the measurement restarts
+ * when it continues.
  */
 export class WalWatchdog {
   readonly #member: WatchedMember;

@@ -1,6 +1,6 @@
 /**
- * Implements {@link ControlPlane} (writes, reads and watches of the cluster state) on Raft. If a
- * call arrives before the member has found its cluster, the call waits for that until its deadline.
+ * Implements {@link ControlPlane} (writes, reads and watches of the cluster state) on Raft. A
+ * write or linearizable read waits, up to its deadline, until the member has found its cluster.
  */
 import type { Clock } from "../../../base/clock.js";
 import { MasterError } from "../../../base/errors.js";

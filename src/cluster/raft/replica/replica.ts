@@ -50,7 +50,7 @@ import {
   foundersCheckIntervalMs,
 } from "../../limits.js";
 
-/** Events for the other parts of the member, which {@link Replica} calls synchronously. */
+/** Callbacks through which {@link Replica} synchronously notifies other parts of the member. */
 export interface ReplicaEvents {
   onLeaderChange(): void;
   onApplied(entry: Entry, applied: AppliedEntry): void;
