@@ -33,9 +33,9 @@ export interface ShardEventsDeps {
 }
 
 /**
- * Combines the events that arrive while a command is pending into the next command, so that a
- * thousand started copies need only a few log entries. If a proposal fails, the next check of the
- * shards finds its events again.
+ * Combines the start events that arrive while a `shard.started` command is pending into the next
+ * one, so that a thousand started copies need only a few log entries. If a proposal fails, the next
+ * check of the shards finds its events again.
  */
 export class ShardEvents {
   readonly #deps: ShardEventsDeps;

@@ -28,8 +28,8 @@ export class StuckCopies {
   }
 
   /**
-   * Yields each stuck copy together with its shard and the cluster data that the placement rules
-   * need (a `CopyQuestion`).
+   * Yields at most one stuck copy per checked shard, together with the shard and the cluster data
+   * that the placement rules need (a `CopyQuestion`).
    */
   *next(nowMs: number): Generator<CopyQuestion, undefined> {
     const { view } = this.#deps;

@@ -116,8 +116,8 @@ export class WorkloadTracker {
   }
 
   /**
-   * Returns the time until the next request for a node's workloads, lengthened by a jitter of 0 to
-   * 100 % that multiples of the square root of 2 spread evenly.
+   * Returns the time until the next request for a node's workloads, plus a jitter of 0 to 100 %
+   * (the fractional parts of multiples of the square root of 2, which are evenly distributed).
    */
   nextIntervalMs(): number {
     this.#intervalsCount += 1;
@@ -284,7 +284,7 @@ export class WorkloadTracker {
     if (node !== undefined) this.#set(node, key, entry);
   }
 
-  /** Sets or removes an entry and updates the sums, so no other method may change entries. */
+  /** All changes of entries must use this method, because it also updates the sums. */
   #set(node: NodeEntries, key: string, entry: Entry | undefined): void {
     const { entries } = node;
     const [before, after] = [totalOf(entries.get(key)), totalOf(entry)];

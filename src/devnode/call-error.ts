@@ -43,7 +43,8 @@ const rejectionCodes: readonly status[] = [
 ];
 
 /**
- * True if a master processed the call and rejected it. Another attempt would have the same result.
+ * True if a master or data node processed the call and rejected it, so an immediate retry with the
+ * same server would have the same result.
  */
 export function isRejection(thrown: unknown): boolean {
   return rejectionCodes.includes(statusOf(thrown));

@@ -135,7 +135,7 @@ export interface DocumentCalls {
 export interface NodeBehaviour {
   /** Sent with the registration. */
   readonly capabilities: readonly string[];
-  /** Identifies this process among those with the same node ID in the registration. */
+  /** Sent with the registration, to distinguish processes with the same node ID. */
   readonly processUuid: string | undefined;
   readonly data: DataCalls;
   readonly documents: DocumentCalls;

@@ -1,5 +1,5 @@
 /**
- * Faults that tests inject into a data node with FaultService. Every gRPC call first passes
+ * Faults that tests inject into a data node with FaultService. Every other gRPC call first passes
  * {@link FaultGate.pass}, which can delay or reject it. Recoveries and orders (the calls
  * CreateShard and DeleteShard of a master) pass named steps at which the process can crash.
  */
@@ -78,7 +78,7 @@ export class FaultGate {
   #faults: Faults = noFaults;
   #failedCreates = 0;
 
-  /** `crash` ends the process. Its promise must never be fulfilled. */
+  /** `crash` ends the process, or only this node. Its promise must never be fulfilled. */
   constructor(clock: Clock, crash: () => Promise<never>) {
     this.#clock = clock;
     this.#crash = crash;

@@ -42,7 +42,8 @@ export class Masters<Link extends MasterLink = MasterLink> {
   }
 
   /**
-   * Calls the current master, and selects the next one after a failure that may not occur there.
+   * Calls the current master and, if the call fails but could succeed on another master, selects
+   * the next master for later calls.
    */
   async call<M extends keyof MasterCalls>(
     method: M,

@@ -291,8 +291,7 @@ export class TimeMeter {
 
   msPerSec(nowMs: number): number {
     const ageMs = Math.max(loadSpanMinMs, nowMs - (this.#firstMs ?? nowMs));
-    // The measured time is weighted like the busy time, so that a new meter does not report too
-    // little.
+    // The elapsed time decays like the busy time, so that a new meter does not report too little.
     const spanMs = loadFadeMs * (1 - Math.exp(-ageMs / loadFadeMs));
     return (this.#decayed(nowMs) * 1000) / spanMs;
   }

@@ -30,7 +30,7 @@ export interface DevNodeOptions {
 }
 
 export interface FleetPlan {
-  /** The nodes have the IDs ID-1, ID-2 and so on, and separate folders in the data directory. */
+  /** Number of nodes, named `nodeId` plus -1, -2 and so on, each with a folder in `dataDir`. */
   readonly count: number;
   /** Values of the label `zone`, assigned in rotation. If empty, `labels` is used unchanged. */
   readonly zones: readonly string[];

@@ -1,6 +1,7 @@
 /**
  * Reports the started and failed copies of the reference data node (quidditch-devnode) to the
- * masters. Each report is repeated until a master accepts or rejects it.
+ * masters. Each report is repeated until a master accepts or rejects it, but a report about an
+ * unreachable replica for at most `failReplicaBudgetMs`.
  */
 import { status } from "@grpc/grpc-js";
 
