@@ -90,7 +90,7 @@ export interface Core {
   handedOutChanges: Entry[];
   electionElapsedTicks: number;
   heartbeatElapsedTicks: number;
-  /** A random timeout that changes with each campaign, so that split votes do not repeat. */
+  /** A random timeout, drawn again by {@link resetForTerm}, so that split votes do not repeat. */
   electionTimeoutTicks: number;
   leadership: Leadership | undefined;
 }

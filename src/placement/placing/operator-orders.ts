@@ -61,7 +61,10 @@ interface OrderContext {
   readonly key: string;
 }
 
-/** Checks each order of a request as if the previous ones were carried out. */
+/**
+ * Checks the orders of one request, counting the copies of its earlier `move` and `allocateReplica`
+ * orders as already placed.
+ */
 export class OperatorOrderChecker {
   readonly #view: ClusterView;
   readonly #leaderStats: LeaderStats;

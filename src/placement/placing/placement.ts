@@ -59,9 +59,9 @@ function findNode(question: CopyQuestion, effort?: Effort): PlaceFound {
 }
 
 /**
- * Returns the best node that the rules allow for a copy. If no node is allowed, returns the most
- * helpful rejection, for which the allocator (the caller that passes `effort`) saves time by
- * skipping the nodes that the index may not use.
+ * Returns the best node that the rules allow for a copy, or else the most helpful rejection. If
+ * `effort` is given, as in an allocator run, rejections by nodes that the index may not use are not
+ * considered, to save time.
  */
 export function bestOf(question: CopyQuestion, effort?: Effort): PlaceFound {
   const { view, loads } = question;
@@ -230,7 +230,8 @@ export function reservePlace(
   }
   if (!mayReserve(question)) return;
   const reservedIds = [...(view.reserved.ofShard(key)?.values() ?? [])];
-  // During the search, nodes that are reserved for the shard's other copies count as having them.
+  // During the search, the rules for zones and hosts count the shard's other reservations as
+  // copies.
   for (const nodeId of reservedIds) loads.suppose(key, nodeId, true);
   const found = bestOf(question, effort);
   for (const nodeId of reservedIds) loads.suppose(key, nodeId, false);

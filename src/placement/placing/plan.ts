@@ -2,8 +2,8 @@
  * One run of the allocator, which assigns shard copies to nodes: it chooses nodes for unassigned
  * primaries, then for replicas, and then starts moves towards the desired placement that the
  * planner (balancer/) has found. Each decision contains the version of its shard, so that it is
- * rejected if the shard has changed. A run has at most one decision per shard, because each
- * decision changes this version.
+ * rejected if the shard has changed. Each decision changes this version, so a run has at most one
+ * per shard, except that a new primary and its empty replicas are assigned together.
  */
 import { assertDefined } from "../../base/assert.js";
 import type { Assignment } from "../../state/commands/shard-assign.js";
@@ -22,9 +22,7 @@ export interface PlannedBatch {
   readonly assignments: readonly Assignment[];
 }
 
-/**
- * Result of one allocator run, which is not the planner's result that `PlannedBatch.plan` names.
- */
+/** Result of one allocator run (not of the planner, unlike the plan in `PlannedBatch.plan`). */
 export interface Plan {
   readonly batches: readonly PlannedBatch[];
   /** Changes of the flag `noPlace`, which marks new primaries for which no node is allowed. */

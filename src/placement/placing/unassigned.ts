@@ -362,8 +362,8 @@ export function placeNewIndex(
  * For the primary of a shard that has never started, returns an update of the flag `noPlace`: it is
  * set if the rules reject all nodes, and cleared once they allow one. The flag makes the health of
  * the shard red, although no data was lost. Returns undefined if the flag is already correct or the
- * shard is red for another reason, and does not set the flag until all healthy nodes have reported
- * their shards.
+ * shard is red for another reason. The flag is not set until all healthy nodes have reported their
+ * shards.
  */
 function noPlaceUpdate(
   question: CopyQuestion,

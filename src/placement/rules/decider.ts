@@ -117,7 +117,6 @@ export function decideBalance(question: NodeQuestion): Decision {
   return worstOf(balanceRules, question);
 }
 
-/** Decides whether a copy may stay on its current node. */
 export function decideRemain(question: NodeQuestion): Decision {
   return worstOf(remainRules, question);
 }

@@ -217,9 +217,9 @@ export function decideRefused({ node, index, shard, leaderStats }: NodeQuestion)
 
 /**
  * A node gets no copies of an index while it has files of another index with the same name: a
- * deleted index, or dangling shards, which the cluster state does not assign to the node. Nodes
- * without `peer_recovery` keep the files of deleted shards, and would open them as shards of this
- * index.
+ * deleted index (unless {@link separatesIndices}), or dangling shards, which the cluster state does
+ * not assign to the node. Nodes without the capability `peer_recovery` keep the files of deleted
+ * shards, and would open them as shards of this index.
  */
 export function decideStaleFiles(question: NodeQuestion): Decision {
   const { node, index, shard, view, key } = question;

@@ -79,7 +79,7 @@ export interface NodeLoad {
   readonly incoming: Set<string>;
   /** Number of copies that the node is sending from its primaries. */
   outgoing: number;
-  /** Number of empty primaries that the node is creating. */
+  /** Number of primaries that the node is creating, empty or from its own stale files. */
   initialPrimaries: number;
 }
 
@@ -226,14 +226,14 @@ export class ClusterView {
   }
 
   /**
-   * Number of changes of nodes, settings and intents (requests of operators for a node). A node
-   * that was chosen for a copy before such a change may no longer be the best.
+   * Number of changes of settings, intents (requests of operators for a node), and node fields that
+   * affect placement. A node chosen for a copy before such a change may no longer be the best.
    */
   get topologyNo(): number {
     return this.#topologyNo;
   }
 
-  /** Counter that grows when an index is created or deleted, or gets other settings. */
+  /** Counter that grows when an index is created or deleted, or its metadata changes. */
   get indicesNo(): number {
     return this.#indicesNo;
   }
@@ -256,8 +256,8 @@ export class ClusterView {
   }
 
   /**
-   * Returns true while a node that left may still return with its copies, so that rebalancing
-   * should wait.
+   * Returns true while a node that left or stopped responding may still return with its copies, so
+   * that rebalancing should wait.
    */
   awaitsNodes(nowMs: number): boolean {
     return this.lostNodes.isAnyAwaited(nowMs);

@@ -44,8 +44,8 @@ export interface WorkloadSummary {
   /** False while the figures are too new or incomplete to justify moving a copy. */
   readonly isSteady: boolean;
   /**
-   * Uncertainty of the average workloads: 1 when measuring starts, and 0 once they cover their full
-   * time window.
+   * Uncertainty of the average workloads: 1 when the cluster becomes busy, falling to 0 once it has
+   * been busy for their full time window.
    */
   readonly doubt: number;
   /** Nodes that report workloads. */

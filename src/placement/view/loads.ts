@@ -95,7 +95,7 @@ export class Loads {
     return (this.#planned.get(nodeId)?.copies ?? 0) + this.#view.reserved.copies(nodeId);
   }
 
-  /** Sum of {@link added} over all nodes, without reservations of earlier runs. */
+  /** Change of the sum of {@link added} over all nodes since the start of this run. */
   get addedCount(): number {
     return this.#addedCount;
   }
@@ -171,7 +171,7 @@ export class Loads {
     return this.#view.relocations + this.#relocations;
   }
 
-  /** Bytes that the node has yet to receive. Unknown sizes count as 0. */
+  /** Full size of the copies that the node is receiving. Unknown sizes count as 0. */
   arrivingBytes(nodeId: string): number {
     let bytes = 0;
     for (const key of this.#viewLoad(nodeId).incoming) bytes += this.#leaderStats.shardBytes(key);
@@ -317,10 +317,10 @@ function addTo(counts: Map<string, number>, name: string, by: number): void {
 
 /**
  * The imbalance is a sum over all nodes: `indexWeight` times the squared number of copies of each
- * index on the node, plus `totalWeight` times the squared number of all its copies. Each move must
- * lower this sum, so balancing ends. The numbers of primaries are not part of the sum, because
- * swapping the roles of a primary and a replica transfers no data. An even spread of each index
- * counts slightly more than even totals.
+ * index on the node, plus `totalWeight` times the squared number of all its copies. Each move that
+ * only improves the balance must lower this sum, so balancing ends. The numbers of primaries are
+ * not part of the sum, because swapping the roles of a primary and a replica transfers no data. An
+ * even spread of each index counts slightly more than even totals.
  */
 const indexWeight = 5;
 const totalWeight = 4;

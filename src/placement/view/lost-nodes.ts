@@ -56,7 +56,10 @@ interface View {
 export class LostNodes {
   readonly #view: View;
   readonly #entries = new Map<string, LostNode>();
-  /** By node ID: monotonic time at which the last `delayed_timeout` of its copies ends. */
+  /**
+   * By node ID: monotonic time at which the last `delayed_timeout` of its copies ends, with each
+   * timeout capped at `limits.awaitedNodeMsMax`.
+   */
   readonly #awaitedUntilMs = new Map<string, number>();
   #massLossEnds: ReadonlyMap<string, MassLossEnd> = new Map();
   #needsUpdate = false;
