@@ -8,8 +8,8 @@ export interface SettingChange {
 }
 
 /**
- * Parses words such as `a=1`, and suggests that form in the error for mistakes such as `a 1`, `a=
- * 1`, `a = 1` or `a: 1`.
+ * Parses words such as `a=1`, and suggests that form in the error for mistakes such as `a 1`,
+ * `a= 1`, `a = 1` or `a: 1`.
  */
 export function settingsOf(line: CommandLine, words: readonly string[]): SettingChange[] {
   return words.map((word, position) => {

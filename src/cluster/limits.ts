@@ -185,7 +185,10 @@ export const administerRetryMs = 50;
  * of its clock.
  */
 export const timeAheadMs = 60_000;
-/** Maximum time that a leader waits for its successor during an operation on members. */
+/**
+ * Maximum time that a leader waits for its successor during an operation on members, or for an
+ * automatic membership change to take effect.
+ */
 export const successorWaitMs = 3000;
 
 /** Number of versions kept for watchers that resume. */

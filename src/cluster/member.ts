@@ -1,15 +1,15 @@
 /**
  * The interface {@link ClusterMember}, through which the daemon runs a master on Raft or on the
  * Kubernetes API. It includes the operations for administrators: membership, upgrades, moves
- * between the two backends, backups and repair of the log. Every member accepts them and finds the
- * leader itself.
+ * between the two backends, backups and repair of the log. Unless a method says otherwise, every
+ * member accepts them and finds the leader itself.
  */
 import type { Home } from "../state/model.js";
 import type { CallOptions, ControlPlane } from "./control-plane.js";
 
 export type Suffrage = "voter" | "learner";
 
-/** Lowest ID of a placeholder (see {@link isPlaceholderId}). Real members have lower, random IDs. */
+/** Lowest ID of a placeholder ({@link isPlaceholderId}). Real members have lower, random IDs. */
 export const placeholderIdMin: number = 2 ** 48;
 
 /** Prefix of {@link ClusterMember.waitsBecause} while a master has no cluster. */
@@ -99,7 +99,7 @@ export type MemberOperation =
   | { readonly kind: "remove"; readonly memberId: number }
   | { readonly kind: "replace"; readonly memberId: number; readonly peerAddress: string }
   | { readonly kind: "update"; readonly memberId: number; readonly peerAddress: string }
-  /** Makes `memberId` the leader. 0 selects the voter with the longest log. */
+  /** Makes `memberId` the leader. With 0, the current leader selects another voter. */
   | { readonly kind: "transfer"; readonly memberId: number };
 
 export interface AdministerOptions extends CallOptions {

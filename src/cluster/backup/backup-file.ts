@@ -147,8 +147,8 @@ interface Removals {
 /**
  * Deletes the oldest backups of a cluster, keeping the newest `keepCount`. Only files that record
  * `clusterUuid` in their header count. A file that disappears meanwhile is no error, because other
- * masters may prune the same folder. Failures are returned in `left` instead of thrown, because
- * this runs after a new backup is already complete.
+ * masters may prune the same folder. A file that cannot be read or deleted is returned in `left`
+ * and causes no error, because this runs after a new backup is already complete.
  */
 export async function removeOldBackups(
   disk: Disk,

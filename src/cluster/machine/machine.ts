@@ -1,8 +1,8 @@
 /**
  * The replicated state machine: applies committed log entries in order. It is synchronous and does
- * no I/O. Only the Raft driver and the follower of the Kubernetes log call it. This file also has
- * the clock for time stamps of entries (`ClusterTime`), and the rules for a move of the cluster
- * between its two possible backends (`Home`): Raft and the Kubernetes API.
+ * no I/O. This file also has the clock for time stamps of entries (`ClusterTime`), and the rules
+ * for a move of the cluster between its two possible backends (`Home`): Raft and the Kubernetes
+ * API.
  */
 import { apply, type Command, undecodableReason } from "../../state/commands.js";
 import { type Applied } from "../../state/draft.js";
@@ -440,9 +440,10 @@ export function movedError(home: Home): MasterError {
 }
 
 /**
- * If this entry of the Kubernetes log is the first entry of a Raft leader, which thereby took over
- * the cluster, returns that leader. Later entries must be applied to the snapshot at this position,
- * not to the state that the earlier entries produce.
+ * If this entry of the Kubernetes log is an `epoch` entry of a Raft leader, returns that leader. A
+ * Raft leader writes such an entry when it takes the cluster over from Kubernetes, and when it
+ * begins to copy its cluster to that log. The entries of such a copy must be applied to the copy's
+ * snapshot, not to the state that the earlier entries produce.
  */
 export function takeoverLeader(entry: Uint8Array): EpochLeader | undefined {
   const envelope = decodeEnvelope(entry);

@@ -89,8 +89,9 @@ export function foundingDirectory(founders: readonly PeerAddress[]): Directory {
 
 /**
  * Directory of a cluster that restarts from the data of one member. That member has a new ID and is
- * the only voter. The others keep their IDs and are learners until they have caught up with it. A
- * member is removed instead if a learner was replacing it, or if it has the address of `self`.
+ * the only voter. The others keep their IDs and become learners, and the former voters among them
+ * get their votes back once they have caught up. A member is removed instead if a learner was
+ * replacing it, or if it has the address of `self`.
  */
 export function revivedDirectory(
   former: Directory,

@@ -67,7 +67,7 @@ export interface LeaderAdminDeps {
 }
 
 /**
- * Runs one operation at a time: plans it with membership-rules.ts, proposes the change to the Raft
+ * Runs one membership change at a time: plans it with membership-rules.ts, proposes it to the Raft
  * core, and waits until it is applied and durable. Promotions run from a timer, so that a new
  * leader continues where the last one stopped.
  */

@@ -52,8 +52,8 @@ export interface MemberFinderDeps {
 export class MemberFinder {
   readonly #deps: MemberFinderDeps;
   /**
-   * Members that responded at each address, which is skipped while they remain members and all
-   * members are connected.
+   * IDs of the members that responded at each address. An address is not probed again while these
+   * IDs are still members and no member is disconnected.
    */
   readonly #respondersAt = new Map<string, readonly MemberId[]>();
   #timer: TimerHandle | undefined;
@@ -183,9 +183,8 @@ export class AddressUpdater {
   }
 
   /**
-   * Returns one text with three addresses of a member (in the log, of its connection, and reported
-   * by the member), or undefined if the member is disconnected or connected at its recorded
-   * address.
+   * If a member is connected at an address other than its recorded one, returns a key for this
+   * mismatch: the recorded address, the connected one, and the one that the member reports.
    */
   #mismatchOf({ memberId, address }: MemberRecord): string | undefined {
     const { selfId, transport } = this.#deps;

@@ -8,7 +8,8 @@
  * 1. No change while another membership change runs, or before the feature `spares` is active. A
  *    new learner that waits for its promotion (`isJoining`) also blocks changes. If that learner
  *    does not keep up with the log, it blocks them only for about `lostAfterChecks` checks.
- * 2. No change during a rolling upgrade, because the masters then stop one after the other.
+ * 2. No change while reachable members run different releases, because in a rolling upgrade the
+ *    masters stop one after the other.
  * 3. No change unless a majority of the voters keeps up with the log, both before and after the
  *    change.
  * 4. Swap: a steady spare (one that has kept up long enough) takes the vote of a lost member.
@@ -41,7 +42,10 @@ export interface ObservedMember {
    * at `lostAfterChecks` once the member keeps up again.
    */
   readonly awayChecks: number;
-  /** True if the member has every entry that the leader had at the previous check. */
+  /**
+   * True if the member is reachable, lags by at most `promoteLagEntriesMax` entries, and has every
+   * entry that the leader had at the previous check.
+   */
   readonly keepsUp: boolean;
   /** Number of checks for which it has kept up without interruption. */
   readonly steadyChecks: number;
@@ -120,7 +124,10 @@ function membersIn({ view, members }: ReplacementInput): Member[] {
   });
 }
 
-/** True if a member has kept up long enough. Each interruption doubles the required time. */
+/**
+ * True if a member has kept up long enough. Each interruption doubles the required number of
+ * checks, up to `lostAfterChecks` (or `steadyChecksMax` if `lostAfterChecks` is 0).
+ */
 function isSteady(
   { keepsUp, steadyChecks, interruptionsCount }: ObservedMember,
   lostAfterChecks: number,

@@ -1,9 +1,8 @@
 /**
  * Activates new feature versions, which enable new kinds of log entries. When members connect, each
- * reports the newest version that it supports, which `transport.factsOf` returns and the field
- * `knows` holds. The leader checks all members before it appends the command `cluster.upgrade`,
- * because a member that does not support an entry must stop. {@link RaftUpgradeAdmin} proposes that
- * command for an operator.
+ * reports the newest version that it supports (called `knows` in this file). The leader checks all
+ * members before it appends the command `cluster.upgrade`, because a member that does not support
+ * an entry must stop. {@link RaftUpgradeAdmin} proposes that command for an operator.
  */
 import { MasterError, type ErrorCode } from "../../../base/errors.js";
 import type { Logger } from "../../../base/log.js";

@@ -1,6 +1,6 @@
 /**
  * Restores the applied state (the state machine) when a member starts: from the state store
- * (LevelDB) if it is intact, else from the newest valid snapshot, else from the empty state. Later
+ * (LevelDB) or the newest valid snapshot, whichever is newer, or else from the empty state. Later
  * log entries are applied again once they are committed.
  */
 import { on } from "node:events";
@@ -194,7 +194,10 @@ export interface RestoredMachine {
   readonly raft: RestoredState;
 }
 
-/** @throws FatalError 79 if there is a gap between the newest state and the first log entry. */
+/**
+ * @throws FatalError 79 if the start of the log was discarded and no valid snapshot covers it, even
+ *   if the state store is intact.
+ */
 export function restoreMachine(from: {
   readonly saved: SavedStates;
   readonly recovered: RecoveredLog;
