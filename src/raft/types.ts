@@ -270,7 +270,7 @@ export interface RaftConfig {
   readonly inflightBytesMax: number;
   /** Uncommitted payload bytes beyond which proposals are rejected, or 0 for no limit. */
   readonly uncommittedBytesMax: number;
-  /** Maximum number of bytes in one `Ready.committed`. */
+  /** Maximum number of bytes in one `Ready.committed`, which only a single entry may exceed. */
   readonly committedBytesMax: number;
   readonly random: Random;
 }

@@ -6,7 +6,7 @@ import type { Duplex } from "node:stream";
 
 import { type AccessRole, accessRoles } from "../../base/access-role.js";
 
-/** A caller over TLS without a certificate or token. */
+/** A caller without a certificate or token, on a listener that requires TLS. */
 export const nobody: Caller = { name: "nobody", via: "nobody", roles: [] };
 
 export const localAdministrator: Caller = {
@@ -62,8 +62,8 @@ export type Permission =
 export interface Caller {
   readonly name: string;
   /**
-   * Method of authentication. A caller without a certificate or token has `plain` if it connects
-   * without TLS, and `nobody` if it connects over TLS.
+   * Method of authentication. A caller without a certificate or token has `nobody` if the listener
+   * requires TLS, and `plain` otherwise, even if it connects over TLS.
    */
   readonly via: "certificate" | "token" | "socket" | "plain" | "nobody";
   readonly roles: readonly AccessRole[];

@@ -141,7 +141,7 @@ export class AuditLog implements Audit {
     return `the audit log ${path} cannot be written (${this.#failure}): ${counts}${effect}`;
   }
 
-  /** Reopens the file at its path, and must be called after another program has moved it. */
+  /** Closes the file, so that the next write opens the path again (for log rotation tools). */
   reopen(): void {
     this.#mustReopen = true;
     this.#startWriting();
@@ -294,7 +294,7 @@ export function namesIn(request: unknown): Names | undefined {
   return typeof picked === "object" && !Array.isArray(picked) ? (picked as Names) : undefined;
 }
 
-/** Greater than the depth of any valid request. */
+/** Objects and lists that are nested deeper than this are omitted from the line. */
 const depthMax = 4;
 
 /**

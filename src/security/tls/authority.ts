@@ -1,6 +1,6 @@
 /**
- * A small certificate authority in a directory, used only by `quidditch-admin`. Each certificate
- * gets a subdirectory, which the operator copies to one machine.
+ * A small certificate authority in a directory, for `quidditch-admin` and the demo. Each
+ * certificate gets a subdirectory, which the operator copies to one machine.
  */
 import {
   createHash,

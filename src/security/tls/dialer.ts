@@ -2,9 +2,10 @@
  * Opens outgoing TLS connections, directly or as the credentials of a gRPC channel. Each connection
  * uses the current content of the certificate files (`Material`).
  *
- * If `tls.mode` is `optional`, and the other end does not speak TLS, the dialer connects in plain
- * text. It never does so if the other end speaks TLS, even with an invalid certificate. Because of
- * this fallback, only `required` protects against an attacker who can change network traffic.
+ * If `tls.mode` is `optional`, and the other end does not speak TLS, a gRPC channel falls back to
+ * plain text (direct connections do not). It never does so if the other end speaks TLS, even with
+ * an invalid certificate. Because of this fallback, only `required` protects against an attacker
+ * who can change network traffic.
  */
 import { X509Certificate } from "node:crypto";
 import { connect as connectPlain, isIP, type Socket } from "node:net";
@@ -170,8 +171,8 @@ function isNotTls(thrown: unknown): boolean {
 
 /**
  * Creates a dialer for programs that call masters: data nodes and `quidditch-admin`. It accepts a
- * master's certificate at any address, if that certificate names the same cluster as the client's
- * own.
+ * master's certificate at any address, if it names the same cluster as the client's certificate
+ * (any cluster, if the client has no certificate that names one).
  */
 export function dialerOfClient(material: () => Material, clock: Pick<Clock, "after">): Dialer {
   const expected = { cluster: material().identity?.cluster, roles: ["master"] } as const;

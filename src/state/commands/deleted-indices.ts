@@ -1,9 +1,9 @@
 /**
- * Commands that delete, restore and purge an index. A deletion leaves a tombstone in the state,
- * with the record of the index (`kept`) and the data nodes that have its files (`holders`). A purge
- * removes `kept`, so that the files are deleted and the index can no longer be restored. The shard
- * copies do not change while the index is deleted, so its in-sync sets are still correct at a
- * restore.
+ * Commands that delete, restore and purge an index. If data nodes have files of a deleted index, a
+ * tombstone lists these nodes (`holders`) and, if restoring is enabled, has the index record
+ * (`kept`). A purge removes `kept`, so that the files are deleted and the index can no longer be
+ * restored. The shard copies do not change while the index is deleted, so its in-sync sets are
+ * still correct at a restore.
  */
 import { assertDefined } from "../../base/assert.js";
 import { boolean, list, natural, optional, string } from "../codec.js";
@@ -136,10 +136,10 @@ function restoreConflict(draft: Draft, index: IndexRecord): Rejection | undefine
 }
 
 /**
- * Returns the tombstone that prevents restoring the deleted index `uuid`, if there is one. That
- * tombstone belongs to an index of the same name that was deleted later. That later index is still
- * restorable, or a running node has files of both indices. If a request names the index without its
- * UUID, a node with both could use the wrong files.
+ * Returns the tombstone of a later index with the same name, if that index prevents restoring the
+ * deleted index `uuid`. It does so while it is still restorable, or while a running node has files
+ * of both indices. Such a node could use the wrong files for a request that names the index without
+ * its UUID.
  */
 export function laterIndexOf(
   { tombstones, nodes }: ClusterState,

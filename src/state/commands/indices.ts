@@ -241,7 +241,7 @@ function customProblem(
 
 const creationCause: Cause = { reason: "index created", plan: "", origin: "planner" };
 
-/** A copy stays unassigned if the leader chose no node for it, or a node that is now unsuitable. */
+/** A copy stays unassigned if `places` has no node for it, or if that node is now unsuitable. */
 function createIndex(
   draft: Draft,
   { rollover, places = [], ...given }: IndexCreate,

@@ -1,8 +1,8 @@
 /**
  * Commands that record that shard copies have started, failed or been deleted, that mark primaries
  * that cannot be allocated, and that retry failed copies. The reports from data nodes and from the
- * leader can be repeated or late. A report whose result is already in the state is accepted and
- * changes nothing. A report from an older primary term is rejected.
+ * leader can be repeated or late. A repeated report changes nothing, and is accepted if the shard
+ * still lists the copy. A report from an older primary term is rejected.
  */
 import {
   boolean,
@@ -315,6 +315,7 @@ function start(draft: Draft, item: ShardStartedItem): ItemResult {
 /**
  * A started copy is in-sync, so its report must name the current primary term: a copy that was
  * recovered from an earlier primary may lack documents that the current primary has acknowledged.
+ * Only a copy that was created empty may report term 0 (unknown).
  */
 function startProblem(
   shard: ShardRecord,

@@ -58,7 +58,7 @@ export const templateCommands: CommandTable<TemplateSet | TemplateDelete> = {
   },
 };
 
-/** Applies the rules of OpenSearch, and also forbids slashes, because names are part of paths. */
+/** Applies the rules of OpenSearch, and also forbids slashes, because names appear in URLs. */
 export function templateNameProblem(name: string): Rejection | undefined {
   const problem = wordProblem("template name", name, limits.templateNameLengthMax);
   if (problem !== undefined) return problem;
