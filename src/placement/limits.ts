@@ -49,8 +49,8 @@ export const limits = {
    */
   urgentWorkloadRatio: 1.3,
   /**
-   * After a move, the workload of the target must be lower than that of the source before the move,
-   * by at least this fraction of the mean.
+   * A move that evens out the numbers of copies may overload its target only if the target stays
+   * below the source's current workload by at least this fraction of the mean.
    */
   workloadGainRatioMin: 0.1,
   /**
@@ -60,8 +60,8 @@ export const limits = {
   busyCopyOfNodeRatio: 0.02,
   busyCopyOfTypicalRatio: 0.1,
   /**
-   * Weight of the expected workload of new shards. Measured workloads have only the weight 1,
-   * because they often end when traffic shifts to new indices.
+   * A copy of a new shard is assumed to cause this multiple of the workload of a typical copy. The
+   * value exceeds 1, because measured workloads often end when traffic shifts to new indices.
    */
   newWorkloadWeight: 3,
   expectedMsPerSecMin: 1,
@@ -97,7 +97,7 @@ export const limits = {
    * Number of steps in which the search for relief (simulated annealing) lowers its temperature.
    */
   reliefRoundsCount: 50,
-  /** Maximum number of copies of an index that are placed by the log entry that creates it. */
+  /** The log entry that creates an index places none of its copies if there are more than this. */
   copiesPlacedAtCreationCountMax: 200,
   /** If the mean size of a copy is below this value, the planner gives sizes less weight. */
   weighedBytesMin: 67_108_864,
@@ -124,8 +124,8 @@ export const limits = {
   /** Maximum number of lists of nodes whose order is cached between allocator runs. */
   loadOrdersCountMax: 8,
   /**
-   * Maximum number of waiting copies that have reserved the same node, and whose reservations are
-   * checked for a transfer to a better node (see `exchangePlaces` in placing/placement.ts).
+   * Maximum number of reservations on one node that `exchangePlaces` (placing/placement.ts) checks
+   * to find an unassigned copy that can reserve a better node instead.
    */
   exchangesCountMax: 16,
   /** Maximum number of waiting shards that are checked when one recovery slot becomes free. */

@@ -1,6 +1,6 @@
 /**
  * The planner stores each shard copy as a cell of four integers (current node, planned node, slot
- * within the shard, flags), so that a million copies take only a few megabytes, and whole indices
+ * within the shard, flags), so that a million copies take only about 16 MB, and whole indices
  * can be handed to another thread without copying. A copy that is moving has one cell, at its
  * target. The node that it leaves is recorded in an {@link Extra}. In this folder, `at` is the
  * position of a copy's cell in the array `cells` of its index, and nodes are given by the numbers

@@ -59,7 +59,7 @@ export interface IndexRules {
   /** Nodes that the copies are spread over, including those that accept no copies at the moment. */
   readonly eligible: Int32Array;
   readonly labels: readonly SpreadLabel[];
-  /** Maximum number of copies of an index on a node. 0 means no limit. */
+  /** Maximum number of copies of an index on a node. -1 and 0 mean no limit. */
   readonly copiesPerNodeMax: number;
   readonly placesPrimaries: boolean;
   readonly placesReplicas: boolean;

@@ -58,8 +58,8 @@ export interface Relocation {
   readonly bytes: number;
   /**
    * For `balance`, the gain of the move. For `must_leave`, the number of other started copies of
-   * the shard. For `load`, the workload of the busiest node that the move helps, as a multiple of
-   * the tier's mean.
+   * the shard. For `load`, the workload of the busiest node that this move or a later one relieves,
+   * as a multiple of the tier's mean.
    */
   readonly rank: number;
 }
@@ -89,7 +89,7 @@ export class PlacementDraft {
   /** Work so far, in visits of a cell or a node. */
   spent = 0;
   readonly relocations: Relocation[] = [];
-  /** Number of copies that must leave their node, but that no other node may have. */
+  /** Number of copies that must leave their node but cannot move. */
   strandedCount = 0;
   readonly swaps: Swap[] = [];
   /** Unassigned copies that the plan places, at most `placesListedCountMax` in each list. */
@@ -129,7 +129,7 @@ export class PlacementDraft {
   readonly #isMeanCpuLowByRules = new Map<IndexRules, boolean>();
   /** Nodes with files of another index that has the name of the current one. */
   #nodesWithStaleFiles: ReadonlySet<number> = noNodes;
-  /** Shards that already have a step ("settled"). A shard takes only one step per plan. */
+  /** Shards with a move or role change ("settled"). Only leaving.ts may add further moves. */
   readonly #settled = new Map<IndexColumns, Set<number>>();
   /**
    * By list of target nodes: a lower bound of their {@link nodeCost}, so that `bestTarget` can stop

@@ -119,7 +119,7 @@ export interface PlanResult {
   readonly isFinal: boolean;
   /** Most important moves first, up to a limit for each kind. */
   readonly moves: readonly DesiredMove[];
-  /** Number of copies that must leave their node, but for which there is no other node. */
+  /** Number of copies that must leave their node but cannot move. */
   readonly strandedCount: number;
   /**
    * Sum over all nodes of the squared difference between the node's number of copies and the

@@ -19,8 +19,8 @@ export class WorkloadDraft {
   /** Nodes that report workloads and take part in balancing. */
   readonly nodes: readonly number[];
   /**
-   * Indices for which a check in this class rejected a step that may be allowed later, even if the
-   * state does not change.
+   * Indices that the next plan must check again even if the state does not change, because this
+   * class rejected a step that may be allowed later.
    */
   readonly postponed: Set<IndexColumns> = new Set<IndexColumns>();
   /**

@@ -40,7 +40,7 @@ export type Advice =
       readonly why: Decision;
       readonly changes: readonly Change[];
       readonly verified: true;
-      /** Node that the copy got in the simulation, or empty if the changes remove the copy. */
+      /** Node that the copy got in the simulation, or empty if it was removed or still waits. */
       readonly nodeId: string;
       readonly text: string;
     }

@@ -66,7 +66,7 @@ export interface DrainProgress {
 /**
  * Returns the progress of the drain that an operator requested with `intent`, for the copies that
  * are on the node when the generator starts. Other work can run between the steps, each of which
- * checks at most one copy in the current state.
+ * checks at most one copy, using its shard record from the start and the current nodes.
  */
 export function* checkDrainInSteps(
   view: ClusterView,

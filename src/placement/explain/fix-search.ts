@@ -322,7 +322,7 @@ export interface Outcome {
   readonly isPlaced: boolean;
   /** Empty if the node is unknown, or if the copy was removed. */
   readonly nodeId: string;
-  /** Reason for waiting, or undefined if the copy was placed. */
+  /** Reason for waiting, or undefined if the copy does not wait or a change was rejected. */
   readonly why: Decision | undefined;
 }
 

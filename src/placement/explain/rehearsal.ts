@@ -54,7 +54,6 @@ export class Rehearsal {
         this.#noteRisk(shardKey(index.name, shard.number));
       }
     }
-    // Searches for a plan and carries it out, until a plan has no step that can start.
     let imbalanceBefore: number | undefined;
     let result = this.#search(createPlanner());
     let isComplete = false;

@@ -250,9 +250,9 @@ export interface PlannedRelocation {
 }
 
 /**
- * Returns moves that would balance the named indices, or all if there are no names. Works on any
- * master, because it needs only the cluster state. Returns at most one move per shard, and only as
- * many as can start now, so that a very uneven cluster takes several rounds.
+ * Plans moves for the whole cluster, and returns those of the named indices, or all if there are no
+ * names. Works on any master, because it needs only the cluster state. Returns at most one move per
+ * shard, and only as many as can start now, so that a very uneven cluster takes several rounds.
  */
 export function planRebalance(
   state: ClusterState,

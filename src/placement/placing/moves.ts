@@ -171,8 +171,8 @@ export class DesiredMoves {
   }
 
   /**
-   * Yields the steps that waited in earlier runs, and then unread steps until `waiting`, to which
-   * the caller adds the steps that must wait, reaches its limit.
+   * Yields the steps that waited in earlier runs, and then unread steps. The caller adds the steps
+   * that must wait to `waiting`, and no more steps are read once that list is full.
    */
   *#nextOf(queue: StepQueue, waiting: readonly DesiredMove[]): Generator<DesiredMove, undefined> {
     for (let count = queue.waiting.length; count > 0; count -= 1) {
