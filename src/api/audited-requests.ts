@@ -17,9 +17,9 @@ const permissions = new Map(
 );
 
 /**
- * Returns the audit rule for a gRPC method, or undefined if its calls are never recorded. If
- * `lines` is `denied`, only denied calls are recorded. If `isRefusable` is true, the setting
- * `audit.required` rejects the call while the audit log cannot be written.
+ * Returns the audit rule for a gRPC method, or undefined if calls that pass authorization are not
+ * recorded. If `lines` is `denied`, only denied calls are recorded. If `isRefusable` is true, the
+ * setting `audit.required` rejects the call while the audit log cannot be written.
  */
 export function auditRule(
   method: string,

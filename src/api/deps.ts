@@ -38,7 +38,7 @@ export type NodeReports = Pick<
 
 /**
  * Computes placement plans that can take seconds, without blocking the event loop. Rejects with
- * `overloaded` if too many computations wait, and with `cancelled` if the signal is aborted.
+ * `overloaded` if too many computations are running, and with `cancelled` if the signal is aborted.
  */
 export interface WhatIfRunner {
   plan(
@@ -58,8 +58,8 @@ export interface WhatIfRunner {
     signal: CancelSignal,
   ): Promise<readonly PlannedRelocation[]>;
   /**
-   * Simulates the loss of each node and zone. This has the lowest priority: any other computation
-   * interrupts it, and the promise then rejects.
+   * Simulates the loss of each node and zone. This has the lowest priority: the promise rejects if
+   * any other computation is running or starts.
    */
   losses(
     question: {

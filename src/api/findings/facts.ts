@@ -40,7 +40,10 @@ export interface MasterFacts {
 export interface NodeAccess {
   /** True if the data node responds to calls from the leader. */
   readonly isReachable: boolean;
-  /** Time since the last heartbeat of the node. Undefined for nodes that send none. */
+  /**
+   * Time since the last heartbeat or, before the first one, since this leader first saw the node's
+   * process. Undefined for older data nodes, which send no heartbeats.
+   */
   readonly heartbeatAgeMs: number | undefined;
   /** True if the leader has received a heartbeat from the current process of the node. */
   readonly hasSentHeartbeat: boolean;

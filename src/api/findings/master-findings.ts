@@ -1,9 +1,10 @@
 /**
  * Findings (problems that `status` shows, with advice) about the masters: a missing leader, lost
- * masters, and the problems that each master reports about itself (`own`), some of which make it
- * unsafe to stop other masters. If `home` is `kubernetes`, the masters store their log in the
- * Kubernetes API, so they need no majority. A spare is a Raft learner that is kept to replace a
- * lost voter automatically. `silence` is the reason why a master's API does not answer.
+ * masters, and the problems that each master reports about itself (`own`).
+ *
+ * If `home` is `kubernetes`, the masters store their log in the Kubernetes API, so they need no
+ * majority. A spare is a Raft learner that is kept to replace a lost voter automatically. `silence`
+ * is the reason why a master's API does not answer.
  */
 import type { Finding } from "../../base/finding.js";
 import { compareStrings } from "../../base/sorted.js";

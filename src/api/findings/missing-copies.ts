@@ -23,9 +23,10 @@ import {
 } from "../../state/model.js";
 
 /**
- * `node_lost`: the copy was on a node that is not healthy. `recovering`: the copy is being built or
- * became unassigned less than 10 s ago. `unassigned`: the placement rules allow no node, or the
- * copy has waited for at least 10 s and no other cause applies.
+ * `node_lost`: the copy was on a node that is not healthy or has left the cluster. `recovering`:
+ * the copy is being built, or became unassigned less than 10 s ago and no other cause applies.
+ * `unassigned`: no other cause applies, and the copy has waited for at least 10 s or is a new
+ * primary for which the placement rules allow no node.
  */
 export type Cause =
   | "node_lost"
@@ -75,14 +76,14 @@ export interface CauseGroup {
   readonly others: OtherIndices;
   /** A shard of the group, if possible one without a usable copy. */
   example: { readonly indexName: string; readonly shard: number; readonly isUnusable: boolean };
-  /** Earliest wall clock time at which a copy of the group became unassigned. */
+  /** Earliest wall clock time at which a copy of the group became unassigned or began to build. */
   sinceMs: number;
   /**
    * Number of copies that would wait longer for their node, instead of being rebuilt, if many nodes
    * were lost at once (see state/mass-loss.ts).
    */
   canWaitCount: number;
-  /** Last error that a data node reported, or empty. */
+  /** Error that was reported for one of the unassigned copies, or empty. */
   detail: string;
   /** One failed recovery for each pair of a receiving node and the node of the primary. */
   readonly failures: Map<string, CopyFailure>;

@@ -67,7 +67,8 @@ export class RefusedNodes {
   /**
    * Records a connection that the gRPC port has refused because of TLS, unless its certificate
    * names a role other than data node. `subject` is the identity URI in the peer's certificate, or
-   * the X.509 subject if the certificate has no such URI or is not trusted.
+   * the X.509 subject if the certificate has no such URI, is not trusted, or is used by too many
+   * connections.
    */
   addConnection(refused: {
     readonly listener: string;

@@ -20,7 +20,7 @@ export interface FindingsReport {
   readonly findings: readonly TimedFinding[];
   /** Node ID of the member that computed the findings. */
   readonly seenBy: string;
-  /** Wall clock time of that member. */
+  /** Wall clock time of that member when it computed the findings. */
   readonly nowMs: number;
 }
 

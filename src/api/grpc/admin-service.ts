@@ -327,7 +327,7 @@ function requireMember(memberId: number): number {
   });
 }
 
-/** Only checks the format. The leader checks whether a master responds there. */
+/** Checks only the format: the leader checks whether a master responds at the address. */
 function requireAddress(given: string): string {
   const field = "peer_address";
   const address = requireText(given, field);

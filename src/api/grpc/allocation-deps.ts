@@ -40,7 +40,7 @@ export function withSharedCalls<Deps extends ServerDeps & { readonly reader: Rea
 /**
  * Keeps the plans (previews of shard moves) that PlanAllocation has computed on this member, so
  * that ApplyPlan can find them by ID. Evicting a plan does little harm: it is probably outdated,
- * and is fast to compute again.
+ * and can be computed again.
  */
 export class PlanCache {
   readonly #clock: Clock;

@@ -1,8 +1,8 @@
 /**
  * Handlers of ReadBackup, which streams the cluster state, and ReportBackup, which records that the
  * client has stored this backup. A backup is sent in parts, as fast as the client reads them.
- * Meanwhile, the member keeps this version of the state in memory, so a client that reads too
- * slowly is disconnected.
+ * Meanwhile, the member keeps this version of the state in memory, so the call fails if the client
+ * reads too slowly.
  */
 import type { ServerWritableStream } from "@grpc/grpc-js";
 

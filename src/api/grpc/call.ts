@@ -55,7 +55,7 @@ export interface CallContext {
   readonly metadata: Metadata;
   /** ID for logs, or empty if there is none. */
   readonly requestId: string;
-  /** Aborted when the client cancels the call or disconnects. */
+  /** Aborted when the client cancels or disconnects, and when a gRPC call ends normally. */
   readonly signal: CancelSignal;
   /** Monotonic time at which the response must be ready. */
   readonly deadlineMs: number;
@@ -311,12 +311,12 @@ export function toMasterError(failure: {
   return error;
 }
 
-/** Calls from within this process have no caller, because no server has authenticated them. */
+/** A call on which the gRPC server has not stored a caller counts as unauthenticated. */
 function callerOf(call: { readonly caller?: unknown }): Caller {
   return (call.caller as Caller | undefined) ?? nobody;
 }
 
-/** Returns a signal that is aborted at the end of the call. */
+/** The event `cancelled`, and so the signal, fires when the call ends for any reason. */
 function signalOf(call: CancellableCall): CancelSignal {
   const signal = new Cancellation();
   call.on("cancelled", () => {

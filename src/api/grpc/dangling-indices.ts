@@ -88,7 +88,7 @@ export async function adoptIndex(
   return toAnswer(found, version);
 }
 
-/** Waits briefly until newly registered nodes have reported their shards, unless they are down. */
+/** Waits briefly until each of these nodes has reported its shards, unless it is unreachable. */
 async function waitForFirstReports(
   nodeIds: readonly string[],
   { deadlineMs, signal }: CallContext,

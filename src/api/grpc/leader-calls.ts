@@ -133,9 +133,10 @@ export class LeaderCalls {
   }
 
   /**
-   * Runs `handle` on this member. If this member cannot apply new log entries because its disk is
-   * full, it forwards the call to the leader, because older clients cannot switch to another
-   * member. The leader's response is returned as encoded bytes.
+   * Runs `handle` on this member, which fails with `falling_behind` if the member's disk is full
+   * or other masters keep the shared log in Kubernetes busy. The call is then forwarded to the
+   * leader, because older clients cannot switch to another member. The leader's response is
+   * returned as encoded bytes.
    */
   async hereOrAtLeader<Request, Response>(
     call: Pick<LeaderCall<Request, Response>, "method" | "request" | "context">,
@@ -156,7 +157,10 @@ export class LeaderCalls {
     return { message };
   }
 
-  /** Returns the placement data if a quorum confirms that this member leads, or else undefined. */
+  /**
+   * Returns the placement data after a linearizable read (which can throw), or undefined if this
+   * member does not lead or has no such data yet.
+   */
   async leader(context: CallContext): Promise<LeaderContext | undefined> {
     const { leaderQueries, controlPlane, reader } = this.#deps;
     const { signal } = context;
@@ -226,7 +230,7 @@ type MemberHandler<Deps> = (
 ) => Promise<Answer<unknown>>;
 
 /**
- * The member that receives a call runs its handler, unless its disk is full: see
+ * The member that receives a call runs its handler, unless it must forward the call: see
  * {@link LeaderCalls.hereOrAtLeader}.
  */
 export function memberMethods<
