@@ -143,8 +143,8 @@ export const copyIntervalMs = 250;
 /** Interval at which the Raft leader checks whether a master in Kubernetes mode has taken over. */
 export const startCheckMs = 100;
 /**
- * Maximum number of entries that remain to be copied when a move closes the Raft log for writes.
- * Clients cannot write until these entries are copied.
+ * A move closes the Raft log for writes only after a round of copying with at most this many
+ * entries. This keeps the remainder small: clients cannot write until it is copied.
  */
 export const tailEntriesMax = 200;
 

@@ -34,7 +34,7 @@ export function clusterObjectName(clusterName: string): string {
 }
 
 /**
- * Returns `name` if Kubernetes allows it for an object and it has at most `lengthMax` characters.
+ * Returns `name` if it has the form of a DNS label (no dots) and at most `lengthMax` characters.
  * Otherwise returns a valid form that ends with eight hexadecimal digits of a hash, so that
  * different names stay different.
  */

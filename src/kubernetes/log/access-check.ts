@@ -1,7 +1,7 @@
 /**
  * Checks the permissions on the Kubernetes API when a member starts. Otherwise a missing permission
- * would be noticed only when it is needed. The Role in config/kubernetes grants exactly
- * {@link neededRights}.
+ * would be noticed only when it is needed. For the log, its snapshots, the list of masters and the
+ * Lease, the Role in config/kubernetes grants exactly {@link neededRights}.
  */
 import { exitCode, FatalError } from "../../base/errors.js";
 import { customGroup, customPath, leaseGroup } from "../client/paths.js";

@@ -415,8 +415,8 @@ export class LogFollower {
   }
 
   /**
-   * Pauses before the next search for a missing snapshot, because a rewritten log gets its first
-   * position before its snapshot, and reports damage after `rewriteSnapshotWaitMs`.
+   * Pauses before the next search for a missing snapshot: a rewrite saves its snapshot after its
+   * first position. Reports damage if the snapshot is still missing after `rewriteSnapshotWaitMs`.
    */
   async #awaitSnapshot(position: number, data: string): Promise<void> {
     const [first] = decodeBatch(data) ?? [];

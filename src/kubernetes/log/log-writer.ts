@@ -223,7 +223,7 @@ export class LogWriter {
   }
 
   async #writeAll(): Promise<void> {
-    // Proposals of the same iteration of the event loop share a batch.
+    // Waits for one microtask, so that proposals from the same synchronous code share a batch.
     await Promise.resolve();
     for (;;) {
       const hasWork = this.#waiting.size > 0 && !this.#isStopped;
@@ -330,8 +330,8 @@ export class LogWriter {
       this.#figures.writtenCount += 1;
       this.#backoff.reset();
       follower.onWritten({ position, data, resourceVersion: answer.resourceVersion }, entries);
-      // This member sees this write before others, so it would also get the next position. A short
-      // pause gives other active writers a chance.
+      // This member learns of its write before other members do and would also get the next
+      // position, so it pauses briefly to give other active writers a chance.
       if (others.wroteWithin(yieldWindowMs)) await pause(this.#deps.clock, this.#yieldPauseMs());
       return;
     }

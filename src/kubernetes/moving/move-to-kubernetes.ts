@@ -33,8 +33,8 @@ import type { RaftMember } from "../../cluster/raft/raft-member.js";
 
 export interface Recording {
   /**
-   * Raft entries that were applied since the last call, or undefined if another member has become
-   * the leader since.
+   * Raft entries that were applied since the last call, or undefined if a new epoch (term) has
+   * started since the recording began.
    */
   take(): readonly Uint8Array[] | undefined;
   stop(): void;

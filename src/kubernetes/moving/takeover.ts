@@ -113,7 +113,10 @@ function isMoving({ cluster }: MachineState): boolean {
   return cluster.clusterUuid !== "" && homeOf(cluster) === "raft";
 }
 
-/** True if a Raft member has taken over the cluster, or if it was never on the Kubernetes API. */
+/**
+ * True if a Raft member has taken over the cluster, or if the log is only a copy of a cluster that
+ * still runs in Raft mode.
+ */
 function isLedInRaft(state: MachineState): boolean {
   return isMoving(state) && homeOf(state.leader) === "raft";
 }

@@ -4,8 +4,8 @@
  *
  * - **An object of a user.** The masters never write its `spec`, only its `status`, a finalizer and
  *   a label. Each new generation of the spec is applied once, as a whole. Later changes through
- *   quidditch-admin or gRPC are not reverted: the condition `Synced` becomes False and describes
- *   the difference, until the spec is changed again.
+ *   quidditch-admin, REST or gRPC are not reverted: the condition `Synced` becomes False and
+ *   describes the difference, until the spec is changed again.
  * - **A view**, with the label `quidditch.io/view`. The leader creates it for an index without an
  *   object, and its `spec` follows the cluster. It becomes an object of a user when another client
  *   writes its spec, according to `metadata.managedFields`.
