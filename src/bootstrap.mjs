@@ -248,9 +248,8 @@ function run(node, args, { channel = false }) {
 
 /**
  * Returns the process IDs of npm and of the shell that runs its scripts, as text. The text changes
- * when one of them ends, because their children then get another parent. This is how the script
- * notices that npm was killed, because npm then does not wait for the script, and the shell
- * forwards no signals.
+ * when one of them ends, because its child then gets another parent. `run` polls this text to
+ * notice that npm was killed, because no signal reaches this script in that case.
  */
 function npmProcesses() {
   if (process.env.npm_lifecycle_event === undefined) return "";

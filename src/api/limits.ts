@@ -43,14 +43,11 @@ export const restsBesideCollectionCountMax = 25;
 export const slicesWithRestCount = 200;
 /** Minimum length of the first slice of a task, even if other tasks have used up the time. */
 export const firstSliceMs: number = 0.3;
-/**
- * New tasks can still start for this long after the tasks in the current iteration of the event
- * loop have used up their shared time.
- */
+/** Time after the end of a slice in which new tasks still start without waiting for the next. */
 export const taskStartGraceMs: number = 1;
 /**
  * Precision of the `last_seen` time of nodes in GetClusterState. A cached response stays valid for
- * this time.
+ * at most this time.
  */
 export const lastSeenStepMs = 10_000;
 
@@ -76,7 +73,7 @@ export const staleAfterMs: number = 2_000;
 export const timerEarlyMs = 50;
 /** Time that a read waits for a leader if earlier reads have just found none. */
 export const staleRetryMs: number = 100;
-/** Maximum time that CreateIndex waits for active copies. */
+/** Maximum time that creating, opening or rolling over an index waits for active copies. */
 export const activeShardsWaitMaxMs: number = 5_000;
 /**
  * Maximum number of attempts of AllocateShard if the shard changes between the read and the write.
@@ -126,7 +123,7 @@ export const indicesPerPageCount: number = 500;
  */
 export const shardFiguresPerPageCount = 2_000;
 export const figuresKeptMs: number = 5_000;
-/** Time after which an HTTP list is sent without the statistics from the leader. */
+/** Time that HTTP routes wait for the leader's statistics before they use the last known ones. */
 export const figuresWaitMs: number = 2_000;
 /** Page size with which HTTP routes list data nodes. Larger pages take too long to decode. */
 export const nodesPerStatsPageCount = 100;
@@ -285,12 +282,12 @@ export const keptTextsLengthMax: number = 64 * 1024 * 1024;
 export const textsKeptMs: number = 30_000;
 /** Maximum number of shard copies in one cached part, which is built without a pause. */
 export const keptTextCopiesMax = 128;
-/** Indices beyond this number share one series of the metric `cluster_shards`. */
+/** Indices beyond this number share one series of the metric `quidditch_master_cluster_shards`. */
 export const metricIndicesMax = 1_000;
 /** Shards beyond this number share one series of each per-shard metric. */
 export const metricShardsMax = 2_000;
 
-/** Node versions beyond this number share one series of the metric `node_version_count`. */
+/** Versions beyond this number share one series of the metric `quidditch_node_version_count`. */
 export const metricVersionsMax = 20;
 
 export const barredNodesShownCount = 10;

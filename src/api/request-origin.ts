@@ -32,7 +32,7 @@ export function trustedOriginalClient(
 }
 /**
  * Header with the ID of a request, in requests and responses. Log lines and audit lines contain the
- * same ID. If a client sends none, an ID is only created when it is needed.
+ * same ID. If a client sends none, the master creates one (for gRPC, only when it is needed).
  */
 export const requestIdField = "x-request-id";
 /** Header that OpenSearch clients use for the same purpose. */

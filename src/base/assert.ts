@@ -3,7 +3,7 @@
  * the process logs it and exits before it uses a wrong state.
  */
 
-/** Only the crash handler and tests may catch it. */
+/** Must reach the crash handler: code that catches it, other than tests, must throw it again. */
 export class AssertionError extends Error {
   override readonly name = "AssertionError";
 }

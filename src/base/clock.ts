@@ -5,7 +5,7 @@ export interface TimerHandle {
   cancel(): void;
 }
 
-/** The only source of time, so that tests and the simulator can control it. */
+/** Components use this instead of the system time, so that tests and the simulator control it. */
 export interface Clock {
   /** Milliseconds since the Unix epoch. Can jump, so correctness never depends on it. */
   wallMs(): number;

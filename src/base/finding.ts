@@ -10,7 +10,7 @@
 export type Severity = "critical" | "warning" | "info";
 
 export interface Finding {
-  /** Name of the kind of condition, for scripts: lower case with underscores, such as `node_lost`. */
+  /** Kind of condition, for scripts: lower case with underscores, such as `node_lost`. */
   readonly kind: string;
   /**
    * Names of the members, nodes, indices or files with the condition, sorted. A finding with the

@@ -27,8 +27,8 @@ export async function getPath(
 }
 
 /**
- * Replaces the guessed HTTP ports in `endpoints` with the ports that the masters report, if the
- * user gave only gRPC addresses, which are then in `apis`.
+ * If the user gave only gRPC addresses (`apis`), replaces the guessed HTTP ports in `endpoints`
+ * with the ports that the masters report.
  */
 async function withHttpPorts(connection: Connection, clock: Clock): Promise<Connection> {
   const { apis, endpoints, timeoutMs = callTimeoutDefaultMs, security } = connection;

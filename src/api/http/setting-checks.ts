@@ -27,7 +27,7 @@ export function newSettings(given: FlatSettings): FlatSettings {
   throw new RestError(400, "validation_exception", text);
 }
 
-/** An index can only be split if its number of shards is a factor of the number of routing shards. */
+/** An index can only be split if its number of shards divides the number of routing shards. */
 function requireRoutingShardsMultiple(given: FlatSettings): void {
   const [shards, routing] = ["index.number_of_shards", "index.number_of_routing_shards"].map(
     (name) => Number(given.get(name) ?? 1),

@@ -1,7 +1,7 @@
 /**
  * Responds to requests that no route of a master serves, as OpenSearch does. There are four cases:
- * another kind of node serves the path, the method is wrong, the name of an index is invalid, or
- * OpenSearch does not have the path.
+ * OpenSearch has the path but masters do not serve it, the method is wrong, the name of an index is
+ * invalid, or OpenSearch does not have the path.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 

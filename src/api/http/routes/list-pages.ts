@@ -109,8 +109,8 @@ async function pageOfShards(request: ReadRequest): Promise<Page> {
   const [lastShard, ...last] = parts ?? [];
   const after = parts && sortKeyOf(...(last as [string, string]));
   const allKinds = part("index") === "" ? { expand_wildcards: "all" } : {};
-  // The client's query is replaced, because this route accepts no parameters such as
-  // `expand_wildcards`.
+  // Indices are selected with fixed options, because this route does not accept selection
+  // parameters such as `expand_wildcards`.
   const selection = { ...request, query: { ignore_unavailable: "true", ...allKinds } };
   const indices = [...(await selectedIndices(selection))].sort(compare);
   const page: IndexRecord[] = [];

@@ -152,7 +152,7 @@ const fixedObjectDefaults = { enabled: true, include_in_parent: false, include_i
 
 /**
  * Rejects changes of the `fixedObjectDefaults` of an object field, with status 500 as in
- * OpenSearch, and changes of the `fixedFieldParameters` of any field.
+ * OpenSearch, and changes of the `fixedFieldParameters` of any field except a multi-field.
  *
  * @throws RestError or MasterError
  */

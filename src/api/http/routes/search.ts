@@ -24,7 +24,7 @@ import {
   text,
 } from "../schema.js";
 
-/** Search parameters of OpenSearch that do not change which documents are counted. */
+/** Search parameters of OpenSearch that this route accepts, without effect on the count. */
 const searchParameters = `_source _source_excludes _source_includes allow_no_indices
   allow_partial_search_results analyze_wildcard analyzer batched_reduce_size
   cancel_after_time_interval ccs_minimize_roundtrips default_operator df docvalue_fields
