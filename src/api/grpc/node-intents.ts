@@ -341,8 +341,8 @@ export class DrainWatches {
   }
 
   /**
-   * If the node is not being drained, the leader's first answer (`isFirst`) causes an error,
-   * whereas a later answer means that the drain has ended.
+   * If the node is not being drained, throws `wrong_state` for the leader's first answer
+   * (`isFirst`), and returns EVENT_ENDED for a later answer.
    */
   async #pollEvent(
     nodeId: string,

@@ -277,8 +277,8 @@ function toRegister(
 
 /**
  * Repeats `tryOnce` after transient errors, because old data nodes try to register only once. A
- * repeated registration of the same process has no effect. Each attempt has the default timeout of
- * a call.
+ * repeated registration keeps the node's copies, but raises its `incarnation`. The default timeout
+ * limits each forwarded attempt, but only the client's deadline limits a write on this member.
  */
 async function withRetries<T>(
   context: CallContext,
@@ -407,7 +407,7 @@ function isLoopback(host: string): boolean {
 
 /**
  * Data nodes that reported a capability before the cluster had the feature version for it. After
- * the upgrade, the response to their next heartbeat makes them register again.
+ * the upgrade, their next heartbeat to this member gets a response that makes them register again.
  */
 export class LateCapabilities {
   readonly #reported = new Map<string, { processUuid: string; names: readonly string[] }>();

@@ -76,7 +76,7 @@ export class Watches {
     });
   }
 
-  /** Clients then resume their watches on another member, from their last version. */
+  /** Ends all watches, so that clients resume them on another member from their last version. */
   endAll(): void {
     for (const watcher of [...this.#hostByWatcher.keys()]) {
       watcher.fail(

@@ -17,7 +17,7 @@ import { RestError } from "./errors.js";
 
 declare module "fastify" {
   interface FastifyRequest {
-    /** Set for every request that matches a route, unless authentication failed. */
+    /** Set for every request that passes authentication and authorization. */
     caller: Caller;
     /**
      * Details for the audit log, such as the new cluster version, which the handler of a change

@@ -63,8 +63,8 @@ export function requireNewAliases(
 /**
  * Converts an error of the state machine to OpenSearch's error if an alias would have several write
  * indices, or would be hidden on only some of its indices. Returns undefined for errors that are
- * not about an alias. Any error about an alias is taken for one of these two conflicts, because
- * callers check for the other alias errors before they write.
+ * not about an alias. Every `invalid_argument` or `wrong_state` about an alias counts as such a
+ * conflict, because callers check for the other alias errors before they write.
  */
 export function aliasConflictOf(thrown: unknown): RestError | undefined {
   if (!(thrown instanceof MasterError) || thrown.details["alias"] === undefined) return undefined;

@@ -21,7 +21,7 @@ import { smileToJson } from "./smile.js";
 
 /**
  * Registers the body parser for all routes. Until all masters are upgraded to support the feature
- * `exactNumbers`, numbers are parsed as plain JavaScript numbers, as in older releases: 1.0 becomes
+ * `exactNumbers`, a number keeps its value but not its spelling, as in older releases: 1.0 becomes
  * 1.
  */
 export function acceptBodies(
@@ -104,8 +104,8 @@ function parserKindOf(url = ""): ParserKind {
 }
 
 /**
- * Parses a body, and returns undefined if it is empty. A number that a JavaScript number cannot
- * hold exactly becomes an `ExactNumber`.
+ * Parses a body, and returns undefined if it is empty. A number whose digits JavaScript would
+ * change, such as 1.0 or a large integer, becomes an `ExactNumber`.
  *
  * @throws RestError
  */

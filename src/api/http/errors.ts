@@ -38,7 +38,7 @@ export interface ErrorCause extends ErrorText {
 interface Details {
   readonly [name: string]: unknown;
   readonly caused_by?: ErrorCause;
-  /** The innermost cause, which replaces the default in the response: the error itself. */
+  /** The innermost cause. If absent, the response lists the error itself as its root cause. */
   readonly root_cause?: readonly ErrorText[];
 }
 

@@ -6,7 +6,10 @@
 import type { Heading } from "../../../base/finding.js";
 import type { TimedFinding } from "../../findings/report.js";
 
-/** Green: all copies are active. Yellow: all shards are usable. Red: some shards are not usable. */
+/**
+ * Green: all copies are active. Yellow: a replica, or the primary of a new shard, is not active.
+ * Red: a primary is lost, has failed, or is not allowed on any node.
+ */
 export type Health = "green" | "yellow" | "red" | "unknown";
 
 /** A master, as the leader sees it. */

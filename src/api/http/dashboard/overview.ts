@@ -164,8 +164,8 @@ export class OverviewFeed {
 
   /**
    * Requests new findings, and waits for them at most `overviewLeaderWaitMs`. The wait has no limit
-   * if there are no findings yet, or if the cluster is red or has no leader but the previous
-   * findings do not show a critical problem (heading "act now").
+   * if there are no findings yet, or if they miss a critical problem: the cluster is red or has no
+   * leader, but the heading of the findings is not "act now".
    */
   async #updateFindings(): Promise<void> {
     const update = this.#deps.findings(false).then(({ findings }) => {
