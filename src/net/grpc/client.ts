@@ -7,8 +7,8 @@
  * - If a call times out and the connection has received nothing in that time, the next call uses a
  *   new connection. The reason is that after a network failure, TCP retransmits with increasing
  *   pauses, up to minutes, while a new connection works immediately.
- * - If a new connection is silent as well, the server itself hangs. That connection is kept for at
- *   least {@link firstResponseMsMax}.
+ * - If a new connection is established but silent as well, the server itself hangs. That connection
+ *   is kept for at least {@link firstResponseMsMax}.
  */
 import type { Duplex } from "node:stream";
 
@@ -357,7 +357,7 @@ interface MethodHead {
 
 /**
  * Header blocks for calls to one server. Only the method and the timeout differ, and the timeout is
- * rounded. So most calls can use an existing block.
+ * rounded, so most calls can use an existing block.
  */
 export class CallHeads {
   readonly #scheme: "http" | "https";

@@ -47,7 +47,7 @@ export interface CallServer {
 }
 
 export interface CallListener {
-  /** Returns false if no message may follow until {@link Call.resume}. */
+  /** Returns false to stop refilling the flow-control window until {@link Call.resume}. */
   onMessage(message: unknown): boolean;
   onHalfClose(): void;
   onOver(): void;

@@ -66,14 +66,14 @@ export interface ClientConnectionOwner {
    * again.
    */
   onRoom(connection: ClientConnection): void;
-  /** No more requests can be sent. `problem` is set if the connection was never open. */
+  /** No more requests can be sent. `problem` is set if the connection attempt has failed. */
   onGone(connection: ClientConnection, problem: string | undefined): void;
 }
 
 export class ClientStream implements SendingStream {
   readonly id: number;
   readonly listener: AnswerListener;
-  /** Only the connection changes this field and the mutable fields below. */
+  /** Only the connection and its sender change this field and the mutable fields below. */
   sendWindow: number;
   waiting: SendingStream["waiting"];
   unreadMs = 0;

@@ -152,8 +152,8 @@ export class ConnectionError extends Error {
 }
 
 /**
- * {@link FrameReader} reuses this object for the next frame, but does not overwrite the buffer
- * `bytes`.
+ * {@link FrameReader} reuses this object for the next frame. The reader never overwrites `bytes`,
+ * but on a client, the next read from a socket can.
  */
 export interface Frame {
   readonly type: number;

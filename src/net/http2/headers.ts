@@ -64,7 +64,7 @@ export class RequestHeads {
   }
 }
 
-/** True for fields that may follow the pseudo-header fields, whose names start with a colon. */
+/** True for a valid HTTP/2 field that is not a pseudo-header field such as `:path`. */
 function isRegular({ name, value, isLegal }: HeaderField): boolean {
   if (!isLegal || name.startsWith(":") || connectionFields.has(name)) return false;
   return name !== "te" || value === "trailers";

@@ -300,8 +300,8 @@ interface TreeNode {
 }
 
 /**
- * Decodes four bits per step. `steps[node * 16 + bits]` is the ID of the next tree node, and its
- * upper 16 bits hold the decoded symbol + 1, or 0 if the step completes no symbol.
+ * Decodes four bits per step. In `steps[node * 16 + bits]`, the lower 16 bits are the ID of the
+ * next tree node, and the upper 16 bits are the decoded symbol + 1, or 0 if there is none yet.
  */
 interface Automaton {
   readonly steps: Int32Array;

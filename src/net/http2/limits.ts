@@ -69,7 +69,7 @@ export const sentFrameBytesMax: number = 64 * 1024;
 export const controlUnsentBytesMax: number = 1024 * 1024;
 
 /**
- * Interval at which the time limits of all connections are checked. All time limits except
+ * Interval at which a server checks the time limits of its connections. All time limits except
  * deadlines of calls have this precision.
  */
 export const sweepMs = 1000;

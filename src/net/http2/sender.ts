@@ -317,9 +317,9 @@ function overflow(): ConnectionError {
 }
 
 /**
- * Collects all frames of an iteration of the event loop for one write. Reports when the socket
- * accepts no more, so that further data waits in {@link Sender}, where it can be limited and
- * discarded.
+ * Collects frames until the running callback ends (`process.nextTick`), and writes them together.
+ * Reports when the socket accepts no more, so that further data waits in {@link Sender}, where it
+ * can be limited and discarded.
  */
 export class Output {
   readonly #socket: Duplex;

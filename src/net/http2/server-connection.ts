@@ -401,7 +401,7 @@ export class Connection implements EndpointOwner<Http2Stream> {
     // The settings of the client do not affect how requests are received.
   }
 
-  /** True if the stream was never opened ("idle" in RFC 9113). */
+  /** True if the stream was never opened ("idle" in RFC 9113), unless requests are now ignored. */
   isIdle(streamId: number): boolean {
     return streamId > this.#lastStreamId && !this.#refusesRequests;
   }
@@ -455,7 +455,7 @@ export class Http2Stream implements SendingStream {
   /** Bytes of the body that `content-length` has announced, but that have not arrived yet. */
   missingBytes: number | undefined;
   incompleteMs = 0;
-  /** Set by the listener for a streaming request, whose body has no time limit. */
+  /** Set by `onRequest` for a streaming request, whose body has no time limit. */
   isOpenEnded = false;
 
   constructor(owner: StreamOwner, { id, contentLength, receiveWindow }: StreamInit) {
@@ -560,7 +560,7 @@ class EndedStreams {
   readonly #ended = new Uint32Array(endedStreamsMax);
   #at = 0;
 
-  /** `isReset` is true if this side has ended the stream before the request was complete. */
+  /** `isReset` is true if this side has sent RST_STREAM for the stream. */
   add(streamId: number, isReset: boolean): void {
     this.#ended[this.#at] = streamId;
     this.#at = (this.#at + 1) % endedStreamsMax;

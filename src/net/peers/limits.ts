@@ -58,7 +58,7 @@ export const appendEntriesMax = 4096;
 /** Time for an incoming connection to send the first bytes, which show if it is plain or gRPC. */
 export const openingBytesTimeoutMs = 5000;
 export const plainOpeningTimeoutMs = 2000;
-/** Number of failures in a row after which a member stops opening plain connections to a peer. */
+/** Number of failures in a row after which a member pauses plain connections to a peer. */
 export const plainFailuresMax = 3;
 /**
  * Time until the next attempt after `plainFailuresMax` failures, during which all messages use

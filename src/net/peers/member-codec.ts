@@ -1,8 +1,8 @@
 /**
  * Converts messages about members to and from protobuf: probes (with which masters find each other)
  * and the notices that they carry, state reports, and requests to list or change the members
- * ("administer") with their results ("administered"). The decoders check all values, and throw a
- * MasterError `invalid_argument` with the name of an invalid field.
+ * ("administer") with their results ("administered"). If a check fails, the decoders throw a
+ * MasterError `invalid_argument` with the name of the field.
  */
 import type { MemberId } from "../../raft/types.js";
 import type {

@@ -313,7 +313,7 @@ export interface PeerHandlers {
   admit(hello: AdmittedHello): RefusalCode | undefined;
   onRefused(member: MemberId, code: RefusalCode): void;
   onReport(member: MemberId, report: StateReport): void;
-  /** Rejects the call with `not_leader` if this member is not the leader. */
+  /** Resolves with the code `not_leader` if this member is not the leader. */
   onAdminister(call: AdministerCall): Promise<AdministerResult>;
 }
 
@@ -342,7 +342,7 @@ export interface Transport {
   administer(address: string, call: AdministerCall): Promise<AdministerResult>;
   probe(address: string, timeoutMs: number, notice?: ProbeNotice): Promise<ProbeAnswer>;
   fetchSnapshot(from: MemberId, snapshot: SnapshotId): AsyncIterable<Uint8Array>;
-  /** Returns undefined if `member` was never connected. */
+  /** Returns undefined for a peer from which this process has not accepted a hello. */
   factsOf(member: MemberId): PeerFacts | undefined;
   /** Returns the address at which the member is connected, or undefined if it is not connected. */
   connectedAt(member: MemberId): string | undefined;

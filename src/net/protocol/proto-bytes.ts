@@ -3,7 +3,7 @@
  * generated decoders, which create new strings and objects each time.
  */
 
-/** All methods throw a RangeError if the message is too short. */
+/** Methods throw a RangeError if the message is too short, except `skip` for fixed-size fields. */
 export class ProtoBytes {
   readonly #bytes: Buffer;
   #at = 0;
@@ -26,9 +26,7 @@ export class ProtoBytes {
     return byte < 0x80 ? byte : byte - 0x80 + 0x80 * this.uint();
   }
 
-  /**
-   * Reads an integer field of any type. The result is the same as that of the generated decoders.
-   */
+  /** Reads a varint as a signed integer, as the generated decoders do for int32 and int64. */
   int(): number {
     // Reads the 64 bits in groups of 28, 28 and 8, so that a JavaScript number holds each exactly.
     // `#varintGroup` adds `bits28` (2 ** 28) to a group of 28 bits if another group follows. In
