@@ -62,7 +62,6 @@ export interface RestoreOptions {
   readonly isCopy: boolean;
 }
 
-/** Calls `restoreBackup` with the real disk, network and configuration of this machine. */
 export async function restoreHere(options: RestoreOptions, context: CommandContext): Promise<void> {
   const { clock, terminal, json, connection } = context;
   const deps: RestoreDeps = {
@@ -80,7 +79,10 @@ export async function restoreHere(options: RestoreOptions, context: CommandConte
   await withFileErrors(options.path, () => restoreBackup(options, connection, deps));
 }
 
-/** @throws FatalError if the backup cannot be restored. Nothing was changed then. */
+/**
+ * @throws FatalError if a check fails, which changes nothing, or if a write fails, which can leave
+ *   files in the data directory.
+ */
 export async function restoreBackup(
   command: RestoreOptions,
   connection: Connection,

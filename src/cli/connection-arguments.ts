@@ -33,7 +33,7 @@ export function connectionOf(line: CommandLine, variables: ConnectionVariables):
   return {
     endpoints: isGuess ? endpoints.map(atHttpPort) : endpoints,
     ...(isGuess && { apis: endpoints }),
-    // With `isLocal`, the command first tries the local master's Unix socket, which has no HTTP.
+    // `isLocal` selects the Unix socket of a master on this machine, which serves only gRPC.
     isLocal: !isHttp && !isExplicit,
     timeoutMs: line.value("timeout", durationMs(timeoutMsMin, timeoutMsMax)),
     tls: tlsOf(line, variables),

@@ -14,8 +14,8 @@ export interface Connection {
    */
   readonly apis?: readonly string[];
   /**
-   * True if the user named no endpoint and no credentials: the command then first tries the Unix
-   * socket of a master on this machine.
+   * True if the command first tries the Unix socket of a master on this machine. False for `api`
+   * commands, and if the user gave an endpoint (by flag or environment) or a flag for credentials.
    */
   readonly isLocal?: boolean;
   /** Undefined: the default of the command. */

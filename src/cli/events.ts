@@ -130,8 +130,8 @@ function eventLines(
   type: ClusterStateEvent__Output["type"],
   change: ClusterStateChange__Output,
 ): string[] {
-  // `differences` has the lines to print, and the switch builds them if a master sent none, as
-  // older releases do.
+  // Masters send ready-made lines in `differences` only for some changes, such as those of settings
+  // and templates.
   if (change.differences.length > 0) return change.differences;
   switch (type) {
     case "EVENT_TYPE_INDEX_CREATED":

@@ -228,8 +228,9 @@ async function adopt(
 }
 
 /**
- * Waits until the imported indices are no longer red, except those with a shard on a node that does
- * not respond. Returns the indices that are still red, as texts of the form `INDEX (NODES)`.
+ * Waits up to `servedWaitMs` until the imported indices are no longer red, except those with a
+ * shard on a node that does not respond. Returns the indices that are still red, as texts of the
+ * form `INDEX (NODES)`.
  */
 async function waitForImportedShards(
   indices: readonly IndexOutcome[],
@@ -257,8 +258,8 @@ async function waitForImportedShards(
 
 /**
  * Lists the shards that are on a node but that the cluster does not use (dangling shards), as texts
- * of the form `INDEX (NODES)`. Skips the shards that were just imported, which nodes still report
- * as dangling for a moment.
+ * of the form `INDEX (NODES)`. Skips the copies that `indices` names, whatever their outcome,
+ * because nodes still report an imported copy as dangling for a moment.
  */
 function danglingShards(
   dangling: readonly DanglingShard[],

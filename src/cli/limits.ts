@@ -17,7 +17,10 @@ export const leaderWaitMs: number = 3_000;
  * silent.
  */
 export const memberSilentMs: number = 3_000;
-/** Replaces `memberSilentMs` in Kubernetes mode, where masters report every 10 seconds. */
+/**
+ * Replaces `memberSilentMs` in Kubernetes mode, where masters report every 10 seconds. In Raft
+ * mode, `upgrade check` treats a spare master as lost after this time without a heartbeat.
+ */
 export const masterSilentMs: number = 25_000;
 /** Time that `upgrade check` gives masters to send a heartbeat and to catch up. */
 export const catchUpMs: number = 1_000;

@@ -121,10 +121,10 @@ export class MasterClient {
   }
 
   /**
-   * Sends a read or another idempotent call to the leader, through any master.
+   * Sends a read or another idempotent call to one master after the other, until one succeeds.
    *
-   * @throws FatalError if the call is rejected, or if no leader responds. If a master responded
-   *   with an error, `details.said` has the text of that error.
+   * @throws FatalError if the call is rejected, or if it fails on all masters. If a master
+   *   responded with an error, `details.said` has the text of that error.
    */
   async read<M extends IdempotentMethod>(
     method: M,
@@ -344,7 +344,7 @@ export class MasterClient {
     if (first !== undefined) this.#endpoints = [...rest, first];
   }
 
-  /** Appends addresses to the list of masters that this client calls. */
+  /** Appends addresses to the masters that this client calls, up to `endpointsCountMax` in all. */
   learn(endpoints: readonly string[]): void {
     const all = new Set([...this.#endpoints, ...endpoints]);
     this.#endpoints = [...all].slice(0, endpointsCountMax);

@@ -138,8 +138,8 @@ function learnMembers(
 }
 
 /**
- * If the outcome of the call is unknown, for example because it removed the master that received
- * it, reads the list of members to see whether the change took effect.
+ * Reads the list of members to see whether the change took effect if the outcome of the call is
+ * unknown, for example because the called master has removed itself.
  */
 async function sendChange(
   request: Request,

@@ -117,8 +117,8 @@ export class RolloutCluster {
   }
 
   /**
-   * Returns the response of the masters on which of the nodes can be down together, or undefined if
-   * one of the nodes has left the cluster.
+   * Returns the result of the masters' safety check, which lists the nodes that can be down
+   * together, or undefined if one of the nodes has left the cluster.
    */
   async advice(nodeIds: readonly string[]): Promise<SafeToRestartResponse__Output | undefined> {
     const request = { node_ids: [...nodeIds] };

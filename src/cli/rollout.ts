@@ -8,7 +8,8 @@
  * Invariant: a run restarts a node only while it holds the node's announcement, and only after a
  * safety check that started after it announced the whole set. The check treats the copies on all
  * announced nodes as unavailable. So if the sets of two runs are not safe to stop together, the
- * check fails for at least one of the runs.
+ * check fails for at least one of the runs. `#announce` has a different check for a set that causes
+ * downtime (`--allow-downtime`).
  */
 import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
@@ -51,9 +52,9 @@ export interface RolloutDeps {
 }
 
 /**
- * Prefixes of the reason in an announcement. A run with COMMAND uses `runPrefix`, and renews its
- * announcements. A run without COMMAND uses `scriptPrefix`, prints the set for the user's script to
- * restart, and exits.
+ * Prefixes of the reason in an announcement. A run with COMMAND uses `runPrefix`, and regularly
+ * changes one reason to show that it is active (a renewal). A run without COMMAND uses
+ * `scriptPrefix`, prints the set for the user's script to restart, and exits.
  */
 const runPrefix = "rollout, run ";
 const scriptPrefix = "rollout, script ";
@@ -173,9 +174,7 @@ function restartedIn({ nodes }: Snapshot, record: RolloutRecord): string[] {
   });
 }
 
-/**
- * Rejects names with shell syntax: nodes choose their own names, and ssh passes them to a shell.
- */
+/** Rejects shell syntax: nodes choose their own names, and ssh passes the names to a shell. */
 function requirePlainNames(nodes: readonly RolloutNode[]): void {
   const texts = nodes.flatMap(({ nodeId, host }) => [nodeId, host]);
   const unsafe = texts.find((text) => !/^[\w:][\w.:@-]*$/.test(text));
@@ -194,8 +193,8 @@ function commandFor(command: readonly string[], node: RolloutNode): string[] {
 }
 
 /**
- * Removes the stored record of the rollout (rollout-record.ts), but keeps the announcements of
- * nodes that may still be restarting.
+ * Removes the stored record (rollout-record.ts) and the `scriptPrefix` announcements of nodes that
+ * are up, but keeps the other announcements, because their nodes may still be restarting.
  */
 async function cancel(
   cluster: RolloutCluster,
@@ -338,9 +337,8 @@ class Rollout {
     const toRestart: RolloutNode[] = [];
     for (const [nodeId, reason] of announced) {
       const node = this.#snapshot.nodes.get(nodeId);
-      // A script (which restarts the nodes that a run without COMMAND prints) does not renew
-      // announcements, so this run cannot detect that the script has ended. The user must confirm
-      // that with --take-over.
+      // The user's script (see `scriptPrefix`) does not renew announcements, so only --take-over
+      // can confirm that the script has ended.
       const canTakeOver =
         reason.startsWith(runPrefix) ||
         reason === this.#reason ||
@@ -421,8 +419,7 @@ class Rollout {
       const nodeIds = [...open].map(({ nodeId }) => nodeId);
       if (this.#nowMs() >= endMs) throw this.#overdue([...open]);
       await this.#wait(`set ${names}`, `waiting for ${nodesText(nodeIds)} to restart`);
-      // Lists the ended commands before it reads the cluster, because only a later read shows their
-      // effect.
+      // Lists ended commands before the read, because only a later read shows their effect.
       const ended = [...open].filter((job) => job.end !== undefined);
       this.#snapshot = await cluster.snapshot();
       for (const job of ended) {
