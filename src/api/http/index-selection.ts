@@ -106,8 +106,8 @@ export function* selectIndices(
 }
 
 /**
- * Selects indices by their own names, for requests that delete them. Aliases are rejected, and
- * patterns do not match aliases.
+ * Selects indices by their own names, for requests that delete them or change their aliases:
+ * naming an alias is an error, and patterns do not match aliases.
  *
  * @throws MasterError or RestError
  */
@@ -146,7 +146,8 @@ function* select(
   const parts = partsOf(expression);
   const expandsPatterns = kinds.has("open") || kinds.has("closed");
   const names = expandsPatterns ? yield* expandPatterns(parts, rules) : parts;
-  // As in OpenSearch, a missing index is skipped if `allow_no_indices` is true (for an expression
+  // `expandPatterns`, if it ran, has rejected missing names unless `ignore_unavailable` is true. As
+  // in OpenSearch, the remaining ones are skipped if `allow_no_indices` is true (for an expression
   // with one part) or if `ignore_unavailable` is true (for several parts).
   const isMissingAllowed = parts.length === 1 ? allowsNone : skipsMissing;
   const selected = new Set<string>();

@@ -93,7 +93,7 @@ export function hasFields(query: Query): boolean {
 }
 
 interface IndexStatisticsOptions {
-  /** False if the cluster has no indices. */
+  /** False only in node statistics, if the cluster has no indices. */
   readonly hasCopies: boolean;
   readonly hasFields: boolean;
 }

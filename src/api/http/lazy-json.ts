@@ -120,7 +120,6 @@ function levelOf(value: LazyJson, lineStart: string): OpenLevel {
   return { members: steps[Symbol.iterator](), brackets, lineStart, memberStart, isEmpty: true };
 }
 
-/** Replaces each run by its single members. */
 export function* withoutRuns(steps: Iterable<Step>): Generator<Member | undefined, undefined> {
   for (const step of steps) {
     if (step instanceof TextRun) yield* step.members;

@@ -26,7 +26,7 @@ export interface ListedNode {
   readonly address: string;
   readonly isLeader: boolean;
   readonly isSelf: boolean;
-  /** Undefined for a master. */
+  /** Undefined for a master, unless a node with the same ID is registered. */
   readonly record: NodeRecord | undefined;
 }
 

@@ -14,8 +14,8 @@ export function doOverlap(one: string, other: string): boolean {
 }
 
 /**
- * A `*` in the other pattern can consume any part of `pattern`, so the result has every position
- * from the lowest of `positions` to the end.
+ * Returns the positions in `pattern` that are reachable after {@link doOverlap} reads a `*`, which
+ * can consume any text: every position from the lowest of `positions` to the end.
  */
 function afterStar(positions: ReadonlySet<number>, pattern: string): Set<number> {
   const first = Math.min(...positions, pattern.length + 1);

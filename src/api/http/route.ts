@@ -58,7 +58,10 @@ export interface Route<Deps = HttpDeps> {
 interface Description {
   readonly paths: readonly string[];
   readonly summary: string;
-  /** Query parameters besides the common ones. Undefined if the route ignores the query. */
+  /**
+   * Query parameters besides the common ones. Undefined if the route ignores the query, except in
+   * the argument of a builder such as {@link apiRoute}, where it means an empty list.
+   */
   readonly parameters?: readonly string[];
   readonly body?: RequestBody;
   readonly response: ResponseBody;
@@ -97,7 +100,10 @@ export function addRoutes<Deps>(
 
 export interface RouteRequest {
   readonly query: Query;
-  /** Undefined if the client requests no data format. Tables are then plain text, the rest JSON. */
+  /**
+   * Undefined if the client requests no data format. Tables are then plain text, and other
+   * responses have the format of the request's `Content-Type`, by default JSON.
+   */
   readonly format: DataFormat | undefined;
   readonly body: unknown;
   /** Returns the path or query parameter with this name. Empty if the request has neither. */

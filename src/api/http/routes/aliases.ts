@@ -213,8 +213,8 @@ async function updateAliases(
 }
 
 /**
- * Selects indices by their names, not by their aliases. Patterns match open indices, and each must
- * match at least one.
+ * Selects indices by their names, not by their aliases. Patterns select only open indices, and a
+ * pattern that matches no index, open or closed, is an error.
  *
  * @throws MasterError or RestError
  */

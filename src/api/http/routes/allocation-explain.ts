@@ -158,10 +158,7 @@ function requestedCopy(body: unknown): RequestedCopy | undefined {
   throw new RestError(400, "action_request_validation_exception", text);
 }
 
-/**
- * Checks that the shard exists in the index with exactly this name, which cannot be an alias or a
- * pattern. @throws RestError
- */
+/** `index` must be the exact name of an index, not an alias or a pattern. @throws RestError */
 function requireShard({ index, shard }: RequestedCopy, { indices }: ClusterState): void {
   const record = indices.get(index);
   if (record === undefined) throw missingIndex(index);

@@ -96,9 +96,9 @@ async function updateSettings(request: ChangeRequest, { api }: HttpDeps): Promis
     return Object.fromEntries(changeableSettings(given[kind], { scope: "cluster", kind, stored }));
   };
   const layered = { transient: changesOf("transient"), persistent: changesOf("persistent") };
-  // A setting can have a temporary value that expires, and `permanent` has the values that apply
-  // after the expiry. With the current values instead, setting a transient value would store the
-  // temporary value as the persistent one.
+  // `permanent` has the settings as they will be after all values with an expiry time have expired.
+  // If the changes were based on `settings`, a new transient value would turn an expiring value
+  // into the persistent one.
   const permanent = permanentSettings(state);
   const changes = Object.entries(
     isLayered

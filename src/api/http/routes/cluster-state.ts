@@ -110,7 +110,7 @@ export const clusterStateRoutes: readonly ApiRoute[] = [
 const indexMetrics: readonly StateMetric[] = ["metadata", "routing_table", "routing_nodes"];
 
 /**
- * As in OpenSearch, patterns match only open indices, and missing indices are skipped.
+ * By default, patterns match only open indices and missing indices are skipped, as in OpenSearch.
  *
  * @throws MasterError `invalid_argument` if `expand_wildcards` is invalid, even when it is not used
  */
@@ -196,8 +196,8 @@ function stateUuid({ clusterUuid, version }: ClusterState): string {
 
 const readAndWrite = ["read", "write"];
 /**
- * OpenSearch identifies blocks by numbers, and this list has all blocks that masters report except
- * 2 (no leader) and 4 (index closed), which have no setting.
+ * Blocks that an index setting enables, with their numeric IDs in OpenSearch. Masters also report
+ * the blocks 2 (no leader) and 4 (index closed), which have no setting.
  */
 const blockDefinitions: readonly (readonly [setting: string, id: string, block: object])[] = [
   [

@@ -275,7 +275,7 @@ const noSegments = {
   segment_replication: { max_bytes_behind: 0, total_bytes_behind: 0, max_replication_lag: 0 },
   file_sizes: {},
 };
-/** OpenSearch reports the minimum 64-bit integer if there are no segments. */
+/** OpenSearch reports the minimum 64-bit integer if there are no active copies. */
 const noTimestamp = {
   max_unsafe_auto_id_timestamp: new ExactNumber("-9223372036854775808"),
 };
