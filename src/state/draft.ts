@@ -46,8 +46,8 @@ import { isEnabled } from "./versions.js";
 
 /**
  * Metadata of the log entry that is being applied. The leader writes `nowMs` and `uuid` into the
- * entry, while the master that applies the entry supplies `epoch` and `home` (the backend of the
- * log).
+ * entry. The master that applies the entry supplies `epoch` and `home` (the backend that stores the
+ * log: Raft or Kubernetes).
  */
 export interface ApplyContext extends WithHome {
   /** Wall-clock time of the leader. It never decreases from one entry to the next. */
@@ -56,8 +56,7 @@ export interface ApplyContext extends WithHome {
   readonly uuid: string;
   /**
    * Epoch of the most recent leader from which a log entry has been applied. An epoch is a number
-   * that increases with each new leader. `home` is the backend that stores the log of this leader:
-   * Raft or Kubernetes.
+   * that increases with each new leader.
    */
   readonly epoch: number;
 }

@@ -19,8 +19,9 @@ import {
 } from "./model.js";
 
 /**
- * Green: all copies are active. Yellow: some copies are not active, but each primary is active or
- * belongs to a new shard. Red: a primary is lost, has failed, or is not allowed on any node.
+ * Green: all copies except relocation targets are active. Yellow: some copies are not active, but
+ * each primary is active or belongs to a new shard. Red: a primary is lost, has failed, or is not
+ * allowed on any node.
  */
 export type HealthStatus = "GREEN" | "YELLOW" | "RED";
 

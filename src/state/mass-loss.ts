@@ -93,8 +93,8 @@ export function findMassLoss(
       inZone.push(one);
     }
     for (const inZone of byZone.values()) {
-      // In a zone without a running node, only a majority of the lost nodes must have failed within
-      // one minute, because the others may have failed long before.
+      // In a zone without a running node, it is enough that a majority of the lost nodes failed
+      // within one minute, because the others may have failed long before.
       const countMin = Math.floor(inZone.length / 2) + 1;
       for (const nodeId of lostTogether(inZone, countMin)) found.add(nodeId);
     }

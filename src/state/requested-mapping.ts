@@ -222,7 +222,8 @@ export function fieldAt(
  * Combines the mappings of two templates. Objects are merged field by field, `_meta` key by key,
  * and `dynamic_templates` by name. Any other value in `above` replaces the value in `below`.
  *
- * @throws MasterError `invalid_argument` if a field is an object in only one of the mappings.
+ * @throws MasterError `invalid_argument` if a field is `object` or `nested` in one mapping, and has
+ * another type in the other.
  */
 export function overlaid(below: MappingTree, above: MappingTree): MappingTree {
   return overlaidGroup(below, above, "");

@@ -44,7 +44,7 @@ interface CheckedSetting {
   readonly key: string;
   /** Null resets the setting to its default. */
   readonly value: string | null;
-  /** Undefined if the name contains a node attribute, or if the masters do not use the setting. */
+  /** Undefined if the name contains a node attribute, or is not in settings-table.ts. */
   readonly row: OwnedSetting | undefined;
   readonly hasEffect: boolean;
 }

@@ -34,7 +34,7 @@ const msPerUnit: Readonly<Record<string, number>> = {
   d: 86_400_000,
 };
 
-/** Patterns for the spellings of each unit, with the one that a {@link SettingForm} accepts. */
+/** Maps the spellings of each unit to the short spelling that a {@link SettingForm} accepts. */
 const writtenUnits: readonly (readonly [written: RegExp, unit: string])[] = [
   [/^(ms|msecs?|millis|milliseconds?)$/, "ms"],
   [/^(s|secs?|seconds?)$/, "s"],

@@ -1,7 +1,7 @@
 /**
- * All settings that the masters use, with the names, values and defaults of OpenSearch where it has
- * them. Code reads a setting through its row (an {@link OwnedSetting}), and requests are checked
- * against the rows (requested-settings.ts). docs/settings.md shows the table.
+ * Settings that the masters define, with the names and values of OpenSearch where it has them, but
+ * not always its defaults. Code reads a setting through its row (an {@link OwnedSetting}), and
+ * requests are checked against the rows (requested-settings.ts). docs/settings.md shows the table.
  */
 import { limits } from "./limits.js";
 import {
@@ -27,7 +27,7 @@ export interface OwnedSetting<T = unknown> {
   readonly help: string;
   /** The setting cannot change after the creation of an index. */
   readonly isFixed?: true;
-  /** The masters only store the setting and send it to data nodes. */
+  /** The masters only store the setting, for other programs to read. */
   readonly isStoredOnly?: true;
   /** Warning for clients that set this setting, instead of the general "has no effect here". */
   readonly warning?: string;

@@ -1,7 +1,6 @@
 /**
- * Index templates as stored in the state. The body is stored as the client sent it. This file reads
- * only the outline of a template: its index patterns, priority and components. apply-templates.ts
- * applies templates to new indices.
+ * Index templates as stored in the state. This file reads only the outline of a template: its index
+ * patterns, priority and components. apply-templates.ts applies templates to new indices.
  */
 import { isJsonObject, parseCanonical, type JsonObject } from "../base/canonical-json.js";
 import { object, oneOf, string, withText, type Codec, type TextCodec } from "./codec.js";

@@ -39,7 +39,7 @@ export type FileId = number;
 
 /**
  * `create` fails if the path exists. With `durable`, each write is durable when it returns, which
- * needs one system call instead of two.
+ * saves a separate call of `fdatasync`.
  */
 export type OpenMode = "read" | "readWrite" | "create" | "durable";
 
