@@ -176,6 +176,7 @@ export class Rehearsal {
       role: copy?.role ?? "replica",
       fromNode: fromNodeOf(shard, copy, kind),
       toNode: "nodeId" in assignment ? assignment.nodeId : (copy?.nodeId ?? ""),
+      isResumed: assignment.action === "resume",
       bytes: isCopied(assignment) ? leaderStats.shardBytes(key) : 0,
       activeCopiesLeast: activeCount(view.place(key)?.shard ?? shard),
       shardVersion: this.#before.place(key)?.shard.version ?? shard.version,

@@ -37,6 +37,8 @@ export interface WhatIfStep {
   /** Empty for an unassigned copy. */
   readonly fromNode: string;
   readonly toNode: string;
+  /** True if the copy starts from the files that `toNode` still has. */
+  readonly isResumed: boolean;
   /** Bytes to transfer, or 0 if the step transfers no data or the size is unknown. */
   readonly bytes: number;
   /** Minimum number of active copies of the shard during the step. */

@@ -225,6 +225,7 @@ function assignmentOf(step: WhatIfStep, newId: () => string): Assignment {
     case "relocate":
       return { ...base, action: "relocate", nodeId, allocationId: newId() };
     case "place": {
+      if (step.isResumed) return { ...base, action: "resume" };
       const source = step.role === "primary" ? "empty" : "peer";
       return { ...base, action: "assign", nodeId, allocationId: newId(), source };
     }

@@ -4,7 +4,7 @@ import { applyPlan, planWhatIf } from "../../../../src/placement/explain/what-if
 import type { Hypothetical, WhatIfPlan } from "../../../../src/placement/explain/what-if-types.js";
 import { leavingPlanner } from "../../../support/placement/leaving-planner.js";
 import { World } from "../../../support/placement/world.js";
-import { indexCreate, nodeRegister } from "../../../support/state/commands.js";
+import { indexCreate, nodeOffline, nodeRegister } from "../../../support/state/commands.js";
 
 const nothing: Hypothetical = {
   drain: [],
@@ -184,6 +184,31 @@ describe("applying a plan", () => {
     }
     expect(heldBy(world, "n1")).toBe(0);
     for (const { nodeId, copies } of plan.nodes) expect(heldBy(world, nodeId)).toBe(copies);
+  });
+
+  it.each([
+    [0, "resume"],
+    [1, "assign"],
+  ])("resumes returned copies only if in sync, with %i replicas", (replicas, expected) => {
+    const world = settledWorld();
+    world.ok({ kind: "index.settings", name: "logs", patch: { numberOfReplicas: replicas } });
+    const heldCount = heldBy(world, "n1");
+    world.ok(nodeOffline("n1", { epoch: world.cluster.epoch }));
+    world.follow({ kind: "return_node", nodeId: "n1" }, { indexName: "logs", shard: 0 });
+    const applied = applyPlan(world.view, ask(world, {}), () => world.cluster.freshId());
+    if (!applied.ok) throw new Error(applied.problem);
+    const assignments = applied.batches.flatMap((batch) => batch.assignments);
+    expect(new Set(assignments.map(({ action }) => action))).toEqual(new Set([expected]));
+    world.ok({
+      kind: "shard.assign",
+      epoch: 0,
+      reason: "r",
+      plan: "",
+      origin: "plan",
+      assignments,
+    });
+    world.startAll();
+    expect(heldBy(world, "n1")).toBe(heldCount);
   });
 
   it("is refused when a shard that it touches has changed, and only then", () => {
