@@ -7,7 +7,7 @@
 import { ownValue } from "../../base/own-value.js";
 import { sortedStrings } from "../../base/sorted.js";
 import type { Assignment } from "../../state/commands/shard-assign.js";
-import type { Command } from "../../state/commands.js";
+import { type Command, dryRun } from "../../state/commands.js";
 import type { ClusterState, NodeRecord } from "../../state/model.js";
 import { freeNodeId, hypotheticalNode } from "./changes.js";
 import { ClusterView, shardKey } from "../view/cluster-view.js";
@@ -95,8 +95,28 @@ export function applyPlan(
     const shards = stale.map(({ indexName, shard }) => ({ indexName, shard }));
     return { ok: false, problem: "shards have changed since the plan was created", stale: shards };
   }
-  const batches = batchesOf(plan.id, [...firsts.values()], newId);
-  return { ok: true, commands: commandsOf(hypothetical), batches };
+  const commands = commandsOf(hypothetical);
+  const updated = withVersionsAfter(view.state, commands, [...firsts.values()]);
+  return { ok: true, commands, batches: batchesOf(plan.id, updated, newId) };
+}
+
+/**
+ * Predicts the versions of the shards after the commands, because a new number of replicas changes
+ * them. If another command commits first, the changed shards are left to the allocator.
+ */
+function withVersionsAfter(
+  before: ClusterState,
+  commands: readonly Command[],
+  steps: readonly WhatIfStep[],
+): WhatIfStep[] {
+  const context = { nowMs: 0, uuid: "", epoch: 0 };
+  const { indices } = commands
+    .filter(({ kind }) => kind !== "node.intent")
+    .reduce((state, command) => dryRun(state, command, context).state, before);
+  return steps.map((step) => ({
+    ...step,
+    shardVersion: indices.get(step.indexName)?.shards[step.shard]?.version ?? step.shardVersion,
+  }));
 }
 
 /** Returns the commands for the settings and drains, because adding or losing a node has none. */

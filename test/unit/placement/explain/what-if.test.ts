@@ -211,6 +211,31 @@ describe("applying a plan", () => {
     expect(heldBy(world, "n1")).toBe(heldCount);
   });
 
+  it.each<[string, Partial<Hypothetical>]>([
+    ["2", {}],
+    ["2", { settings: { other: "1" } }],
+    ["2", { settings: { seen: "1" }, drain: ["n1"] }],
+    ["0", { drain: ["n1"] }],
+    ["1", { drain: ["n1"] }],
+  ])("starts the first round after it has set %s replicas, with %j", (replicas, more) => {
+    const world = settledWorld();
+    const indexSettings = { logs: { "index.number_of_replicas": replicas } };
+    const plan = ask(world, { indexSettings, ...more });
+    const applied = applyPlan(world.view, plan, () => world.cluster.freshId());
+    if (!applied.ok) throw new Error(applied.problem);
+    for (const command of applied.commands) world.ok(command);
+    const assignments = applied.batches[0]?.assignments ?? [];
+    expect(assignments).not.toEqual([]);
+    world.ok({
+      kind: "shard.assign",
+      epoch: 0,
+      reason: "r",
+      plan: "",
+      origin: "plan",
+      assignments,
+    });
+  });
+
   it("is refused when a shard that it touches has changed, and only then", () => {
     const world = settledWorld();
     const plan = ask(world, { drain: ["n1"] });
