@@ -150,17 +150,22 @@ export class Rehearsal {
   #applyStep(assignment: Assignment, round: number, touched: Set<string>): WhatIfStep[] {
     const key = shardKey(assignment.indexName, assignment.shard);
     const place = this.simulation.view.place(key);
-    if (place === undefined || !this.simulation.assign(assignment)) return [];
+    if (place === undefined) return [];
+    const cause = this.#causeBefore(place, assignment);
+    if (!this.simulation.assign(assignment)) return [];
     touched.add(key);
     this.#stepsCount += 1;
-    const step = this.#stepOf(place, assignment, round);
+    const step = this.#stepOf(place, assignment, { round, cause });
     this.#bytesTotal += step.bytes;
     if (this.#steps.length < limits.listedStepsCountMax) this.#steps.push(step);
     return [step];
   }
 
-  #stepOf(place: IndexAndShard, assignment: Assignment, round: number): WhatIfStep {
-    const { index, shard } = place;
+  #stepOf(
+    { index, shard }: IndexAndShard,
+    assignment: Assignment,
+    { round, cause }: Pick<WhatIfStep, "round" | "cause">,
+  ): WhatIfStep {
     const { view, leaderStats } = this.simulation;
     const key = shardKey(index.name, shard.number);
     const copy = shard.copies.find((one) => one.slot === assignment.slot);
@@ -168,7 +173,7 @@ export class Rehearsal {
     return {
       round,
       kind,
-      cause: this.#causeOf(place, copy, kind),
+      cause,
       indexName: index.name,
       indexUuid: index.uuid,
       shard: shard.number,
@@ -183,11 +188,9 @@ export class Rehearsal {
     };
   }
 
-  #causeOf(
-    { index, shard }: IndexAndShard,
-    copy: ShardCopy | undefined,
-    kind: WhatIfStep["kind"],
-  ): WhatIfStep["cause"] {
+  #causeBefore({ index, shard }: IndexAndShard, assignment: Assignment): WhatIfStep["cause"] {
+    const copy = shard.copies.find((one) => one.slot === assignment.slot);
+    const kind = kindOf(assignment);
     if (kind !== "relocate" || copy === undefined) return kind === "swap" ? "balance" : "place";
     const { view, leaderStats } = this.simulation;
     const node = view.state.nodes.get(copy.nodeId);

@@ -1,5 +1,6 @@
 /** What-if plans: what they foresee, what they refuse, and that applied they do as they said. */
 import { describe, expect, it } from "vitest";
+import { Planner } from "../../../../src/placement/balancer/planner.js";
 import { applyPlan, planWhatIf } from "../../../../src/placement/explain/what-if.js";
 import type { Hypothetical, WhatIfPlan } from "../../../../src/placement/explain/what-if-types.js";
 import { leavingPlanner } from "../../../support/placement/leaving-planner.js";
@@ -79,6 +80,23 @@ describe("a what-if plan", () => {
     const sum = plan.nodes.reduce((bytes, node) => bytes + node.bytesAtEnd, 0);
     expect(sum).toBe(1200);
     for (const node of plan.nodes) expect(node.bytesPeak).toBeGreaterThanOrEqual(node.bytesAtEnd);
+  });
+
+  it.each<[string, Partial<Hypothetical>]>([
+    ["must_leave", { settings: { "cluster.routing.allocation.total_shards_per_node": "2" } }],
+    [
+      "must_leave",
+      { indexSettings: { logs: { "index.routing.allocation.total_shards_per_node": "2" } } },
+    ],
+    ["balance", {}],
+  ])("gives the cause %s for the moves to new nodes, with %j", (cause, more) => {
+    const { view, leaderStats } = settledWorld();
+    const addNodes = [{ count: 2, tier: "hot", labels: {}, diskBytes: 10_000 }];
+    const hypothetical = { ...nothing, addNodes, ...more };
+    const answer = planWhatIf(view, leaderStats, hypothetical, () => new Planner());
+    if (!answer.ok) throw new Error(answer.problem);
+    const moves = answer.plan.steps.filter(({ kind }) => kind === "relocate");
+    expect(moves.map((step) => step.cause)).toEqual([cause, cause, cause, cause]);
   });
 
   it("counts steps in their rounds even if they are too many to be listed", () => {
