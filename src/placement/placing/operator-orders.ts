@@ -61,10 +61,7 @@ interface OrderContext {
   readonly key: string;
 }
 
-/**
- * Checks the orders of one request, counting the copies of its earlier `move` and `allocateReplica`
- * orders as already placed.
- */
+/** Checks the orders of one request, counting the copies of its earlier orders as placed. */
 export class OperatorOrderChecker {
   readonly #view: ClusterView;
   readonly #leaderStats: LeaderStats;
@@ -174,7 +171,7 @@ export class OperatorOrderChecker {
     context: OrderContext,
     order: Extract<Order, { kind: "stalePrimary" | "emptyPrimary" }>,
   ): OrderResult {
-    const { shard } = context;
+    const { shard, index, key } = context;
     const { nodeId, kind, acceptDataLoss, replacesActive } = order;
     const copy = primaryOf(shard);
     const isDangling = this.#isDangling(context, nodeId);
@@ -201,6 +198,7 @@ export class OperatorOrderChecker {
     const answers = allAnswers({ ...this.#question(context, copy), node });
     const rejection = mandatoryRejection(answers, kind);
     if (rejection !== undefined) return refused(order, rejection.text, answers);
+    this.#loads.place({ nodeId, indexName: index.name, key, primary: true, empty: true });
     const target = { slot: copy.slot, nodeId, allocationId: this.#newId(), acceptDataLoss };
     const assignment = { ...refOf(context), ...target };
     const result = accepted(

@@ -1,7 +1,9 @@
 import { describe, expect, it } from "vitest";
+import { OperatorOrderChecker } from "../../../../src/placement/placing/operator-orders.js";
 import { decideMaxShards } from "../../../../src/placement/rules/capacity.js";
-import { askNode, register, said } from "../../../support/placement/questions.js";
+import { askCopy, askNode, register, said } from "../../../support/placement/questions.js";
 import { createIndex, startedOn } from "../../../support/data-nodes/pictures.js";
+import { nodeOffline } from "../../../support/state/commands.js";
 import { TestCluster } from "../../../support/state/test-cluster.js";
 
 /** What a node says that registered for so many shards and has so many. */
@@ -27,5 +29,25 @@ describe("max_shards", () => {
     ["fuller than it would be now", 1, 2, full(2, 1)],
   ])("%s", (_, most, held, expected) => {
     expect(answer(most, held)).toBe(expected);
+  });
+
+  it.each(["stalePrimary", "emptyPrimary"] as const)("counts an earlier order %s", (kind) => {
+    const cluster = TestCluster.withNodes(2);
+    cluster.ok(register("n3", { maxShards: 1 }));
+    startedOn(cluster, "lost", "n1");
+    startedOn(cluster, "logs", "n2");
+    cluster.ok({ kind: "index.settings", name: "logs", patch: { numberOfReplicas: 1 } });
+    cluster.ok(nodeOffline("n1"));
+    const { view, leaderStats } = askCopy(cluster);
+    const target = { shard: 0, nodeId: "n3" };
+    const forced = { ...target, kind, indexName: "lost", replacesActive: false };
+    for (const acceptDataLoss of [false, true]) {
+      const checker = new OperatorOrderChecker(view, leaderStats, () => "new");
+      const primary = checker.judge({ ...forced, acceptDataLoss });
+      const replica = checker.judge({ ...target, kind: "allocateReplica", indexName: "logs" });
+      expect(primary.assignment !== undefined).toBe(acceptDataLoss);
+      expect(replica.assignment === undefined).toBe(acceptDataLoss);
+      expect(replica.text.includes("max_shards=1")).toBe(acceptDataLoss);
+    }
   });
 });
