@@ -339,10 +339,10 @@ export function isGoalReached(
       return true;
     case "add":
       return newcomersAt(request.peerAddress, after, before).length > 0;
-    case "promote":
-      return (
-        find(request.memberId)?.suffrage === "voter" || find(request.memberId)?.promotes === true
-      );
+    case "promote": {
+      const member = find(request.memberId);
+      return member?.suffrage === "voter" || (member?.promotes === true && member.spare !== true);
+    }
     case "remove":
       return after.removed.includes(request.memberId);
     case "replace":

@@ -358,6 +358,7 @@ describe("an operation whose answer was lost", () => {
   const first = described({ memberId: 1, peerAddress: "h1:1" });
   const learner = described({ memberId: 4, suffrage: "learner" });
   const wished = described({ memberId: 4, suffrage: "learner", promotes: true });
+  const formerVoter = described({ memberId: 4, suffrage: "learner", promotes: true, spare: true });
   // On the host of the lost one, which votes until then and has the greater id.
   const sameHost = described(
     { memberId: 4, peerAddress: "h7:1", suffrage: "learner", replaces: 7 },
@@ -383,6 +384,7 @@ describe("an operation whose answer was lost", () => {
     ["promote", { kind: "promote", memberId: 4 } as const, there, true, 4],
     ["promote", { kind: "promote", memberId: 4 } as const, wished, true, 4],
     ["promote", { kind: "promote", memberId: 4 } as const, learner, false, 4],
+    ["promote, of a spare", { kind: "promote", memberId: 4 } as const, formerVoter, false, 4],
     ["transfer", { kind: "transfer", memberId: 4 } as const, there, true, 4],
     ["transfer", { kind: "transfer", memberId: 2 } as const, there, false, 4],
     ["transfer to anybody", { kind: "transfer", memberId: 0 } as const, there, true, 4],
