@@ -128,12 +128,15 @@ export class OrderDriver {
     const cleaned: CleanedItems = { superseded: [], tombstones: [] };
     const keys = marks.take(countMax, () => tracker.keys(view));
     for (const key of keys) this.#checkShard(tracker, key, { context, cleaned });
-    if (marks.hasDue) return keys.length;
-    const hasCheckedAll = marks.takeFullCheckEnded();
-    const reviewedCount = this.#review(tracker, context, countMax - keys.length);
     // Deletions are not recorded until a node with `fencing` has accepted this leader's epoch,
     // because a late order of an earlier leader could recreate a shard.
     const mayRecord = !hasCapability(tracker.record, "fencing") || tracker.heldEpoch >= epoch;
+    if (marks.hasDue) {
+      if (mayRecord) this.#events.cleaned(nodeId, cleaned);
+      return keys.length;
+    }
+    const hasCheckedAll = marks.takeFullCheckEnded();
+    const reviewedCount = this.#review(tracker, context, countMax - keys.length);
     // A node without the capability `peer_recovery` cannot delete files, so only its first report
     // after a start shows that an operator has removed them. That report causes a full check.
     if (hasCheckedAll || hasCapability(tracker.record, "peer_recovery")) {

@@ -5,6 +5,7 @@
 import { expect, it } from "vitest";
 import { createRandom, type Random } from "../../../src/base/random.js";
 import type { DataNodeClient } from "../../../src/data-nodes/data-node-calls.js";
+import { limits as leaderLimits } from "../../../src/data-nodes/limits.js";
 import type { Assignment } from "../../../src/state/commands/shard-assign.js";
 import { type Capability, formerPrimaries, type NodeStatus } from "../../../src/state/model.js";
 import { FakeClock } from "../../support/data-nodes/fake-clock.js";
@@ -247,4 +248,35 @@ it.each(Array.from({ length: 12 }, (_, at) => at + 1))("in history %i", async (s
   await history.calmDown();
   expect(history.leader.overlooked()).toEqual([]);
   expect(history.differences()).toEqual([]);
+});
+
+it.each([
+  ["records", true],
+  ["without fencing, does not record", false],
+])("%s a deleted copy if more shards are due than one run checks", async (_, isFenced) => {
+  const plane = new FakeControlPlane();
+  const { cluster } = plane;
+  cluster.ok({ kind: "cluster.init", clusterUuid: "c1", clusterName: "test" });
+  for (const nodeId of ["n1", "n2"]) cluster.ok(nodeRegister(nodeId));
+  cluster.startedIndex("a", 0);
+  cluster.ok(cluster.decide("a", { action: "relocate", slot: 0, nodeId: "n2", allocationId: "x" }));
+  cluster.start("a", 1);
+  const leader = new LookingLeader({
+    clock: new FakeClock(),
+    plane,
+    random: createRandom(1),
+    dialDataNode: () => new FakeDataNode("n1", 9_400, true).client(),
+  });
+  await leader.settle();
+  (await leader.ask("n1"))();
+  for (const tracker of leader.trackers) {
+    if (!isFenced) tracker.heldEpoch = 0;
+    tracker.mark("a/0");
+    for (let n = 0; n < leaderLimits.reconciledPerIterationCountMax; n += 1) {
+      tracker.mark(keyOf("other", n));
+    }
+  }
+  await leader.settle();
+  expect(cluster.shard("a").superseded).toHaveLength(isFenced ? 0 : 1);
+  leader.close();
 });
