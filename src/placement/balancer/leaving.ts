@@ -188,15 +188,17 @@ function* relieveDisks(draft: PlacementDraft): Generator<undefined, undefined> {
     yield;
   }
   candidates.sort((a, b) => b.bytes - a.bytes);
+  const strandedOn: number[] = [];
   for (const { index, at, bytes } of candidates) {
     const currentNode = int(index.cells, at + currentNodeAt);
     if (num(bytesToFree, currentNode) <= 0 || draft.isSettled(index, index.shardOf(at))) continue;
     draft.enter(index);
     if (moveAway(draft, index, at))
       bytesToFree[currentNode] = num(bytesToFree, currentNode) - Math.max(1, bytes);
-    else draft.strandedCount += 1;
+    else strandedOn.push(currentNode);
     assert(bytes >= 0, "sizes are not negative");
     yield;
   }
+  draft.strandedCount += strandedOn.filter((node) => num(bytesToFree, node) > 0).length;
   return undefined;
 }

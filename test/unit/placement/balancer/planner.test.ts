@@ -65,6 +65,22 @@ describe("what must leave", () => {
     expect(planned(planner).moves).toEqual([]);
   });
 
+  it.each([
+    [40, 2, 0],
+    [1, 3, 1],
+  ])("is stranded only if its disk stays full: others have %i bytes", (bytes, moved, stranded) => {
+    const cluster = new PlannedCluster();
+    cluster.addNodes(2);
+    cluster.addIndex("a", 4, { replicas: 0 });
+    cluster.placeAll(createRandom(1), ["n001"]);
+    for (const shard of [0, 1, 2, 3]) cluster.setSize("a", shard, shard === 0 ? 780 : bytes);
+    cluster.disks.set("n000", { totalBytes: 1_000, usedBytes: 200 });
+    cluster.disks.set("n001", { totalBytes: 1_000, usedBytes: 910 });
+    const { moves, strandedCount } = planned(plannerOf(cluster));
+    expect(moves.filter(({ cause }) => cause === "must_leave")).toHaveLength(moved);
+    expect(strandedCount).toBe(stranded);
+  });
+
   it("leaves one zone for another when a shard has too many copies in it", () => {
     const cluster = new PlannedCluster();
     cluster.addNodes(4, (i) => ({ labels: { zone: i < 2 ? "east" : "west" } }));
