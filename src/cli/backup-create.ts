@@ -69,7 +69,11 @@ export async function createBackup(
         : join(destination.folder, destination.name);
     refuseExisting(target, disk);
     await file.publish(target);
-    const retention = { clusterUuid: summary.cluster_uuid, keepCount: keepCount ?? Infinity };
+    const retention = {
+      clusterUuid: summary.cluster_uuid,
+      keepCount: keepCount ?? Infinity,
+      written: target,
+    };
     const { removed, left } = await removeOldBackups(disk, destination.folder, retention);
     for (const { path: one, why } of left) {
       context.terminal.err(`warning: did not delete ${one}: it ${why}`);

@@ -15,8 +15,8 @@ import type { Clock } from "../base/clock.js";
 import type { OutgoingSecurity } from "../net/protocol/security.js";
 import type { ListMembersResponse__Output } from "../net/protocol/gen/quidditch/master/ListMembersResponse.js";
 import { durationText } from "../config/values.js";
-import { dataPaths } from "../storage/data-directory.js";
-import { createDisk, type Disk } from "../storage/disk.js";
+import { dataPaths, readIdentity } from "../storage/data-directory.js";
+import { createDisk, type Disk, writeFailure } from "../storage/disk.js";
 import type { OpenKeyValue } from "../storage/key-value.js";
 import { isFromMember, reasonOf } from "./call-failures.js";
 import { type CommandContext, type RunContext, toJson } from "./context.js";
@@ -80,8 +80,8 @@ export async function restoreHere(options: RestoreOptions, context: CommandConte
 }
 
 /**
- * @throws FatalError if a check fails, which changes nothing, or if a write fails, which can leave
- *   files in the data directory.
+ * @throws FatalError if a check fails, which changes nothing, or if a write fails, after which the
+ *   restored files are removed if possible.
  */
 export async function restoreBackup(
   command: RestoreOptions,
@@ -91,7 +91,7 @@ export async function restoreBackup(
   const { disk, openKeyValue, master, clock, newId, newClusterUuid } = deps;
   const file = resolve(command.path);
   const directory = directoryOf(command.directory ?? master.dataDir);
-  requireOwner(file, directory, deps);
+  requireOwner(directory, argumentsOf(command, connection), deps);
   requireEmpty(directory, deps);
   const head = await readVerifiedHead(file, disk);
   if (!command.isCopy) await requireNoLiveMaster(head, connection, deps);
@@ -102,11 +102,26 @@ export async function restoreBackup(
   try {
     await restoreInto(disk, { file, head, directory }, restorer);
   } catch (thrown) {
+    await removeIncomplete(disk, directory, restorer.memberId);
     throw writeError(directory, thrown);
   } finally {
     await lock?.release();
   }
   report({ file, directory, head, copyUuid }, deps);
+}
+
+/** Removes the identity last, so that a master never starts from a part of the files. */
+async function removeIncomplete(disk: Disk, directory: string, memberId: number): Promise<void> {
+  const { identity, setAside } = dataPaths(directory);
+  try {
+    if (disk.stat(identity) === undefined) return;
+    if (readIdentity(disk, directory)?.memberId !== memberId) return;
+    await disk.background.remove(setAside);
+    disk.unlink(identity);
+    disk.syncDirectory(directory);
+  } catch (thrown) {
+    throw writeFailure("the data directory", directory, thrown);
+  }
 }
 
 function directoryOf(given: string): string {
@@ -122,12 +137,24 @@ async function readVerifiedHead(file: string, disk: Disk): Promise<BackupHead> {
   return head;
 }
 
-function requireOwner(file: string, directory: string, { otherOwner }: RestoreDeps): void {
+function argumentsOf(
+  { path, directory, isCopy }: RestoreOptions,
+  { endpoints, isLocal = false }: Connection,
+): string {
+  return [
+    resolve(path),
+    ...(directory === undefined ? [] : [resolve(directory)]),
+    ...(isCopy ? ["--new-uuid"] : []),
+    ...(isLocal ? [] : endpoints.map((one) => `--endpoint ${one}`)),
+  ].join(" ");
+}
+
+function requireOwner(directory: string, args: string, { otherOwner }: RestoreDeps): void {
   const owner = otherOwner(directory);
   if (owner === undefined) return;
   const text =
     `${directory} belongs to ${owner}, and the master cannot open files of another user. Nothing was ` +
-    `changed. Run: runuser -u ${owner} -- quidditch-admin backup restore ${file}`;
+    `changed. Run: runuser -u ${owner} -- quidditch-admin backup restore ${args}`;
   throw new FatalError(refusedExit, text);
 }
 

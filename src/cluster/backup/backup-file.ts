@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { type Disk, type FileId, systemCode } from "../../storage/disk.js";
 import { backupSyncEveryBytes } from "../limits.js";
 import { exitCode, type ExitCode, FatalError, MasterError } from "../../base/errors.js";
-import { readBackupHead } from "./backup-reader.js";
+import { type BackupHead, readBackupHead } from "./backup-reader.js";
 
 export interface WritingProcess {
   readonly hostName: string;
@@ -137,6 +137,17 @@ export function unusedBackupPath(disk: Disk, folder: string, name: string): stri
   return path;
 }
 
+interface Retention {
+  readonly clusterUuid: string;
+  readonly keepCount: number;
+  readonly written: string;
+}
+
+interface FoundBackup {
+  readonly path: string;
+  readonly head: BackupHead;
+}
+
 interface Removals {
   /** Removed paths, newest first. */
   readonly removed: readonly string[];
@@ -145,33 +156,34 @@ interface Removals {
 }
 
 /**
- * Deletes the oldest backups of a cluster, keeping the newest `keepCount`. Only files that record
- * `clusterUuid` in their header count. A file that disappears meanwhile is no error, because other
- * masters may prune the same folder. A file that cannot be read or deleted is returned in `left`
- * and causes no error, because this runs after a new backup is already complete.
+ * Deletes the oldest backups of a cluster, keeping the newest `keepCount` and always `written`, the
+ * path of the new backup. Only files that record `clusterUuid` in their header count. A file that
+ * disappears meanwhile is no error, because other masters may prune the same folder. A file that
+ * cannot be read or deleted is returned in `left` and causes no error, because this runs after a
+ * new backup is already complete.
  */
 export async function removeOldBackups(
   disk: Disk,
   folder: string,
-  { clusterUuid, keepCount }: { readonly clusterUuid: string; readonly keepCount: number },
+  { clusterUuid, keepCount, written }: Retention,
 ): Promise<Removals> {
-  const own: { readonly path: string; readonly takenAtMs: number; readonly version: number }[] = [];
+  const own: FoundBackup[] = [];
   const left: { readonly path: string; readonly why: string }[] = [];
   for (const name of disk.list(folder)) {
     const path = join(folder, name);
     if (!namePattern.test(name) || disk.stat(path)?.isDirectory !== false) continue;
     try {
-      const { takenAtMs, version, clusterUuid: uuid } = await readBackupHead(disk, path);
-      if (uuid === clusterUuid) own.push({ path, takenAtMs, version });
+      const head = await readBackupHead(disk, path);
+      if (head.clusterUuid === clusterUuid) own.push({ path, head });
     } catch (thrown) {
       const isDamaged = thrown instanceof MasterError && thrown.code === "corrupt";
       if (isDamaged) left.push({ path, why: "is damaged" });
       else if (!isNotFound(thrown)) left.push({ path, why: `cannot be read (${codeOf(thrown)})` });
     }
   }
-  own.sort((a, b) => b.version - a.version || b.takenAtMs - a.takenAtMs);
   const removed: string[] = [];
-  for (const { path } of own.slice(keepCount)) {
+  for (const { path } of newestFirst(own, written).slice(keepCount)) {
+    if (path === written) continue;
     try {
       await disk.background.unlink(path);
       removed.push(path);
@@ -181,6 +193,21 @@ export async function removeOldBackups(
   }
   if (removed.length > 0) await disk.background.syncDirectory(folder);
   return { removed, left };
+}
+
+/**
+ * Backups that share no voter with `written` count as older whatever their version, because a
+ * restore can reuse versions but gives all masters new member IDs.
+ */
+function newestFirst(backups: readonly FoundBackup[], written: string): readonly FoundBackup[] {
+  const votersOf = ({ meta }: BackupHead): readonly number[] => meta.directory.membership.voters;
+  const current = backups.flatMap(({ path, head }) => (path === written ? votersOf(head) : []));
+  const rank = (head: BackupHead): number =>
+    Number(votersOf(head).some((id) => current.includes(id)));
+  return backups.toSorted(
+    ({ head: a }, { head: b }) =>
+      rank(b) - rank(a) || b.version - a.version || b.takenAtMs - a.takenAtMs,
+  );
 }
 
 function isNotFound(thrown: unknown): boolean {

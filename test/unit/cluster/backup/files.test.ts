@@ -11,6 +11,8 @@ import {
 } from "../../../../src/cluster/backup/backup-file.js";
 import { addFacts } from "../../../../src/cluster/backup/backup-reader.js";
 import { createBackup } from "../../../../src/cli/backup-create.js";
+import { restoreBackup, type RestoreOptions } from "../../../../src/cli/backup-restore.js";
+import type { Connection } from "../../../../src/cli/connection.js";
 import { printState, verifyBackup } from "../../../../src/cli/backup.js";
 import { exitCode } from "../../../../src/base/errors.js";
 import { createRandom } from "../../../../src/base/random.js";
@@ -41,10 +43,17 @@ function stateOf(clusterUuid: string, indicesCount = 3): ClusterState {
 }
 
 /** The bytes of a backup, and the pieces in which a master sends them. */
-function backupOf(cluster: ClusterState, takenAtMs: number): ReadBackupResponse__Output[] {
+function backupOf(
+  cluster: ClusterState,
+  takenAtMs: number,
+  voters: readonly number[] = [],
+): ReadBackupResponse__Output[] {
   const { clusterUuid, clusterName, version } = cluster;
   const hash = hashState(cluster, hashText);
-  const state = { ...emptyMachineState([]), logIndex: 9, term: 2, cluster, hash };
+  const founders = voters.map((memberId) => {
+    return { memberId, nodeId: `m${String(memberId)}`, address: `m${String(memberId)}:9300` };
+  });
+  const state = { ...emptyMachineState(founders), logIndex: 9, term: 2, cluster, hash };
   const meta = addFacts(encodeMeta(metaOf(state, clusterUuid)), { takenAtMs, masters: [] });
   const encoder = new SnapshotEncoder();
   const parts = [encoder.begin({ clusterUuid, logIndex: 9, term: 2, meta: Buffer.from(meta) })];
@@ -185,8 +194,34 @@ describe("a backup file", () => {
         ...[1, 3, 4].map(name),
       ].sort(),
     );
-    const kept = { clusterUuid: "c3", keepCount: 1 };
+    const kept = { clusterUuid: "c3", keepCount: 1, written: `${folder}/mine` };
     expect((await removeOldBackups(disk, folder, kept)).removed).toEqual([]);
+  });
+
+  it("outlives those of a history that a restore has abandoned, whatever the clock says", async () => {
+    const disk = emptyFolder();
+    const state = stateOf("c1", 0);
+    const keptAfter = async (version: number, voters: readonly number[]): Promise<number[]> => {
+      await create(disk, folder, backupOf({ ...state, version }, 1e6 - version, voters), 3);
+      return disk
+        .list(folder)
+        .map((name) => Number(/-v(\d+)\./.exec(name)?.[1]))
+        .sort((a, b) => a - b);
+    };
+    for (const version of [110, 120, 130]) await keptAfter(version, [1, 2, 3]);
+    expect(await keptAfter(101, [4])).toEqual([101, 120, 130]);
+    expect(await keptAfter(102, [4, 5, 6])).toEqual([101, 102, 130]);
+    expect(await keptAfter(140, [5, 6, 7])).toEqual([102, 130, 140]);
+    expect(await keptAfter(141, [5, 6, 7])).toEqual([102, 140, 141]);
+  });
+
+  it("is kept, and so is a newer one that another master has just written", async () => {
+    const disk = emptyFolder();
+    const state = stateOf("c1", 0);
+    for (const version of [100, 102, 101]) {
+      await create(disk, folder, backupOf({ ...state, version }, 1_000, [1, 2, 3]), 1);
+    }
+    expect(disk.list(folder).map((name) => /v\d+/.exec(name)?.[0])).toEqual(["v101", "v102"]);
   });
 
   it("is made although an old one has just gone, or cannot be removed", async () => {
@@ -213,6 +248,61 @@ describe("a backup file", () => {
     expect(() => BackupFile.begin(new MemoryDisk(), "/nowhere", self)).toThrow(
       /cannot write \/nowhere/,
     );
+  });
+});
+
+describe("backup restore", () => {
+  const path = `${folder}/b`;
+
+  function restore(
+    disk: MemoryDisk,
+    options: Partial<RestoreOptions>,
+    { owner, connection }: { owner?: string; connection?: Partial<Connection> } = {},
+  ): Promise<void> {
+    return restoreBackup(
+      { path, directory: undefined, isCopy: false, ...options },
+      { endpoints: ["m1:9301", "m2:9301"], isLocal: true, timeoutMs: undefined, ...connection },
+      {
+        disk,
+        openKeyValue: () => Promise.reject(new Error("there is no lock")),
+        socketName: "admin.sock",
+        clock: new ManualClock(),
+        terminal: new RecordedTerminal(),
+        json: false,
+        master: { dataDir: "/data", nodeId: "m1" },
+        otherOwner: () => owner,
+        askMasters: () => Promise.resolve([]),
+        newId: () => 5,
+        newClusterUuid: () => "copy",
+      },
+    );
+  }
+
+  it.each([
+    [{}, true, ""],
+    [{ directory: "/copy" }, true, " /copy"],
+    [{ directory: "/copy", isCopy: true }, true, " /copy --new-uuid"],
+    [{}, false, " --endpoint m1:9301 --endpoint m2:9301"],
+  ])("suggests the same command for the owner: %j, local: %s", async (options, isLocal, rest) => {
+    const done = restore(emptyFolder(), options, { owner: "q", connection: { isLocal } });
+    await expect(done).rejects.toThrow(
+      new RegExp(`runuser -u q -- quidditch-admin backup restore ${path}${rest}$`),
+    );
+  });
+
+  it.each([false, true])("can be repeated after any failed write (copy: %s)", async (isCopy) => {
+    const { disk: saved } = await create(emptyFolder(), path, backupOf(stateOf("c1", 1), 1_000));
+    const whole = saved.restart();
+    const before = whole.mutations;
+    await restore(whole, { isCopy });
+    expect(whole.mutations).toBeGreaterThan(before);
+    for (let mutation = before + 1; mutation <= whole.mutations; mutation += 1) {
+      const disk = saved.restart();
+      disk.failure = { mutation, code: "ENOSPC" };
+      await expect(restore(disk, { isCopy })).rejects.toMatchObject({ exit: exitCode.temporary });
+      await restore(disk, { isCopy });
+      expect(disk.list("/data")).toEqual(whole.list("/data"));
+    }
   });
 });
 
