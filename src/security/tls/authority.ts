@@ -173,7 +173,7 @@ export class CertificateAuthority {
     return join(this.#directory, fileNames.revoked);
   }
 
-  /** Writes the list of issued certificates, and copies the revocation list to each folder. */
+  /** Writes the list of certificates, and copies the revocation list to each existing folder. */
   #save(certificates: readonly IssuedCertificate[]): void {
     this.#inventory = { ...this.#inventory, certificates };
     this.#write(inventoryFile, `${JSON.stringify(this.#inventory, null, 2)}\n`);
@@ -182,7 +182,10 @@ export class CertificateAuthority {
       .map((one) => `${one.serial} # ${one.role} ${one.name}, ${one.revoked ?? ""}\n`);
     const text = `# Serial numbers of revoked certificates.\n${lines.join("")}`;
     const folders = new Set(["", ...certificates.map((one) => one.name)]);
-    for (const folder of folders) this.#write(join(folder, fileNames.revoked), text);
+    for (const folder of folders) {
+      if (!existsSync(join(this.#directory, folder))) continue;
+      this.#write(join(folder, fileNames.revoked), text);
+    }
   }
 
   #read(name: string): string {

@@ -1,5 +1,14 @@
 /** The files of a listener that change while it runs, and mistakes in them that a start refuses. */
-import { chmodSync, copyFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
+import { dirname } from "node:path";
 import { connect, type TLSSocket } from "node:tls";
 import { once } from "node:events";
 import { afterEach, beforeEach, expect, it, onTestFinished } from "vitest";
@@ -191,4 +200,15 @@ it("a check tells a missing file of all listeners once, and nothing else of it",
   const tls = { raft: listener, grpc: listener, http: listener };
   const { mistakes } = await checkTlsFiles({ tls, clusterName: "c", nodeId: "m1" }, Date.now());
   expect(mistakes).toEqual([expect.stringMatching(/^\/none\/ca\.crt: there is no such file/)]);
+});
+
+it("issues and revokes after the folder of a certificate was moved away", () => {
+  const gone = dirname(certificates.path("m2", "key"));
+  rmSync(gone, { recursive: true });
+  certificates.issue("node");
+  certificates.revoke("m2");
+  expect(readFileSync(certificates.path("node", "revoked"), "utf8")).toContain("master m2");
+  expect(existsSync(gone)).toBe(false);
+  certificates.issue("m2");
+  expect(readFileSync(certificates.path("m2", "revoked"), "utf8")).toContain("master m2");
 });
