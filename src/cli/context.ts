@@ -158,6 +158,10 @@ function withoutOneofMarkers(value: unknown): unknown {
 function withSnakeCase(value: unknown): unknown {
   if (value instanceof Uint8Array) return Buffer.from(value).toString("base64");
   if (Array.isArray(value)) return value.map(withSnakeCase);
+  if (value instanceof Map) {
+    const entries = [...(value as ReadonlyMap<string, unknown>)];
+    return Object.fromEntries(entries.map(([key, one]) => [key, withSnakeCase(one)]));
+  }
   if (typeof value !== "object" || value === null) return value;
   const fields = Object.entries(value).filter(([name]) => !name.startsWith("_"));
   return Object.fromEntries(fields.map(([name, one]) => [snakeCase(name), withSnakeCase(one)]));

@@ -258,14 +258,15 @@ async function waitForImportedShards(
 
 /**
  * Lists the shards that are on a node but that the cluster does not use (dangling shards), as texts
- * of the form `INDEX (NODES)`. Skips the copies that `indices` names, whatever their outcome,
- * because nodes still report an imported copy as dangling for a moment.
+ * of the form `INDEX (NODES)`. Skips the copies of imported indices, because nodes still report
+ * an imported copy as dangling for a moment.
  */
 function danglingShards(
   dangling: readonly DanglingShard[],
   indices: readonly IndexOutcome[],
 ): readonly string[] {
-  const importedNodeIds = new Map(indices.map(({ indexName, nodeIds }) => [indexName, nodeIds]));
+  const imported = indices.filter(({ outcome }) => outcome !== "refused");
+  const importedNodeIds = new Map(imported.map(({ indexName, nodeIds }) => [indexName, nodeIds]));
   const nodesOf = new Map<string, Set<string>>();
   for (const { nodeId, indexName, shard } of dangling) {
     if (importedNodeIds.get(indexName)?.[shard] === nodeId) continue;
@@ -368,11 +369,12 @@ function importProblems({ indices, nodes }: ImportReport): string[] {
 }
 
 function importSummary({ indices, isDryRun }: ImportReport): string {
-  if (isDryRun) {
-    return `${counted(indices.length, "index", "indices")} can be imported; nothing was changed`;
-  }
+  const existingCount = indices.filter(({ outcome }) => outcome === "here").length;
+  const added = counted(indices.length - existingCount, "index", "indices");
+  const existing = existingCount === 0 ? "" : ` (${String(existingCount)} already existed)`;
+  if (isDryRun) return `${added} can be imported${existing}; nothing was changed`;
   return (
-    `imported ${counted(indices.length, "index", "indices")}. Now connect the coordination nodes to ` +
+    `imported ${added}${existing}. Now connect the coordination nodes to ` +
     "these masters (master_addr), then stop the Go master."
   );
 }

@@ -116,7 +116,9 @@ it(
     const done = { replaced: from, before: two, timeoutMs: patienceMs };
     const { stdout, stderr } = await runBlock("docs/go-master.md", "--from go-master:9301\n", done);
     expect(stdout).toMatch(/^books +3 +\S+ +exists$/m);
-    expect(stderr).toContain("imported 2 indices. Now connect the coordination nodes");
+    expect(stderr).toContain(
+      "imported 0 indices (2 already existed). Now connect the coordination nodes",
+    );
 
     const { port } = await keep(startCoordination(cluster.directory, goNodes, ours.address));
     await old.stopMaster();

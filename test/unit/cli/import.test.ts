@@ -2,6 +2,7 @@
 import { Server, ServerCredentials } from "@grpc/grpc-js";
 import { expect, it, onTestFinished } from "vitest";
 
+import { toJson } from "../../../src/cli/context.js";
 import { readGoCluster } from "../../../src/cli/go-cluster.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import type { ClusterStateResponse } from "../../../src/net/protocol/gen/quidditch/master/ClusterStateResponse.js";
@@ -15,6 +16,8 @@ import { GrpcHarness } from "../../support/api/grpc-harness.js";
 interface Scene {
   readonly harness: GrpcHarness;
   readonly run: (...flags: readonly string[]) => Promise<RecordedTerminal>;
+  /** Terminals of all runs, including those that failed. */
+  readonly terminals: readonly RecordedTerminal[];
 }
 
 /** `states`: what the Go master answers, the last one for good. */
@@ -49,15 +52,17 @@ async function start(
   onTestFinished(() => {
     server.forceShutdown();
   });
+  const terminals: RecordedTerminal[] = [];
   const run = async (...flags: readonly string[]): Promise<RecordedTerminal> => {
     const from = ["--from", `127.0.0.1:${String(port)}`];
     const endpoint = ["--endpoint", `127.0.0.1:${String(harness.port)}`];
     const terminal = new RecordedTerminal();
+    terminals.push(terminal);
     const args = ["import", ...from, ...endpoint, ...flags];
     await runAdmin(args, { clock: new JumpingClock(), terminal });
     return terminal;
   };
-  return { harness, run };
+  return { harness, run, terminals };
 }
 
 /** The state of a Go master whose only data node is down. */
@@ -126,4 +131,39 @@ it("names the flag that is wrong when no Go master listens", async () => {
   const [port = 0] = await freePorts(1);
   const read = readGoCluster({ host: "127.0.0.1", port }, 5_000);
   await expect(read).rejects.toThrow(/connection refused; .* --from for another one\n/);
+});
+
+it("prints the shards of a node in JSON, under their unchanged names", () => {
+  const shown = {
+    nodeId: "data-1",
+    shards: new Map([
+      ["Old/0", 3],
+      ["_x/1", 0],
+    ]),
+  };
+  expect(JSON.parse(toJson({ shown }))).toEqual({
+    shown: { node_id: "data-1", shards: { "Old/0": 3, "_x/1": 0 } },
+  });
+});
+
+it("lists the copies of a refused index as dangling, but not those of an imported one", async () => {
+  const { harness, run, terminals } = await start([await stateOf(7, "Old", "logs")]);
+  await run("--index", "logs");
+  const { controlPlane } = harness;
+  const dangling = ["Old", "logs"].map((indexName) => ({ indexName, indexUuid: "", shard: 0 }));
+  const { epoch } = controlPlane.leader();
+  controlPlane.accept({ kind: "node.dangling", epoch, nodeId: "data-1", dangling });
+  await expect(run("--json")).rejects.toThrow(/cannot import 1 of 2 indices/);
+  const report: unknown = JSON.parse(terminals[1]?.stdout.join("\n") ?? "");
+  expect(report).toMatchObject({ left_over: ["Old (data-1)"] });
+});
+
+it("does not count existing indices as imported", async () => {
+  const { run } = await start([await stateOf(7, "books", "films", "logs")]);
+  const summary = async (...flags: readonly string[]): Promise<string | undefined> =>
+    (await run(...flags)).stderr.at(-1);
+  expect(await summary("--index", "logs")).toMatch(/^imported 1 index\. Now/);
+  expect(await summary("--dry-run")).toMatch(/^2 indices can be imported \(1 already existed\);/);
+  expect(await summary()).toMatch(/^imported 2 indices \(1 already existed\)\. Now/);
+  expect(await summary()).toMatch(/^imported 0 indices \(3 already existed\)\. Now/);
 });
