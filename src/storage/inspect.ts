@@ -125,9 +125,11 @@ function verdictOf(disk: Disk, { directory, claims, segments }: VerdictInput): W
     const isLast = order === segments.length - 1;
     for (const problem of segment.problems) {
       const isTail = problem.fact === "tailWritten" || problem.fact === "laterWritten";
-      // All segments except the last one are sealed (complete), so a problem after their header
+      // All segments except the last one are sealed (complete), so damage after their header
       // always counts as `sealedDamaged`.
-      const fact = isLast || problem.fact.startsWith("header") ? problem.fact : "sealedDamaged";
+      const keepsFact =
+        isLast || problem.fact.startsWith("header") || problem.fact === "newerFormat";
+      const fact = keepsFact ? problem.fact : "sealedDamaged";
       // Skips a duplicate: a finding at the same offset or, for leftovers of an incomplete batch
       // (`isTail`), any finding in the same file.
       const isKnown = findings.some(

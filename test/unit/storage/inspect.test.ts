@@ -21,6 +21,7 @@ import {
   openSmall,
   writtenDisk,
 } from "../../support/storage/wal-fixtures.js";
+import { raiseHeaderVersion } from "../../support/storage/wal-histories.js";
 
 const sector = 512;
 
@@ -171,6 +172,15 @@ describe("inspecting a log", () => {
     const files = inspected(disk).findings.map(({ file, fact }) => [file, fact]);
     expect(files).toContainEqual([segmentPath(disk, 0), "sealedDamaged"]);
     expect(files).toContainEqual([segmentPath(disk, 2), "sealedDamaged"]);
+  });
+
+  it("reports no damage in intact segments of a newer release", () => {
+    const disk = writtenDisk();
+    const files = inspected(disk).segments.map(({ file }) => file);
+    expect(files.length).toBeGreaterThan(2);
+    for (const file of files) raiseHeaderVersion(disk, file);
+    const found = inspected(disk).findings.map(({ file, fact }) => [file, fact]);
+    expect(found).toEqual(files.map((file) => [file, "newerFormat"]));
   });
 
   it("takes witnesses into account, and shows a missing segment and an unreadable sector", () => {
