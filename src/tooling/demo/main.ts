@@ -3,8 +3,7 @@
  * the shards. Here, a placement is not about shards: it is the directory of the demo and its plan
  * (the IDs and ports of its processes).
  */
-import { existsSync } from "node:fs";
-import { mkdir, readFile, readdir, writeFile } from "node:fs/promises";
+import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
@@ -21,15 +20,15 @@ import {
 import { systemClock } from "../../host/system-clock.js";
 import {
   childRestartMs,
+  contentOf,
   createLoopbackPorts,
   type DemoArguments,
   type DemoPlan,
-  type FolderContent,
   greenBudgetMs,
   parseDemoArguments,
-  parsePlan,
   placeDemo,
   type Placement,
+  planFile,
   pollIntervalMs,
   usage,
 } from "./plan.js";
@@ -44,7 +43,6 @@ import {
 import { createTerminal, type Terminal } from "./terminal.js";
 
 const host = "127.0.0.1";
-const planFile = "demo.json";
 
 async function main(): Promise<number> {
   const options = parseDemoArguments(process.argv.slice(2), process.cwd());
@@ -73,17 +71,6 @@ async function savePlan({ directory, plan }: Placement): Promise<void> {
     const reason = error instanceof Error ? error.message : String(error);
     const text = `cannot write to ${directory} (${reason}): choose another directory with --dir`;
     throw new FatalError(exitCode.config, text, { directory }, error);
-  }
-}
-
-async function contentOf(directory: string): Promise<FolderContent> {
-  if (!existsSync(directory) || (await readdir(directory)).length === 0) return { kind: "nothing" };
-  try {
-    const text = await readFile(join(directory, planFile), "utf8");
-    const plan = parsePlan(JSON.parse(text));
-    return plan === undefined ? { kind: "foreign" } : { kind: "plan", plan };
-  } catch {
-    return { kind: "foreign" };
   }
 }
 

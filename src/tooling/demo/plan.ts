@@ -4,7 +4,9 @@
  * use, a free one replaces it. The plan (the IDs and ports of all processes) is stored with the
  * data, because masters know each other by address and so need the same ports in the next run.
  */
-import { resolve } from "node:path";
+import { existsSync } from "node:fs";
+import { readFile, readdir } from "node:fs/promises";
+import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { createServer, type Server } from "node:net";
 
@@ -39,6 +41,7 @@ export interface Ports {
 export type FolderContent =
   { readonly kind: "nothing" | "foreign" } | { readonly kind: "plan"; readonly plan: DemoPlan };
 
+export const planFile = "demo.json";
 const firstPorts = { raft: 9300, master: 9301, node: 9303, http: 9400 } as const;
 const stride = 10;
 
@@ -87,11 +90,11 @@ export interface Placement {
 export async function placeDemo(
   requested: DemoArguments,
   ports: Ports,
-  contentOf: (directory: string) => Promise<FolderContent>,
+  readContent: (directory: string) => Promise<FolderContent>,
 ): Promise<Placement | undefined> {
   for (let number = 1; number <= foldersMax; number++) {
     const directory = number === 1 ? requested.directory : `${requested.directory}-${number}`;
-    const content = await contentOf(directory);
+    const content = await readContent(directory);
     if (content.kind === "nothing") {
       return { directory, plan: await makePlan(requested, ports), reused: false };
     }
@@ -100,6 +103,18 @@ export async function placeDemo(
     }
   }
   return undefined;
+}
+
+export async function contentOf(directory: string): Promise<FolderContent> {
+  if (!existsSync(directory)) return { kind: "nothing" };
+  try {
+    if ((await readdir(directory)).length === 0) return { kind: "nothing" };
+    const text = await readFile(join(directory, planFile), "utf8");
+    const plan = parsePlan(JSON.parse(text));
+    return plan === undefined ? { kind: "foreign" } : { kind: "plan", plan };
+  } catch {
+    return { kind: "foreign" };
+  }
 }
 
 async function fits(plan: DemoPlan, requested: DemoArguments, ports: Ports): Promise<boolean> {

@@ -1,6 +1,10 @@
-import { describe, expect, it } from "vitest";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { describe, expect, it, onTestFinished } from "vitest";
 
 import {
+  contentOf,
   makePlan,
   parsePlan,
   placeDemo,
@@ -77,6 +81,19 @@ describe("the folder of a demo", () => {
     expect(await place({ "/d/demo": { kind: "plan", plan: other } })).toMatchObject(fresh);
     expect(await place({ "/d/demo": { kind: "foreign" } })).toMatchObject(fresh);
     expect(await place({ "/d/demo": { kind: "plan", plan } }, [9311])).toMatchObject(fresh);
+  });
+
+  it("is foreign if it cannot be listed, or has no plan", async () => {
+    const directory = mkdtempSync(join(tmpdir(), "quidditch-demo-"));
+    onTestFinished(() => {
+      rmSync(directory, { recursive: true });
+    });
+    const file = join(directory, "README.md");
+    for (const path of [directory, file])
+      expect(await contentOf(path)).toEqual({ kind: "nothing" });
+    writeFileSync(file, "");
+    for (const path of [directory, file])
+      expect(await contentOf(path)).toEqual({ kind: "foreign" });
   });
 
   it("is none when every folder is taken", async () => {
