@@ -7,8 +7,9 @@ import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
 import { testDeps } from "../../support/api/grpc-harness.js";
 import { startPrimary } from "../../support/api/start-primary.js";
 import { TickingClock } from "../../support/api/ticking-clock.js";
-import { indexCreate, nodeRegister } from "../../support/state/commands.js";
+import { aliasAdd, indexAliases, indexCreate, nodeRegister } from "../../support/state/commands.js";
 
+let clock: TickingClock;
 let controlPlane: FakeControlPlane;
 let server: HttpServer;
 let port: number;
@@ -35,7 +36,7 @@ async function post(path: string, body: unknown): Promise<Got> {
 }
 
 beforeEach(async () => {
-  const clock = new TickingClock();
+  clock = new TickingClock();
   controlPlane = new FakeControlPlane(clock);
   const deps = testDeps(controlPlane, clock);
   server = createHttpServer({ host: "127.0.0.1", port: 0 }, deps);
@@ -149,6 +150,43 @@ describe("the state", () => {
     expect((await ask(`${path}0&wait_for_timeout=0`)).json).toMatchObject({
       wait_for_timed_out: true,
     });
+  });
+});
+
+describe("the health of a pattern", () => {
+  async function untilWaiting(): Promise<void> {
+    while (controlPlane.watchCount === 0) await new Promise((done) => setImmediate(done));
+  }
+
+  it.each(["new-*", "other,n*,-none*", "_all"])("%s includes later indices", async (names) => {
+    const count = names === "_all" ? "2" : "1";
+    const query = `wait_for_active_shards=${count}&expand_wildcards=open&timeout=5s`;
+    const waiting = ask(`/_cluster/health/${names}?${query}`);
+    await untilWaiting();
+    controlPlane.accept(indexCreate("new-1"));
+    await untilWaiting();
+    startPrimary(controlPlane, "new-1");
+    clock.advance(5_000);
+    expect(await waiting).toMatchObject({ status: 200, json: { timed_out: false } });
+  });
+
+  it("includes the indices of later aliases", async () => {
+    controlPlane.state = { ...controlPlane.state, featureVersion: 6 };
+    const waiting = ask("/_cluster/health/new-*?wait_for_active_shards=1&timeout=5s");
+    await untilWaiting();
+    controlPlane.accept(indexAliases(aliasAdd("logs", "new-1")));
+    clock.advance(5_000);
+    expect(await waiting).toMatchObject({ status: 200, json: { active_shards: 1 } });
+  });
+
+  it.each([
+    ["wait_for_status=green", 408],
+    ["wait_for_status=yellow", 408],
+    ["wait_for_status=red", 200],
+    ["wait_for_no_relocating_shards=true", 200],
+  ])("is red if it must match but does not, so %s gives %i", async (condition, status) => {
+    const got = await ask(`/_cluster/health/none-*?allow_no_indices=false&timeout=0&${condition}`);
+    expect(got).toMatchObject({ status, json: { status: "red", timed_out: status === 408 } });
   });
 });
 

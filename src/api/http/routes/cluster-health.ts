@@ -4,6 +4,7 @@
 import { MasterError } from "../../../base/errors.js";
 import type { ReadView } from "../../../cluster/control-plane.js";
 import { allocationSettings } from "../../../state/allocation-settings.js";
+import type { StateDelta } from "../../../state/changes.js";
 import {
   clusterHealth,
   indexHealth,
@@ -21,7 +22,7 @@ import {
   type IndexRecord,
   type ShardRecord,
 } from "../../../state/model.js";
-import { awaitState, type AwaitLimits } from "../../await-state.js";
+import { awaitState, type AwaitLimits, type Judge } from "../../await-state.js";
 import {
   callBudgetDefaultMs,
   healthWaitDefaultMs,
@@ -30,6 +31,7 @@ import {
 } from "../../limits.js";
 import {
   expandWildcardsOf,
+  matcherOf,
   plainNames,
   selectIndices,
   selectionParameters,
@@ -135,11 +137,15 @@ async function respondHealth(
   let timedOut = false;
   const select = { expression: part("index") || "_all", query };
   let scope = await slicer.runAll(scopeOf(view.state, select));
-  const isMet = conditionsTest(conditions, scope);
-  if (!isMet(view.state)) {
+  while (!timedOut) {
+    const isMet = conditionsTest(conditions, scope);
+    if (isMet(view.state)) break;
+    const isOutdated = outdatedTest(select.expression, view.state);
+    const judge: Judge<true> = (state, delta) =>
+      (scope !== undefined && isOutdated(state, delta)) || isMet(state) || undefined;
     const deadlineMs = startedMs + waitMs;
     const isLate = deadlineMs <= clock.monotonicMs();
-    timedOut = isLate || !(await waitUntil(isMet, { deadlineMs, signal }, deps, waiters));
+    timedOut = isLate || !(await waitUntil(judge, { deadlineMs, signal }, deps, waiters));
     view = await reader.read("local", { deadlineMs, signal });
     scope = await slicer.runAll(scopeOf(view.state, select));
   }
@@ -159,7 +165,7 @@ async function respondHealth(
 }
 
 async function waitUntil(
-  isMet: (state: ClusterState) => boolean,
+  judge: Judge<true>,
   limits: AwaitLimits,
   deps: HttpDeps,
   waiters: WaiterCount,
@@ -169,7 +175,7 @@ async function waitUntil(
   }
   waiters.count += 1;
   try {
-    const end = await awaitState((state) => isMet(state) || undefined, limits, deps);
+    const end = await awaitState(judge, limits, deps);
     return end.kind === "met";
   } finally {
     waiters.count -= 1;
@@ -282,6 +288,19 @@ function* scopeOf(
   return { names, required, isForbidden };
 }
 
+/** Returns a test for changes after which `expression` may select other indices than in `basis`. */
+function outdatedTest(
+  expression: string,
+  basis: ClusterState,
+): (state: ClusterState, delta: StateDelta | undefined) => boolean {
+  const matches = matcherOf(expression.replaceAll(",-", ","));
+  const isNamed = (index: IndexRecord | undefined): boolean =>
+    index !== undefined && [index.name, ...Object.keys(index.aliases)].some(matches);
+  return (state, delta) =>
+    delta?.changes.some((one) => one.kind === "index" && [one.before, one.after].some(isNamed)) ??
+    state.indices !== basis.indices;
+}
+
 function aliasIndicesOrName(state: ClusterState, name: string): readonly string[] {
   const members = indexNamesOfAlias(state, name);
   return members.length === 0 ? [name] : members;
@@ -310,6 +329,7 @@ function conditionsTest(conditions: Conditions, scope: Scope): (state: ClusterSt
     const cluster = clusterHealth(state);
     if (!ofNodes(cluster.numberOfNodes)) return false;
     if (scope === undefined) return isMetBy(cluster) && cluster.activeShards >= activeShardsMin;
+    if (scope.isForbidden && !isMetBy({ ...noShards, status: "RED" })) return false;
     if (!hasConditions) return true;
     let activeShards = 0;
     for (let tested = 0; tested < names.length; tested += 1) {
@@ -333,20 +353,23 @@ function recordsNamed(name: string, state: ClusterState): readonly IndexRecord[]
   return indexNamesOfAlias(state, name).flatMap((one) => state.indices.get(one) ?? []);
 }
 
+const noShards: ShardTotals = {
+  status: "GREEN",
+  redShards: 0,
+  activePrimaryShards: 0,
+  activeShards: 0,
+  relocatingShards: 0,
+  initializingShards: 0,
+  unassignedShards: 0,
+  awaitedShards: 0,
+  totalShards: 0,
+};
+
 function* totalsOf(state: ClusterState, scope: Scope): Generator<undefined, ShardTotals> {
   if (scope === undefined) return clusterHealth(state);
   const isMissing = [...scope.required].some((name) => !state.indices.has(name));
-  const totals = {
-    status: (isMissing || scope.isForbidden ? "RED" : "GREEN") as ShardTotals["status"],
-    redShards: 0,
-    activePrimaryShards: 0,
-    activeShards: 0,
-    relocatingShards: 0,
-    initializingShards: 0,
-    unassignedShards: 0,
-    awaitedShards: 0,
-    totalShards: 0,
-  };
+  const totals = { ...noShards };
+  if (isMissing || scope.isForbidden) totals.status = "RED";
   for (const record of recordsOf(state, scope)) {
     const counts = indexHealth(record);
     if (statusRank[counts.status] > statusRank[totals.status]) totals.status = counts.status;
