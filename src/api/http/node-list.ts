@@ -145,7 +145,7 @@ interface NodeSelection {
 const filteredRoles: readonly string[] = [...masterRoles, "data", "ingest", "coordinating_only"];
 
 function selectionOf(part: string): NodeSelection {
-  if (part.startsWith("-")) return { ...selectionOf(part.slice(1)), isRemoved: true };
+  if (part.startsWith("-")) return { ...selectionOf(part.replace(/^-+/, "")), isRemoved: true };
   if (part === "_all") return { isSelected: () => true };
   if (part === "_local") return { isSelected: ({ isSelf }) => isSelf };
   if (part === "_master" || part === "_cluster_manager") {

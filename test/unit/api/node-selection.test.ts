@@ -45,3 +45,9 @@ it.each([
 it("rejects a role that is neither true nor false", () => {
   expect(() => selectNodes(nodes, "data:yes")).toThrow("only [true] or [false] are allowed");
 });
+
+it.each([2, 100_000])("treats %i leading dashes as one", (count) => {
+  const found = selectNodes(nodes, `_all,${"-".repeat(count)}m*`);
+  expect(found.map(({ id }) => id)).toEqual(["data-1", "data-2", "proxy"]);
+  expect(selectNodes(nodes, "-".repeat(count))).toEqual([]);
+});
