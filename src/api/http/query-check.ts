@@ -7,7 +7,8 @@ import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import { parseJson } from "../../base/exact-number.js";
 import { findJsonFault } from "../../base/json-fault.js";
 import { limits } from "../../state/limits.js";
-import { type MappingTree, propertiesOf, typeOf } from "../../state/mapping.js";
+import { type MappingTree, typeOf } from "../../state/mapping.js";
+import { fieldAt } from "../../state/requested-mapping.js";
 import { shown } from "./body.js";
 import { RestError, type ErrorCause } from "./errors.js";
 import {
@@ -259,7 +260,7 @@ function requireNested(query: JsonObject, mapping: MappingTree): void {
     readonly path: string;
     readonly ignore_unmapped?: unknown;
   };
-  const field = fieldAt(path, mapping);
+  const field = fieldAt(mapping, path.split("."));
   if (String(isLenient) === "true" || (field !== undefined && typeOf(field) === "nested")) return;
   const text = `[nested] failed to find nested object under path [${path}]; add it to the mapping`;
   throw new RestError(400, "illegal_state_exception", text);
@@ -272,17 +273,12 @@ function cannotMatch(query: JsonObject, mapping: MappingTree): boolean {
     const required = [body?.["must"] ?? [], body?.["filter"] ?? []].flat() as JsonObject[];
     return required.some((one) => cannotMatch(one, mapping));
   }
-  if (name === "exists") return fieldAt(String(body?.["field"]), mapping) === undefined;
+  const isUnmapped = (path: string): boolean => fieldAt(mapping, path.split(".")) === undefined;
+  if (name === "exists") return isUnmapped(String(body?.["field"]));
   const [field = ""] = Object.keys(body ?? {});
   const isFieldQuery =
     name === "terms" || (name !== "match" && fieldQueryOptions[name] !== undefined);
-  return isFieldQuery && fieldAt(field, mapping) === undefined;
-}
-
-function fieldAt(path: string, mapping: MappingTree): JsonObject | undefined {
-  return path
-    .split(".")
-    .reduce<JsonObject | undefined>((at, name) => at && propertiesOf(at)[name], mapping);
+  return isFieldQuery && isUnmapped(field);
 }
 
 function words(text: string): readonly string[] {

@@ -12,3 +12,20 @@ it.each(["must", "filter", "should", "must_not", "mustNot"])("checks nested path
     requireFilter("recent", filter, () => ({}));
   }).toThrow("failed to parse filter for alias [recent]");
 });
+
+it.each([
+  { term: { "title.keyword": "a" } },
+  { terms: { "book.title.keyword": ["a"] } },
+  { exists: { field: "title.keyword" } },
+])("checks nested paths beside a query of a multi-field: %j", (query) => {
+  const title = { type: "text", fields: { keyword: { type: "keyword" } } };
+  const nested = { nested: { path: "comments", query: { match_all: {} } } };
+  const filter = JSON.stringify({ bool: { must: [query, nested] } });
+  const mapping = { properties: { title, book: { properties: { title } } } };
+  expect(() => {
+    requireFilter("recent", filter, () => mapping);
+  }).toThrow("failed to parse filter for alias [recent]");
+  expect(() => {
+    requireFilter("recent", filter, () => ({ properties: { title: { type: "text" } } }));
+  }).not.toThrow();
+});
