@@ -121,10 +121,11 @@ function completedRecovery(
   const source = start && sourcesOfEvents[start.event];
   if (start === undefined || source === undefined) return undefined;
   const isPrimary = copy.role === "primary";
-  const promotion = moves.findLast(({ event }) => event === "promoted" || event === "swapped");
+  const roleChange = moves.findLast(({ event }) => event === "promoted" || event === "swapped");
+  const wasPrimary = roleChange === undefined ? isPrimary : roleChange.fromNode === copy.nodeId;
   // The sender of the data is taken to be the current primary or, for a promoted replica, the
   // primary that it replaced. A copy that was the primary from the start has no `primaryId`.
-  const primaryId = isPrimary ? promotion?.fromNode : primaryOf(shard)?.nodeId;
+  const primaryId = wasPrimary ? undefined : (roleChange?.fromNode ?? primaryOf(shard)?.nodeId);
   const { event, fromNode, atMs: startMs } = start;
   const end = moves.find((move) => move.event === "moved");
   const common = { isPrimary, startMs, stopMs: end?.atMs ?? startMs };
@@ -134,16 +135,17 @@ function completedRecovery(
   return { ...common, type: recoverySources[source], fromNode: "" };
 }
 
-/** Returns the events of a copy, newest first, back to the one that put it on its node. */
+/** Returns the events of a copy, including demotions, newest first, back to its assignment. */
 function historyOf(
   shard: ShardRecord,
-  { allocationId }: ShardCopy,
+  { allocationId, nodeId }: ShardCopy,
   state: ClusterState,
 ): readonly MoveRecord[] {
   const found: MoveRecord[] = [];
   let move = recordAt(shard.lastMoveSeq, state);
   for (; move !== undefined; move = recordAt(move.previous, state)) {
-    if (move.allocationId !== allocationId) continue;
+    const isDemotion = move.event === "swapped" && move.fromNode === nodeId;
+    if (move.allocationId !== allocationId && !isDemotion) continue;
     found.push(move);
     if (sourcesOfEvents[move.event] !== undefined) break;
   }

@@ -57,3 +57,16 @@ it("a promoted copy came from the former primary", () => {
   };
   expect(recoveriesIn("started", lose)).toEqual(["primary n1>n2 PEER done"]);
 });
+
+it.each([
+  [[1], ["replica >n1 EMPTY_STORE done", "primary n1>n2 PEER done"]],
+  [
+    [1, 0],
+    ["primary >n1 EMPTY_STORE done", "replica n1>n2 PEER done"],
+  ],
+])("copies keep their sources after swaps to the slots %j", (slots, texts) => {
+  const swap = (cluster: TestCluster): void => {
+    for (const slot of slots) cluster.ok(cluster.decide("logs", { action: "swapPrimary", slot }));
+  };
+  expect(recoveriesIn("started", swap)).toEqual(texts);
+});
