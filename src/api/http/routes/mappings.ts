@@ -134,12 +134,16 @@ const fixedFieldParameters = [
   ...["preserve_position_increments", "preserve_separators", "print_format"],
 ];
 
+const typesWithoutDefaultDocValues = ["binary", "wildcard"];
+
 /** Rejects changes of parameters with which existing documents were indexed. */
 function requireSameParameters(old: JsonObject, field: JsonObject, name: string): void {
   // A `geo_point` is exempt, because these parameters do not affect how it is stored.
   const fixed = typeOf(old) === "geo_point" ? [] : fixedFieldParameters;
-  for (const key of fixed) {
-    const [from, to] = [old, field].map((one) => textOf(one[key] ?? null));
+  const isOptIn = typesWithoutDefaultDocValues.includes(typeOf(old));
+  const defaults: JsonObject = isOptIn ? { doc_values: false } : {};
+  for (const key of [...fixed, ...Object.keys(defaults)]) {
+    const [from, to] = [old, field].map((one) => textOf(one[key] ?? defaults[key] ?? null));
     if (from === to) continue;
     const text =
       `Mapper for [${name}] conflicts with existing mapper: ` +
@@ -152,7 +156,7 @@ const fixedObjectDefaults = { enabled: true, include_in_parent: false, include_i
 
 /**
  * Rejects changes of the `fixedObjectDefaults` of an object field, with status 500 as in
- * OpenSearch, and changes of the `fixedFieldParameters` of any field except a multi-field.
+ * OpenSearch, and changes of the `fixedFieldParameters` of any field or multi-field.
  *
  * @throws RestError or MasterError
  */
@@ -162,7 +166,11 @@ function requireSameObjects(existing: JsonObject, added: JsonObject, path: strin
     const old = Object.hasOwn(known, name) ? known[name] : undefined;
     if (old === undefined || typeOf(old) !== typeOf(field)) continue;
     requireSameParameters(old, field, `${path}${name}`);
-    if (!isGroup(old)) continue;
+    if (!isGroup(old)) {
+      const [oldFields, newFields] = [old["fields"], field["fields"]];
+      requireSameObjects({ properties: oldFields }, { properties: newFields }, `${path}${name}.`);
+      continue;
+    }
     const [changed] =
       Object.entries(fixedObjectDefaults).find(([key, fallback]) => {
         return field[key] !== undefined && textOf(field[key]) !== textOf(old[key] ?? fallback);

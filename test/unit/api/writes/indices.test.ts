@@ -248,6 +248,28 @@ describe("indices that are there", () => {
     });
   });
 
+  it.each([
+    ["null_value", { type: "keyword", null_value: "a" }, { type: "keyword", null_value: "b" }],
+    ["index_phrases", { type: "text" }, { type: "text", index_phrases: true }],
+    ["doc_values", { type: "binary" }, { type: "binary", doc_values: true }],
+    ["doc_values", { type: "binary", doc_values: true }, { type: "binary" }],
+    ["doc_values", { type: "wildcard" }, { type: "wildcard", doc_values: true }],
+  ])("keep %s of a field or multi-field %j", async (key, before, after) => {
+    const both = (field: object, raw: object): object => ({
+      properties: { field, title: { type: "text", fields: { raw } } },
+    });
+    await http.ask(`PUT /a${now}`, { mappings: both(before, before) });
+    expect((await http.ask("PUT /a/_mapping", both(before, before))).status).toBe(200);
+    for (const [name, mapping] of [
+      ["field", both(after, before)],
+      ["title.raw", both(before, after)],
+    ] as const) {
+      const { status, text } = await http.send("PUT /a/_mapping", JSON.stringify(mapping));
+      expect([status, text]).toEqual([400, expect.stringContaining(`Mapper for [${name}]`)]);
+      expect(text).toContain(`Cannot update parameter [${key}]`);
+    }
+  });
+
   it("get further fields, of which none changes its type", async () => {
     await http.ask(`PUT /a${now}`, { mappings: { properties: { id: { type: "keyword" } } } });
     const added = { properties: { text: { type: "text" } } };
