@@ -1,5 +1,5 @@
 /** Every route takes the parameters that OpenSearch's clients send with it. */
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 
 import { HttpWrites } from "../../support/api/http-writes.js";
 import { startPrimary } from "../../support/api/start-primary.js";
@@ -111,4 +111,25 @@ describe("a request of OpenSearch's API", () => {
       timed_out: true,
     });
   });
+});
+
+it.each([
+  ["", "", 12],
+  ["hidden", "", 0],
+  ["hidden", "expand_wildcards=open,hidden", 12],
+  ["hidden", "expand_wildcards=all", 12],
+  ["closed", "", 0],
+  ["", "expand_wildcards=none", 0],
+])("a search of an index that is %j, with %j, counts %i", async (kind, query, value) => {
+  const own = new HttpWrites();
+  await own.start();
+  onTestFinished(() => own.stop());
+  const custom = { "index.hidden": String(kind === "hidden") };
+  own.controlPlane.accept(indexCreate("logs", { numberOfShards: 2, custom }));
+  startPrimary(own.controlPlane, "logs");
+  if (kind === "closed")
+    own.controlPlane.accept({ kind: "index.state", name: "logs", state: kind });
+  const { json } = await own.ask(`POST /_search?${query}`, { size: 0 });
+  const total = Math.sign(value);
+  expect(json).toMatchObject({ _shards: { total }, hits: { total: { value } } });
 });

@@ -1,9 +1,10 @@
 /** `POST /_search`: counts documents. Clients send this search to test whether a server works. */
 import { isJsonObject } from "../../../base/canonical-json.js";
 import { asInteger } from "../../../base/exact-number.js";
-import { clusterHealth } from "../../../state/health.js";
+import { indexHealth } from "../../../state/health.js";
 import { coordinationError } from "../errors.js";
 import { indexTotals } from "../figures.js";
+import { selectedIndices, withDefaultWildcards } from "../index-selection.js";
 import { flagOf } from "../parameters.js";
 import {
   readRoute,
@@ -56,9 +57,10 @@ export const searchRoutes: readonly ApiRoute[] = [
 ];
 
 async function countDocuments(
-  { body, view: { state }, context, slicer, query }: ReadRequest,
+  request: ReadRequest,
   { figures, coordinationUrl }: HttpDeps,
 ): Promise<RouteResponse> {
+  const { body, context, slicer, query } = request;
   const isCount =
     isJsonObject(body) && asInteger(body["size"]) === 0 && Object.keys(body).length === 1;
   if (!isCount) {
@@ -66,17 +68,14 @@ async function countDocuments(
     throw coordinationError(text, coordinationUrl);
   }
   const reported = await figures.shards(context);
-  const value = await slicer.runAll(
-    (function* (): Generator<undefined, number> {
-      let count = 0;
-      for (const index of state.indices.values()) {
-        count += indexTotals(index, reported)?.primaries.docsCount ?? 0;
-        yield;
-      }
-      return count;
-    })(),
-  );
-  const shards = clusterHealth(state).activePrimaryShards;
+  let value = 0;
+  let shards = 0;
+  for (const index of await selectedIndices(withDefaultWildcards(request, "open"))) {
+    if (index.state === "closed") continue;
+    value += indexTotals(index, reported)?.primaries.docsCount ?? 0;
+    shards += indexHealth(index).activePrimaryShards;
+    if (slicer.due()) await slicer.pause();
+  }
   return {
     body: {
       took: 0,
