@@ -29,10 +29,9 @@ export function newSettings(given: FlatSettings): FlatSettings {
 
 /** An index can only be split if its number of shards divides the number of routing shards. */
 function requireRoutingShardsMultiple(given: FlatSettings): void {
-  const [shards, routing] = ["index.number_of_shards", "index.number_of_routing_shards"].map(
-    (name) => Number(given.get(name) ?? 1),
-  ) as [number, number];
-  if (!given.has("index.number_of_routing_shards") || routing % shards === 0) return;
+  const shards = Number(given.get("index.number_of_shards") ?? 1);
+  const routing = Number(given.get("index.number_of_routing_shards") ?? shards);
+  if (routing % shards === 0) return;
   const [source, target] = [String(shards), String(routing)];
   throw invalid({
     reason: `the number of source shards [${source}] must be a factor of [${target}]`,

@@ -18,6 +18,14 @@ describe("settings of an index", () => {
     expect(Object.fromEntries(indexSettingsOf(given, "settings"))).toEqual(same);
   });
 
+  it("need a multiple of the shards as routing shards, unless those are null", () => {
+    const check = (routing: number | null) => (): unknown =>
+      newSettings(indexSettingsOf({ number_of_shards: 2, number_of_routing_shards: routing }, ""));
+    expect(check(null)).not.toThrow();
+    expect(check(4)).not.toThrow();
+    expect(check(3)).toThrow("must be a factor of [3]");
+  });
+
   it("may be lists, and nothing", () => {
     const given = {
       "routing.allocation.include._tier_preference": ["hot", "warm"],
