@@ -162,6 +162,7 @@ class ZonedTime {
   readonly local: Date;
 
   private constructor(zone: string, localMs: number) {
+    requireInRange(localMs);
     this.#zone = zone;
     this.local = new Date(localMs);
   }
@@ -208,15 +209,21 @@ class ZonedTime {
   }
 
   #withLocal(localMs: number): ZonedTime {
-    if (Number.isNaN(new Date(localMs).getTime())) {
-      throw new MasterError("invalid_argument", "the date is out of range");
-    }
     return new ZonedTime(this.#zone, localMs);
   }
 }
 
+/** Some years below the limit of `Date`, so that offsets and starts of years stay within it. */
+const dateMsMax = 8.639e15;
+
+function requireInRange(ms: number): void {
+  if (Math.abs(ms) <= dateMsMax) return;
+  throw new MasterError("invalid_argument", "the date is out of range");
+}
+
 function offsetMs(instantMs: number, zone: string): number {
   if (zone === "UTC" || zone === "Z") return 0;
+  requireInRange(instantMs);
   const parts = new Map(
     formatOf(zone)
       .formatToParts(instantMs)

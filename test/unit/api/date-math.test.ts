@@ -69,6 +69,11 @@ describe("date math", () => {
     ["<a-{now{a}}>", "date format [a]"],
     ["<a-{now{yyyy|nowhere}}>", "unknown time zone [nowhere]"],
     ["<a-{now+999999y+999999y}>", "out of range"],
+    ["<a-{now+273700y+999999h}>", "out of range"],
+    ["<a-{now+273733y+999999m}>", "out of range"],
+    ["<a-{now+273700y+999999h{yyyy|Europe/Berlin}}>", "out of range"],
+    ["<a-{now-273800y-999999h}>", "out of range"],
+    ["<a-{now-273000y{epoch_millis|Europe/Berlin}}>", "out of range"],
   ])("%s is refused with the reason", (given, reason) => {
     expect(() => resolveNames(given, nowMs)).toThrow(reason);
   });
