@@ -233,8 +233,12 @@ function textOf(value: unknown, name: string): string | null {
   return isPlain ? `${words.join(",")},` : JSON.stringify(words);
 }
 
+const analysisTextNames =
+  /^index\.analysis\..+\.(pattern|replacement|delimiter|(token_)?separator|custom_token_chars)$/;
+
 /** Converts a stored value back to the list or text that the request contained. */
-export function listOrText(text: string): string | readonly string[] {
+export function listOrText(name: string, text: string): string | readonly string[] {
+  if (analysisTextNames.test(name)) return text;
   // An empty text is stored as a space, because "" resets a setting.
   if (text === " ") return "";
   if (text.endsWith(",")) return listOf(text);

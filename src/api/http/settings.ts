@@ -57,7 +57,7 @@ export function openSearchSettingsOf(index: IndexRecord): Texts {
 export function shownSettings(flat: Texts, query: Query): object {
   if (!flagOf(query, "flat_settings")) return nestedSettings(flat);
   const entries = Object.entries(flat).sort(([a], [b]) => (a < b ? -1 : 1));
-  return Object.fromEntries(entries.map(([name, text]) => [name, listOrText(text)]));
+  return Object.fromEntries(entries.map(([name, text]) => [name, listOrText(name, text)]));
 }
 
 const defaultsOfScope = new Map<SettingScope, Texts>();
@@ -98,7 +98,7 @@ export function nestedSettings(
   const root: Nested = new Map();
   for (const name of Object.keys(flat).sort()) {
     const value = flat[name];
-    insertNested(root, name, typeof value === "string" ? listOrText(value) : value);
+    insertNested(root, name, typeof value === "string" ? listOrText(name, value) : value);
   }
   return toObject(root);
 }

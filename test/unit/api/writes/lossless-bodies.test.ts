@@ -210,3 +210,20 @@ describe("a compressed body", () => {
     expect(http.controlPlane.state.indices.has("a")).toBe(false);
   });
 });
+
+it.each([",", "a, b,", " ", '[","]'])("the text %j of an analyzer stays a text", async (text) => {
+  const analysis = {
+    tokenizer: { t: { type: "pattern", pattern: text } },
+    char_filter: { c: { type: "pattern_replace", pattern: "x", replacement: text } },
+    filter: { f: { type: "stop", stopwords: [] }, g: { type: "stop", stopwords: ["a"] } },
+  };
+  const settings = { analysis };
+  await accepted(`PUT /a?${now}`, JSON.stringify({ settings }));
+  await accepted("PUT /_template/t", JSON.stringify({ index_patterns: ["b"], settings }));
+  await accepted(`PUT /b?${now}`);
+  const shown = { settings: { index: settings } };
+  expect(JSON.parse(await accepted("GET /a,b/_settings"))).toMatchObject({ a: shown, b: shown });
+  expect(JSON.parse(await accepted("GET /a/_settings?flat_settings"))).toMatchObject({
+    a: { settings: { "index.analysis.tokenizer.t.pattern": text } },
+  });
+});
