@@ -61,6 +61,11 @@ const featuresOfSettings: ReadonlyMap<string, Feature> = new Map([
   [indexSettings.deleteBlock.key, "undelete"],
 ]);
 
+const indexSettingsAppliedWithoutRow: ReadonlySet<string> = new Set(
+  words(`index.hidden index.mapping.depth.limit index.mapping.field_name_length.limit
+    index.mapping.nested_fields.limit index.mapping.total_fields.limit`),
+);
+
 function byKey(settings: readonly OwnedSetting[]): ReadonlyMap<string, OwnedSetting> {
   return new Map(settings.map((setting) => [setting.key, setting]));
 }
@@ -85,7 +90,8 @@ export function checkSetting(
     const problem = value === null ? undefined : problemOf(key, value);
     return problem ?? { key, value, row: undefined, hasEffect: true };
   }
-  return nameProblem(scope, key) ?? { key: name, value, row: undefined, hasEffect: false };
+  const hasEffect = scope === "index" && indexSettingsAppliedWithoutRow.has(name);
+  return nameProblem(scope, key) ?? { key: name, value, row: undefined, hasEffect };
 }
 
 /**
@@ -367,7 +373,7 @@ export function changedIndexSettings(
  * Checks changes of index settings for a what-if plan, which shows how shards would be allocated
  * without applying the changes.
  *
- * @throws MasterError for the first setting that is invalid or does not affect allocation.
+ * @throws MasterError for the first setting that is invalid or that a plan cannot contain.
  */
 export function checkWhatIfSettings(
   changes: Changes,
@@ -381,6 +387,10 @@ export function checkWhatIfSettings(
       const custom = Object.fromEntries(checked.map((one) => [one.key, one.value]));
       const { count } = defaultReplicas(state, withCustom(current, custom));
       return [key, value ?? String(count)];
+    }
+    if (row === indexFields.defaultTier) {
+      const { key: preference } = indexSettings.tierPreference;
+      throw settingError(`a plan cannot contain [${key}]: override it with [${preference}]`, name);
     }
     const isIndexField = Object.values(indexFields).some((field) => field === row);
     if (!isIndexField) return [key, value];

@@ -10,6 +10,7 @@ import {
   checkClusterSettings,
   checkIndexSettings,
   checkSetting,
+  checkWhatIfSettings,
   settingRows,
   type SettingScope,
 } from "../../../src/state/requested-settings.js";
@@ -232,4 +233,27 @@ it.each([
 ])("%s takes %s, in the form that every release reads", (key, text, value) => {
   const scope = key.startsWith("index.") ? "index" : "cluster";
   expect(checkSetting(scope, key, text)).toMatchObject({ key, value });
+});
+
+it.each([
+  ["index.hidden", "true", false],
+  ["index.mapping.total_fields.limit", "5", false],
+  ["index.mapping.depth.limit", "5", false],
+  ["index.mapping.nested_fields.limit", "5", false],
+  ["index.mapping.field_name_length.limit", "5", false],
+  ["index.mapping.nested_objects.limit", "5", true],
+  ["hidden", "true", true],
+])("%s=%s has a warning only if masters ignore it: %s", (name, value, warned) => {
+  expect(give("index", name, value)).toMatchObject({ refused: false, warned });
+});
+
+it("a plan with a default tier is rejected with the setting to use instead", () => {
+  const cluster = new TestCluster();
+  cluster.ok(indexCreate("logs"));
+  const plan = (key: string) => (): unknown =>
+    checkWhatIfSettings({ [key]: "cold" }, cluster.index("logs").settings, cluster.state);
+  const preference = "index.routing.allocation.include._tier_preference";
+  expect(plan("index.tiering.default_tier")).toThrow(preference);
+  expect(plan(preference)).not.toThrow();
+  expect(plan("index.refresh_interval")).toThrow("does not affect the allocation");
 });
