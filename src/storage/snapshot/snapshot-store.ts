@@ -403,6 +403,7 @@ function parseName(name: string): { term: number; logIndex: number } | undefined
  * Reads one chunk first, because an unstarted generator skips the `finally` that closes the file.
  */
 export async function closeReading(reading: SnapshotReading): Promise<void> {
-  await reading.chunks.next();
+  // Damage in that chunk must not hide the reason for which the caller closes the file.
+  await reading.chunks.next().catch(() => undefined);
   await reading.chunks.return?.();
 }

@@ -180,6 +180,15 @@ describe("snapshots", () => {
     expect(disk.openCount).toBe(0);
   });
 
+  it("names the other cluster of a file even if its body is damaged, too", async () => {
+    const disk = new MemoryDisk();
+    const writer = await storeOn(disk).create({ logIndex: 20, term: 3, meta: new Uint8Array(1) });
+    await writer.write(bodyOf(20, 2000));
+    disk.unreadable.set(pathOf((await writer.finish()).id), new Set([1024]));
+    expect((await newestOf(storeOn(disk, "other"))).damaged[0]?.error.message).toContain("other");
+    expect(disk.openCount).toBe(0);
+  });
+
   it("counts a damaged one, which nobody could read, not among the two it keeps", async () => {
     const disk = new MemoryDisk();
     await take(storeOn(disk), 10);
