@@ -90,6 +90,7 @@ export class AuditLog implements Audit {
   #failure: string | undefined;
   #isWriting = false;
   #mustReopen = false;
+  #isClosed = false;
   #written: Promise<void> = Promise.resolve();
 
   constructor(options: AuditOptions, deps: AuditDeps) {
@@ -150,6 +151,7 @@ export class AuditLog implements Audit {
   async close(): Promise<void> {
     const { clock, log } = this.#deps;
     await Promise.race([this.#written, pause(clock, lastLinesMs)]);
+    this.#isClosed = true;
     if (!this.#isWriting) await this.#file.close();
     const lostCount = this.#waiting.length;
     if (lostCount === 0) return;
@@ -198,7 +200,7 @@ export class AuditLog implements Audit {
 
   /** Writes in the background, including the lines that arrive in the meantime. */
   #startWriting(): void {
-    if (this.#isWriting) return;
+    if (this.#isWriting || this.#isClosed) return;
     this.#isWriting = true;
     this.#written = this.#writeAll();
   }
@@ -348,8 +350,7 @@ class AuditFile {
   /** After a failed write, tries to remove any part of `lines` that has reached the file. */
   async append(lines: Buffer): Promise<void> {
     const { fileBytesMax } = this.#options;
-    if (this.#opened !== undefined && !(await this.#isStillAtPath(this.#opened)))
-      await this.close();
+    if (this.#opened !== undefined) await this.#noticeChanges(this.#opened);
     this.#opened ??= await this.#open();
     const isFull = this.#opened.bytes + lines.length > fileBytesMax && this.#opened.bytes > 0;
     if (isFull && this.#opened.inode !== undefined) {
@@ -385,13 +386,12 @@ class AuditFile {
     }
   }
 
-  async #isStillAtPath({ inode }: Opened): Promise<boolean> {
-    try {
-      const stats = await stat(this.#options.path);
-      return stats.isFile() ? stats.ino === inode : inode === undefined;
-    } catch {
-      return false;
-    }
+  /** Closes the file if it is no longer at its path. Otherwise reads its current size. */
+  async #noticeChanges(opened: Opened): Promise<void> {
+    const stats = await stat(this.#options.path).catch(() => undefined);
+    const inode = stats?.isFile() === true ? stats.ino : undefined;
+    if (stats === undefined || inode !== opened.inode) await this.close();
+    else opened.bytes = stats.size;
   }
 
   async #rotate(): Promise<void> {

@@ -1,5 +1,6 @@
 /** What the audit log writes, keeps and refuses, on a disk that works and on one that does not. */
-import { existsSync, readFileSync, renameSync, rmSync, statSync, symlinkSync } from "node:fs";
+import { existsSync, readFileSync, renameSync, rmSync, statSync } from "node:fs";
+import { symlinkSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 
@@ -132,6 +133,33 @@ it("goes on in a new file when another program moved the old one", async () => {
   audit.write(entry);
   await untilLines(path, 1);
   expect(linesIn(`${path}.moved`)).toHaveLength(1);
+});
+
+it("counts the size of a file from zero after another program has emptied it", async () => {
+  const { audit, path } = opened({ fileBytesMax: 400 });
+  await untilLines(path, 1);
+  for (let version = 1; version <= 5; version += 1) {
+    truncateSync(path);
+    audit.write({ ...entry, version });
+    expect(await untilLines(path, 1)).toMatchObject([{ version }]);
+  }
+  expect(existsSync(`${path}.1`)).toBe(false);
+});
+
+it("writes nothing after it was closed, not even the lines that had failed", async () => {
+  const path = join(scratchDirectory(), "audit.log");
+  symlinkSync("/dev/full", path);
+  const { audit, clock, log } = opened({ path });
+  await eventually("it is said", () => audit.trouble);
+  await audit.close();
+  expect(log.lines.at(-1)?.fields).toMatchObject({ event: "audit-lines-lost" });
+  rmSync(path);
+  clock.advance(retryMs);
+  audit.reopen();
+  audit.write(entry);
+  // Waits for a write, if one has started.
+  await audit.close();
+  expect(existsSync(path)).toBe(false);
 });
 
 it("lets changes go on while the disk is full, keeps lines, and counts those that are lost", async () => {
