@@ -154,8 +154,11 @@ export class ApiLog {
    *   log must be read again.
    */
   async begin(found: FoundLog, state: MachineState): Promise<LogCopy> {
-    const { position, next } = found;
+    const { position, next, claimedEpoch } = found;
     const { size } = this.ring;
+    // A master may have written `next` after `read` had reached the end of the log.
+    const isUnread = next !== undefined && next.position > position;
+    if (isUnread && (claimedEpoch === 0 || next.position === position + 1)) throw logTaken();
     // Skip whole passes (laps) through the ring: at least one, and enough to get beyond the
     // position that the object holds now.
     const laps = Math.floor(Math.max(0, (next?.position ?? 0) - position - 1) / size) + 1;
@@ -164,9 +167,7 @@ export class ApiLog {
     const copied: MachineState = { ...state, logIndex };
     const claim = encodeBatch([this.#encodeClaim(state)]);
     const answer = await this.ring.put(first, claim, next?.resourceVersion);
-    if (answer.kind === "taken") {
-      throw new MasterError("version_conflict", "another process is writing to the log");
-    }
+    if (answer.kind === "taken") throw logTaken();
     if (answer.kind !== "written") throw logUnusable(answer.why);
     const base = first - 1;
     await this.snapshots.save({ position: base, base, state: copied });
@@ -277,6 +278,10 @@ function* batchesOf(entries: readonly Uint8Array[]): Generator<readonly Uint8Arr
   }
   if (batch.length > 0) yield batch;
   return undefined;
+}
+
+function logTaken(): MasterError {
+  return new MasterError("version_conflict", "another process is writing to the log");
 }
 
 function logUnusable(why: string): MasterError {

@@ -133,6 +133,7 @@ export class MoveToKubernetes implements MoveAdmin {
       const found = await log.read();
       const logStatus = logStatusOf(this.#deps.side.state(), epoch, found);
       if (logStatus === "ahead") throw new MasterError("wrong_state", alreadyMovedText);
+      if (logStatus === "foreign") throw new MasterError("wrong_state", foreignText(found));
       if (logStatus === "outranked") throw new MasterError("no_leader", outrankedText);
       // This write takes the next log position, so that no master in Kubernetes mode can write its
       // first entry as leader there.

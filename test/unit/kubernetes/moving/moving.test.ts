@@ -4,6 +4,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { assertDefined } from "../../../../src/base/assert.js";
 import { MasterError } from "../../../../src/base/errors.js";
 import { hashText } from "../../../../src/cluster/machine/machine-codec.js";
+import { raftSideOf } from "../../../../src/kubernetes/moving/move-to-kubernetes.js";
 import { hashState } from "../../../../src/state/hash.js";
 import type { ClusterState } from "../../../../src/state/model.js";
 import type { BudgetedPlane } from "../../../support/cluster/budgeted.js";
@@ -80,6 +81,28 @@ describe("a cluster in Raft masters", () => {
     await expect(homes.moveOut()).rejects.toMatchObject({ code: "wrong_state" });
     await homes.change(await homes.raftPlane(), indexCreate("logs"));
     await homes.change(await kubernetesPlane(), indexCreate("logs"));
+  });
+
+  it("does not replace another cluster when its move is cancelled", async () => {
+    await homes.change(await kubernetesPlane(), nodeRegister("n1"));
+    await homes.change(await homes.raftPlane(), { kind: "cluster.move", to: "kubernetes" });
+    const move = assertDefined(homes.moves[homes.leading()], "somebody leads the masters");
+    const cancelled = homes.raft.settle(move.cancel({ deadlineMs: undefined }));
+    await expect(cancelled).rejects.toThrow("newer or other data");
+    const { cluster } = await homes.raft.settle(homes.openLog(0).read());
+    expect(cluster.nodes.sortedKeys()).toEqual(["n1"]);
+  });
+
+  // 520 writes go once around the ring.
+  it.each([1, 520])("does not overwrite %i writes that came during its read", async (count) => {
+    const [log, there] = [homes.openLog(0), await kubernetesPlane()];
+    await homes.pass(500);
+    const before = await homes.raft.settle(log.read());
+    for (let n = 0; n < count; n += 1) await homes.change(there, nodeRegister("n1"));
+    const found = { ...before, next: await homes.raft.settle(log.ring.get(before.position + 1)) };
+    const state = raftSideOf(homes.raft.member(homes.leading())).state();
+    const begun = homes.raft.settle(log.begin(found, state));
+    await expect(begun).rejects.toMatchObject({ code: "version_conflict" });
   });
 });
 
