@@ -156,7 +156,7 @@ interface Removals {
 }
 
 /**
- * Deletes the oldest backups of a cluster, keeping the newest `keepCount` and always `written`, the
+ * Deletes the oldest backups of a cluster, keeping `keepCount` including `written`, the
  * path of the new backup. Only files that record `clusterUuid` in their header count. A file that
  * disappears meanwhile is no error, because other masters may prune the same folder. A file that
  * cannot be read or deleted is returned in `left` and causes no error, because this runs after a
@@ -182,8 +182,7 @@ export async function removeOldBackups(
     }
   }
   const removed: string[] = [];
-  for (const { path } of newestFirst(own, written).slice(keepCount)) {
-    if (path === written) continue;
+  for (const { path } of olderThan(written, own).slice(keepCount - 1)) {
     try {
       await disk.background.unlink(path);
       removed.push(path);
@@ -196,18 +195,14 @@ export async function removeOldBackups(
 }
 
 /**
- * Backups that share no voter with `written` count as older whatever their version, because a
- * restore can reuse versions but gives all masters new member IDs.
+ * Returns the backups before `written`, newest first. Those with a higher version never count as
+ * older: after a restore, they can belong to another history of the cluster, which may be needed.
  */
-function newestFirst(backups: readonly FoundBackup[], written: string): readonly FoundBackup[] {
-  const votersOf = ({ meta }: BackupHead): readonly number[] => meta.directory.membership.voters;
-  const current = backups.flatMap(({ path, head }) => (path === written ? votersOf(head) : []));
-  const rank = (head: BackupHead): number =>
-    Number(votersOf(head).some((id) => current.includes(id)));
-  return backups.toSorted(
-    ({ head: a }, { head: b }) =>
-      rank(b) - rank(a) || b.version - a.version || b.takenAtMs - a.takenAtMs,
-  );
+function olderThan(written: string, backups: readonly FoundBackup[]): readonly FoundBackup[] {
+  const version = backups.find(({ path }) => path === written)?.head.version ?? -1;
+  return backups
+    .filter(({ path, head }) => path !== written && head.version <= version)
+    .sort(({ head: a }, { head: b }) => b.version - a.version || b.takenAtMs - a.takenAtMs);
 }
 
 function isNotFound(thrown: unknown): boolean {

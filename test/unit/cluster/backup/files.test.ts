@@ -43,17 +43,10 @@ function stateOf(clusterUuid: string, indicesCount = 3): ClusterState {
 }
 
 /** The bytes of a backup, and the pieces in which a master sends them. */
-function backupOf(
-  cluster: ClusterState,
-  takenAtMs: number,
-  voters: readonly number[] = [],
-): ReadBackupResponse__Output[] {
+function backupOf(cluster: ClusterState, takenAtMs: number): ReadBackupResponse__Output[] {
   const { clusterUuid, clusterName, version } = cluster;
   const hash = hashState(cluster, hashText);
-  const founders = voters.map((memberId) => {
-    return { memberId, nodeId: `m${String(memberId)}`, address: `m${String(memberId)}:9300` };
-  });
-  const state = { ...emptyMachineState(founders), logIndex: 9, term: 2, cluster, hash };
+  const state = { ...emptyMachineState([]), logIndex: 9, term: 2, cluster, hash };
   const meta = addFacts(encodeMeta(metaOf(state, clusterUuid)), { takenAtMs, masters: [] });
   const encoder = new SnapshotEncoder();
   const parts = [encoder.begin({ clusterUuid, logIndex: 9, term: 2, meta: Buffer.from(meta) })];
@@ -198,28 +191,28 @@ describe("a backup file", () => {
     expect((await removeOldBackups(disk, folder, kept)).removed).toEqual([]);
   });
 
-  it("outlives those of a history that a restore has abandoned, whatever the clock says", async () => {
+  it("is kept after a restore has lowered the version, and so are those of higher versions", async () => {
     const disk = emptyFolder();
     const state = stateOf("c1", 0);
-    const keptAfter = async (version: number, voters: readonly number[]): Promise<number[]> => {
-      await create(disk, folder, backupOf({ ...state, version }, 1e6 - version, voters), 3);
+    const keptAfter = async (version: number): Promise<number[]> => {
+      await create(disk, folder, backupOf({ ...state, version }, 1e6 - version), 3);
       return disk
         .list(folder)
         .map((name) => Number(/-v(\d+)\./.exec(name)?.[1]))
         .sort((a, b) => a - b);
     };
-    for (const version of [110, 120, 130]) await keptAfter(version, [1, 2, 3]);
-    expect(await keptAfter(101, [4])).toEqual([101, 120, 130]);
-    expect(await keptAfter(102, [4, 5, 6])).toEqual([101, 102, 130]);
-    expect(await keptAfter(140, [5, 6, 7])).toEqual([102, 130, 140]);
-    expect(await keptAfter(141, [5, 6, 7])).toEqual([102, 140, 141]);
+    for (const version of [110, 120, 130]) await keptAfter(version);
+    expect(await keptAfter(101)).toEqual([101, 110, 120, 130]);
+    for (const version of [102, 103]) await keptAfter(version);
+    expect(await keptAfter(104)).toEqual([102, 103, 104, 110, 120, 130]);
+    expect(await keptAfter(140)).toEqual([120, 130, 140]);
   });
 
   it("is kept, and so is a newer one that another master has just written", async () => {
     const disk = emptyFolder();
     const state = stateOf("c1", 0);
     for (const version of [100, 102, 101]) {
-      await create(disk, folder, backupOf({ ...state, version }, 1_000, [1, 2, 3]), 1);
+      await create(disk, folder, backupOf({ ...state, version }, 1_000), 1);
     }
     expect(disk.list(folder).map((name) => /v\d+/.exec(name)?.[0])).toEqual(["v101", "v102"]);
   });
