@@ -44,8 +44,8 @@ interface AuditedCall {
 
 /**
  * Clients poll this method while the cluster state moves between Raft and the Kubernetes API. A
- * call that repeats the previous one within `pollIntervalMsMax` is such a poll, and is not
- * recorded.
+ * call that repeats the previous, successful one within `pollIntervalMsMax` is such a poll, and is
+ * not recorded.
  */
 const polledMethod = "MoveCluster";
 const pollIntervalMsMax = 10_000;
@@ -58,20 +58,24 @@ export function auditedHandler<Request, C extends AuditedCall, Response>(
 ): (request: Request, context: C) => Promise<Response> {
   const rule = auditRule(method);
   if (audit === undefined || rule === undefined) return handler;
-  let last = { key: "", atMs: -Infinity };
-  return (request, context) => {
-    if (method === polledMethod) {
-      const atMs = clock.monotonicMs();
-      const key = JSON.stringify([context.caller.name, context.peerHost, request]);
-      const isPoll = key === last.key && atMs - last.atMs < pollIntervalMsMax;
-      last = { key, atMs };
-      if (isPoll) return handler(request, context);
-    }
+  const recorded = (request: Request, context: C): Promise<Response> => {
     const { caller, peerHost, peer: from = peerHost, metadata, requestId } = context;
     const { changeFacts: facts = {} } = context;
     const marker = metadata.get(forwardedMarker)[0]?.toString();
     const onBehalfOf = trustedOriginalClient(caller, marker);
     const change = { ...rule, caller, from, onBehalfOf, requestId, call: method, request, facts };
     return audited(change, () => handler(request, context), audit);
+  };
+  if (method !== polledMethod) return recorded;
+  let last = { key: "", atMs: -Infinity, isAllowed: false };
+  return async (request, context) => {
+    const atMs = clock.monotonicMs();
+    const key = JSON.stringify([context.caller.name, context.peerHost, request]);
+    const isPoll = last.isAllowed && key === last.key && atMs - last.atMs < pollIntervalMsMax;
+    const call = { key, atMs, isAllowed: isPoll };
+    last = call;
+    const response = await (isPoll ? handler : recorded)(request, context);
+    call.isAllowed = true;
+    return response;
   };
 }

@@ -1,16 +1,19 @@
 /** Who gets a line in the audit log, on both gRPC servers and over HTTP: one for each change. */
-import { status } from "@grpc/grpc-js";
+import { Metadata, status } from "@grpc/grpc-js";
 import { describe, expect, it, onTestFinished } from "vitest";
 
 import type { AccessRole } from "../../../src/base/access-role.js";
+import type { Caller } from "../../../src/security/access/callers.js";
 import type { Audit, AuditEntry } from "../../../src/security/audit/audit-log.js";
 import { MasterError } from "../../../src/base/errors.js";
 import { denialRecorder } from "../../../src/daemon/audit.js";
 import { systemClock } from "../../../src/host/system-clock.js";
 import { Admission } from "../../../src/api/admission.js";
+import { auditedHandler } from "../../../src/api/audited-requests.js";
 import { createHttpServer } from "../../../src/api/http/server.js";
 import { AllocationClient } from "../../support/api/allocation-client.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
+import { ManualClock } from "../../support/api/manual-clock.js";
 import { nodeRegister } from "../../support/state/commands.js";
 
 /** Keeps what it is told; `refusal` is what changes are refused with. */
@@ -86,6 +89,28 @@ describe("the server", () => {
     await harness.ok("GetClusterState", {});
     await harness.ok("RegisterNode", node);
   });
+});
+
+it("treats a repeated MoveCluster as a poll only after a recorded success", async () => {
+  const audit = new FakeAudit();
+  let callsCount = 0;
+  const handler = (): Promise<void> => {
+    callsCount += 1;
+    return callsCount === 1 ? Promise.reject(new MasterError("no_leader", "")) : Promise.resolve();
+  };
+  const move = auditedHandler("MoveCluster", handler, { audit, clock: new ManualClock() });
+  const caller: Caller = { name: "eve", via: "plain", roles: ["admin"] };
+  const context = { caller, peerHost: "127.0.0.1", metadata: new Metadata(), requestId: "r" };
+  const call = (): Promise<void> => move({ to: "raft" }, context);
+  audit.refusal = new MasterError("overloaded", "the audit log cannot be written");
+  await Promise.allSettled([call(), call()]);
+  await expect(call()).rejects.toBe(audit.refusal);
+  expect(callsCount).toBe(0);
+  audit.refusal = undefined;
+  await expect(call()).rejects.toMatchObject({ code: "no_leader" });
+  for (let n = 0; n < 3; n += 1) await call();
+  expect(callsCount).toBe(4);
+  expect(audit.short.slice(3)).toEqual(["MoveCluster failed no_leader", "MoveCluster allowed"]);
 });
 
 it("has one line for a call that another master passed on", async () => {
