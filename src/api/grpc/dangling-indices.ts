@@ -162,7 +162,12 @@ interface ReportedCopy {
  * @throws MasterError if a shard is missing or ambiguous.
  */
 function findIndex(requested: RequestedIndex, sources: Sources): FoundIndex {
-  const { name, nodeIds } = requested;
+  const { name, nodeIds, shardsCount } = requested;
+  if (nodeIds.length > 0 && shardsCount > 0 && nodeIds.length !== shardsCount) {
+    const counts = `${String(shardsCount)}, not ${String(nodeIds.length)}`;
+    const text = `node_ids must have one entry for each shard: ${counts}`;
+    throw new MasterError("invalid_argument", text, { index: name });
+  }
   const uuid = requested.uuid === "" ? uuidOf(requested, sources) : requested.uuid;
   const withUuid = { ...requested, uuid };
   const shards =

@@ -92,6 +92,13 @@ describe("AdoptIndex", () => {
     expect(scene.copiesOf("books")).toEqual(["primary UNASSIGNED n2", "replica UNASSIGNED "]);
   });
 
+  it.each([0, 2])("takes one node for each shard if number_of_shards is %i", async (count) => {
+    show("n1", { "books/0": copy(), "books/1": copy() });
+    const settings = { number_of_shards: count };
+    const request = { index_name: "books", node_ids: ["n1", "n1"], settings };
+    expect((await client.ok("AdoptIndex", request)).shards).toHaveLength(2);
+  });
+
   it("finds shards that the state has no room to list", async () => {
     scene.commit(nodeRegister("g1", { capabilities: [] }));
     const nameless = copy({ indexUuid: "", allocationId: "", primaryTerm: 0 });
@@ -135,6 +142,16 @@ describe("AdoptIndex", () => {
       "a node that does not have it",
       { index_name: "books", node_ids: ["n3"] },
       /is not on node \[n3\]/,
+    ],
+    [
+      "fewer nodes than shards",
+      { index_name: "books", node_ids: ["n1", "n1"], settings: { number_of_shards: 5 } },
+      /node_ids must have one entry for each shard: 5, not 2/,
+    ],
+    [
+      "more nodes than shards",
+      { index_name: "books", node_ids: ["n1", "n1"], settings: { number_of_shards: 1 } },
+      /node_ids must have one entry for each shard: 1, not 2/,
     ],
   ])("refuses %s", async (_, request, text) => {
     show("n1", { "books/0": copy(), "books/1": copy(), "twice/0": copy({ indexUuid: "t" }) });
