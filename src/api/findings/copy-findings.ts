@@ -95,18 +95,21 @@ const causeTexts: Readonly<
     advice: "Start data nodes that connect to these masters: see docs/data-nodes.md",
     commands: ["node list"],
   }),
-  allocation_disabled: (group, { state }) => {
+  allocation_disabled: (_, { state }) => {
     const value = allocationSettings(state.settings).allocationEnable;
-    const isClusterWide = value !== "all";
     return {
-      kind: isClusterWide ? "allocation_disabled" : "index_allocation_disabled",
-      text: isClusterWide
-        ? `Allocation is switched off: ${enableKey} is ${value}`
-        : "Allocation is switched off for some indices: see index.routing.allocation.enable",
+      kind: "allocation_disabled",
+      text: `Allocation is switched off: ${enableKey} is ${value}`,
       advice: "",
-      commands: isClusterWide ? [`settings unset ${enableKey}`] : [explainCommand(group)],
+      commands: [`settings unset ${enableKey}`],
     };
   },
+  index_allocation_disabled: (group) => ({
+    kind: "index_allocation_disabled",
+    text: "Allocation is switched off for some indices: see index.routing.allocation.enable",
+    advice: "",
+    commands: [explainCommand(group)],
+  }),
   copy_failed: (group) => ({
     kind: "copy_failed",
     text: `Copies failed too often: ${group.detail === "" ? "no reason was reported" : group.detail}`,

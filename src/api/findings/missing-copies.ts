@@ -32,6 +32,7 @@ export type Cause =
   | "node_lost"
   | "no_data_nodes"
   | "allocation_disabled"
+  | "index_allocation_disabled"
   | "copy_failed"
   | "too_few_nodes"
   | "unassigned"
@@ -245,7 +246,7 @@ function causeOf(
   if (dataNodesCount === 0) return "no_data_nodes";
   const { allocationEnable, maxRetries } = indexAllocationSettings(index.settings);
   if (!isEnabledFor(copy, shard, allocationEnable ?? settings.allocationEnable)) {
-    return "allocation_disabled";
+    return allocationEnable === undefined ? "allocation_disabled" : "index_allocation_disabled";
   }
   if (copy.failedAttempts >= maxRetries) return "copy_failed";
   if (copy.role === "replica" && index.settings.numberOfReplicas >= dataNodesCount) {

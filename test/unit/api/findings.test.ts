@@ -403,6 +403,21 @@ describe("the findings about a cluster", () => {
     expect(first).toContain(` and ${String(count - 5)} more `);
   });
 
+  it.each([
+    ["primaries", []],
+    ["none", ["plain"]],
+  ])("blame the setting that applies to each index if the cluster allows %s", (value, blocked) => {
+    scene.nodes("n1");
+    const changes = { "cluster.routing.allocation.enable": value };
+    const custom = { "index.routing.allocation.enable": "none" };
+    scene.commit({ kind: "cluster.settings", changes });
+    scene.commit(indexCreate("own", { custom }), indexCreate("plain"));
+    const findings = clusterFindings(factsNow());
+    expect(
+      Object.fromEntries(findings.map(({ kind, subjects }) => [kind, subjects])),
+    ).toMatchObject({ allocation_disabled: blocked, index_allocation_disabled: ["own"] });
+  });
+
   it.each(rows)("report $name", ({ arrange, facts, finds, says = [] }) => {
     scene.nodes("n1", "n2", "n3");
     arrange?.();
