@@ -279,11 +279,12 @@ function danglingFindings(dangling: DanglingShards): Finding[] {
   const [firstName] = indexNames;
   if (firstName !== undefined) {
     const indices = counted(indicesCount, "index", "indices");
+    const names = listed(indexNames, indicesCount - indexNames.length);
     findings.push({
       kind: "dangling_indices",
       subjects: indexNames,
       severity: "warning",
-      text: `Data nodes hold shards of ${indices} that the cluster does not know: ${listed(indexNames)}`,
+      text: `Data nodes hold shards of ${indices} that the cluster does not know: ${names}`,
       consequences: ["Their documents cannot be searched"],
       advice:
         "To use its documents again, adopt an index with the number of shards that it had. Otherwise, discard it",

@@ -218,6 +218,18 @@ const rows: readonly Row[] = [
     ],
   },
   {
+    name: "the number of all dangling indices that are not named",
+    arrange: () => {
+      const dangling = Array.from({ length: 150 }, (_, n) => {
+        return { indexName: `old-${String(n)}`, indexUuid: "u", shard: 0 };
+      });
+      const { epoch } = controlPlane.leader();
+      scene.commit({ kind: "node.dangling", epoch, nodeId: "n1", dangling });
+    },
+    finds: ["warning dangling_indices"],
+    says: ["shards of 150 indices", " and 145 more"],
+  },
+  {
     name: "all copies that are not in use, as after the late return of their node",
     arrange: () => {
       scene.startedIndex("logs", ["n1"]);
