@@ -11,6 +11,8 @@ import type { Hypothetical, WhatIfPlan } from "../../placement/explain/what-if-t
 import { counted } from "../../base/counted.js";
 import { MasterError } from "../../base/errors.js";
 import { type Command, requireValid } from "../../state/commands.js";
+import { limits } from "../../state/limits.js";
+import { textProblem } from "../../state/validation.js";
 import type { ItemResult } from "../../state/outcome.js";
 import { type ClusterState, intentKey } from "../../state/model.js";
 import type { AllocationPlan } from "../../net/protocol/gen/quidditch/master/AllocationPlan.js";
@@ -60,6 +62,9 @@ export async function applyPlan(
   deps: AllocationDeps,
 ): Promise<ApplyPlanResponse> {
   const planId = requireText(request.plan_id, "plan_id");
+  // An invalid owner must fail before the first write, or the plan would be applied only in part.
+  const wrong = textProblem("owner", request.owner, limits.ownerLengthMax);
+  if (wrong !== undefined) throw new MasterError(wrong.code, wrong.message, wrong.details);
   const plan = deps.plans.find(planId);
   if (plan === undefined) {
     const text = `there is no plan ${planId}: the leader keeps plans for half an hour. Create a new plan`;

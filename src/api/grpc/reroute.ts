@@ -13,6 +13,7 @@ import { counted } from "../../base/counted.js";
 import { MasterError } from "../../base/errors.js";
 import { sortedStrings } from "../../base/sorted.js";
 import { dryRun } from "../../state/commands.js";
+import { limits } from "../../state/limits.js";
 import type { ItemResult } from "../../state/outcome.js";
 import type { ShardAssign } from "../../state/commands/shard-assign.js";
 import type { ClusterState, IndexRecord, ShardRecord, ShardRef } from "../../state/model.js";
@@ -148,7 +149,8 @@ function commandOf(checked: readonly OrderResult[], request: RerouteRequest__Out
 }
 
 export function originOf(owner: string): string {
-  return owner === "" ? "operator" : `operator ${requireShort(owner, "owner")}`;
+  const origin = owner === "" ? "operator" : `operator ${requireShort(owner, "owner")}`;
+  return origin.slice(0, limits.originLengthMax).replace(/\p{Surrogate}$/u, "");
 }
 
 function requireShort(text: string, field: string): string {

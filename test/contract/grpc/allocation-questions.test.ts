@@ -237,6 +237,46 @@ describe("a restart", () => {
   });
 });
 
+describe("the owner of a move", () => {
+  async function planDrain(): Promise<string> {
+    scene.nodes("n1", "n2");
+    scene.startedIndex("logs", ["n1"]);
+    const index_settings = [{ index_name: "logs", key: "index.priority", value: "1" }];
+    const hypothetical = { drain: ["n1"], index_settings };
+    const { plan } = await client.ok("PlanAllocation", { hypothetical });
+    return plan?.plan_id ?? "";
+  }
+
+  async function lastOrigin(): Promise<string | undefined> {
+    return (await client.ok("ListMoves", { index_name: "logs" })).moves[0]?.origin;
+  }
+
+  it.each([
+    ["letters", "e".repeat(128), "e".repeat(119)],
+    ["surrogate pairs", "🦉".repeat(64), "🦉".repeat(59)],
+  ])("is shortened in the history if a plan has one of many %s", async (_, owner, shown) => {
+    await client.ok("ApplyPlan", { plan_id: await planDrain(), owner });
+    expect(await lastOrigin()).toBe(`operator ${shown}`);
+  });
+
+  it("is shortened in the history of a reroute", async () => {
+    await planDrain();
+    const move = { index_name: "logs", shard_id: 0, from_node: "n1", to_node: "n2" };
+    await client.ok("Reroute", { commands: [{ move }], owner: "e".repeat(1_024) });
+    expect(await lastOrigin()).toBe(`operator ${"e".repeat(119)}`);
+  });
+
+  it.each([
+    ["too long", "e".repeat(129)],
+    ["not printable", "e\nve"],
+  ])("is rejected before a plan changes anything if it is %s", async (_, owner) => {
+    const request = { plan_id: await planDrain(), owner };
+    const { version } = harness.controlPlane.state;
+    expect((await client.refused("ApplyPlan", request)).code).toBe(status.INVALID_ARGUMENT);
+    expect(harness.controlPlane.state.version).toBe(version);
+  });
+});
+
 describe("a plan", () => {
   it("is shown, kept, and applied once its shards are as they were", async () => {
     scene.nodes("n1", "n2");
