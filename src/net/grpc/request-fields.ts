@@ -70,6 +70,7 @@ export function metadataBytesOf({ fields }: RequestHead): number {
 }
 
 function add(metadata: Metadata, { name, value }: HeaderField): void {
+  if (!/^[0-9a-z_.-]+$/.test(name)) return;
   if (name.endsWith("-bin")) {
     for (const part of value.split(",")) metadata.add(name, Buffer.from(part.trim(), "base64"));
   } else if (/^[ -~]*$/.test(value)) {

@@ -75,6 +75,19 @@ describe("a request", () => {
     expect(await endOf(1)).toMatchObject({ ":status": "200", "grpc-status": String(code) });
   });
 
+  it("has only the metadata that gRPC allows, although HTTP/2 allows more names", async () => {
+    let names: string[] = [];
+    service.handlers.one = (call, respond) => {
+      names = Object.keys(call.metadata.getMap());
+      respond(null, call.request);
+    };
+    const odd = "!#$%&'*+^`|~".split("").flatMap((sign) => [`x${sign}y`, `x${sign}y-bin`]);
+    const headers = [...odd, "x-0_a.z", "x-bin"].map((name): Header => [name, "AAAA"]);
+    client.send(grpcRequest(1, "One", headers), data(1, framed(Buffer.alloc(1)), true));
+    expect(await endOf(1)).toMatchObject({ "grpc-status": "0" });
+    expect(names).toEqual(["x-0_a.z", "x-bin"]);
+  });
+
   it("may be compressed as clients of the library compress", async () => {
     const text = Buffer.from("text ".repeat(100));
     const encodings = { gzip: gzipSync(text), deflate: deflateSync(text), identity: text };
