@@ -41,6 +41,8 @@ export class ObjectMirror {
    * a write may arrive before its response.
    */
   readonly #reported = new Set<string>();
+  /** True after a list since the last write began, because the new watch may skip that write. */
+  #isRelisted = false;
   #isReady = false;
   #failures = 0;
   #stopWatch: (() => void) | undefined;
@@ -75,6 +77,7 @@ export class ObjectMirror {
   /** Call this before each write. This process writes one object at a time. */
   beginWrite(): void {
     this.#reported.clear();
+    this.#isRelisted = false;
   }
 
   /**
@@ -82,7 +85,8 @@ export class ObjectMirror {
    * local copy is not current until the watch reports it.
    */
   expect(name: string, version: string): void {
-    if (!this.#reported.has(`${name}@${version}`)) this.#awaited.set(name, version);
+    if (this.#isRelisted || this.#reported.has(`${name}@${version}`)) return;
+    this.#awaited.set(name, version);
   }
 
   /** True if the watch has reported everything that this process has written for the object. */
@@ -116,6 +120,7 @@ export class ObjectMirror {
     const before = this.#objects;
     this.#objects = found;
     this.#awaited.clear();
+    this.#isRelisted = true;
     for (const [name, object] of before) {
       if (!found.has(name)) this.#deps.onChange(object, undefined);
     }

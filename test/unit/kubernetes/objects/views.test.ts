@@ -1,7 +1,11 @@
 /** Objects that the leader makes to show indices, nodes and the cluster. */
 import { beforeEach, describe, expect, it } from "vitest";
 import { MasterError } from "../../../../src/base/errors.js";
+import type { KubeApi, KubeWatchSink } from "../../../../src/kubernetes/client/types.js";
 import { limits } from "../../../../src/kubernetes/objects/limits.js";
+import { deleted, ObjectMirror } from "../../../../src/kubernetes/objects/object-mirror.js";
+import { ManualClock } from "../../../support/api/manual-clock.js";
+import { silentLogger } from "../../../support/cluster/silent-logger.js";
 import { KubectlHarness } from "../../../support/kubernetes/kubectl-harness.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
@@ -277,5 +281,44 @@ describe("more indices than are shown", () => {
     } finally {
       Object.assign(limits, { shownIndicesCountMax: max, shownAgainIndicesCount: again });
     }
+  });
+});
+
+describe("a write whose response arrives after a new list", () => {
+  it.each([
+    ["that version", "2", ["2"]],
+    ["a later version", "2", ["3"]],
+    ["a later deletion", "2", []],
+    ["that deletion", deleted, []],
+  ])("is not awaited if the list shows %s", async (_, written, listed) => {
+    let versions = ["1"];
+    let sink: KubeWatchSink | undefined;
+    const kube: KubeApi = {
+      call: () => {
+        const items = versions.map((one) => ({ metadata: { name: "logs", resourceVersion: one } }));
+        return Promise.resolve({ status: 200, body: { items }, retryAfterMs: 0, dateMs: 0 });
+      },
+      watch: (_path, _from, given) => {
+        sink = given;
+        return () => undefined;
+      },
+      close: () => undefined,
+    };
+    const clock = new ManualClock();
+    const { signal } = new AbortController();
+    const listeners = { onChange: () => undefined, onReady: () => undefined };
+    const mirror = new ObjectMirror("/", { kube, clock, log: silentLogger, signal, ...listeners });
+    mirror.start();
+    await new Promise(setImmediate);
+    mirror.beginWrite();
+    versions = listed;
+    sink?.onEnd(410);
+    clock.advance(0);
+    await new Promise(setImmediate);
+    mirror.expect("logs", written);
+    expect(mirror.isCurrent("logs")).toBe(true);
+    mirror.beginWrite();
+    mirror.expect("logs", "4");
+    expect(mirror.isCurrent("logs")).toBe(false);
   });
 });
