@@ -1,7 +1,8 @@
 /** What the dashboard asks of a member, over a fake control plane. */
-import { readFileSync } from "node:fs";
+import { promises as files, readFileSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 
-import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 
 import { parseAdminArguments } from "../../../src/cli/arguments.js";
 import type {
@@ -71,6 +72,21 @@ describe("the page", () => {
       expect(file.headers.get("cache-control")).toContain("immutable");
     }
     expect((await fetchFrom("/_dashboard/files/..%2Fmain.js")).status).toBe(404);
+  });
+
+  it("is read again after a failure, and then kept", async () => {
+    const readdir = vi.spyOn(files, "readdir").mockRejectedValueOnce(new Error("EMFILE"));
+    readdir.mockResolvedValueOnce(["index.html"] as never);
+    const readFile = vi.spyOn(files, "readFile").mockResolvedValueOnce(Buffer.from("page"));
+    syncBuiltinESMExports();
+    onTestFinished(() => {
+      for (const spy of [readdir, readFile]) spy.mockRestore();
+      syncBuiltinESMExports();
+    });
+    for (const status of [500, 200, 200]) {
+      expect((await fetchFrom("/_dashboard")).status).toBe(status);
+    }
+    expect(readdir).toHaveBeenCalledTimes(2);
   });
 
   it("is not what programs get there", async () => {

@@ -253,7 +253,10 @@ class PageFiles {
 
   async send(name: string, request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
     const { "accept-encoding": acceptEncoding = "" } = request.headers;
-    this.#files ??= readAll();
+    this.#files ??= readAll().catch((thrown: unknown) => {
+      this.#files = undefined;
+      throw thrown;
+    });
     const files = await this.#files;
     const plain = files.get(name);
     const type = types[name.split(".").at(-1) ?? ""];
