@@ -39,6 +39,7 @@ export function useOverview(attempt: number): Live<Overview> {
           if (isAborted(signal)) return;
           setLive((before) => ({ ...before, failure: errorOf(thrown) }));
           if (isDenial(thrown)) return;
+          lastTag = "";
           await pause(retryMs, signal);
         }
       }
@@ -93,11 +94,13 @@ function errorOf(thrown: unknown): Error {
 
 function pause(durationMs: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
-    const timer = setTimeout(resolve, durationMs);
-    signal.addEventListener("abort", () => {
+    const end = (): void => {
       clearTimeout(timer);
+      signal.removeEventListener("abort", end);
       resolve();
-    });
+    };
+    const timer = setTimeout(end, durationMs);
+    signal.addEventListener("abort", end);
   });
 }
 
@@ -106,6 +109,7 @@ function untilVisible(signal: AbortSignal): Promise<void> {
     const onChange = (): void => {
       if (document.hidden && !signal.aborted) return;
       document.removeEventListener("visibilitychange", onChange);
+      signal.removeEventListener("abort", onChange);
       resolve();
     };
     document.addEventListener("visibilitychange", onChange);

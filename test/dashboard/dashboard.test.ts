@@ -96,6 +96,21 @@ it("fits a phone, also with long news in its bar", async (context) => {
   await page.close();
 });
 
+it("does not wait for a change of the overview after a failed request", async (context) => {
+  if (noBrowser !== undefined) context.skip(noBrowser);
+  const page = await browser.newPage();
+  const isLongPoll: boolean[] = [];
+  await page.route(/_dashboard\/overview/, (route) => {
+    isLongPoll.push(!route.request().url().endsWith("after="));
+    return isLongPoll.length === 2 ? route.abort() : route.continue();
+  });
+  await page.goto(`http://127.0.0.1:${String(scene.cluster.place(0).httpPort)}/`);
+  await expect.poll(() => isLongPoll.length, { timeout: patienceMs }).toBeGreaterThan(2);
+  expect(isLongPoll.slice(0, 3)).toEqual([false, true, false]);
+  await page.getByText("Live from").waitFor();
+  await page.close();
+}, 120_000);
+
 it("asks for a token where one is needed, and keeps it for the tab", async (context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);
   const page = await browser.newPage();
