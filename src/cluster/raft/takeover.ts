@@ -109,6 +109,11 @@ export function readOwnCluster(
   return formation;
 }
 
+interface CopyBase {
+  readonly state: MachineState;
+  phase: "preparing" | "idle" | "appending";
+}
+
 class FollowingCopy implements FollowedCluster {
   readonly #self: PeerAddress;
   readonly #options: MemberOptions;
@@ -117,13 +122,12 @@ class FollowingCopy implements FollowedCluster {
    * State from which the copy starts. `begin` sets a new one if entries of the Kubernetes log were
    * missed.
    */
-  #base: MachineState | undefined;
+  #base: CopyBase | undefined;
   #openedCopy: TakenCluster | undefined;
   /** Entries that the copy has not received yet; `#epoch` is the epoch (term) of the last one. */
   #entries: Uint8Array[] = [];
   #epoch = 0;
   #preparing: Promise<void> = Promise.resolve();
-  #isAppending = false;
   #onAllApplied: () => void = () => undefined;
 
   constructor(self: PeerAddress, options: MemberOptions, deps: TakeoverDeps) {
@@ -133,14 +137,16 @@ class FollowingCopy implements FollowedCluster {
   }
 
   get isReady(): boolean {
-    return this.#openedCopy !== undefined && this.#entries.length === 0;
+    const isOpen = this.#openedCopy !== undefined && this.#base?.phase !== "preparing";
+    return isOpen && this.#entries.length === 0;
   }
 
   begin(state: MachineState): Promise<void> {
-    this.#base = state;
+    const base: CopyBase = { state, phase: "preparing" };
+    this.#base = base;
     this.#entries = [];
     this.#epoch = state.leader.epoch;
-    this.#preparing = this.#preparing.then(() => this.#prepare(state));
+    this.#preparing = this.#preparing.then(() => this.#prepare(base));
     return this.#preparing;
   }
 
@@ -175,8 +181,9 @@ class FollowingCopy implements FollowedCluster {
     await closeFiles(copied.running);
   }
 
-  async #prepare(state: MachineState): Promise<void> {
-    if (this.#base !== state) return;
+  async #prepare(base: CopyBase): Promise<void> {
+    if (this.#base !== base) return;
+    const { state } = base;
     const { disk, open } = this.#deps;
     const { dataDir } = this.#options;
     await this.#closeCopy();
@@ -188,6 +195,7 @@ class FollowingCopy implements FollowedCluster {
     await writeInitialLog(initialLog, this.#options, disk);
     const formation = { clusterUuid, members: [this.#self], featureVersion };
     this.#openedCopy = { formation, running: await open(formation) };
+    base.phase = "idle";
     this.#appendWaiting();
   }
 
@@ -213,12 +221,13 @@ class FollowingCopy implements FollowedCluster {
    */
   #appendWaiting(): void {
     const running = this.#openedCopy?.running;
-    if (running === undefined || this.#isAppending) return;
+    const base = this.#base;
+    if (running === undefined || base?.phase !== "idle") return;
     if (this.#entries.length === 0) {
       this.#onAllApplied();
       return;
     }
-    this.#isAppending = true;
+    base.phase = "appending";
     const { logIndex: prevLogIndex, term: prevLogTerm } = running.machine.state;
     const term = Math.max(prevLogTerm, this.#epoch);
     const entries = this.#entries.map(
@@ -232,7 +241,7 @@ class FollowingCopy implements FollowedCluster {
       // The next append is deferred, because the Raft driver reports an applied entry while it is
       // still processing the batch that contains the entry.
       this.#deps.soon(() => {
-        this.#isAppending = false;
+        base.phase = "idle";
         this.#appendWaiting();
       });
     });

@@ -3,7 +3,10 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { assertDefined } from "../../../../src/base/assert.js";
 import { MasterError } from "../../../../src/base/errors.js";
+import { emptyMachineState, hashText } from "../../../../src/cluster/machine/machine-codec.js";
+import { Machine, type MachineState } from "../../../../src/cluster/machine/machine.js";
 import type { MoveView } from "../../../../src/cluster/member.js";
+import type { OpenDeps } from "../../../../src/cluster/raft/member-options.js";
 import type { BudgetedPlane } from "../../../support/cluster/budgeted.js";
 import {
   ArrivalCrash,
@@ -141,6 +144,57 @@ describe("a Raft master whose process ends while it takes the cluster over", () 
     await homes.until("its process ended", () => crash.hasEnded);
     await homes.raft.settle(crash.restarted);
     expect(await expectWhole()).toBe("raft");
+  });
+});
+
+describe("a Raft master whose copy restarts from a newer state", () => {
+  interface Step {
+    readonly data: Uint8Array;
+    /** State after the entry. */
+    readonly state: MachineState;
+  }
+
+  /** Returns a function that gives one of four consecutive entries of the Kubernetes log. */
+  async function recordSteps(): Promise<(at: number) => Step> {
+    const steps: Step[] = [];
+    const machine = new Machine(emptyMachineState([]), hashText);
+    const follower = homes.openLog(newcomer).follower(machine, {
+      onEntry: (_, data) => {
+        steps.push({ data, state: machine.state });
+      },
+    });
+    follower.start();
+    await homes.raft.settle(follower.sync());
+    steps.length = 0;
+    await homes.until("four entries are written", () => steps.length >= 4);
+    follower.stop();
+    return (at) => assertDefined(steps[at], "the entry was recorded");
+  }
+
+  it("takes over, whether the old copy was opening, appending or idle", async () => {
+    await homes.moveOut();
+    const step = await recordSteps();
+    await homes.finish(writers);
+    const { epoch } = step(3).state.leader;
+    // Iterations of the event loop between an append and the restart; -1 restarts during the open.
+    for (const [n, iterationsCount] of [-1, 0, 1, 2, 3, 4, 20].entries()) {
+      const takeOver: OpenDeps["takeOver"] = async (_, { copy }) => {
+        const opening = copy.begin(step(0).state);
+        await (iterationsCount < 0 ? new Promise(setImmediate) : opening);
+        copy.follow(step(1).data, epoch);
+        for (let done = 0; done < iterationsCount; done += 1) await new Promise(setImmediate);
+        const restarting = copy.begin(step(2).state);
+        copy.follow(step(3).data, epoch);
+        await restarting;
+        return { state: step(3).state, sinceMs: 0 };
+      };
+      await homes.raft.restart(newcomer + n, { peers: [] }, { takeOver });
+      const takenCount = (): number =>
+        homes.raft.events.filter(({ event }) => event === "taken-over").length;
+      await homes.until(`it takes over after ${String(iterationsCount)}`, () => takenCount() > n);
+      await homes.raft.stop(newcomer + n);
+    }
+    expect(homes.raft.fatal).toEqual([]);
   });
 });
 
