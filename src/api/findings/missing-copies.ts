@@ -252,8 +252,11 @@ function causeOf(
   if (copy.role === "replica" && index.settings.numberOfReplicas >= dataNodesCount) {
     return "too_few_nodes";
   }
-  if (copy.noPlace === true) return "unassigned";
-  return nowMs - copy.sinceMs < assignmentMs ? "recovering" : "unassigned";
+  return isAboutToBeAssigned(copy, nowMs) ? "recovering" : "unassigned";
+}
+
+function isAboutToBeAssigned(copy: UnassignedCopy, nowMs: number): boolean {
+  return copy.noPlace !== true && nowMs - copy.sinceMs < assignmentMs;
 }
 
 function isEnabledFor(copy: UnassignedCopy, shard: ShardRecord, enable: string): boolean {

@@ -339,10 +339,8 @@ export function isGoalReached(
       return true;
     case "add":
       return newcomersAt(request.peerAddress, after, before).length > 0;
-    case "promote": {
-      const member = find(request.memberId);
-      return member?.suffrage === "voter" || (member?.promotes === true && member.spare !== true);
-    }
+    case "promote":
+      return isPromoted(find(request.memberId));
     case "remove":
       return after.removed.includes(request.memberId);
     case "replace":
@@ -356,6 +354,10 @@ export function isGoalReached(
     case "rejoin":
       return find(request.newMemberId) !== undefined;
   }
+}
+
+function isPromoted(member: MembersDescription["members"][number] | undefined): boolean {
+  return member?.suffrage === "voter" || (member?.promotes === true && member.spare !== true);
 }
 
 function isReplaced(
