@@ -35,7 +35,7 @@ const clusters: readonly Chapter[] = [
   { title: "reads of a search", run: benchSearchReads, roundsFactor: 1, turnRounds: 5 },
   { title: "writes", run: benchWrite, roundsFactor: 1, turnRounds: 5 },
   { title: "linearizable reads", run: benchRead, roundsFactor: 1, turnRounds: 5 },
-  { title: "new indices", run: benchReady, roundsFactor: 1 },
+  { title: "new indices", run: benchReady, roundsFactor: 1, turnRounds: 5 },
   { title: "orders", run: benchOrders, roundsFactor: 1 },
   { title: "failover", run: benchFailover, roundsFactor: 4 },
 ];

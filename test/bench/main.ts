@@ -42,7 +42,7 @@ const benchmarks: ReadonlyMap<string, Benchmark> = new Map([
   ["write", { run: benchWrite, defaultRounds: 4, turnRounds: 5 }],
   ["read", { run: benchRead, defaultRounds: 5, turnRounds: 5 }],
   ["search", { run: benchSearchReads, defaultRounds: 5, turnRounds: 5 }],
-  ["ready", { run: benchReady, defaultRounds: 3 }],
+  ["ready", { run: benchReady, defaultRounds: 3, turnRounds: 5 }],
   ["orders", { run: benchOrders, defaultRounds: 1 }],
   ["node-calls", { run: benchNodeCalls, defaultRounds: 5 }],
   ["failover", { run: benchFailover, defaultRounds: 10, turnRounds: 5 }],

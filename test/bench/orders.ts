@@ -16,6 +16,7 @@ const shardsPerIndex = 10;
 /** As many as it takes until little is compiled any more. */
 const warmUpCount = 500;
 const createdCount = 300;
+const createdInTurnCount = 100;
 const barMs = 5;
 
 interface Sample {
@@ -42,6 +43,7 @@ export async function benchOrders(run: Run): Promise<Part> {
   const { pid } = masters.cluster.master(leader);
   const samples: Sample[] = [];
   for (let i = 0; i < warmUpCount + createdCount; i += 1) {
+    if (i % createdInTurnCount === 0) await run.giveTurn?.();
     const name = `ordered-${String(i)}`;
     const beforeMs = processorMs([pid]);
     const mainBeforeMs = mainThreadMs(pid);

@@ -44,7 +44,10 @@ export async function benchReady(run: Run): Promise<Part> {
   for (const { load, site } of rows) await load.measure(site, true);
   for (let round = 1; round <= run.rounds; round += 1) {
     run.say(`round ${String(round)} of ${String(run.rounds)}`);
-    for (const { load, site, rounds } of rows) rounds.push(await load.measure(site, false));
+    for (const { load, site, rounds } of rows) {
+      await run.giveTurn?.();
+      rounds.push(await load.measure(site, false));
+    }
   }
   const ownRows = rows.filter(({ site }) => site === own);
   return {
