@@ -114,7 +114,21 @@ export function allocationSettings(settings: Settings): AllocationSettings {
   return all;
 }
 
-export function indexAllocationSettings(settings: IndexSettings): IndexAllocationSettings {
+/** Most indices have no custom settings and the same tier, so they share one cache entry. */
+let lastPlainSettings: IndexSettings | undefined;
+
+function cacheKeyOf(settings: IndexSettings): IndexSettings {
+  if (Object.keys(settings.custom).length > 0) return settings;
+  if (lastPlainSettings?.tiering.defaultTier !== settings.tiering.defaultTier) {
+    lastPlainSettings = settings;
+  }
+  return lastPlainSettings;
+}
+
+export function indexAllocationSettings(given: IndexSettings): IndexAllocationSettings {
+  const own = indexCache.get(given);
+  if (own !== undefined) return own;
+  const settings = cacheKeyOf(given);
   const known = indexCache.get(settings);
   if (known !== undefined) return known;
   const { custom } = settings;

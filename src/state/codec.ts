@@ -71,8 +71,9 @@ export const stringOrNull: Codec<string | null> = {
   decode: (json) => (typeof json === "string" || json === null ? json : undefined),
 };
 
-/** All decoded empty lists share this array to save memory, because most lists are empty. */
+/** All empty lists and records share these values to save memory, because most are empty. */
 const emptyList: readonly never[] = [];
+const emptyRecord: Readonly<Record<string, never>> = Object.freeze({});
 
 export function list<T>(item: Codec<T>): Codec<readonly T[]> {
   return {
@@ -94,14 +95,16 @@ export function list<T>(item: Codec<T>): Codec<readonly T[]> {
 /** A record with any keys, even `__proto__`: `Object.fromEntries` creates it as a normal key. */
 export function record<T>(item: Codec<T>): Codec<Readonly<Record<string, T>>> {
   return {
-    encode: (value) =>
-      Object.fromEntries(
-        Object.entries(value)
-          .sort(([a], [b]) => compareStrings(a, b))
-          .map(([key, each]) => [key, item.encode(each)]),
-      ),
+    encode: (value) => {
+      const keys = Object.keys(value);
+      if (keys.length === 0) return emptyRecord;
+      return Object.fromEntries(
+        keys.sort(compareStrings).map((key) => [key, item.encode(value[key] as T)]),
+      );
+    },
     decode: (json) => {
       if (!isObject(json)) return undefined;
+      if (Object.keys(json).length === 0) return emptyRecord;
       const entries: [string, T][] = [];
       for (const [key, each] of Object.entries(json)) {
         const value = item.decode(each);
@@ -124,7 +127,7 @@ export function object<T extends object>(fields: Fields<T>): Codec<T> {
     encode: (value) => {
       const source = value as Readonly<Record<string, unknown>>;
       const json: Record<string, unknown> = {};
-      for (const [key, codec] of known) {
+      for (const { key, codec } of declared) {
         const field = source[key];
         if (field !== undefined) json[key] = codec.encode(field);
       }

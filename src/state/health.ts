@@ -83,6 +83,8 @@ const zeroTotals: Totals = {
 
 const totalsOfState = new WeakMap<ClusterState, ClusterTotals>();
 const totalsOfIndex = new WeakMap<IndexRecord, Totals>();
+/** For an index with fewer shards, counting again is cheaper than an entry in the cache. */
+const cachedShardsMin = 4;
 
 export function shardHealth(shard: ShardRecord): HealthStatus {
   const primary = primaryOf(shard);
@@ -245,11 +247,12 @@ function clusterTotals(state: ClusterState): ClusterTotals {
 }
 
 function indexTotals(index: IndexRecord): Totals {
-  const known = totalsOfIndex.get(index);
+  const isCached = index.shards.length >= cachedShardsMin;
+  const known = isCached ? totalsOfIndex.get(index) : undefined;
   if (known !== undefined) return known;
   const totals = { ...zeroTotals };
   for (const shard of index.shards) addShard(totals, shard, 1);
-  totalsOfIndex.set(index, totals);
+  if (isCached) totalsOfIndex.set(index, totals);
   return totals;
 }
 
@@ -286,10 +289,18 @@ function sum(a: Totals, b: Totals, sign: Sign): Totals {
 }
 
 function publicTotals(totals: Totals): ShardTotals {
-  const { yellowShards, ...counts } = totals;
-  const status = counts.redShards > 0 ? "RED" : yellowShards > 0 ? "YELLOW" : "GREEN";
-  const totalShards = counts.activeShards + counts.initializingShards + counts.unassignedShards;
-  return { status, ...counts, totalShards };
+  const { redShards, yellowShards, activeShards, initializingShards, unassignedShards } = totals;
+  return {
+    status: redShards > 0 ? "RED" : yellowShards > 0 ? "YELLOW" : "GREEN",
+    redShards,
+    activePrimaryShards: totals.activePrimaryShards,
+    activeShards,
+    relocatingShards: totals.relocatingShards,
+    initializingShards,
+    unassignedShards,
+    awaitedShards: totals.awaitedShards,
+    totalShards: activeShards + initializingShards + unassignedShards,
+  };
 }
 
 export function whyUnassigned({ noPlace, detail }: UnassignedCopy): string {

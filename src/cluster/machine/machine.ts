@@ -223,19 +223,38 @@ export class Machine {
   /** Copies the fields one by one, because spreading the state would call its `hash` getter. */
   #advance({ logIndex, term }: Entry, updates: Partial<Omit<MachineState, "hash">>): void {
     const { cluster, leader, timeMs, directory } = this.#state;
-    const readHash = this.#hash.reader();
-    this.#state = {
-      cluster,
-      leader,
-      timeMs,
-      directory,
-      ...updates,
-      logIndex,
-      term,
-      get hash() {
-        return readHash();
-      },
-    };
+    const state = { cluster, leader, timeMs, directory, ...updates, logIndex, term };
+    this.#state = new LazyHashState(state, this.#hash.reader());
+  }
+}
+
+/** All instances share one getter, because V8 is slow for objects that each have their own. */
+class LazyHashState implements MachineState {
+  readonly logIndex: number;
+  readonly term: number;
+  readonly cluster: ClusterState;
+  readonly leader: EpochLeader;
+  readonly timeMs: number;
+  readonly directory: Directory;
+  declare readonly hash: string;
+  readonly #readHash: () => StateHash;
+
+  static readonly #hashField: PropertyDescriptor = {
+    enumerable: true,
+    get(this: LazyHashState): StateHash {
+      return this.#readHash();
+    },
+  };
+
+  constructor(state: Omit<MachineState, "hash">, readHash: () => StateHash) {
+    this.logIndex = state.logIndex;
+    this.term = state.term;
+    this.cluster = state.cluster;
+    this.leader = state.leader;
+    this.timeMs = state.timeMs;
+    this.directory = state.directory;
+    this.#readHash = readHash;
+    Object.defineProperty(this, "hash", LazyHashState.#hashField);
   }
 }
 

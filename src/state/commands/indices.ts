@@ -46,6 +46,7 @@ import {
   freeSlot,
   newReplica,
   newShard,
+  numbersBelow,
   removalSteps,
   withCopy,
   withoutCopy,
@@ -307,7 +308,7 @@ export function newIndexConflict(
 export function newIndexRecord(draft: Draft, index: NewIndex): IndexRecord {
   const { nowMs, uuid } = draft.context;
   const settings = withDelayedTimeout(index.settings, index.settings.custom);
-  const shards = Array.from({ length: settings.numberOfShards }, (_, number) =>
+  const shards = numbersBelow(settings.numberOfShards).map((number) =>
     newShard(number, settings.numberOfReplicas, nowMs),
   );
   return {

@@ -65,6 +65,8 @@ const { outputFiles, metafile } = await build({
   platform: "node",
   format: "cjs",
   target: "node24",
+  // Otherwise, esbuild replaces each regular expression with `\p{...}` by a slow `new RegExp`.
+  supported: { "regexp-unicode-property-escapes": true },
   sourcemap: "external",
   sourcesContent: false,
   // classic-level contains native code, which cannot be bundled. The others are never loaded.

@@ -313,6 +313,9 @@ export class StateHashes {
   readonly #self: MemberId;
   /** By position, ascending. */
   readonly #own = new Map<number, OwnHash>();
+  /** Continues after `#oldest`, because a new iterator would first skip all deleted positions. */
+  readonly #positions = this.#own.keys();
+  #oldest: number | undefined;
   /** Total number of records that the entries at the positions in `#own` changed. */
   #changesCount = 0;
   readonly #reports = new Map<MemberId, readonly PositionHash[]>();
@@ -332,17 +335,16 @@ export class StateHashes {
     this.#own.set(logIndex, at);
     this.#changesCount += at.changesCount;
     this.#last = at;
-    for (const known of this.#own.values()) {
-      const isOld = known.logIndex <= logIndex - comparedPositionsCount;
-      if (known === at || (!isOld && this.#changesCount <= comparedChangesMax)) break;
-      this.#forget(known);
-    }
+    this.#oldest ??= this.#positions.next().value;
+    this.forgetBefore(logIndex - comparedPositionsCount + 1);
   }
 
   forgetBefore(logIndex: number): void {
-    for (const known of this.#own.values()) {
-      if (known.logIndex >= logIndex || known === this.#last) return;
-      this.#forget(known);
+    while (this.#oldest !== undefined && this.#oldest < this.#last.logIndex) {
+      if (this.#oldest >= logIndex && this.#changesCount <= comparedChangesMax) return;
+      this.#changesCount -= this.#own.get(this.#oldest)?.changesCount ?? 0;
+      this.#own.delete(this.#oldest);
+      this.#oldest = this.#positions.next().value;
     }
   }
 
@@ -362,11 +364,6 @@ export class StateHashes {
     for (const known of [...this.#reports.keys()]) {
       if (!members.includes(known)) this.#reports.delete(known);
     }
-  }
-
-  #forget({ logIndex, changesCount }: OwnHash): void {
-    this.#own.delete(logIndex);
-    this.#changesCount -= changesCount;
   }
 
   compare(logIndex: number, membership: Comparison["membership"]): Comparison | undefined {
