@@ -54,7 +54,8 @@ function chaptersOf(run: Run, folder: string | undefined): readonly Chapter[] {
     ({ title, run: benchmark, roundsFactor, turnRounds = roundsFactor }) => ({
       title,
       run: (part) => compareWithBaseline(benchmark, part, { folder, turnRounds }),
-      roundsFactor: 1,
+      // Memory depends on the moment of the last garbage collection, so it needs more turns.
+      roundsFactor: benchmark === benchMemory ? 2 : 1,
     }),
   );
 }

@@ -57,7 +57,7 @@ const benchmarks: ReadonlyMap<string, Benchmark> = new Map([
   ["plan", { run: benchPlan, defaultRounds: 1, failsBelowBars: true }],
 ]);
 /** Each build runs so often when it is compared with another one. */
-const baselineTurnsCount = 3;
+const baselineTurnsCount = 5;
 const usageExitCode = 64;
 const roundsMax = 1000;
 
