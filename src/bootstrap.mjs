@@ -73,10 +73,17 @@ function testProgram(folder, { build }) {
   return { build, command: (args) => [...start, ...args] };
 }
 
+/**
+ * Minimum heap limit in MiB. After an idle time, V8 would lower the limit of a small heap so far
+ * that it collects garbage without a pause. V8 accepts a code cache only if it was created with
+ * the same flags.
+ */
+const masterFlags = ["--initial-old-space-size=80"];
+
 const launchers = [
-  { program: "quidditch-master", main: "main.js" },
-  { program: "quidditch-admin", main: "cli/main.js" },
-  { program: "quidditch-devnode", main: "devnode/main.js" },
+  { program: "quidditch-master", main: "main.js", flags: masterFlags },
+  { program: "quidditch-admin", main: "cli/main.js", flags: [] },
+  { program: "quidditch-devnode", main: "devnode/main.js", flags: [] },
 ];
 
 const npmAliveCheckIntervalMs = 300;
@@ -165,7 +172,7 @@ function build(node) {
   say("building");
   const made = at("dist.new");
   rmSync(made, { recursive: true, force: true });
-  runOrExit(node, [at("src/tooling/launcher/bundle.mjs"), made], "esbuild failed");
+  runOrExit(node, [...masterFlags, at("src/tooling/launcher/bundle.mjs"), made], "esbuild failed");
   runOrExit(node, [at("src/dashboard/bundle.mjs"), join(made, "dashboard")], "esbuild failed");
   mkdirSync(join(made, "proto"));
   // gRPC reflection returns these descriptors. The standard compiler creates them, because it names
@@ -177,7 +184,7 @@ function build(node) {
   rmSync(at("dist"), { recursive: true, force: true });
   renameSync(made, at("dist"));
   // This step only makes the built programs start faster, so its failure is ignored.
-  spawnSync(node, [at("src/tooling/launcher/rehearse.mjs"), at("dist")], {
+  spawnSync(node, [at("src/tooling/launcher/rehearse.mjs"), at("dist"), ...masterFlags], {
     stdio: ["ignore", 2, 2],
   });
 }
@@ -192,9 +199,10 @@ function writeDescriptors(folders, path) {
   writeFileSync(path, Buffer.concat(sets));
 }
 
-function writeLauncher(folder, { program, main }) {
+function writeLauncher(folder, { program, main, flags }) {
   const text = readFileSync(at("src/tooling/launcher/launcher.sh"), "utf8")
     .replaceAll("@PROGRAM@", program)
+    .replaceAll("@V8_FLAGS@", flags.join(" "))
     .replaceAll("@MAIN@", main);
   writeFileSync(join(folder, program), text, { mode: 0o755 });
 }

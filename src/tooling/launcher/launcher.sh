@@ -31,7 +31,7 @@ for node in "${QUIDDITCH_NODE:-}" "$here/node" "$below" "$beside"; do
     helpers=$(($(nproc 2> /dev/null || echo 5) - 1))
     if [ "$helpers" -lt 1 ]; then helpers=1; elif [ "$helpers" -gt 4 ]; then helpers=4; fi
     # With this title, `pgrep -f @PROGRAM@` finds the process, and `ps` shows its arguments.
-    exec "$node" --max-semi-space-size="$young" --v8-pool-size="$helpers" \
+    exec "$node" --max-semi-space-size="$young" --v8-pool-size="$helpers" @V8_FLAGS@ \
       --title="@PROGRAM@ $*" "$here/@MAIN@" "$@"
   fi
 done

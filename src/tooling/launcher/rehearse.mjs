@@ -1,7 +1,7 @@
 /**
- * The last step of the build: runs a master and quidditch-admin once, to fill the V8 code cache for
- * later starts (keep-code.cjs). The argument is the directory with the built programs. If no master
- * can run, the build is still valid, but starts are slower.
+ * The last step of the build: runs each program once, to fill the V8 code cache for later starts
+ * (keep-code.cjs). The arguments are the directory with the built programs and the V8 flags of the
+ * master. If no master can run, the build is still valid, but starts are slower.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -13,7 +13,7 @@ import process from "node:process";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 
-const [target] = process.argv.slice(2);
+const [target, ...masterFlags] = process.argv.slice(2);
 if (target === undefined) throw new Error("usage: node src/tooling/launcher/rehearse.mjs FOLDER");
 const keepCode = join(dirname(fileURLToPath(import.meta.url)), "keep-code.cjs");
 const folder = mkdtempSync(join(tmpdir(), "quidditch-build-"));
@@ -28,11 +28,12 @@ async function rehearse() {
   const config = { bind_addr: "127.0.0.1", data_dir: join(folder, "data") };
   const path = join(folder, "master.json");
   writeFileSync(path, JSON.stringify({ ...config, raft_port, grpc_port, http_port }));
-  const master = run("main.js", "--config", path);
+  await once(run("devnode/main.js", ["--help"]), "exit");
+  const master = run("main.js", ["--config", path], masterFlags);
   const ended = once(master, "exit");
   for await (const line of createInterface(master.stderr)) {
     if (!line.includes('"event":"started"')) continue;
-    await once(run("cli/main.js", "status", "--endpoint", `127.0.0.1:${grpc_port}`), "exit");
+    await once(run("cli/main.js", ["status", "--endpoint", `127.0.0.1:${grpc_port}`]), "exit");
     master.kill("SIGTERM");
     break;
   }
@@ -43,8 +44,9 @@ async function rehearse() {
  * Runs a program without the environment variables of this process, because the program could read
  * them as settings.
  */
-function run(program, ...args) {
-  return spawn(process.execPath, ["--require", keepCode, join(target, program), ...args], {
+function run(program, args, v8Flags = []) {
+  const options = [...v8Flags, "--require", keepCode];
+  return spawn(process.execPath, [...options, join(target, program), ...args], {
     env: {},
     stdio: ["ignore", "ignore", "pipe"],
     timeout: 60_000,

@@ -20,6 +20,10 @@ exports.run = (entryFile) => {
   const cachedData = keptCode(path, bundle);
   // The bundle is ASCII, which V8 uses without a conversion.
   const script = new Script(bundle.latin1Slice(), { filename: path, cachedData });
+  // Frees both files now, because the first major garbage collection may come much later.
+  for (const { buffer } of [bundle, cachedData ?? bundle]) {
+    if (buffer.byteLength > Buffer.poolSize) buffer.transfer(0);
+  }
   mapStackTraces(path);
   const program = { exports: {} };
   const require = createRequire(path);

@@ -5,18 +5,19 @@
 import { fork, type ChildProcess } from "node:child_process";
 import { existsSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
-import { availableParallelism, setPriority, tmpdir } from "node:os";
+import { setPriority, tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 import { assertDefined } from "../../../src/base/assert.js";
 import { AllocationClient } from "../../support/allocation-client.js";
 import { eventually, freePorts } from "../../support/processes.js";
+import { nodeFlagsOf } from "../../support/tooling/launcher-flags.js";
 import type { Run } from "../compare.js";
 import { fillWith } from "../scale.js";
 import { surfacesState } from "./large-state.js";
 
-const mainFile = fileURLToPath(new URL("../../../dist/main.js", import.meta.url));
+const ownDist = fileURLToPath(new URL("../../../dist", import.meta.url));
 const probeFile = new URL("./loop-probe.mjs", import.meta.url).href;
 const nodesProgram = fileURLToPath(new URL("./data-nodes.ts", import.meta.url));
 const writerProgram = fileURLToPath(new URL("./writer.ts", import.meta.url));
@@ -34,7 +35,6 @@ const readersPriority = 19;
  * round and none of the next: where Linux has files in memory, the master's are there.
  */
 const memoryDisk = existsSync("/dev/shm") ? "/dev/shm" : tmpdir();
-const helpersCount = Math.min(4, Math.max(1, availableParallelism() - 1));
 
 /** Of the main thread, since it was asked last. */
 export interface LoopReport {
@@ -76,13 +76,12 @@ export async function startDaemon(
     ...["--raft-port", String(raftPort), "--grpc-port", String(grpcPort)],
     ...["--http-port", String(httpPort), "--log-level", "error"],
   ];
+  const dist = run.build === undefined ? ownDist : join(run.build, "dist");
   const daemon = started(
     run,
-    fork(run.build === undefined ? mainFile : join(run.build, "dist/main.js"), args, {
-      // As the launcher sets all but the probe.
+    fork(join(dist, "main.js"), args, {
       execArgv: [
-        "--max-semi-space-size=8",
-        `--v8-pool-size=${String(helpersCount)}`,
+        ...nodeFlagsOf(join(dist, "quidditch-master")),
         ...probes.flatMap((file) => ["--import", file]),
       ],
       env: { UV_THREADPOOL_SIZE: "16" },

@@ -8,6 +8,8 @@ import { fileURLToPath } from "node:url";
 import { Script } from "node:vm";
 import { expect, it } from "vitest";
 
+import { nodeFlagsOf } from "../../../support/tooling/launcher-flags.js";
+
 const root = fileURLToPath(new URL("../../../..", import.meta.url));
 const { keepCode, keptCode } = createRequire(import.meta.url)(
   "../../../../src/tooling/launcher/run-bundle.cjs",
@@ -31,17 +33,26 @@ it("a stack trace names lines of the sources, wherever the program is", () => {
   expect(source[Number(line) - 1]).toContain("assert(port !== null");
 });
 
-it.each(["main", "cli/main", "storage/wal/worker"])("V8 takes what it compiled of %s", (name) => {
+it.each([
+  ["main", "quidditch-master"],
+  ["storage/wal/worker", "quidditch-master"],
+  ["cli/main", "quidditch-admin"],
+  ["devnode/main", "quidditch-devnode"],
+])("V8 takes what it compiled of %s, with the flags of %s", (name, program) => {
   const path = `dist/${name}.bundle.js`;
   const look = `
     const bundle = require("node:fs").readFileSync("${path}");
     const cachedData = require("./dist/run-bundle.js").keptCode("${path}", bundle);
     const script = new (require("node:vm").Script)(bundle.latin1Slice(), { cachedData });
     console.log(script.cachedDataRejected);`;
-  const { stdout } = spawnSync(process.execPath, ["--title=any", "-e", look], {
-    cwd: root,
-    encoding: "utf8",
-  });
+  const { stdout } = spawnSync(
+    process.execPath,
+    [...nodeFlagsOf(join(root, "dist", program)), "-e", look],
+    {
+      cwd: root,
+      encoding: "utf8",
+    },
+  );
   expect(stdout).toBe("false\n");
 });
 

@@ -1,0 +1,9 @@
+/** Finds out how a launcher in dist/ starts Node. */
+import { execFileSync } from "node:child_process";
+
+/** Returns the flags that the launcher gives to Node, by letting it start `echo` instead. */
+export function nodeFlagsOf(launcher: string): string[] {
+  const env = { PATH: "/usr/bin:/bin", QUIDDITCH_NODE: "/bin/echo" };
+  const words = execFileSync(launcher, { env, encoding: "utf8" }).split(" ");
+  return words.filter((word) => word.startsWith("--"));
+}
