@@ -85,7 +85,7 @@ function tableOf(turns: readonly Turn[]): readonly string[] {
     return [
       name,
       ...[medianOf(0), medianOf(1)],
-      ...[median(ratios), Math.min(...ratios), Math.max(...ratios)].map((one) => one.toFixed(2)),
+      ...[median(ratios), Math.min(...ratios), Math.max(...ratios)].map((one) => one.toFixed(3)),
     ];
   });
   return formatTable(["", "this build", "baseline", "ratio", "lowest", "highest"], rows);

@@ -2,6 +2,8 @@
  * Creates indices through the REST API and measures the time until they are ready. Each load
  * deletes its indices at the end.
  */
+import { setTimeout as pause } from "node:timers/promises";
+
 import { assertDefined } from "../../../src/base/assert.js";
 import { callHttp } from "./http-calls.js";
 import type { ProcessorTime, Site } from "./site.js";
@@ -27,6 +29,9 @@ export interface Measured {
 
 const clientsCount = 16;
 const settleMs = 300;
+const settlesCountMax = 30;
+/** Processor time that idle data nodes use at most in `settleMs`. */
+const quietMs = 20;
 let sequence = 0;
 
 /** Creates indices one after the other, through each address in turn. */
@@ -76,11 +81,18 @@ async function measured(
   const after = site.processorTime();
   const cancelledCount = await site.cancelledCount();
   await callHttp("DELETE", `${addressOf(site, 0)}/${prefix}-*`);
-  // Data nodes delete the files after the answer.
-  await new Promise((resolve) => {
-    setTimeout(resolve, settleMs);
-  });
+  await untilQuiet(site);
   return { tookMs, processorTime: perIndex(before, after, indicesCount), cancelledCount };
+}
+
+/** Data nodes delete the files after the response, which would slow down the next load. */
+async function untilQuiet(site: Site): Promise<void> {
+  const usedMs = (): number => site.processorTime()?.dataNodesMs ?? 0;
+  for (let count = 0; count < settlesCountMax; count += 1) {
+    const beforeMs = usedMs();
+    await pause(settleMs);
+    if (usedMs() - beforeMs < quietMs) return;
+  }
 }
 
 async function create(
