@@ -11,8 +11,8 @@ const exportDescription = {
   name: "export",
   summary: "Print the cluster state as JSON",
   details: [
-    "Prints one line for each record, with a stable name such as index/NAME, shard/INDEX/N or",
-    "node/ID. The secrets of access tokens and their hashes are omitted.",
+    "Prints one document with a line for each record, which has a stable name such as index/NAME,",
+    "shard/INDEX/N or node/ID. The secrets of access tokens and their hashes are omitted.",
   ],
   flagTexts: {
     timeout: "maximum time for the command (15m)",
@@ -111,8 +111,8 @@ export const clusterCommands: readonly Command[] = [
     },
     summary: "Prepare one member to restart the cluster from its data",
     details: [
-      "Use this if most voters lost their data. DIR is the data directory of a stopped member.",
-      "Run the command as the owner of DIR.",
+      "Use this if most voters lost their data. Stop all masters first. DIR is the data directory",
+      "of one member. Run the command as the owner of DIR.",
       "",
       "Without --accept-data-loss, it changes nothing and shows the last term and log position in",
       "DIR. Compare them on all members. Revive only the member with the highest term. If several",

@@ -30,7 +30,8 @@ export const indexCommands: readonly Command[] = [
     summary: "Change cluster settings",
     details: [
       "If one value is invalid, nothing changes, and the error message shows the valid values.",
-      "Unknown settings are stored, but masters do not use them.",
+      "Likely misspellings, and unknown names that start with cluster.routing. or cluster.masters.,",
+      "are rejected. Other unknown settings are stored, but masters do not use them.",
     ],
     read: (line) =>
       settingsOptions(
@@ -198,7 +199,7 @@ export const indexCommands: readonly Command[] = [
     operands: ["INDEX"],
     flags: ["yes"],
     summary: "Permanently delete the files of a deleted index",
-    details: [deletedIndex, "You cannot undo this."],
+    details: [deletedIndex, "You cannot undo this. Go data nodes only close the shards."],
     read: (line) => line.operand(0),
     run: async (options, context) =>
       (await import("./deleted-indices.js")).purgeIndex(options, context),

@@ -1,7 +1,7 @@
 /** Valid ranges of the settings in the configuration of a master. */
 import { assert } from "../base/assert.js";
 
-/** Node IDs and cluster names are part of file names and metric labels. */
+/** Maximum length of a node ID, cluster name or zone. */
 export const nameLengthMax = 128;
 /** The cluster state does not accept a longer UUID. */
 export const clusterUuidLengthMax = 64;

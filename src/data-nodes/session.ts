@@ -73,8 +73,8 @@ export interface ControllerDeps {
   readonly log: Logger;
   readonly onOrderFinished: (kind: Order["kind"], outcome: OrderOutcome["kind"]) => void;
   /**
-   * Called with the number of replicas of a new shard that were cancelled because they did not
-   * exist yet when their primary started.
+   * Called with the number of empty replicas that were cancelled because their primary started
+   * before they existed, so that they could have missed its first writes.
    */
   readonly onLateReplicas?: (count: number) => void;
   /** Returns a new allocation ID with 22 characters. */

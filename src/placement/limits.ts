@@ -137,10 +137,7 @@ export const limits = {
   /** Time for which a rebalanced copy stays on its node, unless nodes or settings change. */
   movedCopyRestMs: 600_000,
   movedCopiesCountMax: 100_000,
-  /**
-   * Maximum work of the search for a requested rebalance, in visits of a copy or node (about 0.1
-   * s).
-   */
+  /** Maximum work of the search for a requested rebalance, in visits of a copy or node. */
   orderedSearchUnitsCountMax: 20_000_000,
   /** Maximum number of relocations that one requested rebalance returns. */
   listedRelocationsCountMax: 1_000,
