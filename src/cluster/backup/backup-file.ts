@@ -195,8 +195,8 @@ export async function removeOldBackups(
 }
 
 /**
- * Returns the backups before `written`, newest first. Those with a higher version never count as
- * older: after a restore, they can belong to another history of the cluster, which may be needed.
+ * Returns the backups before `written`, newest first. A backup with a higher version is never
+ * older: after a restore, it can belong to another history of the cluster, which may be needed.
  */
 function olderThan(written: string, backups: readonly FoundBackup[]): readonly FoundBackup[] {
   const version = backups.find(({ path }) => path === written)?.head.version ?? -1;
