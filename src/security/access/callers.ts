@@ -62,8 +62,8 @@ export type Permission =
 export interface Caller {
   readonly name: string;
   /**
-   * Method of authentication. A caller without a certificate or token has `nobody` if the listener
-   * requires TLS, and `plain` otherwise, even if it connects over TLS.
+   * Method of authentication. Without a certificate or token, it is `plain`, even over TLS, unless
+   * the listener requires TLS: then it is `nobody`, a caller without a role.
    */
   readonly via: "certificate" | "token" | "socket" | "plain" | "nobody";
   readonly roles: readonly AccessRole[];

@@ -325,8 +325,8 @@ class LogScanner {
   }
 
   /**
-   * Where a caller passes a literal such as 40 as `offset`, it is the byte offset of a field in the
-   * segment header (`at` in segment.ts).
+   * A literal `offset`, such as 40, is the position of a field in the segment header, in bytes (see
+   * `at` in segment.ts).
    */
   #report(fact: RecoveryFact, offset: number, expected: string, actual: string): void {
     assert(expected !== "" && actual !== "", "a problem says what was expected and found");
