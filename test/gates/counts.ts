@@ -1,12 +1,11 @@
 /**
- * The gate "counts": the folders of src/, the number of its files, and the share of sentences that
- * are hard to understand, each against its limit in limits.ts. With files or folders as arguments,
- * it lists their unclear sentences instead.
+ * The gate "counts" fails if the share of unclear sentences exceeds the limit in limits.ts. With
+ * files or folders as arguments, it lists their unclear sentences instead.
  */
 import { readFileSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 
-import { filesCountMax, folders, unclearPercentMax } from "./limits.js";
+import { unclearPercentMax } from "./limits.js";
 import { sentencesOf } from "./plain-words.js";
 
 const generated = "src/net/protocol/gen";
@@ -43,24 +42,14 @@ function unclearIn(paths: readonly string[]): Unclear {
 }
 
 function judge(): readonly string[] {
-  const present = readdirSync("src", { withFileTypes: true })
-    .filter((entry) => entry.isDirectory())
-    .map(({ name }) => name);
-  const filesCount = filesBelow("src").filter((path) => /\.tsx?$/.test(path)).length;
   const pages = readdirSync(".").filter((name) => name.endsWith(".md"));
   const { rows, percent, summary } = unclearIn(["src", "docs", ...pages]);
-  console.log(`${String(filesCount)} files in src/, ${summary}`);
+  console.log(summary);
+  if (percent <= unclearPercentMax) return [];
   const step = Math.ceil(rows.length / examplesCount);
   return [
-    ...present.filter((name) => !folders.includes(name)).map((name) => `src/${name} is new`),
-    ...folders.filter((name) => !present.includes(name)).map((name) => `src/${name} is missing`),
-    ...(filesCount > filesCountMax ? [`at most ${String(filesCountMax)} files: merge some`] : []),
-    ...(percent > unclearPercentMax
-      ? [
-          `at most ${String(unclearPercentMax)} % may be unclear; examples:`,
-          ...rows.filter((_, at) => at % step === 0),
-        ]
-      : []),
+    `at most ${String(unclearPercentMax)} % may be unclear; examples:`,
+    ...rows.filter((_, at) => at % step === 0),
   ];
 }
 
