@@ -8,6 +8,14 @@ import { assert, assertDefined } from "../../src/base/assert.js";
 import { MasterError } from "../../src/base/errors.js";
 import type { Random } from "../../src/base/random.js";
 import type { MemberId, Message } from "../../src/raft/types.js";
+import {
+  answerAdminister,
+  answerFetchSnapshot,
+  answerForward,
+  answerProbe,
+  type Receiver,
+  rejectHello,
+} from "../../src/net/peers/greeting.js";
 import type { GrpcTransportOptions } from "../../src/net/peers/transport.js";
 import type {
   AdministerCall,
@@ -265,29 +273,24 @@ export class SimTransport implements Transport {
     const address = this.#addressOf(to);
     if (address === undefined) throw lost();
     this.#network.noteForward(request);
-    return this.#call(address, { timeoutMs, lost }, (other) => other.handlers.onForward(request));
+    return this.#call(address, { timeoutMs, lost }, (other) =>
+      answerForward(this.#clusterUuid, request, other.#receiver),
+    );
   }
 
   async administer(address: string, call: AdministerCall): Promise<AdministerResult> {
     const lost = (): MasterError => new MasterError("leader_lost", `no answer from ${address}`);
     const timeoutMs = call.budgetMs + 500;
-    return this.#call(address, { timeoutMs, lost }, (other) => {
-      const isSame = other.#cluster?.clusterUuid === call.clusterUuid;
-      if (isSame) return other.handlers.onAdminister(call);
-      return Promise.resolve({ accepted: false, code: "not_leader", message: "another cluster" });
-    });
+    return this.#call(address, { timeoutMs, lost }, (other) =>
+      answerAdminister(call, other.#receiver),
+    );
   }
 
-  async probe(
-    address: string,
-    timeoutMs: number,
-    { cluster }: ProbeNotice = {},
-  ): Promise<ProbeAnswer> {
+  async probe(address: string, timeoutMs: number, notice: ProbeNotice = {}): Promise<ProbeAnswer> {
     const lost = (): MasterError => new MasterError("internal", `no answer from ${address}`);
-    return this.#call(address, { timeoutMs, lost }, (other) => {
-      if (cluster !== undefined) other.handlers.onProbedBy(cluster);
-      return Promise.resolve(other.handlers.describe());
-    });
+    return this.#call(address, { timeoutMs, lost }, (other) =>
+      Promise.resolve(answerProbe(notice, other.#receiver)),
+    );
   }
 
   async *fetchSnapshot(from: MemberId, snapshot: SnapshotId): AsyncIterable<Uint8Array> {
@@ -296,7 +299,7 @@ export class SimTransport implements Transport {
     if (address === undefined) throw lost();
     const limits = { timeoutMs: pieceTimeoutMs, lost };
     const pieces = await this.#call(address, limits, (other) => {
-      const opened = other.handlers.openSnapshot(snapshot);
+      const opened = answerFetchSnapshot(this.#clusterUuid, snapshot, other.#receiver);
       if (opened === undefined) throw new MasterError("internal", "no such snapshot");
       return Promise.resolve(opened[Symbol.asyncIterator]());
     });
@@ -386,15 +389,21 @@ export class SimTransport implements Transport {
     });
   }
 
+  get #clusterUuid(): string {
+    return this.#cluster?.clusterUuid ?? "";
+  }
+
+  get #receiver(): Receiver {
+    const { memberId: selfId } = this.options;
+    return { selfId, cluster: this.#cluster, guests: this.#guests, handlers: this.handlers };
+  }
+
   #greet(from: SimTransport, to: MemberId): RefusalCode | undefined {
     const { memberId } = from.options;
-    if (this.#cluster === undefined) return "noCluster";
-    if (from.#cluster?.clusterUuid !== this.#cluster.clusterUuid) return "otherCluster";
-    if (to !== this.options.memberId) return "wrongReceiver";
-    if (this.#cluster.removed.includes(memberId)) return "removed";
-    const refusal = this.handlers.admit(from.options);
-    if (refusal !== undefined) return refusal;
-    const isMember = this.#cluster.members.some((member) => member.memberId === memberId);
+    const hello = { ...from.options, clusterUuid: from.#clusterUuid, to, seenAddress: "" };
+    const refusal = rejectHello(hello, this.#receiver);
+    if (refusal !== undefined) return refusal.code;
+    const isMember = this.#cluster?.members.some((member) => member.memberId === memberId) === true;
     if (!isMember) this.#guests.set(memberId, from.options.peerAddress);
     return undefined;
   }

@@ -34,6 +34,13 @@ import type { StreamEnd } from "../protocol/gen/quidditch/raft/StreamEnd.js";
 import { wire } from "../protocol/load.js";
 import type { IncomingSecurity } from "../protocol/security.js";
 import {
+  answerAdminister,
+  answerFetchSnapshot,
+  answerForward,
+  answerProbe,
+  type Receiver,
+} from "./greeting.js";
+import {
   peerConnectionsMax,
   peerConnectionsPerHostMax,
   peerServerOptions,
@@ -49,25 +56,18 @@ import {
 import { decodeForward, decodeMessages, memberId, position } from "./message-codec.js";
 import { plainTokenKey, plainVersion, plainVersionKey } from "./plain/records.js";
 import { PlainAcceptor, SharedPortServer } from "./plain/server.js";
-import type { ClusterPeers, PeerHandlers, PeerHello, RefusalCode } from "./types.js";
+import type { PeerHandlers, PeerHello, Refusal, RefusalCode } from "./types.js";
 
-/** `cluster` returns undefined until the member is in a cluster. */
 export interface PeerServerContext {
-  cluster(): ClusterPeers | undefined;
-  selfId(): number;
+  receiver(): Receiver;
   handlers: PeerHandlers;
   /** True if peers may also open plain connections, which carry messages without gRPC. */
   readonly takesPlain: boolean;
-  onHello(hello: PeerHello): RefusalCode | undefined;
+  onHello(hello: PeerHello): Refusal | undefined;
   onEnded(member: MemberId, how: "broke" | "ended"): void;
   log: Logger;
   clock: Clock;
   readonly security: IncomingSecurity | undefined;
-}
-
-interface Refusal {
-  readonly code: RefusalCode;
-  readonly text: string;
 }
 
 export class PeerServer {
@@ -199,7 +199,7 @@ export class PeerServer {
           sender = hello.memberId;
           this.#rememberStream(sender, refuse);
           if (this.#context.takesPlain && (frame.hello?.plain_version ?? 0) > 0) {
-            token = this.#plain.invite({ from: sender, to: this.#context.selfId() });
+            token = this.#plain.invite({ from: sender, to: this.#context.receiver().selfId });
           }
           call.sendMetadata(plainTokenMetadata(token));
         }
@@ -239,65 +239,29 @@ export class PeerServer {
   }
 
   #checkHello(wireHello: Hello__Output | null, sourceAddress: string): PeerHello | Refusal {
-    const cluster = this.#context.cluster();
     if (wireHello === null) return { code: "malformed", text: "the first frame must be a hello" };
-    if (cluster === undefined) {
-      return { code: "noCluster", text: "this member is not in a cluster yet" };
-    }
-    if (wireHello.cluster_uuid !== cluster.clusterUuid) {
-      const text = `cluster uuid mismatch: caller ${wireHello.cluster_uuid}, here ${cluster.clusterUuid}`;
-      return { code: "otherCluster", text };
-    }
-    const selfId = this.#context.selfId();
-    if (wireHello.to !== selfId) {
-      const text = `member id mismatch: caller expects ${String(wireHello.to)}, here is ${String(selfId)}`;
-      return { code: "wrongReceiver", text };
-    }
     const hello = decodeHello(wireHello, sourceAddress);
-    if (cluster.removed.includes(hello.memberId)) {
-      return { code: "removed", text: `member ${String(hello.memberId)} was removed` };
-    }
-    const code = this.#context.onHello(hello);
-    if (code === undefined) return hello;
-    const who = `member ${hello.nodeId} (id ${String(hello.memberId)})`;
-    const text = code === "outdated" ? `${who} ${outdatedText}` : `${who} cannot connect: ${code}`;
-    return { code, text };
+    return this.#context.onHello(hello) ?? hello;
   }
 
   #onProbe(request: ProbeRequest__Output, callback: sendUnaryData<ProbeResponse>): void {
-    const { handlers } = this.#context;
+    let answer: ProbeResponse;
     try {
-      const { founders = [], cluster } = decodeNotice(request);
-      if (founders.length > 0) handlers.onInvited(founders);
-      if (cluster !== undefined) handlers.onProbedBy(cluster);
+      answer = encodeProbe(answerProbe(decodeNotice(request), this.#context.receiver()));
     } catch (thrown) {
       callback({ code: status.INVALID_ARGUMENT, details: MasterError.from(thrown).message });
       return;
     }
-    callback(null, encodeProbe(handlers.describe()));
+    callback(null, answer);
   }
 
   async #onAdminister(request: AdministerRequest__Output): Promise<AdministerResponse> {
-    if (this.#context.cluster()?.clusterUuid !== request.cluster_uuid) {
-      return { accepted: false, code: "not_leader", message: "cluster uuid mismatch" };
-    }
-    return encodeAdministered(await this.#context.handlers.onAdminister(decodeAdminister(request)));
+    const call = decodeAdminister(request);
+    return encodeAdministered(await answerAdminister(call, this.#context.receiver()));
   }
 
   async #onForward(request: ForwardProposalRequest__Output): Promise<ForwardProposalResponse> {
-    if (this.#context.cluster()?.clusterUuid !== request.cluster_uuid) {
-      return { accepted: false, code: "not_leader", message: "cluster uuid mismatch" };
-    }
-    const forward = decodeForward(request);
-    if (this.#context.cluster()?.removed.includes(forward.from) === true) {
-      // Nothing was proposed, so the caller can safely repeat the request.
-      return {
-        accepted: false,
-        code: "stopping",
-        message: "this member was removed: use another one",
-      };
-    }
-    return this.#context.handlers.onForward(forward);
+    return answerForward(request.cluster_uuid, decodeForward(request), this.#context.receiver());
   }
 
   async #onFetchSnapshot(
@@ -305,8 +269,7 @@ export class PeerServer {
   ): Promise<void> {
     const { request } = call;
     const id = { logIndex: request.log_index, term: request.term };
-    const isSameCluster = this.#context.cluster()?.clusterUuid === request.cluster_uuid;
-    const chunks = isSameCluster ? this.#context.handlers.openSnapshot(id) : undefined;
+    const chunks = answerFetchSnapshot(request.cluster_uuid, id, this.#context.receiver());
     if (chunks === undefined) {
       call.emit("error", {
         code: status.NOT_FOUND,
@@ -323,13 +286,6 @@ export class PeerServer {
   }
 }
 
-/**
- * The text of the refusal `outdated` contains advice, because older releases do not know that code
- * and only log the text.
- */
-const outdatedText =
-  "runs a release that is too old for this cluster: start it with the release of the other members";
-
 function plainTokenMetadata(token: string | undefined): Metadata {
   const metadata = new Metadata();
   if (token === undefined) return metadata;
@@ -340,7 +296,9 @@ function plainTokenMetadata(token: string | undefined): Metadata {
 
 function decodeHello(hello: Hello__Output, sourceAddress: string): PeerHello {
   return {
+    clusterUuid: hello.cluster_uuid,
     memberId: memberId(hello.from, "from"),
+    to: hello.to,
     nodeId: hello.node_id,
     grpcAddress: hello.grpc_address,
     peerAddress: hello.peer_address,

@@ -17,6 +17,7 @@ import type { PeerServiceClient } from "../protocol/gen/quidditch/raft/PeerServi
 import { unaryCall } from "../protocol/grpc-client.js";
 import { wire } from "../protocol/load.js";
 import { credentialsOf, type ConnectionSecurity } from "../protocol/security.js";
+import { type Receiver, rejectHello } from "./greeting.js";
 import { administerGraceMs, guestsCountMax, peerClientOptions } from "./limits.js";
 import { decodeAdministered, decodeProbe, encodeAdminister, encodeNotice } from "./member-codec.js";
 import { PeerLink } from "./peer-link.js";
@@ -35,6 +36,7 @@ import type {
   PeerSet,
   ProbeAnswer,
   ProbeNotice,
+  Refusal,
   RefusalCode,
   SnapshotId,
   StateReport,
@@ -97,8 +99,7 @@ export class GrpcTransport implements Transport {
     this.#log = deps.log;
     this.#security = deps.security;
     this.#server = new PeerServer({
-      cluster: () => this.#cluster,
-      selfId: () => options.memberId,
+      receiver: () => this.#receiver(),
       takesPlain: options.plain !== false,
       handlers: deps.handlers,
       onHello: (hello) => this.#onHello(hello),
@@ -227,24 +228,24 @@ export class GrpcTransport implements Transport {
     await this.#server.close();
   }
 
-  #onHello(hello: PeerHello): RefusalCode | undefined {
+  #receiver(): Receiver {
+    const { memberId: selfId } = this.#options;
+    return { selfId, cluster: this.#cluster, guests: this.#guests, handlers: this.#handlers };
+  }
+
+  #onHello(hello: PeerHello): Refusal | undefined {
     const { memberId: member, nodeId, peerAddress } = hello;
-    const known = this.#cluster?.members.find((peer) => peer.memberId === member);
-    const isGuest = known === undefined;
-    if (isGuest && !this.#guests.has(member)) {
-      if (this.#guests.size >= guestsCountMax) return "unknown";
-      if (peerAddress === "" || member === this.#options.memberId) return "malformed";
-    }
-    const refusal = this.#handlers.admit(hello);
-    if (refusal === "outdated") {
+    const refusal = rejectHello(hello, this.#receiver());
+    if (refusal?.code === "outdated") {
       this.#outdated.add(member);
       this.#closeLink(member);
     }
     if (refusal !== undefined) return refusal;
+    const known = this.#cluster?.members.find((peer) => peer.memberId === member);
     const wasOutdated = this.#outdated.delete(member);
     const { grpcAddress, featureVersion, release, zone } = hello;
     this.#facts.set(member, { nodeId, grpcAddress, peerAddress, featureVersion, release, zone });
-    if (isGuest) this.#openGuest({ memberId: member, nodeId, address: peerAddress });
+    if (known === undefined) this.#openGuest({ memberId: member, nodeId, address: peerAddress });
     else if (wasOutdated) this.#openLink(known);
     this.#links.get(member)?.onPeerAlive([hello.seenAddress, peerAddress]);
     return undefined;

@@ -128,6 +128,11 @@ export type RefusalCode =
   | "outdated"
   | "malformed";
 
+export interface Refusal {
+  readonly code: RefusalCode;
+  readonly text: string;
+}
+
 /**
  * The log position, state hash and disk status of a member. Each member sends it to all peers
  * regularly.
@@ -283,7 +288,10 @@ export interface PeerFacts {
 }
 
 export interface PeerHello extends PeerFacts {
+  readonly clusterUuid: string;
   readonly memberId: MemberId;
+  /** Member that the sender expects at the address. */
+  readonly to: MemberId;
   /** Source address of the hello, with the port of `peerAddress`. Empty if unknown. */
   readonly seenAddress: string;
   readonly boot: PeerBoot;
