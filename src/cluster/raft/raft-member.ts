@@ -60,7 +60,7 @@ import {
   statusOf,
 } from "./running-member.js";
 import { RaftMemberAdmin, type AdminParts } from "./membership/member-admin.js";
-import { canStop } from "./membership/membership-rules.js";
+import { RemovalCheck } from "./membership/removal-check.js";
 import { takesEmptyDisks } from "./membership/spare-rules.js";
 import { RaftUpgradeAdmin } from "./membership/upgrades.js";
 import type { MemberOptions, MemberPosition, MemberStatus, OpenDeps } from "./member-options.js";
@@ -95,8 +95,15 @@ export class RaftMember implements ClusterMember {
   #openedDir: OpenedDirectory;
   #transport: Transport;
   readonly #stopped = new AbortController();
-  /** Members that have rejected this one because it was removed. */
-  readonly #rejectingPeers = new Set<MemberId>();
+  readonly #removalCheck = new RemovalCheck({
+    selfId: () => this.#identity.memberId,
+    directory: () => this.#running?.replica.directory,
+    transport: () => this.#transport,
+    signal: this.#stopped.signal,
+    stop: () => {
+      this.#exit(removedError(this.#identity.memberId, this.#options.nodeId));
+    },
+  });
   #formation: FormationRecord | undefined;
   #running: RunningMember | undefined;
   /** Set if this member has taken over a cluster from the Kubernetes API. */
@@ -447,20 +454,16 @@ export class RaftMember implements ClusterMember {
       this.#onSuspicion({ reason: "boot-regress", detail });
       return;
     }
+    if (code === "removed") this.#removalCheck.onRejected(from).catch(this.#deps.onFatal);
+    if (code === "outdated") this.#exit(outdatedError(this.#options.nodeId, this.#featureVersion));
+  }
+
+  /** Ends the process, because the other members reject this one for good. */
+  #exit(reason: Error): void {
     if (this.#isStopped() || this.#isRejected) return;
-    if (code === "outdated") {
-      this.#isRejected = true;
-      this.endCalls();
-      this.#deps.onFatal(outdatedError(this.#options.nodeId, this.#featureVersion));
-    }
-    if (code !== "removed") return;
-    this.#rejectingPeers.add(from);
-    const directory = this.#running?.replica.directory;
-    const view = { selfId: this.#identity.memberId };
-    if (directory !== undefined && !canStop({ ...view, directory }, this.#rejectingPeers)) return;
     this.#isRejected = true;
     this.endCalls();
-    this.#deps.onFatal(removedError(this.#identity.memberId, this.#options.nodeId));
+    this.#deps.onFatal(reason);
   }
 
   get #featureVersion(): number {

@@ -1,5 +1,5 @@
 /**
- * Ten scripted runs with lost masters. Clients read and write meanwhile, all checks
+ * Scripted runs with lost masters. Clients read and write meanwhile, all checks
  * apply, and the calm follows. The seed decides the latencies, the clocks and the snapshots.
  */
 import { assertDefined } from "../../../src/base/assert.js";
@@ -197,6 +197,23 @@ export const scenarios: readonly Scenario[] = [
       await stage.becomes(caughtUpMs, "123x | 4 6", "126 | 4");
       await stage.stays(steadyMs, "126 | 4");
       stage.expect([...stage.votersCounts].join() === "3", "there are always three voters");
+    },
+  },
+  {
+    name: "11: a member that was removed while down exits, although all voters it knows are gone",
+    votersCount: 3,
+    sparesCount: 2,
+    hasUnusedMachine: true,
+    script: async (stage) => {
+      stage.stop(3);
+      stage.replace(3);
+      await stage.becomes(caughtUpMs, "123x | 4 5 6", "126 | 4 5");
+      stage.stop(2);
+      await stage.becomes(steadyMs, "146 | 2x 5");
+      stage.stop(1);
+      await stage.becomes(electionMs + steadyMs, "456 | 1x 2x");
+      stage.start(3);
+      await stage.until("3 exits with status 79", 3000, () => stage.rejectedCount === 1);
     },
   },
 ];

@@ -546,6 +546,14 @@ export function canStop(
 ): boolean {
   if ([...refusers].some((refuser) => recordOf(directory, refuser) === undefined)) return true;
   const staying = directory.membership.voters.filter((voter) => voter !== selfId);
+  return isVoteUnneeded(staying, refusers);
+}
+
+/** True if the voters that are not `refusers`, and so may not know of a removal, are no quorum. */
+export function isVoteUnneeded(
+  staying: readonly MemberId[],
+  refusers: ReadonlySet<MemberId>,
+): boolean {
   const voteOf = (voter: MemberId): false | undefined => (refusers.has(voter) ? false : undefined);
   return staying.length > 0 && voteResult(staying, [], voteOf) === "lost";
 }

@@ -1,0 +1,118 @@
+/** A member that was removed while it was down stops, however the voters have changed since. */
+import { describe, expect, it } from "vitest";
+
+import { foundingDirectory } from "../../../../src/cluster/machine/member-directory.js";
+import { RemovalCheck } from "../../../../src/cluster/raft/membership/removal-check.js";
+import type { PeerAddress, ProbeAnswer } from "../../../../src/net/peers/types.js";
+
+function peer(memberId: number): PeerAddress {
+  return { memberId, nodeId: `m${String(memberId)}`, address: `h${String(memberId)}:1` };
+}
+
+/** Last directory of member 1: the voters 1 to 3, and the learners 4 and 5. */
+const all = foundingDirectory([1, 2, 3, 4, 5].map(peer));
+const directory = {
+  ...all,
+  membership: { ...all.membership, voters: [1, 2, 3], learners: [4, 5] },
+};
+
+function answerOf(memberId: number, voters: readonly number[]): ProbeAnswer {
+  const learners = [4, 5].filter((id) => !voters.includes(id));
+  return {
+    ...{ nonce: 1, memberId, nodeId: `m${String(memberId)}`, peers: [], formation: undefined },
+    ...{ joining: false, replaces: undefined, leaderEpoch: 0, removed: [1] },
+    ...{ wantedClusterUuid: undefined, leavesIfInvited: false },
+    members: [
+      ...voters.map((id) => ({ ...peer(id), suffrage: "voter" as const })),
+      ...learners.map((id) => ({ ...peer(id), suffrage: "learner" as const })),
+    ],
+  };
+}
+
+interface Observed {
+  isStopped: boolean;
+  probesCount: number;
+  readonly found: PeerAddress[];
+}
+
+/** `respond` returns the response of a member to a probe, or undefined for a timeout. */
+function removedMember(
+  respond: (memberId: number) => ProbeAnswer | undefined,
+  signal: AbortSignal = new AbortController().signal,
+): [RemovalCheck, Observed] {
+  const observed: Observed = { isStopped: false, probesCount: 0, found: [] };
+  const probe = (address: string): Promise<ProbeAnswer> => {
+    observed.probesCount += 1;
+    const answer = respond(Number(address[1]));
+    return answer === undefined ? Promise.reject(new Error("timeout")) : Promise.resolve(answer);
+  };
+  const check = new RemovalCheck({
+    signal,
+    selfId: () => 1,
+    directory: () => directory,
+    transport: () => ({ probe, onFound: (found) => observed.found.push(found) }),
+    stop: () => {
+      observed.isStopped = true;
+    },
+  });
+  return [check, observed];
+}
+
+describe("a removed member", () => {
+  it("stops without a probe if a voter of its own list rejects it", async () => {
+    const [check, observed] = removedMember(() => undefined);
+    await check.onRejected(2);
+    expect(observed).toEqual({ isStopped: true, probesCount: 0, found: [] });
+  });
+
+  it("stops once most of the current voters reject it", async () => {
+    const [check, observed] = removedMember((id) => answerOf(id, [2, 4, 5]));
+    await check.onRejected(4);
+    expect(observed.isStopped).toBe(false);
+    await check.onRejected(5);
+    expect(observed.isStopped).toBe(true);
+  });
+
+  it("keeps voting while only learners know of the removal", async () => {
+    const [check, observed] = removedMember((id) => answerOf(id, [2, 3]));
+    await check.onRejected(4);
+    await check.onRejected(5);
+    expect(observed).toEqual({ isStopped: false, probesCount: 2, found: [] });
+  });
+
+  it("connects to voters that it does not know, and stops when one rejects it", async () => {
+    const [check, observed] = removedMember((id) => answerOf(id, [2, 7, 8]));
+    await check.onRejected(4);
+    expect(observed).toMatchObject({ isStopped: false, found: [peer(7), peer(8)] });
+    await check.onRejected(7);
+    expect(observed.isStopped).toBe(true);
+  });
+
+  it.each<readonly [string, ProbeAnswer]>([
+    ["another member", answerOf(9, [4])],
+    ["a member that does not list the removal", { ...answerOf(4, [4]), removed: [] }],
+    ["a member that lists no voters", answerOf(4, [])],
+  ])("ignores the response of %s", async (_, answer) => {
+    const [check, observed] = removedMember(() => answer);
+    await check.onRejected(4);
+    expect(observed.isStopped).toBe(false);
+  });
+
+  it("opens no connection after it has closed", async () => {
+    const closed = new AbortController();
+    const [check, observed] = removedMember((id) => answerOf(id, [2, 7, 8]), closed.signal);
+    const checking = check.onRejected(4);
+    closed.abort();
+    await Promise.all([checking, check.onRejected(5)]);
+    expect(observed).toEqual({ isStopped: false, probesCount: 1, found: [] });
+  });
+
+  it("sends one probe at a time to a peer, and repeats a failed one", async () => {
+    const answers = [undefined, answerOf(4, [4])];
+    const [check, observed] = removedMember(() => answers.shift());
+    await Promise.all([check.onRejected(4), check.onRejected(4)]);
+    expect(observed).toMatchObject({ isStopped: false, probesCount: 1 });
+    await check.onRejected(4);
+    expect(observed.isStopped).toBe(true);
+  });
+});
