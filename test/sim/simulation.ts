@@ -3,6 +3,7 @@
  * wrong, and a calm, in which a random quorum alone, and then everybody, must get on with the work
  * within a bounded time.
  */
+import { clusterMembersMax } from "../../src/cluster/limits.js";
 import type { MemberOptions } from "../../src/cluster/raft/member-options.js";
 import type { Random } from "../../src/base/random.js";
 import { isEnabled } from "../../src/state/versions.js";
@@ -360,7 +361,9 @@ class Simulation {
       master.start();
     }
     const members = (): SimMaster[] => this.#masters.filter((one) => !one.needsOperator);
-    await this.#until("every master is a member", () => members().every((one) => this.#isIn(one)));
+    await this.#until("every master is a member", () =>
+      members().every((one) => this.#isIn(one) || this.#waitsForPlace(one)),
+    );
     let last = { logIndex: 0, atMs: 0 };
     await this.#until("the votes are settled", () => {
       const { nowMs } = this.#world;
@@ -368,6 +371,12 @@ class Simulation {
       if (last.logIndex !== logIndex) last = { logIndex, atMs: nowMs };
       return nowMs - last.atMs >= replacement.lostAfterMs + steadyMs;
     });
+  }
+
+  /** True for a master without a cluster while other masters hold all places of the cluster. */
+  #waitsForPlace(master: SimMaster): boolean {
+    const membersCount = this.#masters.filter((one) => one.isUp && this.#isIn(one)).length;
+    return master.isUp && master.status() === undefined && membersCount === clusterMembersMax;
   }
 
   /** Every call has an answer, and those of the calm the one that they ask for. */
