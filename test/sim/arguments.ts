@@ -1,10 +1,14 @@
 /** The command line of the simulator. */
+import { randomInt } from "node:crypto";
+
 import { modeNames, type ModeName } from "./mode.js";
 
 /** What was asked for. */
 export interface SimArguments {
   readonly seedsCount: number;
   readonly from: number;
+  /** True if `from` was chosen at random. */
+  readonly isFromRandom: boolean;
   /** One seed alone, in detail; undefined = a batch. */
   readonly seed: number | undefined;
   readonly dropped: ReadonlySet<number>;
@@ -31,7 +35,7 @@ export const usage: string = [
   "npm run sim -- [options]",
   "  --mode M        raft (default), lost-masters or kubernetes",
   "  --seeds N       run N seeds (default 400)",
-  "  --from S        the first of them (default 1)",
+  "  --from S        the first of them (default 1), or 'random'",
   "  --seed S        run this seed alone and print what happened in it",
   "  --drop LIST     leave out faults and requests by number: 3,7-9",
   "  --twice N       run one seed in N twice and compare (default 10)",
@@ -43,6 +47,8 @@ export const usage: string = [
 ].join("\n");
 
 const seedMax = 2 ** 40;
+/** Upper bound of `--from random`, which leaves space for the largest batch below `seedMax`. */
+const randomFromMax = 2 ** 30;
 
 /** Parses the command line, or says what is wrong with it. */
 export function parseArguments(args: readonly string[]): SimArguments | string {
@@ -67,10 +73,12 @@ export function parseArguments(args: readonly string[]): SimArguments | string {
   if (dropped === undefined) return "--drop takes numbers and ranges, such as 3,7-9";
   const mode = modeNames.find((name) => name === (values.get("--mode") ?? "raft"));
   if (mode === undefined) return `--mode is one of ${modeNames.join(", ")}`;
+  const isFromRandom = values.get("--from") === "random";
   const parsed: SimArguments = {
     mode,
     seedsCount: number("--seeds", 400),
-    from: number("--from", 1),
+    from: isFromRandom ? randomInt(randomFromMax) : number("--from", 1),
+    isFromRandom,
     seed,
     dropped,
     mutant: values.get("--mutant"),
@@ -128,7 +136,7 @@ function problemOf(parsed: SimArguments): string | undefined {
   const isWhole = (value: number, min: number, max: number): boolean =>
     Number.isSafeInteger(value) && value >= min && value <= max;
   if (!isWhole(parsed.seedsCount, 1, 1_000_000)) return "--seeds takes a number from 1";
-  if (!isWhole(parsed.from, 0, seedMax)) return "--from takes a number";
+  if (!isWhole(parsed.from, 0, seedMax)) return "--from takes a number or 'random'";
   if (parsed.seed !== undefined && !isWhole(parsed.seed, 0, seedMax))
     return "--seed takes a number";
   if (!isWhole(parsed.jobsCount, 1, 64)) return "--jobs takes a number from 1 to 64";

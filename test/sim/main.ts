@@ -15,6 +15,9 @@ async function main(args: readonly string[]): Promise<number> {
   }
   const parsed = parseArguments(args);
   if (typeof parsed === "string") return misused(parsed);
+  if (parsed.isFromRandom) {
+    process.stdout.write(`random start; to repeat this run, use --from ${String(parsed.from)}\n`);
+  }
   if (parsed.mutant !== undefined) {
     const mutant = allMutants.find(({ name }) => name === parsed.mutant);
     if (mutant === undefined) {

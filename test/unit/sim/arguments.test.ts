@@ -1,4 +1,6 @@
 /** The simulator's command line. */
+import { execFileSync } from "node:child_process";
+import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
 
 import { formatNumbers, parseArguments } from "../../sim/arguments.js";
@@ -8,6 +10,7 @@ describe("the command line", () => {
     expect(parseArguments([])).toMatchObject({
       seedsCount: 400,
       from: 1,
+      isFromRandom: false,
       seed: undefined,
       mutant: undefined,
       mode: "raft",
@@ -28,6 +31,7 @@ describe("the command line", () => {
     { args: ["--seeds", "0"], problem: "--seeds takes a number from 1" },
     { args: ["--seeds", "many"], problem: "--seeds takes a number from 1" },
     { args: ["--seed", "-1"], problem: "--seed takes a number" },
+    { args: ["--from", "any"], problem: "--from takes a number or 'random'" },
     { args: ["--jobs", "0"], problem: "--jobs takes a number from 1 to 64" },
     { args: ["--drop", "9-7"], problem: "--drop takes numbers and ranges, such as 3,7-9" },
     { args: ["--drop", "1;2"], problem: "--drop takes numbers and ranges, such as 3,7-9" },
@@ -35,6 +39,27 @@ describe("the command line", () => {
     { args: ["--often"], problem: "unknown option --often" },
   ])("refuses $args", ({ args, problem }) => {
     expect(parseArguments(args)).toBe(problem);
+  });
+});
+
+describe("--from random", () => {
+  it("chooses another start each time", () => {
+    const starts = Array.from({ length: 10 }, () => {
+      const parsed = parseArguments(["--from", "random"]);
+      return typeof parsed === "string" ? parsed : parsed.from;
+    });
+    expect(new Set(starts).size).toBeGreaterThan(8);
+  });
+
+  it("prints the first seed that runs", () => {
+    const cwd = fileURLToPath(new URL("../../..", import.meta.url));
+    const program = ["--import", "./test/support/ts-imports.mjs", "test/sim/main.ts"];
+    // A worker prints the seed of each run, and exits with status 0 whatever the outcome.
+    const flags = ["--mode", "lost-masters", "--worker", "--seeds", "1", "--from", "random"];
+    const output = execFileSync(process.execPath, [...program, ...flags], { cwd });
+    const [notice, report = ""] = output.toString().split("\n");
+    const { seed } = JSON.parse(report) as { readonly seed: number };
+    expect(notice).toBe(`random start; to repeat this run, use --from ${String(seed)}`);
   });
 });
 
