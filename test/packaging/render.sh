@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Renders the Helm chart for people without Helm: render.sh [FOLDER] writes kubernetes.yaml and
 # raft.yaml, by default where the repository keeps them. HELM names the program if it is not on the
-# PATH; `go install helm.sh/helm/v3/cmd/helm@latest` builds it. Ends with 0 = written, 77 = no Helm.
+# PATH. `test/support/conda-program.sh helm kubernetes-helm=3.19` installs it and prints its path.
+# Exit status: 0 = written, 77 = no Helm.
 set -euo pipefail
 export LC_ALL=C
 

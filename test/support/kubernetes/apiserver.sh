@@ -3,8 +3,8 @@
 # scheduler or controllers: objects are stored, validated, watched and guarded by RBAC; pods never
 # run.
 #
-#   apiserver.sh find                 print the path of kube-apiserver, or say what is missing
-#   apiserver.sh build                build it from its Go module, if it cannot be found: 20 minutes
+#   apiserver.sh find                 print the path of kube-apiserver; the first call installs it,
+#                                     etcd and kubectl from conda-forge, with micromamba
 #   apiserver.sh start DIR [PART]     start both, or only PART: etcd or api; DIR keeps all files
 #   apiserver.sh stop DIR [PART]      end them, by the process ids in DIR
 #   apiserver.sh kill DIR [PART]      the same with SIGKILL
@@ -17,11 +17,9 @@
 # OWNER (a process id: when it ends, both end, and DIR is removed).
 set -euo pipefail
 
-kube=1.37.2
+packages=(kubernetes-server=1.34 kubernetes-client=1.34 etcd=3)
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../../.." && pwd)
-cache=${XDG_CACHE_HOME:-$HOME/.cache}/quidditch-kube/$kube
-packed=$root/../shared/kubernetes/kube-apiserver.xz
 verb=${1:-help}
 dir=${2:-}
 dir=${dir%/}
@@ -30,40 +28,24 @@ part=${3:-}
 say() { echo "apiserver.sh: $*" >&2; }
 
 find_program() {
-  local program=${QUIDDITCH_API_SERVER:-$cache/kube-apiserver}
-  if [ ! -x "$program" ] && [ -f "$packed" ]; then
-    # Written under another name first: somebody else may look for it at the same moment.
-    mkdir -p "$cache"
-    xz -dc "$packed" > "$cache/new.$$"
-    chmod +x "$cache/new.$$"
-    mv "$cache/new.$$" "$cache/kube-apiserver"
-    program=$cache/kube-apiserver
-  fi
-  if [ ! -x "$program" ]; then
-    say "no kube-apiserver at $program; 'apiserver.sh build' builds it with Go"
+  if [ -z "${QUIDDITCH_API_SERVER:-}" ]; then
+    "$here/../conda-program.sh" kube-apiserver "${packages[@]}"
+  elif [ -x "$QUIDDITCH_API_SERVER" ]; then
+    echo "$QUIDDITCH_API_SERVER"
+  else
+    say "$QUIDDITCH_API_SERVER is not a program; to install one, unset QUIDDITCH_API_SERVER"
     return 1
   fi
-  if ! command -v etcd > /dev/null; then
-    say "no etcd: install Debian's package etcd-server"
-    return 1
-  fi
-  echo "$program"
 }
 
-build() {
-  if find_program; then return 0; fi
-  if ! command -v go > /dev/null; then
-    say "no go: install Go 1.26 or newer to build kube-apiserver"
+# Sets `program`. Prefers etcd and kubectl from the folder of kube-apiserver to those on the PATH.
+use_programs() {
+  program=$(find_program)
+  PATH=$(dirname "$program"):$PATH
+  if ! command -v etcd > /dev/null; then
+    say "there is no etcd beside $program or on the PATH; to install one, unset QUIDDITCH_API_SERVER"
     return 1
   fi
-  mkdir -p "$cache/source"
-  cp "$here/apiserver/go.mod" "$here/apiserver/go.sum" "$cache/source/"
-  local version=k8s.io/component-base/version
-  (cd "$cache/source" && go build -trimpath -o "$cache/new.$$" \
-    -ldflags "-s -w -X $version.gitVersion=v$kube -X $version.gitMajor=1 -X $version.gitMinor=37" \
-    k8s.io/kubernetes/cmd/kube-apiserver)
-  mv "$cache/new.$$" "$cache/kube-apiserver"
-  find_program
 }
 
 # A port on which nobody listens, below those that the kernel hands out for connections.
@@ -147,8 +129,7 @@ start_etcd() {
 }
 
 start_api() {
-  local program port
-  program=$(find_program)
+  local port
   port=$(keep_port port)
   # With --cert-dir the server makes a certificate for 127.0.0.1; clients trust that very file.
   # shellcheck disable=SC2086
@@ -186,6 +167,7 @@ E
 }
 
 start() {
+  use_programs
   mkdir -p "$dir"
   if [ ! -f "$dir/account.key" ]; then
     openssl genrsa -out "$dir/account.key" 2048 2> /dev/null
@@ -218,6 +200,7 @@ guard() { # ends both and removes their files when the process $part has ended
 }
 
 install() {
+  use_programs
   local crds=$root/config/kubernetes/crds
   kubectl --kubeconfig="$dir/kubeconfig" apply -f "$crds"
   kubectl --kubeconfig="$dir/kubeconfig" wait --for=condition=Established --timeout=20s -f "$crds"
@@ -228,8 +211,10 @@ if [ -z "$dir" ] && [[ "$verb" =~ ^(start|stop|kill|install)$ ]]; then
   exit 64
 fi
 case "$verb" in
-  find) find_program ;;
-  build) build ;;
+  find)
+    use_programs
+    echo "$program"
+    ;;
   start) start ;;
   stop) stop TERM ;;
   kill) stop KILL ;;
