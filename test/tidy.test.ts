@@ -82,6 +82,12 @@ describe("words", () => {
       pattern: new RegExp(`\\b(${["TO", "DO"].join("")}|${["FIX", "ME"].join("")})\\b`),
     },
     { what: "a skipped test", pattern: /\b(describe|it|test)\.(only|skip|todo|fails)\b/ },
+    // CI accepts a skip without a reason as a slow scenario, so other tests call `context.skip`.
+    // The API server is an exception, because CI fails already when it cannot install it.
+    {
+      what: "a skip without a reason",
+      pattern: /\.(skipIf\((?!noApiServer )|runIf\((?!runsSlowScenarios\)))/,
+    },
     { what: "a silenced compiler", pattern: /@ts-(ignore|nocheck|expect-error)/ },
   ];
   it.each(sieve)("do not speak of $what", ({ pattern }) => {

@@ -23,6 +23,7 @@ import { askAdmin } from "../support/cli/ask-admin.js";
 import { damageTail, flip, logEnd, tearTail } from "../support/cluster/damage.js";
 import { MasterClient, unary } from "../support/master-client.js";
 import { eventually, ManagedProcess, masterProgram, TestCluster } from "../support/processes.js";
+import { skipOptional } from "../support/optional-skips.js";
 
 let cluster: TestCluster | undefined;
 let client: MasterClient | undefined;
@@ -81,7 +82,7 @@ const smallMarks = "disk_low_bytes: 32MiB\nraft:\n  wal_segment_size: 16MiB\n";
 describe("a full disk", () => {
   it("refuses writes by name until there is room, and loses nothing", async (context) => {
     const disk = smallDisk(160);
-    if (disk === undefined) return context.skip("needs a user who may mount a tmpfs");
+    if (disk === undefined) return skipOptional(context, "needs a user who may mount a tmpfs");
     const made = await TestCluster.create(1, disk);
     cluster = made;
     const config = join(made.directory, "master.yml");
@@ -137,7 +138,7 @@ describe("a full disk", () => {
 
   it("of one member leaves its clients a way to the leader", async (context) => {
     const disk = smallDisk(400);
-    if (disk === undefined) return context.skip("needs a user who may mount a tmpfs");
+    if (disk === undefined) return skipOptional(context, "needs a user who may mount a tmpfs");
     const made = await TestCluster.create(3, disk);
     cluster = made;
     for (const [at, mark] of ["32MiB", "32MiB", "400MiB"].entries()) {

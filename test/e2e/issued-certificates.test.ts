@@ -13,6 +13,7 @@ import { afterAll, beforeAll, describe, expect, it, type TestContext } from "vit
 
 import { runAdmin } from "../support/admin-program.js";
 import { eventually, freePorts, TestCluster } from "../support/processes.js";
+import { skipOptional } from "../support/optional-skips.js";
 
 const run = promisify(execFile);
 const { GO: go = "" } = globalThis.process.env;
@@ -145,7 +146,7 @@ describe("an issued certificate is enough for", () => {
   });
 
   it("Go's gRPC client", { timeout: 600_000 }, async (context) => {
-    if (go === "") context.skip("GO names no program");
+    if (go === "") skipOptional(context, "GO names no program");
     const program = join(cluster.directory, "client");
     await run(go, ["build", "-o", program, "."], { cwd: goClient });
     const args = [...files("anna"), cluster.grpcAddress(0), grpcMethod];

@@ -170,9 +170,9 @@ it.each(Object.entries(dashboardCalls))(
 describe("the exporter", () => {
   const program = "prometheus-elasticsearch-exporter";
   const help = helpOf(program);
-  const name = help === undefined ? ` (absent: apt-get install ${program})` : "";
 
-  it.skipIf(help === undefined)(`understands every response${name}`, async () => {
+  it("understands every response", async (context) => {
+    if (help === undefined) context.skip(`needs Debian's package ${program}`);
     const [port = 0] = await freePorts(1);
     const known = [
       ...["es.all", "es.indices", "es.shards", "es.indices_settings", "es.indices_mappings"],

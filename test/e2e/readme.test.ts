@@ -14,6 +14,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 import { blockText, runBlock } from "../support/page-commands.js";
 import { eventually } from "../support/processes.js";
+import { skipOptional } from "../support/optional-skips.js";
 
 const run = promisify(execFile);
 const root = fileURLToPath(new URL("../..", import.meta.url));
@@ -141,7 +142,8 @@ describe("the README, on a fresh clone", () => {
         () => true,
         () => false,
       );
-      if (!canBeApart) context.skip("needs root, unshare and ip, for a network of its own");
+      if (!canBeApart)
+        skipOptional(context, "needs root, unshare and ip, for a network of its own");
       // Without a build, the block would wait for a master until the time limit.
       expect(readdirSync(clone)).toContain("dist");
       const { stdout } = await runBlock("README.md", "dist/quidditch-admin index show books", {

@@ -10,6 +10,7 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { runBlock } from "../support/page-commands.js";
+import { skipOptional } from "../support/optional-skips.js";
 
 const run = promisify(execFile);
 const root = fileURLToPath(new URL("../..", import.meta.url));
@@ -63,7 +64,7 @@ it("has what runs, and nothing else", async () => {
 }, 60_000);
 
 it("runs a master, a data node and an index from an empty prefix", async (context) => {
-  if (missing !== undefined) context.skip(missing);
+  if (missing !== undefined) skipOptional(context, missing);
   await runBlock("docs/install.md", "npm install -g ./", {
     before: `${hidden}\nPATH=${tools}`,
     variables: { HOME: homedir(), npm_config_prefix: prefix, NODE_EXTRA_CA_CERTS: authorities },

@@ -10,6 +10,7 @@ import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { runBlock } from "../support/page-commands.js";
 import { noOwnRoot, ownRoot } from "../support/tooling/packaging/own-root.js";
+import { skipOptional } from "../support/optional-skips.js";
 
 const run = promisify(execFile);
 const root = fileURLToPath(new URL("../..", import.meta.url));
@@ -19,7 +20,6 @@ const version = manifestVersion();
 const tarball = `quidditch-master-${version}-linux-x64.tar.gz`;
 const debian = `quidditch-master_${version}_amd64.deb`;
 const hasDpkg = spawnSync("dpkg-deb", ["--version"]).status === 0;
-const needsDpkg = hasDpkg ? "" : " (left out: there is no dpkg-deb)";
 /** The tarball's files. */
 const unpacked = join(folder, "unpacked", basename(tarball, ".tar.gz"));
 
@@ -148,7 +148,7 @@ describe("the packages", () => {
   });
 
   it("have manual pages that man shows without complaint", async (context) => {
-    if (spawnSync("man", ["--version"]).status !== 0) context.skip("there is no man");
+    if (spawnSync("man", ["--version"]).status !== 0) skipOptional(context, "there is no man");
     for (const name of ["admin", "devnode", "master"]) {
       const page = join(unpacked, `usr/share/man/man1/quidditch-${name}.1.gz`);
       const { stdout, stderr } = await run("man", ["--warnings", "-E", "UTF-8", "-l", page]);
@@ -175,11 +175,10 @@ describe("on a machine", () => {
     return stdout;
   }
 
-  it.skipIf(!hasDpkg)(
-    `the package takes the place of what was installed by hand${needsDpkg}`,
-    async (context) => {
-      if (missing !== undefined) context.skip(missing);
-      const said = await onMachine(`
+  it("the package takes the place of what was installed by hand", async (context) => {
+    if (!hasDpkg) skipOptional(context, "there is no dpkg-deb");
+    if (missing !== undefined) skipOptional(context, missing);
+    const said = await onMachine(`
         mkdir -p /usr/lib/quidditch-master/dist /etc/quidditch
         touch /usr/lib/quidditch-master/dist/old.js
         echo 'peers: []' > /etc/quidditch/master.yml
@@ -189,18 +188,15 @@ describe("on a machine", () => {
         cat /etc/quidditch/master.yml
         systemctl is-enabled quidditch-master
         quidditch-master --version`);
-      expect(said).toContain("The default action is to keep your current version.");
-      expect(said).toContain("/usr/lib/quidditch-master.by-hand/dist/old.js");
-      expect(said).toMatch(/^peers: \[\]\nenabled\nquidditch-master \d/m);
-    },
-    60_000,
-  );
+    expect(said).toContain("The default action is to keep your current version.");
+    expect(said).toContain("/usr/lib/quidditch-master.by-hand/dist/old.js");
+    expect(said).toMatch(/^peers: \[\]\nenabled\nquidditch-master \d/m);
+  }, 60_000);
 
-  it.skipIf(!hasDpkg)(
-    `the package keeps configuration and data until somebody deletes them${needsDpkg}`,
-    async (context) => {
-      if (missing !== undefined) context.skip(missing);
-      const said = await onMachine(`
+  it("the package keeps configuration and data until somebody deletes them", async (context) => {
+    if (!hasDpkg) skipOptional(context, "there is no dpkg-deb");
+    if (missing !== undefined) skipOptional(context, missing);
+    const said = await onMachine(`
         dpkg -i ${debian}
         echo 'peers: []' > /etc/quidditch/master.yml
         mkdir -p /var/lib/quidditch/master
@@ -212,15 +208,13 @@ describe("on a machine", () => {
         dpkg -P quidditch-master
         test ! -e /etc/quidditch
         ls /var/lib/quidditch/master/identity`);
-      expect(said).toContain("1. list the masters of the cluster in /etc/quidditch/master.yml");
-      expect(said).toContain("\npeers: []\n");
-      expect(said).toContain("data is kept; to delete it: rm -r /var/lib/quidditch");
-    },
-    60_000,
-  );
+    expect(said).toContain("1. list the masters of the cluster in /etc/quidditch/master.yml");
+    expect(said).toContain("\npeers: []\n");
+    expect(said).toContain("data is kept; to delete it: rm -r /var/lib/quidditch");
+  }, 60_000);
 
   it("the tarball installs the service, and what is left of an older release goes", async (context) => {
-    if (missing !== undefined) context.skip(missing);
+    if (missing !== undefined) skipOptional(context, missing);
     const { stdout } = await runBlock("docs/install.md", "install.sh", {
       before: `cd ${packages}
         mkdir -p /usr/lib/quidditch-master

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import type { TestContext } from "vitest";
+import { skipOptional } from "./optional-skips.js";
 
 const run = promisify(execFile);
 const folder = fileURLToPath(new URL("../opensearch/clients", import.meta.url));
@@ -39,7 +40,10 @@ export function needClients(context: TestContext, language: keyof typeof languag
     }
   };
   if (textOf(join(cache, language, manifest)) !== textOf(join(folder, manifest))) {
-    context.skip(`needs ${programs}; then run: test/opensearch/clients/install.sh`);
+    const reason = `needs ${programs}; then run: test/opensearch/clients/install.sh`;
+    // `.ci/run` installs Python and Java, but not Go.
+    if (language === "go") skipOptional(context, reason);
+    context.skip(reason);
   }
 }
 

@@ -30,7 +30,8 @@ describe("config/monitoring", () => {
     expect([...names].filter((name) => !isKnown(name))).toEqual([]);
   });
 
-  it.skipIf(!hasPromtool)("has rules that Prometheus takes", () => {
+  it("has rules that Prometheus takes", (context) => {
+    if (!hasPromtool) context.skip("needs promtool, from Debian's package prometheus");
     const file = join(folder, "alerts.yml");
     const text = execFileSync("promtool", ["check", "rules", file], { encoding: "utf8" });
     expect(text).toMatch(/SUCCESS: \d+ rules found/);
