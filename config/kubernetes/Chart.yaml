@@ -3,6 +3,6 @@ apiVersion: v2
 name: quidditch-master
 description: The masters of the Quidditch search engine, with their state in Kubernetes or in Raft
 type: application
-version: 0.5.0
-appVersion: 0.5.0
+version: 0.6.0
+appVersion: 0.6.0
 kubeVersion: ">=1.27.0-0"

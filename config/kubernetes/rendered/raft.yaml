@@ -1,6 +1,6 @@
 # Written by test/packaging/render.sh from the Helm chart. Change the chart, not this file.
 # kubectl apply -f config/kubernetes/crds -f config/kubernetes/rendered/raft.yaml
-# sha256 of the chart: 468da5178154a30cbab88f59001e45cc3d34380dd2e666b7cd29d7e521c6df25
+# sha256 of the chart: 33e44a4c2ebfe10c27bd45dc09d82c2ac5ae2181af62810da314f5b294c888bc
 ---
 # Source: quidditch-master/templates/raft-masters.yaml
 apiVersion: policy/v1
@@ -10,7 +10,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
 spec:
   # The others are a quorum from 3 masters on.
   maxUnavailable: 1
@@ -29,7 +29,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
 ---
 # Source: quidditch-master/templates/raft-masters.yaml
 apiVersion: v1
@@ -39,7 +39,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
 data:
   QUIDDITCH_PEERS: quidditch-master-0.quidditch-master-raft:9300,quidditch-master-1.quidditch-master-raft:9300,quidditch-master-2.quidditch-master-raft:9300
   QUIDDITCH_JOIN: "false"
@@ -52,7 +52,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
 rules:
   # What people see and change with kubectl, and what happened to it.
   - apiGroups: [quidditch.io]
@@ -76,7 +76,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -94,7 +94,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -117,7 +117,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/component: api
 spec:
   selector:
@@ -140,7 +140,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quidditch-master
     app.kubernetes.io/instance: quidditch
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
 spec:
   replicas: 3
   serviceName: quidditch-master-raft
@@ -191,7 +191,7 @@ spec:
               quidditch.io/control-plane: raft
       containers:
         - name: master
-          image: quidditch-master:0.5.0
+          image: quidditch-master:0.6.0
           imagePullPolicy: IfNotPresent
           ports:
             - name: grpc
