@@ -21,7 +21,7 @@ export interface Invocation {
 }
 
 /** Errors after which nothing of the request may ever be found. */
-const nothingProposed: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
+export const nothingProposed: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   "no_leader",
   "stopping",
   "overloaded",

@@ -14,11 +14,13 @@ import type {
   MemberOptions,
   MemberPosition,
   MemberStatus,
+  OpenDeps,
 } from "../../src/cluster/raft/member-options.js";
 import { nameCluster } from "../../src/cluster/name-cluster.js";
 import { RaftMember } from "../../src/cluster/raft/raft-member.js";
 import { WalWatchdog, type WatchedMember } from "../../src/cluster/raft/replica/disk-watch.js";
 import { noMember, type MemberId } from "../../src/raft/types.js";
+import type { Disk } from "../../src/storage/disk.js";
 import { failureOf } from "../../src/host/exit.js";
 import { type OpenedWal, openInlineWal } from "../../src/storage/wal/wal.js";
 import { openLog } from "../../src/storage/wal/recovery.js";
@@ -45,12 +47,31 @@ export type EndStyle = "kill" | CrashStyle;
 /** Which disk calls the power may go in: syncs of the log, any about snapshots, or any at all. */
 export type CallPlace = "logSync" | "snapshots" | "any";
 
+/** A checker must watch the log. Its other methods are optional. */
+export type MasterChecker = Pick<RaftChecker, "onAppend" | "onDurable"> & Partial<RaftChecker>;
+
+/** The parts of a new process that a subclass can use. */
+export interface ProcessParts {
+  /** Unique in the run. */
+  readonly name: string;
+  readonly lane: Lane;
+  readonly random: Random;
+  readonly log: Logger;
+  readonly onFatal: (error: unknown) => void;
+}
+
+/** An exit of a process with an error. */
+export interface Exit {
+  readonly code: number;
+  readonly message: string;
+}
+
 /** What all masters share. */
 export interface MasterDeps {
   readonly seed: number;
   readonly world: World;
   readonly network: SimNetwork;
-  readonly checker: RaftChecker;
+  readonly checker: MasterChecker;
   readonly findings: Findings;
   readonly coverage: Coverage;
   readonly dialDataNode: (place: number, lane: Lane, address: string) => DataNodeClient;
@@ -91,7 +112,7 @@ export class SimMaster {
   readonly diskConditions: DiskConditions;
   readonly clockFaults: ClockFaults;
   readonly #deps: MasterDeps;
-  readonly #options: MemberOptions;
+  #options: MemberOptions;
   #disk = new MemoryDisk();
   #process: Process | undefined;
   #startsCount = 0;
@@ -120,11 +141,26 @@ export class SimMaster {
     this.diskConditions = conditions.disk;
     this.clockFaults = conditions.clock;
     this.#markBoot();
-    deps.routes.add(options.grpcAddress, {
-      place,
-      lane: () => (this.#process?.service === undefined ? undefined : this.#process.lane),
+    this.#addRoute();
+  }
+
+  #addRoute(): void {
+    const { grpcAddress } = this.#options;
+    const answers = (): boolean =>
+      this.#process?.service !== undefined && this.#options.grpcAddress === grpcAddress;
+    this.#deps.routes.add(grpcAddress, {
+      place: this.place,
+      lane: () => (answers() ? this.lane : undefined),
       answer: (call, from) => this.#answer(call, from),
     });
+  }
+
+  get options(): MemberOptions {
+    return this.#options;
+  }
+
+  get transport(): SimTransport | undefined {
+    return this.#process?.transport;
   }
 
   get isUp(): boolean {
@@ -233,7 +269,7 @@ export class SimMaster {
   erase(): void {
     this.crash("kill");
     this.#isLost = false;
-    this.#erasedId = this.#deps.checker.memberIdOf(this.place) ?? this.#erasedId;
+    this.#erasedId = this.#deps.checker.memberIdOf?.(this.place) ?? this.#erasedId;
     this.#emptyDisk();
   }
 
@@ -242,13 +278,61 @@ export class SimMaster {
     this.crash("kill");
     this.#isFree = false;
     this.#disk = disk;
-    this.#deps.checker.recall(this.place, memberId);
+    this.#deps.checker.recall?.(this.place, memberId);
+  }
+
+  /** Changes the configuration for the next process, which may then have other addresses. */
+  reconfigure(changes: Partial<MemberOptions>): void {
+    this.#options = { ...this.#options, ...changes };
+    this.#joins = changes.join ?? this.#joins;
+    this.#addRoute();
+  }
+
+  /** Kills the process and takes the place. The next process starts on this disk. */
+  replaceDisk(disk: MemoryDisk): void {
+    this.crash("kill");
+    this.#isFree = false;
+    this.#disk = disk;
+    this.#markBoot();
+  }
+
+  /** Kills the process and frees the place. */
+  vacate(): void {
+    this.crash("kill");
+    this.#isFree = true;
+  }
+
+  /** Returns dependencies that replace or complete those of a new member. */
+  protected moreDeps(_parts: ProcessParts, _disk: Disk): Partial<OpenDeps> {
+    return {};
+  }
+
+  /** Called before the member joins its cluster. */
+  protected onListening(_member: RaftMember, _parts: ProcessParts): void {
+    // Only subclasses run more tasks.
+  }
+
+  /** Called at the start of a graceful shutdown. */
+  protected onStopping(): void {
+    // Only subclasses run more tasks.
+  }
+
+  /** Returns the reaction to an exit, or undefined if only the rules of this class apply. */
+  protected judgeExit(_exit: Exit): "restart" | "stay down" | undefined {
+    return undefined;
+  }
+
+  /** No fault damages synced data, so a member must never distrust its data. */
+  protected checkLog({ event, detail }: LogFields, _text: string): void {
+    this.#deps.findings.expect(!doubtEvents.has(event), "trust", () => {
+      return `m${String(this.place)} does not trust its data: ${event} ${String(detail)}`;
+    });
   }
 
   #emptyDisk(): void {
     this.#disk = new MemoryDisk();
     this.#markBoot();
-    this.#deps.checker.forget(this.place);
+    this.#deps.checker.forget?.(this.place);
   }
 
   /** The process ends without a word, and stays away until {@link start}. */
@@ -351,6 +435,8 @@ export class SimMaster {
       this.#onFatal(process, error);
     };
     const join = this.#joins;
+    const name = `m${String(this.place)}/${String(this.#startsCount)}`;
+    const parts = { name, lane, random, log, onFatal };
     const member = await RaftMember.open(
       { ...this.#options, join },
       {
@@ -371,6 +457,7 @@ export class SimMaster {
           process.transport = new SimTransport(options, handlers, deps);
           return process.transport;
         },
+        ...this.moreDeps(parts, disk.disk),
       },
     );
     if (lane.hasEnded) return;
@@ -406,6 +493,7 @@ export class SimMaster {
       onFatal,
       dataDir: this.#options.dataDir,
     });
+    this.onListening(member, parts);
     await member.join();
     coverage.count("master joined");
   }
@@ -430,6 +518,7 @@ export class SimMaster {
   async #stop(process: Process): Promise<void> {
     const member = assertDefined(process.member, "an opened member is stopped");
     process.watchdog?.close();
+    this.onStopping();
     await member.handOver(handOverWaitMs);
     process.controller?.close();
     await member.close();
@@ -454,7 +543,7 @@ export class SimMaster {
       const { finding } = opened.recovered;
       if (finding.kind === "torn") this.#deps.coverage.count("torn tail cut");
       const { checker } = this.#deps;
-      checker.onOpened(this.place, options.identity.memberId, opened.recovered);
+      checker.onOpened?.(this.place, options.identity.memberId, opened.recovered);
       this.#erasedId = undefined;
       return { recovered: opened.recovered, wal: watchedWal(opened.wal, this.place, this.#deps) };
     });
@@ -463,13 +552,13 @@ export class SimMaster {
   /** Checks what a restart would find if the power went now, while a log write is incomplete. */
   #checkRestart(options: WalOptions): void {
     const { checker, seed } = this.#deps;
-    if (!checker.isChangingMembers(this.place)) return;
+    if (checker.isChangingMembers?.(this.place) !== true) return;
     const disk = this.#disk.crash(streamOf(seed, "restart"), "lost");
     // The recovery writes a copy of a torn tail, and the original disk may be full.
     if (disk.capacityBytes === 0) this.#deps.coverage.count("restart checked on a full disk");
     disk.capacityBytes = 2 ** 40;
     const { recovered } = openLog({ ...options, snapshot: options.snapshot, disk });
-    checker.checkMembershipCommits(this.place, recovered);
+    checker.checkMembershipCommits?.(this.place, recovered);
   }
 
   #onPowerLost(process: Process): void {
@@ -505,6 +594,12 @@ export class SimMaster {
       this.#end(process, "kill");
       return;
     }
+    const reaction = this.judgeExit({ code, message: MasterError.from(thrown).message });
+    if (reaction !== undefined) {
+      this.#isOff ||= reaction === "stay down";
+      this.#end(process, "kill");
+      return;
+    }
     const text = thrown instanceof Error ? (thrown.stack ?? thrown.message) : String(thrown);
     if (this.#isRejectedBeforeSpares(code, text))
       coverage.count("empty disk rejected before spares");
@@ -530,7 +625,7 @@ export class SimMaster {
     if (process.lane.hasEnded) return;
     // What it did and told in the event that ended it counts.
     const standing = process.member?.standing();
-    if (standing !== undefined) this.#deps.checker.look(this.place, standing);
+    if (standing !== undefined) this.#deps.checker.look?.(this.place, standing);
     process.lane.end();
     this.#process = undefined;
     const { network, world, coverage, onEnded, seed } = this.#deps;
@@ -553,16 +648,13 @@ export class SimMaster {
   }
 
   #logger(): Logger {
-    const { coverage, findings, world } = this.#deps;
+    const { coverage, world } = this.#deps;
     const note = (fields: LogFields, text: string): void => {
       mustMakeLine(fields, text);
-      const { event, detail } = fields;
+      const { event } = fields;
       world.trace.addText(event);
       coverage.count(`log: ${event}`);
-      // No fault here damages or takes back what a disk has said to hold.
-      findings.expect(!doubtEvents.has(event), "trust", () => {
-        return `m${String(this.place)} does not trust its data: ${event} ${String(detail)}`;
-      });
+      this.checkLog(fields, text);
     };
     const logger: Logger = {
       error: note,

@@ -19,7 +19,7 @@ const startMs = 600;
 export interface MemberChangesDeps {
   readonly world: World;
   readonly masters: readonly SimMaster[];
-  readonly reference: Reference;
+  readonly reference: Pick<Reference, "membershipNow">;
   readonly coverage: Coverage;
 }
 

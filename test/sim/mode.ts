@@ -1,12 +1,12 @@
 /**
- * What the simulator can run: masters over Raft, the same with lost masters that are replaced, or
- * masters on the Kubernetes API.
+ * The modes of the simulator: masters over Raft, the same with lost masters that are replaced,
+ * masters on the Kubernetes API, and both kinds of masters with moves or with disasters.
  */
 import type { Plan } from "./plan.js";
 import type { Violation } from "./violation.js";
 
 /** As they are called in a command. */
-export const modeNames = ["raft", "lost-masters", "kubernetes"] as const;
+export const modeNames = ["raft", "lost-masters", "kubernetes", "move", "disaster"] as const;
 
 /** See {@link modeNames}. */
 export type ModeName = (typeof modeNames)[number];
@@ -18,6 +18,8 @@ export interface Outcome {
   readonly simulatedMs: number;
   readonly eventsCount: number;
   readonly counts: ReadonlyMap<string, number>;
+  /** Faults, commands and log lines in order, if the mode records them. */
+  readonly timeline?: readonly string[];
 }
 
 /** Everything about a run that is known before it begins. */

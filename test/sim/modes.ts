@@ -6,6 +6,9 @@ import { requiredOfKubernetes } from "./kubernetes/coverage.js";
 import { simulateKubernetes } from "./kubernetes/simulation.js";
 import { drawLostMastersConfig, drawLostMastersPlan } from "./lost-masters/config.js";
 import type { ModeName, SimMode } from "./mode.js";
+import { disasterParts } from "./disaster/parts.js";
+import { moveParts } from "./move/parts.js";
+import { modeOf } from "./site/simulation.js";
 import { drawPlan } from "./plan.js";
 import { simulate, simulateLosses } from "./simulation.js";
 
@@ -41,4 +44,6 @@ export const modes: Readonly<Record<ModeName, SimMode>> = {
       return { config, plan: drawPlan(seed, config) };
     },
   },
+  move: modeOf("move", moveParts),
+  disaster: modeOf("disaster", disasterParts),
 };

@@ -20,7 +20,7 @@ export class NodeIntents {
     readonly masters: readonly MasterPlace[];
     /** Data nodes are n1 to n… */
     readonly nodesCount: number;
-    readonly reference: Reference;
+    readonly reference: Pick<Reference, "state">;
     readonly coverage: Coverage;
   };
   /** Proposals under way, with the place that serves them. */
@@ -30,7 +30,7 @@ export class NodeIntents {
   constructor(deps: {
     readonly masters: readonly MasterPlace[];
     readonly nodesCount: number;
-    readonly reference: Reference;
+    readonly reference: Pick<Reference, "state">;
     readonly coverage: Coverage;
   }) {
     this.#deps = deps;

@@ -8,11 +8,13 @@ import type { Wal } from "../../src/storage/wal/wal.js";
 import type { RaftChecker } from "./raft-checker.js";
 import type { Coverage } from "./violation.js";
 
+type WalChecker = Pick<RaftChecker, "onAppend" | "onDurable">;
+
 /** Watches `wal` for the checkers. */
 export function watchedWal(
   wal: Wal,
   place: number,
-  deps: { readonly checker: RaftChecker; readonly coverage: Coverage },
+  deps: { readonly checker: WalChecker; readonly coverage: Coverage },
 ): Wal {
   return new WatchedWal(wal, place, deps);
 }
@@ -20,7 +22,7 @@ export function watchedWal(
 class WatchedWal implements Wal {
   readonly #wal: Wal;
   readonly #place: number;
-  readonly #deps: { readonly checker: RaftChecker; readonly coverage: Coverage };
+  readonly #deps: { readonly checker: WalChecker; readonly coverage: Coverage };
   #waiting: (() => void)[] = [];
   /** Of the newest batch under way. */
   #underWaySeq = 0;
@@ -29,7 +31,7 @@ class WatchedWal implements Wal {
   constructor(
     wal: Wal,
     place: number,
-    deps: { readonly checker: RaftChecker; readonly coverage: Coverage },
+    deps: { readonly checker: WalChecker; readonly coverage: Coverage },
   ) {
     this.#wal = wal;
     this.#place = place;

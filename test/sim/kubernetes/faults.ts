@@ -16,11 +16,17 @@ import type { KubernetesMaster } from "./master.js";
 /** What a plan of this mode may hold. */
 export type ApiFault = Fault<ApiFaultKind | OperationKind>;
 
+/** A master that is connected to the API server. */
+export type ApiMaster = Pick<
+  KubernetesMaster,
+  "place" | "client" | "lane" | "clockFaults" | "start" | "stop" | "crash" | "transfer"
+>;
+
 /** What faults meet. */
 export interface ApiFaultTargets {
   readonly world: World;
   readonly server: ModelServer;
-  readonly masters: readonly KubernetesMaster[];
+  readonly masters: readonly ApiMaster[];
   readonly nodes: DataNodes;
   readonly intents: NodeIntents;
   readonly coverage: Coverage;
@@ -72,7 +78,7 @@ export class ApiFaults {
 
 type Effect = (targets: ApiFaultTargets, fault: ApiFault) => Undo | undefined;
 
-function masterOf({ masters, leader }: ApiFaultTargets, fault: ApiFault): KubernetesMaster {
+function masterOf({ masters, leader }: ApiFaultTargets, fault: ApiFault): ApiMaster {
   const place = fault.who === -1 ? (leader() ?? 0) : fault.who % masters.length;
   const master = masters[place];
   if (master === undefined) throw new Error("there is a master in each place");

@@ -8,10 +8,14 @@ import { MasterError } from "../../../src/base/errors.js";
 import type { LogFields, Logger } from "../../../src/base/log.js";
 import type { Controller } from "../../../src/data-nodes/controller.js";
 import type { DataNodeClient } from "../../../src/data-nodes/data-node-calls.js";
-import { KubernetesMember } from "../../../src/kubernetes/log/kubernetes-member.js";
+import {
+  KubernetesMember,
+  type KubernetesMemberOptions,
+} from "../../../src/kubernetes/log/kubernetes-member.js";
 import { nameCluster } from "../../../src/cluster/name-cluster.js";
 import { handOverWaitMs } from "../../../src/cluster/limits.js";
-import { ModelClient } from "../../support/kubernetes/model-client.js";
+import type { KubeApi } from "../../../src/kubernetes/client/types.js";
+import type { ModelClient } from "../../support/kubernetes/model-client.js";
 import type { ModelServer } from "../../support/kubernetes/model-server.js";
 import { mustMakeLine } from "../../support/log-lines.js";
 import type { DirectCall } from "../../support/api/direct-service.js";
@@ -23,11 +27,12 @@ import { answerCall, openServices } from "../services.js";
 import type { Coverage, Findings } from "../violation.js";
 import type { World } from "../world.js";
 import type { KubernetesSwarmConfig } from "./config.js";
+import { connect } from "./connect.js";
 
 /** What all masters share. */
 export interface KubernetesMasterDeps {
   readonly seed: number;
-  readonly config: KubernetesSwarmConfig;
+  readonly config: Pick<KubernetesSwarmConfig, "ringSize" | "latencyMinMs" | "latencyMeanMs">;
   readonly world: World;
   readonly server: ModelServer;
   readonly findings: Findings;
@@ -38,6 +43,8 @@ export interface KubernetesMasterDeps {
   readonly onTouched: (place: number) => void;
   readonly onEnded: (place: number) => void;
 }
+
+export type LogLevel = "info" | "warn" | "error";
 
 const transferWaitMs = 5000;
 
@@ -67,7 +74,7 @@ export class KubernetesMaster implements MasterPlace {
     this.#grpcAddress = addressOf(place);
     deps.routes.add(this.#grpcAddress, {
       place,
-      lane: () => (this.#process?.service === undefined ? undefined : this.#process.lane),
+      lane: () => (this.#process?.service !== undefined && this.isRouted() ? this.lane : undefined),
       answer: (call, from) => {
         const service = assertDefined(this.#process?.service, "only a running master answers");
         return answerCall(service, call, from);
@@ -113,7 +120,7 @@ export class KubernetesMaster implements MasterPlace {
         this.#onFatal(process, thrown);
       },
     });
-    const client = this.#connect(lane, name);
+    const client = connect(lane, name, this.#deps);
     const process: Process = {
       lane,
       client,
@@ -168,26 +175,30 @@ export class KubernetesMaster implements MasterPlace {
     });
   }
 
-  #connect(lane: Lane, name: string): ModelClient {
-    const { seed, world, server, coverage, config } = this.#deps;
-    const client = new ModelClient({
-      server,
-      clock: lane.clock,
-      random: streamOf(seed, `${name}/wire`),
-      run: (callback) => {
-        lane.run(callback);
-      },
-      wire: {
-        after: (delayMs, callback) => world.after(delayMs, callback),
-        monotonicMs: () => world.nowMs,
-      },
-      onFault: (what) => {
-        coverage.count(`wire: ${what}`);
-      },
-    });
-    const { latencyMinMs, latencyMeanMs } = config;
-    Object.assign(client.faults, { latencyMinMs, latencyMeanMs });
+  /** Returns options that replace or complete those of a new member. */
+  protected moreOptions(): Partial<KubernetesMemberOptions> {
+    return {};
+  }
+
+  /** Returns the API that a new member uses. */
+  protected apiOf(client: ModelClient, _lane: Lane): KubeApi {
     return client;
+  }
+
+  /** True if calls of data nodes reach this master. */
+  protected isRouted(): boolean {
+    return true;
+  }
+
+  /** True if the process may exit with this error. It then stays down. */
+  protected expectsExit(_thrown: unknown): boolean {
+    return false;
+  }
+
+  /** No fault deletes or changes a stored object, so a master must never log an error. */
+  protected checkLog(level: LogLevel, { event }: LogFields, text: string): void {
+    if (level !== "error") return;
+    this.#deps.findings.add("trust", `m${String(this.place)}: ${event}: ${text}`);
   }
 
   async #run(process: Process, name: string): Promise<void> {
@@ -206,9 +217,10 @@ export class KubernetesMaster implements MasterPlace {
         release: "sim",
         clusterUuid: undefined,
         ringSize: config.ringSize,
+        ...this.moreOptions(),
       },
       {
-        kube: client,
+        kube: this.apiOf(client, lane),
         clock: lane.clock,
         random,
         logger: log,
@@ -266,30 +278,29 @@ export class KubernetesMaster implements MasterPlace {
     if (!this.#isOff) this.start();
   }
 
-  /** Nothing here is a reason for a master to end. */
   #onFatal(process: Process, thrown: unknown): void {
     if (process.lane.hasEnded) return;
     const text = thrown instanceof Error ? (thrown.stack ?? thrown.message) : String(thrown);
-    this.#deps.findings.add("process died", `m${String(this.place)}: ${text}`);
+    if (this.expectsExit(thrown)) this.#isOff = true;
+    else this.#deps.findings.add("process died", `m${String(this.place)}: ${text}`);
     this.#end(process);
   }
 
   #logger(): Logger {
-    const { coverage, findings, world } = this.#deps;
-    const note = (fields: LogFields, text: string): void => {
-      mustMakeLine(fields, text);
-      world.trace.addText(fields.event);
-      coverage.count(`log: ${fields.event}`);
-    };
+    const { coverage, world } = this.#deps;
+    const noteAt =
+      (level: LogLevel) =>
+      (fields: LogFields, text: string): void => {
+        mustMakeLine(fields, text);
+        world.trace.addText(fields.event);
+        coverage.count(`log: ${fields.event}`);
+        this.checkLog(level, fields, text);
+      };
     const logger: Logger = {
-      warn: note,
-      info: note,
+      warn: noteAt("warn"),
+      info: noteAt("info"),
       debug: mustMakeLine,
-      // Nobody deletes or changes anything here, so that a master that says so is wrong.
-      error: (fields, text) => {
-        note(fields, text);
-        findings.add("trust", `m${String(this.place)}: ${fields.event}: ${text}`);
-      },
+      error: noteAt("error"),
       child: () => logger,
     };
     return logger;

@@ -31,6 +31,12 @@ export interface ConnectionFaults {
   repeatRate: number;
 }
 
+/** A fault of one request. */
+export interface RequestFault {
+  readonly lateMs?: number;
+  readonly losesAnswer?: boolean;
+}
+
 /** A connection on which nothing goes wrong. */
 export const calm: ConnectionFaults = {
   latencyMinMs: 1,
@@ -81,6 +87,7 @@ export class ModelClient implements KubeApi {
   /** What a cut connection holds back; undefined = it carries. */
   #held: (() => void)[] | undefined;
   #lastEventMs = 0;
+  #nextFault: RequestFault = {};
 
   constructor({ server, clock, random, run, wire = clock, onFault }: ModelClientDeps) {
     this.#server = server;
@@ -101,6 +108,8 @@ export class ModelClient implements KubeApi {
   call(method: KubeMethod, path: string, options: KubeCallOptions): Promise<KubeResponse> {
     // As on the wire: nobody keeps a part of the other one's objects.
     const text = options.body === undefined ? undefined : JSON.stringify(options.body);
+    const { lateMs = 0, losesAnswer = false } = this.#nextFault;
+    this.#nextFault = {};
     return new Promise((resolve, reject) => {
       const fail = (why: string): void => {
         if (!this.#calls.delete(fail)) return;
@@ -112,7 +121,7 @@ export class ModelClient implements KubeApi {
         fail(`no response to ${method} ${path} in ${String(options.timeoutMs)} ms`);
       });
       const give = (answer: KubeResponse): void => {
-        if (this.#happens("answerLossRate", "answer lost")) return;
+        if (losesAnswer || this.#happens("answerLossRate", "answer lost")) return;
         this.#carry(() => {
           this.#run(() => {
             if (!this.#calls.delete(fail)) return;
@@ -121,7 +130,7 @@ export class ModelClient implements KubeApi {
           });
         });
       };
-      this.#send((isHeard) => {
+      this.#send(lateMs, (isHeard) => {
         if (this.#server.isDown) {
           this.#run(() => {
             fail("connection refused");
@@ -191,6 +200,11 @@ export class ModelClient implements KubeApi {
     this.#forget();
   }
 
+  /** Applies the fault to the next call only. */
+  spoilNext(fault: RequestFault): void {
+    this.#nextFault = fault;
+  }
+
   /** Carries nothing any more, without a sign; healed, what was held back arrives. */
   cut(): void {
     this.#held ??= [];
@@ -214,11 +228,11 @@ export class ModelClient implements KubeApi {
   }
 
   /** A request arrives once, late, twice or never. */
-  #send(arrive: (isHeard: boolean) => void): void {
+  #send(delayMs: number, arrive: (isHeard: boolean) => void): void {
     const { lateMaxMs } = this.faults;
     if (this.#happens("requestLossRate", "request lost")) return;
     const isLate = this.#happens("lateRate", "request late");
-    const lateMs = isLate ? (this.#random.below(1000) / 1000) * lateMaxMs : 0;
+    const lateMs = delayMs + (isLate ? (this.#random.below(1000) / 1000) * lateMaxMs : 0);
     if (!this.#happens("repeatRate", "request repeated")) {
       this.#carry(() => {
         arrive(true);

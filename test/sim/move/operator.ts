@@ -1,0 +1,142 @@
+/** An operator who moves the cluster, cancels moves, and starts and removes masters. */
+import { assertDefined } from "../../../src/base/assert.js";
+import type { MoveView } from "../../../src/cluster/member.js";
+import type { Home } from "../../../src/state/model.js";
+import type { RaftMachine } from "../site/raft-machine.js";
+import type { SiteMaster } from "../site/site-master.js";
+import type { Site } from "../site/site.js";
+import { type MoveCall, MoveChecker } from "./move-checker.js";
+
+const budgetMs = 10_000;
+/** Time that a new master gets to start before it is added. */
+const startMs = 600;
+
+export function otherSide(side: Home): Home {
+  return side === "raft" ? "kubernetes" : "raft";
+}
+
+export class Operator {
+  readonly checker: MoveChecker;
+  readonly #site: Site;
+
+  constructor(site: Site) {
+    this.#site = site;
+    this.checker = new MoveChecker(site);
+  }
+
+  /** The master that a command for this side reaches: the leader if there is one. */
+  contactOf(side: Home, who = 0): SiteMaster | undefined {
+    const site = this.#site;
+    const masters = site.reachable(side);
+    const leader = side === "raft" ? site.raftLeader() : undefined;
+    return (
+      masters.find((one) => one === leader) ?? masters[Math.abs(who) % Math.max(1, masters.length)]
+    );
+  }
+
+  /** Calls `onEnd` with true if the command line program would repeat the request. */
+  move(master: SiteMaster, to: Home, onEnd: (repeats: boolean) => void = () => undefined): void {
+    this.#send(master, { command: "move", home: to }, onEnd);
+  }
+
+  cancel(master: SiteMaster): void {
+    this.#site.triggers.fire("cancel", master);
+    this.#send(master, { command: "cancel", home: master.side }, () => undefined);
+  }
+
+  /** Starts the masters that a move to this side needs. */
+  prepare(side: Home): void {
+    const { pods, machines } = this.#site;
+    if (side === "kubernetes") for (const pod of pods) pod.deploy();
+    else if (!machines.some((one) => one.isUp && isWaiting(one))) this.startTakeover();
+  }
+
+  /** Starts a master with an empty disk and --from-kubernetes. */
+  startTakeover(): void {
+    this.#freeMachine()?.install({}, true);
+  }
+
+  /** Adds voters to the Raft cluster until it has three members. */
+  grow(): void {
+    const site = this.#site;
+    const leader = site.raftLeader();
+    const members = leader?.member?.running?.replica.directory.members ?? [];
+    if (leader === undefined || site.isObsolete(leader)) return;
+    for (let count = members.length; count < 3; count += 1) {
+      const machine = this.#freeMachine();
+      if (machine === undefined) return;
+      machine.startAfresh();
+      const operation = {
+        kind: "add",
+        peerAddress: machine.peerAddress,
+        suffrage: "voter",
+      } as const;
+      site.world.after(startMs * count, () => {
+        site.call(leader, budgetMs, {
+          send: ({ admin }, options) => admin.administer(operation, options),
+        });
+      });
+    }
+  }
+
+  /** Removes the Raft masters from which the cluster has moved away. */
+  retireMachines(): void {
+    for (const machine of this.#site.machines) {
+      if (this.#site.isObsolete(machine)) machine.vacate();
+    }
+  }
+
+  #freeMachine(): RaftMachine | undefined {
+    const { machines } = this.#site;
+    return (
+      machines.find((one) => one.isUnused) ??
+      machines.find((one) => isWaiting(one) && one.exit?.message.includes("--join") === true) ??
+      machines.find((one) => this.#site.isObsolete(one))
+    );
+  }
+
+  #send(
+    master: SiteMaster,
+    { command, home }: Pick<MoveCall, "command" | "home">,
+    onEnd: (repeats: boolean) => void,
+  ): void {
+    const site = this.#site;
+    const { moveAdmin } = master;
+    if (moveAdmin === undefined || site.history.isExempt(master)) {
+      onEnd(true);
+      return;
+    }
+    const call = this.checker.begin(command, home);
+    const end = (outcome: MoveCall["outcome"], text: string): void => {
+      call.outcome = outcome;
+      call.endedMs = site.world.nowMs;
+      const sent = (call.sentMs / 1000).toFixed(3);
+      site.note(`${command} (${home}) at ${master.name}, sent at ${sent}: ${outcome}: ${text}`);
+      site.coverage.count(`${command} ${outcome}: ${master.side}`);
+    };
+    site.call<MoveView>(master, budgetMs, {
+      send: (_, options) => {
+        const admin = assertDefined(moveAdmin, "the master has started");
+        return command === "move" ? admin.move(home, options) : admin.cancel(options);
+      },
+      onDone: (view) => {
+        const isConfirmed = command === "cancel" || (!view.isDone && view.home !== home);
+        end(isConfirmed ? "confirmed" : "unknown", JSON.stringify(view));
+        onEnd(!view.isDone);
+      },
+      onFailed: ({ code, message }) => {
+        end(code === "wrong_state" || code === "not_leader" ? "rejected" : "unknown", message);
+        onEnd(code !== "wrong_state");
+      },
+      onLost: () => {
+        end("unknown", "the master has ended");
+        onEnd(true);
+      },
+    });
+  }
+}
+
+/** True for a master with --from-kubernetes that has not taken the cluster over. */
+export function isWaiting({ fromKubernetes, lineage }: RaftMachine): boolean {
+  return fromKubernetes && lineage === undefined;
+}

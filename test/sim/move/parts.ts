@@ -1,0 +1,7 @@
+/** The parts of the mode `move`. */
+import { aimedFaults } from "../site/aimed-faults.js";
+import { commonFaults } from "../site/common-faults.js";
+import type { Part } from "../site/part.js";
+import { moves } from "./moves.js";
+
+export const moveParts: readonly Part[] = [commonFaults, aimedFaults, moves];

@@ -1,0 +1,200 @@
+/** A machine for a Raft master that can move its cluster, wired like src/daemon/raft-mode.ts. */
+import { assertDefined } from "../../../src/base/assert.js";
+import { exitCode } from "../../../src/base/errors.js";
+import type { LogFields, Logger } from "../../../src/base/log.js";
+import type { MemberOptions, OpenDeps } from "../../../src/cluster/raft/member-options.js";
+import type { RaftMember } from "../../../src/cluster/raft/raft-member.js";
+import { ApiLog } from "../../../src/kubernetes/moving/api-log.js";
+import { MoveToKubernetes, raftSideOf } from "../../../src/kubernetes/moving/move-to-kubernetes.js";
+import { takeOver } from "../../../src/kubernetes/moving/takeover.js";
+import { dataPaths } from "../../../src/storage/data-directory.js";
+import type { Disk } from "../../../src/storage/disk.js";
+import type { ModelClient } from "../../support/kubernetes/model-client.js";
+import { MemoryDisk } from "../../support/storage/memory-disk.js";
+import { connect } from "../kubernetes/connect.js";
+import { type Exit, type ProcessParts, SimMaster } from "../master.js";
+import { drawText } from "../seeded.js";
+import type { SiteMaster } from "./site-master.js";
+import type { Site } from "./site.js";
+import { watchedApi } from "./watched-api.js";
+
+export const dataDir = "/var/lib/quidditch/master";
+
+export class RaftMachine extends SimMaster implements SiteMaster {
+  readonly side = "raft";
+  readonly name: string;
+  exit: Exit | undefined;
+  /** The flag --from-kubernetes of the next process. */
+  fromKubernetes = false;
+  /**
+   * The Raft cluster of which the disk holds a member: 0 for that of the founders, or the ID of the
+   * member that took the cluster over. Undefined until a member has run on the disk.
+   */
+  lineage: number | undefined;
+  /** Returns more dependencies for each new member. */
+  extraDeps: (parts: ProcessParts) => Partial<OpenDeps> = () => ({});
+  client: ModelClient | undefined;
+  moveAdmin: MoveToKubernetes | undefined;
+  readonly #site: Site;
+
+  /** The place is free at first. */
+  constructor(place: number, site: Site) {
+    const { diskMinMs, diskMeanMs } = site.config;
+    const disk = { latencyMinMs: diskMinMs, latencyMeanMs: diskMeanMs, extraMs: 0 };
+    super(place, optionsOf(place, site), site.masterDeps, { disk, clock: site.drawClock(place) });
+    this.name = `m${String(place)}`;
+    this.#site = site;
+  }
+
+  /** Starts a master with an empty disk. */
+  install(options: Partial<MemberOptions>, fromKubernetes = false): void {
+    this.replaceDisk(new MemoryDisk());
+    this.lineage = undefined;
+    this.fromKubernetes = fromKubernetes;
+    this.reconfigure({ join: false, joinsAsSpare: false, peers: [], ...options });
+    this.#site.note(
+      `${this.name} gets an empty disk: ${JSON.stringify({ ...options, fromKubernetes })}`,
+    );
+    this.start();
+  }
+
+  override startAfresh(): void {
+    const members = this.#site.raftLeader()?.member?.running?.replica.directory.members ?? [];
+    this.install({ join: true, peers: members.map(({ address }) => address) });
+  }
+
+  override start(): void {
+    if (!this.isUp) {
+      this.exit = undefined;
+      this.reconfigure({ featureVersion: this.#site.featureVersion });
+    }
+    super.start();
+  }
+
+  kill(): void {
+    this.crash("kill");
+  }
+
+  /** Called when the process has ended. */
+  disconnect(): void {
+    this.client?.close();
+    this.client = undefined;
+    this.moveAdmin = undefined;
+  }
+
+  protected override moreDeps(parts: ProcessParts, disk: Disk): Partial<OpenDeps> {
+    const site = this.#site;
+    this.client = connect(parts.lane, parts.name, site.masterDeps);
+    const takeOverCluster: OpenDeps["takeOver"] = async (self, waiting) => {
+      const { lane, random, onFatal } = parts;
+      const newUuid = (): string => drawText(random, 22);
+      const deps = { log: this.#openLog(parts), clock: lane.clock, newUuid, onFatal, ...waiting };
+      const taken = await takeOver({ ...self, grpcAddress: this.options.grpcAddress }, deps);
+      site.onTakenOver(self.memberId, taken.state.cluster.version);
+      return taken;
+    };
+    return {
+      disk: this.#guarded(disk),
+      ...(this.fromKubernetes && { takeOver: takeOverCluster }),
+      ...this.extraDeps(parts),
+    };
+  }
+
+  protected override onListening(member: RaftMember, parts: ProcessParts): void {
+    if (parts.lane.hasEnded) return;
+    this.moveAdmin = new MoveToKubernetes({
+      side: raftSideOf(member),
+      openLog: () => this.#openLog(parts),
+      clock: parts.lane.clock,
+      logger: this.#moveLogger(parts),
+      onFatal: parts.onFatal,
+    });
+    this.moveAdmin.start();
+  }
+
+  protected override onStopping(): void {
+    this.moveAdmin?.close();
+  }
+
+  /** As with the systemd unit, a master stays down after the statuses 78 and 79. */
+  protected override judgeExit(exit: Exit): "restart" | "stay down" | undefined {
+    this.exit = exit;
+    if (!this.#site.onExit(this, exit)) return undefined;
+    const needsOperator = exit.code === exitCode.config || exit.code === exitCode.dataRefused;
+    return needsOperator ? "stay down" : "restart";
+  }
+
+  protected override checkLog(fields: LogFields, text: string): void {
+    this.#site.note(`${this.name} ${fields.event}: ${text}`);
+    if (!this.#site.isDiskDamaged) super.checkLog(fields, text);
+  }
+
+  #openLog(parts: ProcessParts): ApiLog {
+    const { lane, random, onFatal } = parts;
+    const site = this.#site;
+    const { nodeId, grpcAddress } = this.options;
+    const client = assertDefined(this.client, "a running process has a connection");
+    const memberId = random.uint32() + 1;
+    return new ApiLog(
+      { namespace: "default", cluster: "sim", ringSize: site.config.ringSize },
+      { memberId, nodeId, grpcAddress, httpAddress: "", release: "sim" },
+      {
+        kube: watchedApi(client, { site, master: this, lane }),
+        clock: lane.clock,
+        logger: this.#moveLogger(parts),
+        soon: lane.soon,
+        newUuid: () => drawText(random, 22),
+        onFatal,
+      },
+    );
+  }
+
+  #moveLogger({ log, lane }: ProcessParts): Logger {
+    const note = (fields: LogFields, text: string): void => {
+      if (lane.hasEnded) return;
+      log.info(fields, text);
+      this.#site.triggers.fire("moveLog", this);
+    };
+    return { ...log, info: note, warn: note, error: note };
+  }
+
+  /** Fails the run if the process deletes the log or the snapshots of a member. */
+  #guarded(disk: Disk): Disk {
+    const { directory, wal, snapshots, setAside } = dataPaths(dataDir);
+    const remove = (path: string): Promise<void> => {
+      const isData = [directory, wal, snapshots, setAside].includes(path);
+      const isLoss = isData && this.lineage !== undefined && disk.stat(path) !== undefined;
+      this.#site.findings.expect(!isLoss, "data directory", () => {
+        return `${this.name} deletes ${path}, and does not move it to set-aside/`;
+      });
+      return disk.background.remove(path);
+    };
+    return { ...disk, background: { ...disk.background, remove } };
+  }
+}
+
+/** The addresses of a master on the host with this number. A machine starts on that of its place. */
+export function addressesAt(
+  host: number,
+): Pick<MemberOptions, "listenAddress" | "peerAddress" | "grpcAddress"> {
+  const ip = `10.0.0.${String(host + 1)}`;
+  return { listenAddress: `${ip}:9300`, peerAddress: `${ip}:9300`, grpcAddress: `${ip}:9301` };
+}
+
+function optionsOf(place: number, { config }: Site): MemberOptions {
+  const { tickMs, electionTimeoutTicks, appendEntriesCountMax, walSegmentBytes, snapshot } = config;
+  return {
+    nodeId: `m${String(place)}`,
+    ...addressesAt(place),
+    join: true,
+    dataDir,
+    peers: [],
+    clusterUuid: undefined,
+    tickMs,
+    electionTimeoutTicks,
+    appendEntriesCountMax,
+    walSegmentBytes,
+    snapshot,
+    diskLowBytes: 2 * walSegmentBytes,
+  };
+}

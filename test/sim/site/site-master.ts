@@ -1,0 +1,22 @@
+/** The interface that both kinds of simulated masters have for clients and operators. */
+import type { ClusterMember, MoveAdmin } from "../../../src/cluster/member.js";
+import type { Home } from "../../../src/state/model.js";
+import type { ModelClient } from "../../support/kubernetes/model-client.js";
+import type { Lane } from "../lane.js";
+import type { Exit } from "../master.js";
+
+export interface SiteMaster {
+  readonly name: string;
+  readonly side: Home;
+  readonly place: number;
+  readonly isUp: boolean;
+  readonly lane: Lane | undefined;
+  readonly member: ClusterMember | undefined;
+  readonly moveAdmin: MoveAdmin | undefined;
+  /** Connection to the API server. */
+  readonly client: ModelClient | undefined;
+  /** Exit of the last process with an error. The next start clears it. */
+  readonly exit: Exit | undefined;
+  start(): void;
+  kill(): void;
+}

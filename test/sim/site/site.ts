@@ -1,0 +1,290 @@
+/**
+ * The simulated installation of the modes `move` and `disaster`: machines for Raft masters, masters
+ * in Kubernetes mode (pods), the API server, data nodes, clients and checkers, all on one clock.
+ */
+import { MasterError } from "../../../src/base/errors.js";
+import type { AdministerOptions, ClusterMember } from "../../../src/cluster/member.js";
+import { type Home, homeOf } from "../../../src/state/model.js";
+import { featureVersionMax } from "../../../src/state/versions.js";
+import type { RequestFault } from "../../support/kubernetes/model-client.js";
+import { ModelServer } from "../../support/kubernetes/model-server.js";
+import { DataNodes } from "../data-nodes.js";
+import type { KubernetesMasterDeps } from "../kubernetes/master.js";
+import { type ClockFaults, epochWallMs } from "../lane.js";
+import type { Exit, MasterDeps } from "../master.js";
+import { SimNetwork } from "../network.js";
+import { Routes } from "../routes.js";
+import { between, streamOf } from "../seeded.js";
+import { Coverage, Findings } from "../violation.js";
+import { World } from "../world.js";
+import { firstPodPlace, machinesCount, type SiteConfig } from "./config.js";
+import { EntryChecker } from "./entry-checker.js";
+import { History } from "./history.js";
+import { Pod } from "./pod.js";
+import { addressesAt, RaftMachine } from "./raft-machine.js";
+import { SiteClients } from "./site-clients.js";
+import type { SiteMaster } from "./site-master.js";
+import { Triggers } from "./triggers.js";
+
+/** A call to a master. Exactly one of the three callbacks follows. */
+export interface MasterCall<T> {
+  readonly send: (
+    member: ClusterMember,
+    options: AdministerOptions & { readonly origin: string },
+  ) => Promise<T>;
+  readonly onDone?: (answer: T, member: ClusterMember) => void;
+  readonly onFailed?: (error: MasterError) => void;
+  /** The process has ended, so the outcome is unknown. */
+  readonly onLost?: () => void;
+}
+
+export class Site {
+  readonly seed: number;
+  readonly config: SiteConfig;
+  readonly world: World = new World();
+  readonly coverage: Coverage = new Coverage();
+  readonly triggers: Triggers = new Triggers();
+  readonly timeline: string[] = [];
+  readonly findings: Findings;
+  readonly server: ModelServer;
+  readonly network: SimNetwork;
+  readonly nodes: DataNodes;
+  readonly history: History;
+  readonly entries: EntryChecker = new EntryChecker(this);
+  readonly clients: SiteClients = new SiteClients(this);
+  readonly masterDeps: MasterDeps & KubernetesMasterDeps;
+  readonly machines: readonly RaftMachine[];
+  readonly pods: readonly Pod[];
+  readonly masters: readonly SiteMaster[];
+  /** Message of the last failed call to each master. */
+  readonly lastErrors: Map<SiteMaster, string> = new Map<SiteMaster, string>();
+  /** Listeners for the end of a process, with its place. */
+  readonly onEnded: ((place: number) => void)[] = [];
+  /** Listeners for a command or an exception that may undo a move or its cancellation. */
+  readonly onReset: (() => void)[] = [];
+  /** UUID of the simulated cluster. Empty until it is founded. */
+  clusterUuid = "";
+  /** Newest feature version of the release with which masters start from now on. */
+  featureVersion: number = featureVersionMax;
+  /** True after a fault has damaged a disk. Until then, no member may distrust its data. */
+  isDiskDamaged = false;
+  /** True after a fault has changed stored objects. Until then, no master may report damage. */
+  isApiDamaged = false;
+  expectsExit: (master: SiteMaster, exit: Exit) => boolean = () => false;
+  faultOfWrite: (master: SiteMaster) => RequestFault = () => ({});
+  /** Version of the state at the start of each lineage (see `RaftMachine.lineage`). */
+  readonly #firstVersions = new Map<number, number>([[0, 0]]);
+  readonly #removedIds = new Set<number>();
+  readonly #openCalls = new Set<{ readonly place: number; readonly onLost: () => void }>();
+  readonly #touched = new Set<number>();
+  #newest: { readonly version: number; readonly home: Home };
+
+  constructor(seed: number, config: SiteConfig) {
+    this.seed = seed;
+    this.config = config;
+    this.#newest = { version: 0, home: config.startsOn };
+    const { world, coverage } = this;
+    const findings = new Findings(
+      () => world.nowMs,
+      () => {
+        world.stop();
+      },
+    );
+    this.findings = findings;
+    this.history = new History(findings);
+    this.server = new ModelServer(() => epochWallMs + Math.floor(world.nowMs));
+    const { latencyMinMs, latencyMeanMs, lossRate, repeatRate, overtakes } = config;
+    const conditions = {
+      latencyMinMs,
+      latencyMeanMs,
+      lossRate,
+      repeatRate,
+      overtakes,
+      extraDelayMs: 0,
+    };
+    const network = new SimNetwork({ world, coverage, random: streamOf(seed, "wire"), conditions });
+    network.hasSearches = true;
+    this.network = network;
+    const shared = { seed, world, findings, coverage, network, routes: new Routes(network) };
+    const machinePlaces = Array.from({ length: machinesCount }, (_, at) => at);
+    const podPlaces = Array.from({ length: config.podsCount }, (_, at) => firstPodPlace + at);
+    const masterAddresses = [...machinePlaces, ...podPlaces].map(
+      (at) => addressesAt(at).grpcAddress,
+    );
+    this.nodes = new DataNodes(
+      { all: config.dataNodesCount, go: 0 },
+      { ...shared, masters: () => this.masters, masterAddresses },
+    );
+    this.masterDeps = {
+      ...shared,
+      config,
+      server: this.server,
+      checker: this.entries,
+      dialDataNode: (from, lane, address) => this.nodes.dial(from, lane, address),
+      wasRemoved: (memberId) => this.#removedIds.has(memberId),
+      areAllOutdated: () => false,
+      onTouched: (place) => this.#touched.add(place),
+      onEnded: (place) => {
+        this.#onEnded(place);
+      },
+    };
+    this.machines = machinePlaces.map((place) => new RaftMachine(place, this));
+    this.pods = podPlaces.map((place) => new Pod(place, this));
+    this.masters = [...this.machines, ...this.pods];
+  }
+
+  drawClock(place: number): ClockFaults {
+    const { driftMax } = this.config;
+    const random = streamOf(this.seed, `clock ${String(place)}`);
+    const rate = 1 + between(random, -driftMax, driftMax);
+    return { rate, wallOffsetMs: random.below(2000) - 1000 };
+  }
+
+  /** Adds a line to the timeline that `--seed` prints. */
+  note(text: string): void {
+    this.timeline.push(`${(this.world.nowMs / 1000).toFixed(3)} ${text}`);
+  }
+
+  /** Runs the world for this time, or until a check fails. */
+  pass(durationMs: number): Promise<void> {
+    if (this.findings.isFailed()) return Promise.resolve();
+    return this.world.run(this.world.nowMs + durationMs, () => this.#check());
+  }
+
+  /** False for a master without a cluster, or with the empty one that pods found before a move. */
+  belongsToCluster({ member }: SiteMaster): boolean {
+    const clusterUuid = member?.controlPlane.local().state.clusterUuid;
+    return clusterUuid !== "" && clusterUuid === this.clusterUuid;
+  }
+
+  /** The running masters of the cluster, including those of a side that it has left. */
+  reachable(side?: Home): SiteMaster[] {
+    return this.masters.filter(
+      (one) => (side ?? one.side) === one.side && this.belongsToCluster(one),
+    );
+  }
+
+  /** The Raft leader with the highest term, also if the cluster has moved away from it. */
+  raftLeader(): RaftMachine | undefined {
+    const epochOf = (one: RaftMachine): number => {
+      const leader = one.member?.running?.replica.leader();
+      if (leader?.isSelf !== true) return 0;
+      return this.isObsolete(one) ? 0.5 : leader.epoch;
+    };
+    return this.machines
+      .filter((one) => epochOf(one) > 0)
+      .sort((a, b) => epochOf(b) - epochOf(a))[0];
+  }
+
+  podLeader(): Pod | undefined {
+    return this.pods.find(({ member }) => member?.controlPlane.leader().isSelf === true);
+  }
+
+  /** True if masters in Kubernetes mode have continued the cluster of this machine. */
+  isObsolete({ lineage }: RaftMachine): boolean {
+    const firstVersion = lineage === undefined ? undefined : this.#firstVersions.get(lineage);
+    return firstVersion !== undefined && this.clients.kubernetesVersion > firstVersion;
+  }
+
+  /**
+   * Allows the loss of the earlier writes that `kept` lacks. Only for a command that announces data
+   * loss, and for the exceptions of the guarantees.
+   */
+  allowLoss(reason: string, kept: Parameters<History["allowLoss"]>[0]): void {
+    this.note(`data may be lost: ${reason}`);
+    this.coverage.count(`loss allowed: ${reason}`);
+    this.history.allowLoss(kept);
+    for (const listener of this.onReset) listener();
+  }
+
+  /** Sends a call to a master. It is lost if the master does not run. */
+  call<T>(master: SiteMaster, budgetMs: number, call: MasterCall<T>): void {
+    const { lane, member, place } = master;
+    const { send, onDone, onFailed, onLost = () => undefined } = call;
+    if (lane === undefined || member === undefined) {
+      onLost();
+      return;
+    }
+    const open = { place, onLost };
+    this.#openCalls.add(open);
+    lane.run(() => {
+      const options = { deadlineMs: lane.clock.monotonicMs() + budgetMs, origin: "sim" };
+      send(member, options).then(
+        (answer) => {
+          if (this.#openCalls.delete(open)) onDone?.(answer, member);
+        },
+        (thrown: unknown) => {
+          if (!this.#openCalls.delete(open)) return;
+          const error = MasterError.from(thrown);
+          this.findings.expect(error.code !== "internal", "internal error", () => {
+            return `${master.name}: ${thrown instanceof Error ? String(thrown.stack) : error.message}`;
+          });
+          this.lastErrors.set(master, error.message);
+          onFailed?.(error);
+        },
+      );
+    });
+  }
+
+  onTakenOver(memberId: number, version: number): void {
+    if (!this.#firstVersions.has(memberId)) this.#firstVersions.set(memberId, version);
+  }
+
+  /** Records an exit, and returns true if the mode expects it. */
+  onExit(master: SiteMaster, exit: Exit): boolean {
+    this.note(`${master.name} exits with status ${String(exit.code)}: ${exit.message}`);
+    this.coverage.count(`master exited ${String(exit.code)}`);
+    return this.expectsExit(master, exit);
+  }
+
+  #onEnded(place: number): void {
+    this.note(`m${String(place)} has ended`);
+    this.machines[place]?.disconnect();
+    for (const open of this.#openCalls) {
+      if (open.place === place && this.#openCalls.delete(open)) open.onLost();
+    }
+    for (const listener of this.onEnded) listener(place);
+  }
+
+  /** Checks the masters that the last event has touched. */
+  #check(): boolean {
+    for (const place of this.#touched) {
+      const machine = this.machines[place];
+      const pod = this.pods[place - firstPodPlace];
+      if (machine !== undefined) this.#checkMachine(machine);
+      if (pod !== undefined) {
+        this.#followState(pod);
+        this.entries.checkPod(pod);
+      }
+    }
+    this.#touched.clear();
+    return this.findings.isFailed();
+  }
+
+  #checkMachine(machine: RaftMachine): void {
+    const running = machine.member?.running;
+    if (running === undefined) return;
+    if (machine.lineage === undefined) {
+      const founder = machine.transport?.handlers.describe().formation?.members[0]?.memberId ?? 0;
+      machine.lineage = this.#firstVersions.has(founder) ? founder : 0;
+    }
+    for (const memberId of running.replica.directory.removed) this.#removedIds.add(memberId);
+    this.#followState(machine);
+    this.entries.checkMachine(machine);
+  }
+
+  #followState(master: SiteMaster): void {
+    const state = master.member?.controlPlane.local().state;
+    if (state === undefined) return;
+    if (this.clusterUuid === "" && master.side === this.config.startsOn) {
+      this.clusterUuid = state.clusterUuid;
+    }
+    if (state.clusterUuid !== this.clusterUuid || state.version <= this.#newest.version) return;
+    const home = homeOf(state);
+    const hasChanged = home !== this.#newest.home;
+    this.#newest = { version: state.version, home };
+    if (!hasChanged) return;
+    this.note(`${master.name} has the home ${home} at version ${String(state.version)}`);
+    this.triggers.fire("closed", master);
+  }
+}

@@ -1,0 +1,29 @@
+/** Lets faults select single writes of a master to the log and to its snapshots. */
+import type { KubeApi } from "../../../src/kubernetes/client/types.js";
+import type { ModelClient } from "../../support/kubernetes/model-client.js";
+import type { Lane } from "../lane.js";
+import type { SiteMaster } from "./site-master.js";
+import type { Site } from "./site.js";
+
+const logPaths = /\/quidditch(?:logs|snapshots)/;
+
+export function watchedApi(
+  client: ModelClient,
+  { site, master, lane }: { readonly site: Site; readonly master: SiteMaster; readonly lane: Lane },
+): KubeApi {
+  return {
+    call: (method, path, options) => {
+      // The error handlers of a killed process still run, but must not send requests.
+      if (lane.hasEnded) return new Promise(() => undefined);
+      if (method !== "GET" && logPaths.test(path)) {
+        site.triggers.fire(master.side === "raft" ? "raftWrite" : "podWrite", master);
+        client.spoilNext(site.faultOfWrite(master));
+      }
+      return client.call(method, path, options);
+    },
+    watch: (path, from, sink) => client.watch(path, from, sink),
+    close: () => {
+      client.close();
+    },
+  };
+}
