@@ -143,7 +143,8 @@ function describeKubectl(): void {
 
     it("says why a change is refused", async () => {
       const shards = await kubectl(`patch qidx products --type=merge -p {"spec":{"shards":4}}`);
-      expect(shards).toBe(
+      // Some versions of the API server also name the type of the value.
+      expect(shards.replace('Invalid value: "object":', "Invalid value:")).toBe(
         'The QuidditchIndex "products" is invalid: spec: Invalid value: the number of shards is ' +
           "fixed when an index is created; create another index instead\n",
       );
