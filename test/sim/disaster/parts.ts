@@ -3,5 +3,13 @@ import { moves } from "../move/moves.js";
 import { aimedFaults } from "../site/aimed-faults.js";
 import { commonFaults } from "../site/common-faults.js";
 import type { Part } from "../site/part.js";
+import { apiDisasters } from "./api-disasters.js";
+import { upgrades } from "./upgrades.js";
 
-export const disasterParts: readonly Part[] = [commonFaults, aimedFaults, moves];
+export const disasterParts: readonly Part[] = [
+  commonFaults,
+  aimedFaults,
+  upgrades,
+  apiDisasters,
+  moves,
+];

@@ -13,7 +13,7 @@ import type { Recovery } from "../site/recovery.js";
 import type { SiteMaster } from "../site/site-master.js";
 import type { Site } from "../site/site.js";
 import { drawEpisodes } from "./episodes.js";
-import { isWaiting, Operator, otherSide } from "./operator.js";
+import { growCluster, isWaiting, Operator, otherSide } from "./operator.js";
 
 const pollMs = 500;
 
@@ -93,7 +93,9 @@ function effectsOf(site: Site, operator: Operator): Record<string, Effect> {
       operator.prepare("kubernetes");
     }),
     startTakeover: once(operator.startTakeover.bind(operator)),
-    grow: once(operator.grow.bind(operator)),
+    grow: once(() => {
+      growCluster(site);
+    }),
     retireMachines: once(operator.retireMachines.bind(operator)),
     // The flag must have no effect on a member.
     addFlag: once(({ who }) => {

@@ -53,30 +53,7 @@ export class Operator {
 
   /** Starts a master with an empty disk and --from-kubernetes. */
   startTakeover(): void {
-    this.#freeMachine()?.install({}, true);
-  }
-
-  /** Adds voters to the Raft cluster until it has three members. */
-  grow(): void {
-    const site = this.#site;
-    const leader = site.raftLeader();
-    const members = leader?.member?.running?.replica.directory.members ?? [];
-    if (leader === undefined || site.isObsolete(leader)) return;
-    for (let count = members.length; count < 3; count += 1) {
-      const machine = this.#freeMachine();
-      if (machine === undefined) return;
-      machine.startAfresh();
-      const operation = {
-        kind: "add",
-        peerAddress: machine.peerAddress,
-        suffrage: "voter",
-      } as const;
-      site.world.after(startMs * count, () => {
-        site.call(leader, budgetMs, {
-          send: ({ admin }, options) => admin.administer(operation, options),
-        });
-      });
-    }
+    freeMachine(this.#site)?.install({}, true);
   }
 
   /** Removes the Raft masters from which the cluster has moved away. */
@@ -84,15 +61,6 @@ export class Operator {
     for (const machine of this.#site.machines) {
       if (this.#site.isObsolete(machine)) machine.vacate();
     }
-  }
-
-  #freeMachine(): RaftMachine | undefined {
-    const { machines } = this.#site;
-    return (
-      machines.find((one) => one.isUnused) ??
-      machines.find((one) => isWaiting(one) && one.exit?.message.includes("--join") === true) ??
-      machines.find((one) => this.#site.isObsolete(one))
-    );
   }
 
   #send(
@@ -122,6 +90,7 @@ export class Operator {
       onDone: (view) => {
         const isConfirmed = command === "cancel" || (!view.isDone && view.home !== home);
         end(isConfirmed ? "confirmed" : "unknown", JSON.stringify(view));
+        if (!view.isDone) site.lastErrors.set(master, view.text);
         onEnd(!view.isDone);
       },
       onFailed: ({ code, message }) => {
@@ -139,4 +108,35 @@ export class Operator {
 /** True for a master with --from-kubernetes that has not taken the cluster over. */
 export function isWaiting({ fromKubernetes, lineage }: RaftMachine): boolean {
   return fromKubernetes && lineage === undefined;
+}
+
+/** Adds voters to the Raft cluster until it has three members. */
+export function growCluster(site: Site): void {
+  const leader = site.raftLeader();
+  const members = leader?.member?.running?.replica.directory.members ?? [];
+  if (leader === undefined || site.isObsolete(leader)) return;
+  for (let count = members.length; count < 3; count += 1) {
+    const machine = freeMachine(site);
+    if (machine === undefined) return;
+    machine.startAfresh();
+    const operation = {
+      kind: "add",
+      peerAddress: machine.peerAddress,
+      suffrage: "voter",
+    } as const;
+    site.world.after(startMs * count, () => {
+      site.call(leader, budgetMs, {
+        send: ({ admin }, options) => admin.administer(operation, options),
+      });
+    });
+  }
+}
+
+function freeMachine(site: Site): RaftMachine | undefined {
+  const { machines } = site;
+  return (
+    machines.find((one) => one.isUnused) ??
+    machines.find((one) => isWaiting(one) && one.exit?.message.includes("--join") === true) ??
+    machines.find((one) => site.isObsolete(one))
+  );
 }

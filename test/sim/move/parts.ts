@@ -2,6 +2,7 @@
 import { aimedFaults } from "../site/aimed-faults.js";
 import { commonFaults } from "../site/common-faults.js";
 import type { Part } from "../site/part.js";
+import { damagedFiles } from "./damaged-files.js";
 import { moves } from "./moves.js";
 
-export const moveParts: readonly Part[] = [commonFaults, aimedFaults, moves];
+export const moveParts: readonly Part[] = [commonFaults, aimedFaults, moves, damagedFiles];

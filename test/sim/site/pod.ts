@@ -39,9 +39,13 @@ export class Pod extends KubernetesMaster implements SiteMaster {
   }
 
   override start(): void {
-    if (!this.isDeployed) return;
+    if (!this.isDeployed || !this.#site.mayStart(this)) return;
     this.exit = undefined;
     super.start();
+  }
+
+  onApiWrite(): void {
+    this.#site.triggers.fire("podWrite", this);
   }
 
   kill(): void {

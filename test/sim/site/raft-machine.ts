@@ -31,6 +31,8 @@ export class RaftMachine extends SimMaster implements SiteMaster {
    * member that took the cluster over. Undefined until a member has run on the disk.
    */
   lineage: number | undefined;
+  /** True once a master on this disk has sent a write to the log on the API. */
+  hasWrittenLog = false;
   /** Returns more dependencies for each new member. */
   extraDeps: (parts: ProcessParts) => Partial<OpenDeps> = () => ({});
   client: ModelClient | undefined;
@@ -50,6 +52,7 @@ export class RaftMachine extends SimMaster implements SiteMaster {
   install(options: Partial<MemberOptions>, fromKubernetes = false): void {
     this.replaceDisk(new MemoryDisk());
     this.lineage = undefined;
+    this.hasWrittenLog = false;
     this.fromKubernetes = fromKubernetes;
     this.reconfigure({ join: false, joinsAsSpare: false, peers: [], ...options });
     this.#site.note(
@@ -64,11 +67,17 @@ export class RaftMachine extends SimMaster implements SiteMaster {
   }
 
   override start(): void {
+    if (!this.#site.mayStart(this)) return;
     if (!this.isUp) {
       this.exit = undefined;
       this.reconfigure({ featureVersion: this.#site.featureVersion });
     }
     super.start();
+  }
+
+  onApiWrite(): void {
+    this.hasWrittenLog = true;
+    this.#site.triggers.fire("raftWrite", this);
   }
 
   kill(): void {

@@ -17,6 +17,8 @@ export interface SiteMaster {
   readonly client: ModelClient | undefined;
   /** Exit of the last process with an error. The next start clears it. */
   readonly exit: Exit | undefined;
+  /** Called before each write to the log on the API or to its snapshots. */
+  onApiWrite(): void;
   start(): void;
   kill(): void;
 }

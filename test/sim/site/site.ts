@@ -56,7 +56,7 @@ export class Site {
   readonly machines: readonly RaftMachine[];
   readonly pods: readonly Pod[];
   readonly masters: readonly SiteMaster[];
-  /** Message of the last failed call to each master. */
+  /** Message of the last failed or unfinished command at each master. */
   readonly lastErrors: Map<SiteMaster, string> = new Map<SiteMaster, string>();
   /** Listeners for the end of a process, with its place. */
   readonly onEnded: ((place: number) => void)[] = [];
@@ -71,6 +71,7 @@ export class Site {
   /** True after a fault has changed stored objects. Until then, no master may report damage. */
   isApiDamaged = false;
   expectsExit: (master: SiteMaster, exit: Exit) => boolean = () => false;
+  mayStart: (master: SiteMaster) => boolean = () => true;
   faultOfWrite: (master: SiteMaster) => RequestFault = () => ({});
   /** Version of the state at the start of each lineage (see `RaftMachine.lineage`). */
   readonly #firstVersions = new Map<number, number>([[0, 0]]);
@@ -195,6 +196,15 @@ export class Site {
     this.coverage.count(`loss allowed: ${reason}`);
     this.history.allowLoss(kept);
     for (const listener of this.onReset) listener();
+  }
+
+  /** Call this if the cluster continues on the Kubernetes API with lower versions than before. */
+  forgetVersions(): void {
+    for (const [lineage, version] of this.#firstVersions) {
+      if (version < this.clients.kubernetesVersion) this.#firstVersions.set(lineage, -1);
+    }
+    this.clients.kubernetesVersion = 0;
+    this.#newest = { version: 0, home: "kubernetes" };
   }
 
   /** Sends a call to a master. It is lost if the master does not run. */

@@ -16,7 +16,7 @@ export function watchedApi(
       // The error handlers of a killed process still run, but must not send requests.
       if (lane.hasEnded) return new Promise(() => undefined);
       if (method !== "GET" && logPaths.test(path)) {
-        site.triggers.fire(master.side === "raft" ? "raftWrite" : "podWrite", master);
+        master.onApiWrite();
         client.spoilNext(site.faultOfWrite(master));
       }
       return client.call(method, path, options);

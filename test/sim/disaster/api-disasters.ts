@@ -1,0 +1,197 @@
+/** The part that deletes Kubernetes objects, restores etcd and runs `cluster rewrite`. */
+import { assertDefined } from "../../../src/base/assert.js";
+import { exitCode } from "../../../src/base/errors.js";
+import type { Random } from "../../../src/base/random.js";
+import type { Backup } from "../../support/kubernetes/model-server.js";
+import { between, chance, exponential, pick, wholeBetween } from "../seeded.js";
+import { drawBurst } from "../site/aimed-faults.js";
+import type { SiteConfig } from "../site/config.js";
+import {
+  type ActivePart,
+  drawStep,
+  type Effect,
+  once,
+  type Part,
+  type Step,
+} from "../site/part.js";
+import type { Pod } from "../site/pod.js";
+import type { Site } from "../site/site.js";
+import { ApiLosses } from "./api-losses.js";
+import { type Plural, type StoredName, StoredObjects } from "./stored-objects.js";
+
+const budgetMs = 10_000;
+const destructions = [
+  "deleteLogObject",
+  "deleteLogObjectUnseen",
+  "deleteLog",
+  "deleteLogAndSnapshots",
+  "deleteSnapshotObject",
+  "deleteLease",
+  "deleteEverything",
+  "restoreEtcd",
+  "restoreEtcdOffline",
+] as const;
+const aimedKinds = [
+  ...["rewrite", "rewrite", "rewriteEverywhere", "lateWrite", "lostAnswer", "writeEverywhere"],
+  ...["pod.kill", "pod.pause", "pod.cutOff", "moveAnywhere", "deleteLogObject"],
+];
+
+export const apiDisasters: Part = {
+  name: "api disasters",
+  required: [
+    ...destructions.map((kind) => `disaster: ${kind}`),
+    ...["log-deleted", "log-went-back", "log-lost", "log-rewritten"].map((one) => `log: ${one}`),
+    "log rolled back",
+    "rewrite rejected",
+    "remedy: cluster rewrite",
+    "loss allowed: etcd restored while no master ran",
+  ],
+  draw,
+  open: (site) => new ApiDisasters(site).part(),
+};
+
+function draw(random: Random, { stormMs }: SiteConfig): Omit<Step, "no">[] {
+  const steps: Omit<Step, "no">[] = [];
+  for (let left = pick(random, [0, 1, 1, 1, 2, 3]); left > 0; left -= 1) {
+    const atMs = between(random, 3000, stormMs);
+    const kind = pick(random, destructions);
+    steps.push(drawStep(random, "backUpEtcd", Math.max(0, atMs - exponential(random, 6000)), 0));
+    if (chance(random, 0.25)) {
+      const event = pick(random, ["raftWrite", "podWrite", "closed"] as const);
+      steps.push(...drawBurst(random, atMs, { event, count: 1 }, [kind]));
+    } else steps.push(drawStep(random, kind, atMs, between(random, 0, 2000)));
+    steps.push(drawStep(random, "writeEverywhere", atMs + exponential(random, 300), 0));
+    for (let count = random.below(4); count > 0; count -= 1) {
+      const delayMs = exponential(random, pick(random, [500, 4000]));
+      const command = pick(random, ["rewrite", "rewrite", "rewriteEverywhere"]);
+      steps.push(drawStep(random, command, atMs + delayMs, 0));
+    }
+    const kinds = Array.from({ length: random.below(3) }, () => pick(random, aimedKinds));
+    const event = pick(random, ["rewrite", "podWrite"] as const);
+    steps.push(...drawBurst(random, atMs, { event, count: wholeBetween(random, 1, 3) }, kinds));
+  }
+  return steps;
+}
+
+class ApiDisasters {
+  readonly #site: Site;
+  readonly #losses: ApiLosses;
+  readonly #backups: Backup[];
+
+  constructor(site: Site) {
+    this.#site = site;
+    this.#losses = new ApiLosses(site);
+    this.#backups = [site.server.backup()];
+  }
+
+  part(): ActivePart {
+    const site = this.#site;
+    const { pods, server } = site;
+    const effects: Record<string, Effect> = {
+      backUpEtcd: once(() => this.#backups.push(server.backup())),
+      rewrite: once(({ who }) => {
+        this.#rewrite(pods[Math.abs(who) % pods.length]);
+      }),
+      rewriteEverywhere: once(() => {
+        for (const pod of pods) this.#rewrite(pod);
+      }),
+    };
+    for (const kind of destructions) {
+      effects[kind] = once((step) => {
+        // Before the first write, there is no cluster that could lose data.
+        if (site.clients.last === undefined) return;
+        site.isApiDamaged = true;
+        site.coverage.count(`disaster: ${kind}`);
+        this.#destroy(kind, step);
+        this.#losses.onDestroyed();
+      });
+    }
+    return {
+      effects,
+      expectsExit: ({ side }, { code, message }) =>
+        site.isApiDamaged &&
+        code === exitCode.dataRefused &&
+        (side === "kubernetes" || message.includes("snapshot")),
+      remedies: [
+        {
+          name: "cluster rewrite",
+          advice: /cluster rewrite/,
+          run: (master) => {
+            this.#rewrite(pods.find((one) => one === master));
+          },
+        },
+      ],
+    };
+  }
+
+  #destroy(kind: (typeof destructions)[number], step: Step): void {
+    const site = this.#site;
+    const stored = new StoredObjects(site.server);
+    const all = (...plurals: Plural[]): StoredName[] => plurals.flatMap((one) => stored.of(one));
+    const one = (plural: Plural): StoredName[] => {
+      const objects = stored.of(plural);
+      const at = step.who < 0 ? objects.length - 1 : Math.floor(step.amount * objects.length);
+      return objects.slice(at, at + 1);
+    };
+    if (kind === "deleteLogObjectUnseen") site.podLeader()?.client?.silenceWatches();
+    if (kind === "restoreEtcdOffline") for (const pod of site.pods) pod.kill();
+    if (kind === "restoreEtcd" || kind === "restoreEtcdOffline") {
+      this.#restore(step);
+      return;
+    }
+    const victims = {
+      deleteLogObject: one("quidditchlogs"),
+      deleteLogObjectUnseen: one("quidditchlogs"),
+      deleteLog: all("quidditchlogs"),
+      deleteLogAndSnapshots: all("quidditchlogs", "quidditchsnapshots"),
+      deleteSnapshotObject: one("quidditchsnapshots"),
+      deleteLease: all("leases"),
+      deleteEverything: all("quidditchlogs", "quidditchsnapshots", "quidditchmasters", "leases"),
+    }[kind];
+    site.note(
+      `deleted: ${victims.map(({ name, position }) => `${name}@${String(position)}`).join(" ")}`,
+    );
+    site.server.throttledCount = 0;
+    for (const { path } of victims) site.server.answer("DELETE", path);
+  }
+
+  /** The API server is down during a restore. Half of the restores raise the revision of etcd. */
+  #restore({ who, amount, lastsMs }: Step): void {
+    const { server, world, pods } = this.#site;
+    const at = who < 0 ? Math.floor(amount * this.#backups.length) : -1;
+    server.stop();
+    server.restore(
+      assertDefined(this.#backups.at(at), "a backup exists"),
+      amount < 0.5 ? 0 : 1_000_000,
+    );
+    world.after(lastsMs, () => {
+      server.start();
+      for (const pod of pods) pod.start();
+    });
+  }
+
+  #rewrite(pod: Pod | undefined): void {
+    const site = this.#site;
+    const log = pod?.member?.log;
+    if (pod === undefined || log === undefined) return;
+    site.triggers.fire("rewrite", pod);
+    const onEnded = this.#losses.onRewrite(pod);
+    const end = (outcome: string, text: string): void => {
+      onEnded();
+      site.coverage.count(`rewrite ${outcome}`);
+      site.note(`rewrite at ${pod.name}: ${outcome}: ${text}`);
+    };
+    site.call(pod, budgetMs, {
+      send: (_, options) => log.rewriteLog(options),
+      onDone: (answer) => {
+        end("done", JSON.stringify(answer));
+      },
+      onFailed: ({ message }) => {
+        end("rejected", message);
+      },
+      onLost: () => {
+        end("interrupted", "the master has ended");
+      },
+    });
+  }
+}

@@ -1,0 +1,67 @@
+/** Reads the objects on the API server directly, without the product's code for the log. */
+import type { ModelServer } from "../../support/kubernetes/model-server.js";
+
+export type Plural = "quidditchlogs" | "quidditchsnapshots" | "quidditchmasters" | "leases";
+
+export interface StoredName {
+  /** Path for a request. */
+  readonly path: string;
+  readonly name: string;
+  /** Log position that the object holds or reports. */
+  readonly position: number;
+}
+
+interface Content {
+  readonly position?: number;
+  readonly data?: string;
+  readonly chunks?: number;
+  readonly writer?: string;
+}
+
+export class StoredObjects {
+  readonly #objects: ReturnType<ModelServer["backup"]>["objects"];
+
+  constructor(server: ModelServer) {
+    this.#objects = server.backup().objects;
+  }
+
+  /** Sorted by position. */
+  of(plural: Plural): (StoredName & Content)[] {
+    const [path = "", objects] = [...this.#objects].find(([key]) => key.endsWith(plural)) ?? [];
+    const all = [...(objects?.values() ?? [])].map(({ metadata, spec, status }) => {
+      const content = { ...(spec as Content), ...(status as Content | undefined) };
+      const { name, annotations } = metadata;
+      const position = content.position ?? Number(annotations?.["quidditch.io/position"] ?? 0);
+      return { ...content, path: `${path}/${name}`, name, position };
+    });
+    return all.sort((a, b) => a.position - b.position);
+  }
+
+  /** Highest position that a master at `from` can reach with the log and the snapshot. */
+  reachFrom(from: number): number {
+    const batches = this.of("quidditchlogs").filter(({ data }) => data !== "");
+    const positions = new Set(batches.map(({ position }) => position));
+    let position = Math.max(from, this.#snapshotPosition());
+    while (positions.has(position + 1)) position += 1;
+    return position;
+  }
+
+  /** Highest position that the log, its snapshot or the Lease mentions. */
+  highestPosition(): number {
+    const pointers = this.of("quidditchsnapshots").filter(({ chunks }) => chunks !== undefined);
+    const all = [...this.of("quidditchlogs"), ...pointers, ...this.of("leases")];
+    return Math.max(0, ...all.map(({ position }) => position));
+  }
+
+  /** 0 if there is no complete snapshot. */
+  #snapshotPosition(): number {
+    const all = this.of("quidditchsnapshots");
+    const {
+      position = 0,
+      chunks = 0,
+      writer = "",
+    } = all.find((one) => one.chunks !== undefined) ?? {};
+    const prefix = `sim-${String(position)}-${writer}-`;
+    return all.filter(({ name }) => name.startsWith(prefix)).length === chunks ? position : 0;
+  }
+}

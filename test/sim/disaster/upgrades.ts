@@ -1,0 +1,78 @@
+/** The part that founds a cluster with an older feature version, and raises it during the faults. */
+import type { Random } from "../../../src/base/random.js";
+import { featureVersionMax } from "../../../src/state/versions.js";
+import { between, exponential } from "../seeded.js";
+import type { SiteConfig } from "../site/config.js";
+import { type ActivePart, drawStep, once, type Part, type Step } from "../site/part.js";
+import type { SiteMaster } from "../site/site-master.js";
+import type { Site } from "../site/site.js";
+
+const budgetMs = 5000;
+
+export const upgrades: Part = {
+  name: "upgrades",
+  required: ["feature version raised: raft", "feature version raised: kubernetes"],
+  draw,
+  open,
+};
+
+function startsOld(seed: number): boolean {
+  return seed % 4 === 0;
+}
+
+function draw(random: Random, { stormMs }: SiteConfig): Omit<Step, "no">[] {
+  const steps: Omit<Step, "no">[] = [];
+  let atMs = between(random, 2000, stormMs / 2);
+  for (const kind of ["upgradeMaster", "finishUpgrade"]) {
+    for (let count = 0; count < 4; count += 1) {
+      steps.push(drawStep(random, kind, atMs, 0));
+      atMs += exponential(random, 1000);
+    }
+  }
+  return steps;
+}
+
+function open(site: Site): ActivePart {
+  /** Places whose process supports only the older version. */
+  const outdated = new Set<number>();
+  let isPending = startsOld(site.seed);
+  if (isPending) site.featureVersion = featureVersionMax - 1;
+  site.onEnded.push((place) => outdated.delete(place));
+  const upgrade = (count: number): void => {
+    if (isPending) {
+      isPending = false;
+      site.featureVersion = featureVersionMax;
+      for (const { isUp, place } of site.masters) if (isUp) outdated.add(place);
+    }
+    for (const master of site.masters.filter(({ place }) => outdated.has(place)).slice(0, count)) {
+      master.kill();
+      master.start();
+    }
+  };
+  const finishUpgrade = (master: SiteMaster | undefined): void => {
+    const before = master?.member?.controlPlane.local().state.featureVersion;
+    if (master === undefined || before === featureVersionMax) return;
+    site.call(master, budgetMs, {
+      send: (member, options) => member.upgrade.finishUpgrade(options),
+      onDone: ({ featureVersion }) => {
+        if (featureVersion !== before)
+          site.coverage.count(`feature version raised: ${master.side}`);
+      },
+    });
+  };
+  return {
+    effects: {
+      upgradeMaster: once(() => {
+        upgrade(1);
+      }),
+      finishUpgrade: once(({ who }) => {
+        const masters = site.reachable(site.clients.side);
+        finishUpgrade(masters[Math.abs(who) % Math.max(1, masters.length)]);
+      }),
+    },
+    remedies: [{ name: "upgrade finish", advice: /upgrade finish/, run: finishUpgrade }],
+    onCalm: () => {
+      upgrade(Infinity);
+    },
+  };
+}
