@@ -35,7 +35,10 @@ describe("the command line", () => {
     { args: ["--jobs", "0"], problem: "--jobs takes a number from 1 to 64" },
     { args: ["--drop", "9-7"], problem: "--drop takes numbers and ranges, such as 3,7-9" },
     { args: ["--drop", "1;2"], problem: "--drop takes numbers and ranges, such as 3,7-9" },
-    { args: ["--mode", "paxos"], problem: "--mode is one of raft, lost-masters, kubernetes" },
+    {
+      args: ["--mode", "paxos"],
+      problem: "--mode is one of raft, lost-masters, kubernetes, move, disaster",
+    },
     { args: ["--often"], problem: "unknown option --often" },
   ])("refuses $args", ({ args, problem }) => {
     expect(parseArguments(args)).toBe(problem);
