@@ -25,6 +25,21 @@ describe("the simulator", () => {
     120_000,
   );
 
+  it.each(["move", "disaster"] as const)(
+    "moves the cluster in both directions in a few seeds of the mode %s",
+    async (name) => {
+      const seen = new Set<string>();
+      for (const seed of [1, 2, 3, 5]) {
+        const { violation, counts } = await modes[name].simulate(seed, new Set());
+        expect(violation).toBeUndefined();
+        for (const event of counts.keys()) seen.add(event);
+      }
+      expect(seen).toContain("cluster moved to kubernetes");
+      expect(seen).toContain("cluster moved to raft");
+    },
+    60_000,
+  );
+
   it("finds nothing in seed 424, where a cancelled replica is created late", async () => {
     expect((await modes.raft.simulate(424, new Set())).violation).toBeUndefined();
   });
