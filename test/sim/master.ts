@@ -572,7 +572,7 @@ export class SimMaster {
 
   #onFatal(process: Process, thrown: unknown): void {
     if (process.lane.hasEnded) return;
-    const { findings, coverage } = this.#deps;
+    const { coverage } = this.#deps;
     const isStop =
       process.stopping || (thrown instanceof MasterError && thrown.code === "stopping");
     if (isStop) {
@@ -594,6 +594,11 @@ export class SimMaster {
       this.#end(process, "kill");
       return;
     }
+    this.#onUnplannedExit(process, code, thrown);
+  }
+
+  #onUnplannedExit(process: Process, code: number, thrown: unknown): void {
+    const { findings, coverage } = this.#deps;
     const reaction = this.judgeExit({ code, message: MasterError.from(thrown).message });
     if (reaction !== undefined) {
       this.#isOff ||= reaction === "stay down";

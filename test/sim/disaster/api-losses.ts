@@ -144,7 +144,7 @@ export class ApiLosses {
     });
   }
 
-  /** Pods stay down while a Raft cluster may serve, because the old log would be a second cluster. */
+  /** Pods stay down while Raft may serve, because the old log would be a second cluster. */
   #applyException(): void {
     const site = this.#site;
     if (this.#rollback?.witnesses.size !== 0) return;

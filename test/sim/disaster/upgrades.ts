@@ -1,4 +1,4 @@
-/** The part that founds a cluster with an older feature version, and raises it during the faults. */
+/** The part that founds a cluster with an older feature version, and raises it later. */
 import type { Random } from "../../../src/base/random.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { between, exponential } from "../seeded.js";

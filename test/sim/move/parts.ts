@@ -1,8 +1,8 @@
 /** The parts of the mode `move`. */
 import { aimedFaults } from "../site/aimed-faults.js";
-import { commonFaults } from "../site/common-faults.js";
+import { basicFaults } from "../site/basic-faults.js";
 import type { Part } from "../site/part.js";
 import { damagedFiles } from "./damaged-files.js";
 import { moves } from "./moves.js";
 
-export const moveParts: readonly Part[] = [commonFaults, aimedFaults, moves, damagedFiles];
+export const moveParts: readonly Part[] = [basicFaults, aimedFaults, moves, damagedFiles];

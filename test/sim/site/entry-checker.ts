@@ -6,19 +6,21 @@ import type { Entry } from "../../../src/raft/types.js";
 import type { WatchedBatch } from "../raft-checker.js";
 import type { Pod } from "./pod.js";
 import type { RaftMachine } from "./raft-machine.js";
-import type { Site } from "./site.js";
+import type { SiteContext } from "./site-context.js";
+
+type CheckedSite = SiteContext & { readonly machines: readonly RaftMachine[] };
 
 export class EntryChecker {
   /** Returns the name of the log that a machine writes, or undefined to skip the checks. */
   logOf: (machine: RaftMachine) => string | undefined = ({ lineage }) => lineage?.toString();
-  readonly #site: Site;
+  readonly #site: CheckedSite;
   readonly #entries = new Map<string, Entry>();
   readonly #raftHashes = new Map<string, string>();
   readonly #podHashes = new Map<string, string>();
   /** Last compared position of each place. */
   readonly #compared = new Map<number, number>();
 
-  constructor(site: Site) {
+  constructor(site: CheckedSite) {
     this.#site = site;
   }
 

@@ -3,7 +3,7 @@ import type { Random } from "../../../src/base/random.js";
 import type { Exit } from "../master.js";
 import type { Fault } from "../plan.js";
 import type { SiteConfig } from "./config.js";
-import type { Recovery } from "./recovery.js";
+import type { Recovery, Remedy } from "./recovery.js";
 import type { SiteMaster } from "./site-master.js";
 import type { Site } from "./site.js";
 import type { Trigger } from "./triggers.js";
@@ -20,13 +20,6 @@ export type Undo = () => void;
  * the master that fired the trigger.
  */
 export type Effect = (step: Step, cause: SiteMaster | undefined) => Undo | undefined;
-
-/** The reaction of an operator to a message that names a command. */
-export interface Remedy {
-  readonly name: string;
-  readonly advice: RegExp;
-  readonly run: (master: SiteMaster, message: string) => void;
-}
 
 /** A part during one run. */
 export interface ActivePart {

@@ -10,7 +10,7 @@ import { KubernetesMaster, type LogLevel } from "../kubernetes/master.js";
 import type { Lane } from "../lane.js";
 import type { Exit } from "../master.js";
 import type { SiteMaster } from "./site-master.js";
-import type { Site } from "./site.js";
+import type { SiteContext } from "./site-context.js";
 import { watchedApi } from "./watched-api.js";
 
 const damageEvents =
@@ -21,9 +21,9 @@ export class Pod extends KubernetesMaster implements SiteMaster {
   readonly name: string;
   exit: Exit | undefined;
   isDeployed = false;
-  readonly #site: Site;
+  readonly #site: SiteContext;
 
-  constructor(place: number, site: Site) {
+  constructor(place: number, site: SiteContext) {
     super(place, site.drawClock(place), site.masterDeps);
     this.name = `m${String(place)}`;
     this.#site = site;

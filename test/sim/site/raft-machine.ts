@@ -15,7 +15,7 @@ import { connect } from "../kubernetes/connect.js";
 import { type Exit, type ProcessParts, SimMaster } from "../master.js";
 import { drawText } from "../seeded.js";
 import type { SiteMaster } from "./site-master.js";
-import type { Site } from "./site.js";
+import type { SiteContext } from "./site-context.js";
 import { watchedApi } from "./watched-api.js";
 
 export const dataDir = "/var/lib/quidditch/master";
@@ -37,10 +37,10 @@ export class RaftMachine extends SimMaster implements SiteMaster {
   extraDeps: (parts: ProcessParts) => Partial<OpenDeps> = () => ({});
   client: ModelClient | undefined;
   moveAdmin: MoveToKubernetes | undefined;
-  readonly #site: Site;
+  readonly #site: SiteContext;
 
   /** The place is free at first. */
-  constructor(place: number, site: Site) {
+  constructor(place: number, site: SiteContext) {
     const { diskMinMs, diskMeanMs } = site.config;
     const disk = { latencyMinMs: diskMinMs, latencyMeanMs: diskMeanMs, extraMs: 0 };
     super(place, optionsOf(place, site), site.masterDeps, { disk, clock: site.drawClock(place) });
@@ -62,8 +62,7 @@ export class RaftMachine extends SimMaster implements SiteMaster {
   }
 
   override startAfresh(): void {
-    const members = this.#site.raftLeader()?.member?.running?.replica.directory.members ?? [];
-    this.install({ join: true, peers: members.map(({ address }) => address) });
+    this.install({ join: true, peers: this.#site.raftPeers() });
   }
 
   override start(): void {
@@ -182,7 +181,7 @@ export class RaftMachine extends SimMaster implements SiteMaster {
   }
 }
 
-/** The addresses of a master on the host with this number. A machine starts on that of its place. */
+/** Addresses on the host with this number. A machine starts on the host of its place. */
 export function addressesAt(
   host: number,
 ): Pick<MemberOptions, "listenAddress" | "peerAddress" | "grpcAddress"> {
@@ -190,7 +189,7 @@ export function addressesAt(
   return { listenAddress: `${ip}:9300`, peerAddress: `${ip}:9300`, grpcAddress: `${ip}:9301` };
 }
 
-function optionsOf(place: number, { config }: Site): MemberOptions {
+function optionsOf(place: number, { config }: SiteContext): MemberOptions {
   const { tickMs, electionTimeoutTicks, appendEntriesCountMax, walSegmentBytes, snapshot } = config;
   return {
     nodeId: `m${String(place)}`,

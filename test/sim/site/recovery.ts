@@ -2,7 +2,6 @@
  * Checks liveness after the faults. If the cluster makes no progress, an operator reads the
  * messages of the masters, and runs only commands that these messages name.
  */
-import type { Remedy } from "./part.js";
 import type { SiteMaster } from "./site-master.js";
 import type { Site } from "./site.js";
 
@@ -12,6 +11,13 @@ const boundMs = 240_000;
 const patienceMs = 25_000;
 const remedyEveryMs = 8000;
 const stepMs = 500;
+
+/** The reaction of an operator to a message that names a command. */
+export interface Remedy {
+  readonly name: string;
+  readonly advice: RegExp;
+  readonly run: (master: SiteMaster, message: string) => void;
+}
 
 export class Recovery {
   readonly #site: Site;

@@ -1,6 +1,6 @@
 /**
  * One run with both kinds of masters. First the steps of all parts run while clients write and
- * read. Then the faults end, and the cluster must accept writes, also after a restart of all masters.
+ * read. Then the faults end, and the cluster must accept writes, also after all masters restart.
  */
 import { assertDefined } from "../../../src/base/assert.js";
 import { isolated } from "../guard.js";

@@ -6,7 +6,7 @@ import { indexCreate } from "../../support/state/commands.js";
 import { nothingProposed } from "../client-checker.js";
 import type { Request } from "../plan.js";
 import type { SiteMaster } from "./site-master.js";
-import type { Site } from "./site.js";
+import type { SiteContext } from "./site-context.js";
 
 const budgetMs = 3000;
 
@@ -22,9 +22,9 @@ export class SiteClients {
   last: AcknowledgedWrite | undefined;
   /** Version of the last write that a master in Kubernetes mode has acknowledged. */
   kubernetesVersion = 0;
-  readonly #site: Site;
+  readonly #site: SiteContext;
 
-  constructor(site: Site) {
+  constructor(site: SiteContext) {
     this.#site = site;
   }
 

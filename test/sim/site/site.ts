@@ -3,7 +3,6 @@
  * in Kubernetes mode (pods), the API server, data nodes, clients and checkers, all on one clock.
  */
 import { MasterError } from "../../../src/base/errors.js";
-import type { AdministerOptions, ClusterMember } from "../../../src/cluster/member.js";
 import { type Home, homeOf } from "../../../src/state/model.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import type { RequestFault } from "../../support/kubernetes/model-client.js";
@@ -23,22 +22,11 @@ import { History } from "./history.js";
 import { Pod } from "./pod.js";
 import { addressesAt, RaftMachine } from "./raft-machine.js";
 import { SiteClients } from "./site-clients.js";
+import type { MasterCall, SiteContext } from "./site-context.js";
 import type { SiteMaster } from "./site-master.js";
 import { Triggers } from "./triggers.js";
 
-/** A call to a master. Exactly one of the three callbacks follows. */
-export interface MasterCall<T> {
-  readonly send: (
-    member: ClusterMember,
-    options: AdministerOptions & { readonly origin: string },
-  ) => Promise<T>;
-  readonly onDone?: (answer: T, member: ClusterMember) => void;
-  readonly onFailed?: (error: MasterError) => void;
-  /** The process has ended, so the outcome is unknown. */
-  readonly onLost?: () => void;
-}
-
-export class Site {
+export class Site implements SiteContext {
   readonly seed: number;
   readonly config: SiteConfig;
   readonly world: World = new World();
@@ -175,6 +163,12 @@ export class Site {
     return this.machines
       .filter((one) => epochOf(one) > 0)
       .sort((a, b) => epochOf(b) - epochOf(a))[0];
+  }
+
+  /** Addresses of the members that the Raft leader knows. */
+  raftPeers(): string[] {
+    const members = this.raftLeader()?.member?.running?.replica.directory.members ?? [];
+    return members.map(({ address }) => address);
   }
 
   podLeader(): Pod | undefined {

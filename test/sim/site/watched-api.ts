@@ -3,13 +3,17 @@ import type { KubeApi } from "../../../src/kubernetes/client/types.js";
 import type { ModelClient } from "../../support/kubernetes/model-client.js";
 import type { Lane } from "../lane.js";
 import type { SiteMaster } from "./site-master.js";
-import type { Site } from "./site.js";
+import type { SiteContext } from "./site-context.js";
 
 const logPaths = /\/quidditch(?:logs|snapshots)/;
 
 export function watchedApi(
   client: ModelClient,
-  { site, master, lane }: { readonly site: Site; readonly master: SiteMaster; readonly lane: Lane },
+  {
+    site,
+    master,
+    lane,
+  }: { readonly site: SiteContext; readonly master: SiteMaster; readonly lane: Lane },
 ): KubeApi {
   return {
     call: (method, path, options) => {

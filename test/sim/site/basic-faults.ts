@@ -34,7 +34,7 @@ const linkKinds = [
 ] as const;
 const memberChangeEveryMs = 5000;
 
-export const commonFaults: Part = {
+export const basicFaults: Part = {
   name: "common faults",
   required: [
     ...faultKinds.map((kind) => seenAs[kind]),
