@@ -50,6 +50,11 @@ interface AuditedCall {
 const polledMethod = "MoveCluster";
 const pollIntervalMsMax = 10_000;
 
+/** Only the repeats of a request have the ID of its move. */
+function withoutMoveId(key: string, value: unknown): unknown {
+  return key.endsWith("move_id") ? undefined : value;
+}
+
 /** Returns a handler that also records its calls, or `handler` if the method is not recorded. */
 export function auditedHandler<Request, C extends AuditedCall, Response>(
   method: string,
@@ -70,7 +75,7 @@ export function auditedHandler<Request, C extends AuditedCall, Response>(
   let last = { key: "", atMs: -Infinity, isAllowed: false };
   return async (request, context) => {
     const atMs = clock.monotonicMs();
-    const key = JSON.stringify([context.caller.name, context.peerHost, request]);
+    const key = JSON.stringify([context.caller.name, context.peerHost, request], withoutMoveId);
     const isPoll = last.isAllowed && key === last.key && atMs - last.atMs < pollIntervalMsMax;
     const call = { key, atMs, isAllowed: isPoll };
     last = call;

@@ -128,6 +128,8 @@ export const clusterCommands: readonly Command[] = [
   online({
     group: "cluster",
     name: "rewrite",
+    flags: ["accept-data-loss"],
+    flagTexts: { "accept-data-loss": "continue if the log had changes that no running master has" },
     summary: "Repair the cluster log in the Kubernetes API",
     details: [
       "In Kubernetes mode, the masters store their log as objects in the Kubernetes API. Use this",
@@ -135,14 +137,21 @@ export const clusterCommands: readonly Command[] = [
       "not restart any master first. The master that you connect to writes a new log from its",
       "memory, and the others follow it. Fails if the log is complete, or if another master has",
       "newer data. The message names that master.",
+      "",
+      "If the remaining objects show changes that no running master has, the command fails without",
+      "--accept-data-loss.",
     ],
-    run: async (_options, context) => (await import("./kubernetes.js")).rewriteLog(context),
+    read: dataLossOf,
+    run: async (options, context) => (await import("./kubernetes.js")).rewriteLog(options, context),
   }),
   online({
     group: "cluster",
     name: "move",
-    flags: ["to", "cancel"],
-    flagTexts: { timeout: "maximum time to wait; the move continues afterwards (10m)" },
+    flags: ["to", "cancel", "accept-data-loss"],
+    flagTexts: {
+      "accept-data-loss": "with --cancel: return to Raft even if the new log is damaged",
+      timeout: "maximum time to wait; the move continues afterwards (10m)",
+    },
     summary: "Move the cluster state between Raft and the Kubernetes API",
     details: [
       "The cluster keeps its data, and writes pause for less than a second. Always connect to a",
@@ -154,7 +163,9 @@ export const clusterCommands: readonly Command[] = [
       "To move to Raft, first start one master with --from-kubernetes and an empty data",
       "directory. Then run this command with --to raft.",
       "",
-      "--cancel works until the new masters lead the cluster.",
+      "--cancel works until the new masters lead the cluster. If objects of the log were deleted",
+      "during a move to Kubernetes, it needs --accept-data-loss: changes that masters in Kubernetes",
+      "mode have accepted are then lost.",
     ],
     read: moveOf,
     run: async (options, context) =>
@@ -229,10 +240,15 @@ export const clusterCommands: readonly Command[] = [
 function moveOf(line: CommandLine): MoveRequest {
   const to = line.text("to");
   if (line.has("cancel")) {
-    if (to === undefined) return { cancel: true };
+    if (to === undefined) return { cancel: true, ...dataLossOf(line) };
     throw line.error("--to and --cancel cannot be used together");
   }
+  if (line.has("accept-data-loss")) throw line.error("--accept-data-loss needs --cancel");
   if (to === "raft") return { to };
   if (to === "kubernetes" || to === "k8s") return { to: "kubernetes" };
   throw line.error("--to is required: raft or kubernetes");
+}
+
+function dataLossOf(line: CommandLine): { readonly accept_data_loss?: true } {
+  return line.has("accept-data-loss") ? { accept_data_loss: true } : {};
 }

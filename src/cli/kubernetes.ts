@@ -14,10 +14,13 @@ import { MasterClient } from "./master-client.js";
 /** Time for which `cluster move` retries its first call, because an election may be running. */
 const electionMs = 15_000;
 
-export type MoveRequest = { readonly to: "raft" | "kubernetes" } | { readonly cancel: true };
+export type MoveRequest =
+  | { readonly to: "raft" | "kubernetes"; readonly move_id?: number }
+  | { readonly cancel: true; readonly accept_data_loss?: true };
 
 /** Repeats the request until the move or its cancellation is done, and prints the progress. */
-export async function moveCluster(request: MoveRequest, given: CommandContext): Promise<void> {
+export async function moveCluster(first: MoveRequest, given: CommandContext): Promise<void> {
+  let request = first;
   const { clock, terminal, connection } = given;
   const startMs = clock.monotonicMs();
   const context = { ...given, endMs: given.endMs ?? startMs + followTimeoutDefaultMs };
@@ -47,13 +50,24 @@ export async function moveCluster(request: MoveRequest, given: CommandContext): 
       }
       if (response.text !== "" && response.text !== lastText) say(response.text, context);
       lastText = response.text;
+      request = following(request, response);
     }
     const leftMs = Math.max(0, context.endMs - clock.monotonicMs());
     if (redirect === "") await pause(clock, Math.min(followIntervalMs, leftMs));
   }
+  throw unfinishedError(request, lastText);
+}
+
+function unfinishedError(request: MoveRequest, lastText: string): FatalError {
   const state = lastText === "" ? "" : ` (${lastText})`;
-  const text = `the move has not finished${state}. It continues. Repeat this command to follow it`;
-  throw new FatalError(exitCode.temporary, text);
+  const what = "to" in request ? "the move" : "the cancellation";
+  const text = `${what} has not finished${state}. It continues. Repeat this command to follow it`;
+  return new FatalError(exitCode.temporary, text);
+}
+
+/** With the ID of the move, a repeat cannot start another move after a cancellation. */
+function following(request: MoveRequest, { move_id }: MoveClusterResponse__Output): MoveRequest {
+  return "to" in request && move_id !== undefined ? { ...request, move_id } : request;
 }
 
 async function callMove(
@@ -63,8 +77,7 @@ async function callMove(
 ): Promise<MoveClusterResponse__Output> {
   const client = new MasterClient(endpoints, clock, connection.security);
   const leftMs = Math.max(1, endMs - clock.monotonicMs());
-  // `--cancel` gets all the remaining time, because the master copies the state back before it
-  // responds.
+  // `--cancel` gets all the remaining time, because the master responds when Raft is open again.
   const budgetMs = "to" in request ? Math.min(followCallMsMax, leftMs) : leftMs;
   try {
     // `read` sends any idempotent call, even one that changes the cluster.
@@ -74,10 +87,17 @@ async function callMove(
   }
 }
 
-export async function rewriteLog(context: CommandContext): Promise<void> {
+export async function rewriteLog(
+  request: { readonly accept_data_loss?: true },
+  context: CommandContext,
+): Promise<void> {
   // A damaged log leaves no leader, so this uses `changeNow`, which does not search for one. If the
   // outcome is unknown, the user is advised to run the command `status`.
-  const response = await context.client.changeNow("RewriteLog", {}, changeCall("status", context));
+  const response = await context.client.changeNow(
+    "RewriteLog",
+    request,
+    changeCall("status", context),
+  );
   const { log_position: position, version } = response;
   const origin = `position ${String(position)}, version ${String(version)}`;
   show(response, () => [`rebuilt the log from ${origin}; the other masters follow it`], context);

@@ -183,16 +183,22 @@ export interface RewrittenLog {
   readonly version: number;
 }
 
+export interface RepairOptions extends AdministerOptions {
+  /** True = continue even if acknowledged changes may be lost. */
+  readonly acceptsDataLoss?: boolean;
+}
+
 /** Repairs the log in the Kubernetes API, where users can delete its objects. */
 export interface LogAdmin {
   /**
    * Rewrites the log from the state that this member has applied. The other members follow
    * automatically.
    *
-   * @throws MasterError `wrong_state` if the log is intact, or if another member (named in the
-   *   message) has applied more of it; `no_leader` or `version_conflict` if a retry can succeed.
+   * @throws MasterError `wrong_state` if the log is intact, if another member (named in the
+   *   message) has applied more of it, or if changes would be lost; `no_leader` or
+   *   `version_conflict` if a retry can succeed.
    */
-  rewriteLog(options: AdministerOptions): Promise<RewrittenLog>;
+  rewriteLog(options: RepairOptions): Promise<RewrittenLog>;
 }
 
 export interface MoveView {
@@ -201,23 +207,34 @@ export interface MoveView {
   /** True once the cluster has a leader on the new backend. */
   readonly isDone: boolean;
   readonly text: string;
+  /** Identifies a move that has not ended. Absent if an older release began it. */
+  readonly moveId?: number;
+}
+
+export interface MoveOptions extends AdministerOptions {
+  /** ID of the move whose progress to return. With an ID, the call never starts a move. */
+  readonly moveId?: number | undefined;
 }
 
 export interface MoveAdmin {
+  /** True from the request of a move until it is cancelled or the new backend has a leader. */
   readonly isMoving: boolean;
+  /** Reason and remedy if the move cannot continue without an operator. Known to the leader only. */
+  readonly blockedBecause?: string | undefined;
   /**
    * Starts a move, or returns its progress. Call it again until the move has finished.
    *
    * @throws MasterError `not_leader` if only another member can do it; `wrong_state` if the cluster
    *   cannot move, or has already moved away from this member.
    */
-  move(to: Home, options: AdministerOptions): Promise<MoveView>;
+  move(to: Home, options: MoveOptions): Promise<MoveView>;
   /**
-   * Cancels a move: the cluster stays on the backend of this member.
+   * Cancels a move: the cluster stays on the backend of this member. Only a result with `isDone`
+   * confirms that. After any other result or a timeout, the cancellation may still take effect.
    *
-   * @throws MasterError `wrong_state` if the cluster already has a leader on the new backend.
+   * @throws MasterError `wrong_state` if the cluster has, or may have, a leader on the new backend.
    */
-  cancel(options: AdministerOptions): Promise<MoveView>;
+  cancel(options: RepairOptions): Promise<MoveView>;
 }
 
 export interface BackupPiece {

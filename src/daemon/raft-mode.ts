@@ -19,7 +19,8 @@ import type { MasterConfig } from "../config/model.js";
 import { programVersion } from "../config/environment.js";
 import { ApiLog } from "../kubernetes/moving/api-log.js";
 import { takeOver } from "../kubernetes/moving/takeover.js";
-import { MoveToKubernetes, raftSideOf } from "../kubernetes/moving/move-to-kubernetes.js";
+import { MoveToKubernetes } from "../kubernetes/moving/move-to-kubernetes.js";
+import { raftSideOf } from "../kubernetes/moving/raft-side.js";
 import { KubeClient } from "../kubernetes/client/client.js";
 
 export interface RaftModeDeps extends ModeDeps {

@@ -53,6 +53,17 @@ export const troubleMs = 3000;
 export const rewriteSnapshotWaitMs = 120_000;
 /** Maximum number of positions that a member reads in parallel while it catches up. */
 export const positionsFetchedMax = 16;
+/** Objects of the log in one page of a list. Even the largest ones fit into `answerBytesMax`. */
+export const listedObjectsCount = 100;
+/** A longer batch is no claim or fence (log/log-fences.ts), so a survey need not decode it. */
+export const markerTextLengthMax = 2048;
+/**
+ * Time that running masters get to record their position in the Lease after objects were deleted or
+ * etcd was restored. A starting master waits this long, or until the Lease is renewed.
+ */
+export const leaseWitnessMs = 2000;
+/** Interval at which a starting master reads the Lease during that time. */
+export const leaseWitnessCheckMs = 250;
 
 /** The log is busy if other masters write this many batches within `busyMs`. */
 export const busyBatchesCount = 8;
@@ -125,15 +136,21 @@ export const joinRetryMs = 1000;
 export const moveProposeMs = 5000;
 /** A move to Raft is cancelled if no Raft master takes over the cluster within this time. */
 export const takeoverMs = 10_000;
-/** Time after a cancelled move during which no new one starts. */
-export const cancelledMoveMs = 5000;
+/** Time for which a Raft master tries to record on the API that its takeover is durable. */
+export const takeoverConfirmMs: number = 10 * 60_000;
+/** Time after which a cancellation without a deadline responds that it has not finished yet. */
+export const cancelWaitMs = 60_000;
+/** Interval at which a waiting cancellation checks the state. */
+export const cancelCheckMs = 20;
 
 /** Time limit for reading the whole log on the Kubernetes API during a move. */
 export const logReadTimeoutMs = 60_000;
+/** Maximum number of attempts to reach the end of that log while another process appends to it. */
+export const logReadTriesMax = 4;
 /** Delay after a failed write to that log, doubled with each consecutive failure. */
 export const logRetryMs = 50;
 export const logRetryMaxMs = 1000;
-/** Interval at which the Raft leader checks whether a move to Kubernetes must be continued. */
+/** Interval at which a master checks whether a move must be continued or has expired. */
 export const moveCheckMs = 1000;
 /**
  * Interval at which the Raft leader copies new entries to the log on the API, while its move waits
@@ -142,6 +159,8 @@ export const moveCheckMs = 1000;
 export const copyIntervalMs = 250;
 /** Interval at which the Raft leader checks whether a master in Kubernetes mode has taken over. */
 export const startCheckMs = 100;
+/** Interval at which the Raft leader reads the whole log again while it waits for other masters. */
+export const logRereadMs = 10_000;
 /**
  * A move closes the Raft log for writes only after a round of copying with at most this many
  * entries. This keeps the remainder small: clients cannot write until it is copied.

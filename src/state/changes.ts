@@ -116,7 +116,7 @@ export function pastOf({ before, after, changes }: StateDelta, last?: PastDelta)
 
 function headOf(state: StateHead): StateHead {
   const { version, clusterUuid, clusterName, featureVersion, lastMoveSeq, home } = state;
-  const { settings, settingsHistory, backups } = state;
+  const { settings, settingsHistory, backups, backendMove } = state;
   const meta = { version, clusterUuid, clusterName, featureVersion, lastMoveSeq, home };
-  return { ...meta, settings, settingsHistory, backups };
+  return { ...meta, settings, settingsHistory, backups, backendMove };
 }

@@ -74,7 +74,10 @@ interface EditedIndex {
   readonly shards: ShardRecord[];
 }
 
-type Meta = Pick<ClusterState, "clusterUuid" | "clusterName" | "featureVersion" | "home">;
+type Meta = Pick<
+  ClusterState,
+  "clusterUuid" | "clusterName" | "featureVersion" | "home" | "backendMove"
+>;
 type Metadata = Pick<IndexRecord, "settings" | "state" | "mappings" | "aliases" | "aliasOptions">;
 
 /** Collects the changes of one command, and cannot be reused for another. */

@@ -9,10 +9,9 @@ import { PersistentMap } from "../base/persistent-map.js";
 import { type AccessToken, tokenCodec } from "./access-token.js";
 import { backupsCodec } from "./backup-record.js";
 import type { Change, PastDelta, StateHead } from "./changes.js";
+import { type ClusterMeta, clusterMetaCodec } from "./cluster-meta.js";
 import { limits } from "./limits.js";
 import {
-  type ClusterMeta,
-  clusterMetaCodec,
   clusterSettingsCodec,
   type ClusterState,
   type IndexMetadata,

@@ -44,7 +44,7 @@ export interface Identity {
    */
   readonly founders?: readonly string[] | undefined;
   /**
-   * True if this member takes over a cluster from the Kubernetes API, or has done so. Until the
+   * True while this member takes over a cluster from the Kubernetes API. Until the
    * formation is written, the other files are an incomplete copy, and are ignored.
    */
   readonly arrives?: boolean | undefined;
@@ -194,31 +194,22 @@ export function forgetRevival(disk: Disk, directory: string, nodeId: string): vo
   assert(readIdentity(disk, directory)?.revives === undefined, "the revival marker was cleared");
 }
 
-/** Sets `arrives`: data written from now on is a copy of a cluster on the Kubernetes API. */
-export function markTakeoverStarted(disk: Disk, directory: string): void {
-  assert(!isFormed(disk, directory), "a member of a cluster does not take over another one");
-  const identity = assertDefined(readIdentity(disk, directory), "identity exists");
-  if (identity.arrives === true) return;
-  writeSmallFile(disk, dataPaths(directory).identity, identityKind, { ...identity, arrives: true });
-  assert(readIdentity(disk, directory)?.arrives === true, "the marker was written");
+/** Sets or clears `Identity.arrives`. */
+export function markTakeover(disk: Disk, directory: string, isRunning: boolean): void {
+  const { arrives = false, ...identity } = assertDefined(
+    readIdentity(disk, directory),
+    "identity exists",
+  );
+  if (arrives === isRunning) return;
+  const marked = { ...identity, ...(isRunning && { arrives: true }) };
+  writeSmallFile(disk, dataPaths(directory).identity, identityKind, marked);
+  assert((readIdentity(disk, directory)?.arrives ?? false) === isRunning, "the mark was written");
 }
 
 export function isFormed(disk: Disk, directory: string): boolean {
   const { formation } = dataPaths(directory);
   assert(formation !== directory, "the formation file is inside the data directory");
   return disk.stat(formation) !== undefined;
-}
-
-/** Removes the data of an interrupted takeover from the Kubernetes API (`Identity.arrives`). */
-export async function removeUnfinishedCopy(disk: Disk, directory: string): Promise<void> {
-  const paths = dataPaths(directory);
-  assert(disk.stat(paths.formation) === undefined, "an unfinished copy has no formation file");
-  assert(
-    readIdentity(disk, directory)?.arrives === true,
-    "only data that is marked as a copy is removed",
-  );
-  for (const path of [paths.wal, paths.snapshots, paths.state]) await disk.background.remove(path);
-  await disk.background.syncDirectory(directory);
 }
 
 /**

@@ -45,6 +45,9 @@ export const restoreReason = "restore";
 /** Reason for a new identity: the member leaves an empty cluster that it founded alone. */
 const foundedAloneReason = "founded-alone";
 
+/** Names the unfinished copy of a takeover. It is no sign of a faulty machine, so it has no limit. */
+export const takeoverCopyReason = "unfinished-takeover";
+
 export interface IdentityReplacementPlan {
   /** Part of the name of the directory below `set-aside/`. */
   readonly reason: SuspicionReason | typeof revivalReason | typeof foundedAloneReason;
@@ -130,7 +133,7 @@ function partsOf(paths: DataPaths): readonly string[] {
  * Moves `path` into the directory `target`, unless it was already moved before a crash. If the name
  * exists in both places, `path` stays, because it already belongs to the new identity.
  */
-function moveInto(disk: Disk, path: string, target: string): void {
+export function moveInto(disk: Disk, path: string, target: string): void {
   const name = path.slice(path.lastIndexOf("/") + 1);
   const to = join(target, name);
   if (disk.stat(path) === undefined || disk.stat(to) !== undefined) return;
@@ -145,17 +148,31 @@ function moveInto(disk: Disk, path: string, target: string): void {
 }
 
 function chooseName(disk: Disk, paths: DataPaths, plan: IdentityReplacementPlan): string {
-  const taken = disk.stat(paths.setAside) === undefined ? [] : disk.list(paths.setAside);
+  const taken = namesIn(disk, paths).filter((name) => !name.includes(takeoverCopyReason));
   if (taken.length >= setAsideCountMax) {
     const text = `this member's data was set aside ${counted(taken.length, "time")} already, and must be set aside again (${plan.reason}): check the disk and memory of this machine, remove old data that you do not need from ${paths.setAside}, then restart`;
     throw new FatalError(exitCode.dataRefused, text, { directory: paths.setAside });
   }
-  const time = new Date(plan.nowMs).toISOString().replace(/\..*$/, "Z").replaceAll(":", "-");
-  const base = `${time}-${plan.reason}`;
+  return unusedName(disk, paths, plan);
+}
+
+/** Returns a name for a new directory below `set-aside/`. */
+export function unusedName(
+  disk: Disk,
+  paths: DataPaths,
+  { reason, nowMs }: { readonly reason: string; readonly nowMs: number },
+): string {
+  const taken = namesIn(disk, paths);
+  const time = new Date(nowMs).toISOString().replace(/\..*$/, "Z").replaceAll(":", "-");
+  const base = `${time}-${reason}`;
   let name = base;
   for (let next = 2; taken.includes(name); next += 1) name = `${base}-${String(next)}`;
   assert(!taken.includes(name), "each previous identity has its own directory");
   return name;
+}
+
+function namesIn(disk: Disk, { setAside }: DataPaths): readonly string[] {
+  return disk.stat(setAside) === undefined ? [] : disk.list(setAside);
 }
 
 function readPlan(disk: Disk, paths: DataPaths): StoredPlan | undefined {

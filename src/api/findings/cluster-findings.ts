@@ -19,7 +19,7 @@ const ranks: Readonly<Record<Severity, number>> = { critical: 0, warning: 1, inf
 
 export function clusterFindings(facts: ClusterFacts): Finding[] {
   const { state, movedTo, waitsBecause } = facts;
-  if (movedTo !== undefined) return [clusterMovedFinding(movedTo)];
+  if (movedTo !== undefined) return [clusterMovedFinding(movedTo, facts)];
   if (state.clusterUuid === "") return [noClusterFinding(waitsBecause)];
   const findings = [
     ...masterFindings(facts),
@@ -48,16 +48,25 @@ function redShardsFinding(redShardsCount: number): Finding {
   };
 }
 
-function clusterMovedFinding(movedTo: string): Finding {
-  return {
+function clusterMovedFinding(movedTo: string, { pendingMove }: ClusterFacts): Finding {
+  const finding = {
     kind: "cluster_moved",
     subjects: [],
     severity: "critical",
-    text: `These masters no longer serve the cluster: ${movedTo}`,
     consequences: [],
-    advice: "",
-    commands: [],
-  };
+  } as const;
+  if (pendingMove === undefined) {
+    const text = `These masters no longer serve the cluster: ${movedTo}`;
+    return { ...finding, text, advice: "", commands: [] };
+  }
+  const text = "These masters accept no changes, because the cluster is moving to the other mode";
+  const { blockedBecause } = pendingMove;
+  if (blockedBecause !== undefined) {
+    const commands = ["cluster move --cancel --accept-data-loss"];
+    return { ...finding, text, advice: `The move cannot continue: ${blockedBecause}`, commands };
+  }
+  const advice = "Start the masters of the new mode, or cancel the move";
+  return { ...finding, text, advice, commands: ["cluster move --cancel"] };
 }
 
 function noClusterFinding(waitsBecause: string | undefined): Finding {

@@ -94,6 +94,8 @@ export interface ClusterFacts {
    * between Raft and Kubernetes.
    */
   readonly movedTo: string | undefined;
+  /** Set until a move has ended. `blockedBecause` is the reason why it needs an operator. */
+  readonly pendingMove?: { readonly blockedBecause: string | undefined };
   /** Reason why this member is not serving a cluster yet. */
   readonly waitsBecause: string | undefined;
   readonly masters: readonly MasterFacts[];

@@ -146,6 +146,7 @@ export class FindingsMonitor {
     const { controlPlane, memberStatus, upgradeAdmin, clock } = this.#deps;
     const { state, leader } = controlPlane.local();
     const { movedTo } = leader;
+    const { moveAdmin } = this.#deps;
     const hasLeader = leader.nodeId !== "" && (!leader.isSelf || (await this.#isConfirmed(leader)));
     const view = await this.#members(hasLeader);
     const upgrade = upgradeAdmin?.upgrade();
@@ -161,6 +162,9 @@ export class FindingsMonitor {
       leaderId: hasLeader ? leader.nodeId : "",
       leaderLostMs: this.#leaderLostMs,
       home: homeOf(state),
+      ...(moveAdmin?.isMoving === true && {
+        pendingMove: { blockedBecause: moveAdmin.blockedBecause },
+      }),
       movedTo: movedTo && clusterMovedRejection(movedTo).message,
       waitsBecause: memberStatus().waitsBecause,
       dataNodes: this.#dataNodes(state),

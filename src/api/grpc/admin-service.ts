@@ -183,11 +183,12 @@ function rewriteLogMethod(
   return {
     RewriteLog: unary<RewriteLogRequest__Output, RewriteLogResponse>(
       "RewriteLog",
-      async (_request, context) => {
+      async (request, context) => {
         const { origin } = context;
         const { position, version } = await requireLogAdmin(deps).rewriteLog({
           ...optionsOf(context),
           origin,
+          acceptsDataLoss: request.accept_data_loss,
         });
         if (context.changeFacts !== undefined) context.changeFacts.version = version;
         return { message: { log_position: position, version } };
@@ -427,8 +428,15 @@ function moveCluster(
     "MoveCluster",
     async (request, context) => {
       try {
-        const { home, isDone, text } = await moveOrCancel(request, context, deps);
-        return { message: { home, is_done: isDone, text } };
+        const { home, isDone, text, moveId } = await moveOrCancel(request, context, deps);
+        return {
+          message: {
+            home,
+            is_done: isDone,
+            text,
+            ...(moveId !== undefined && { move_id: moveId }),
+          },
+        };
       } catch (thrown) {
         const ask = raftLeaderAddress(deps);
         const isNotLeader = thrown instanceof MasterError && thrown.code === "not_leader";
@@ -442,7 +450,7 @@ function moveCluster(
 }
 
 async function moveOrCancel(
-  { to, cancel }: MoveClusterRequest__Output,
+  { to, cancel, move_id: moveId, accept_data_loss: acceptsDataLoss }: MoveClusterRequest__Output,
   { deadlineMs, signal, origin }: CallContext,
   { moveAdmin: admin, log }: ServerDeps,
 ): Promise<MoveView> {
@@ -452,9 +460,9 @@ async function moveOrCancel(
   const options = { deadlineMs, signal, origin };
   if (cancel) {
     log.info({ event: "move-cancel-asked", origin }, "cancelling a move of the cluster");
-    return admin.cancel(options);
+    return admin.cancel({ ...options, acceptsDataLoss });
   }
-  if (to === "raft" || to === "kubernetes") return admin.move(to, options);
+  if (to === "raft" || to === "kubernetes") return admin.move(to, { ...options, moveId });
   const text = `to is ${JSON.stringify(to.slice(0, 40))}; use raft or kubernetes`;
   throw new MasterError("invalid_argument", text, { field: "to" });
 }

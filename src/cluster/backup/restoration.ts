@@ -15,7 +15,8 @@ import { encodeMeta, hashText, itemLines } from "../machine/machine-codec.js";
 import { foundingDirectory } from "../machine/member-directory.js";
 import { hashState } from "../../state/hash.js";
 import { stateFromItems, type Item } from "../../state/items.js";
-import { homeField, type ClusterState } from "../../state/model.js";
+import { settledAt } from "../../state/backend-move.js";
+import type { ClusterState } from "../../state/model.js";
 import { dataPaths, writeFormation, writeIdentity } from "../../storage/data-directory.js";
 import type { Disk } from "../../storage/disk.js";
 import { restoreReason } from "../../storage/set-aside.js";
@@ -128,7 +129,7 @@ async function testCopyOf(
     ...state,
     ...withoutNodes,
     clusterUuid,
-    ...homeField("raft"),
+    ...settledAt("raft"),
     backups: [],
     tombstones: PersistentMap.empty<never>(),
     indices: PersistentMap.from(indices),

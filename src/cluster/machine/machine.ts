@@ -126,6 +126,11 @@ export class Machine {
 
   replace(state: MachineState): void {
     assert(state.logIndex > this.#state.logIndex, "a snapshot is newer than the current state");
+    this.restart(state);
+  }
+
+  /** Continues with the state of another log, whose indexes are unrelated to the current ones. */
+  restart(state: MachineState): void {
     this.#state = state;
     this.#holdings = Holdings.of(state.cluster);
     this.#hash.restart(state.hash);
@@ -418,12 +423,15 @@ export class ClusterTime {
   }
 }
 
-type MoveState = Pick<MachineState, "cluster" | "leader">;
+interface MoveState {
+  readonly cluster: Pick<ClusterState, "clusterUuid" | "home">;
+  readonly leader: Pick<EpochLeader, "epoch" | "home">;
+}
 
 /**
  * Returns true if masters on the backend `home` (Raft or Kubernetes) may append an entry of this
  * kind. While the cluster moves between the backends, masters on both could append to the log. The
- * result depends on two facts: the backend of the cluster, which the command `cluster.move` sets,
+ * result depends on two facts: the backend of the cluster, which the steps of a move set,
  * and the backend of the last leader, which that leader's first entry records.
  *
  * A new leader may start on the backend of the cluster or on that of the last leader. Commands may

@@ -135,8 +135,6 @@ export interface Waiting {
  * of that cluster until this member takes the cluster over (takeover.ts).
  */
 export interface FollowedCluster {
-  /** True if the copy is open and no received entry waits to be passed to it. */
-  readonly isReady: boolean;
   /**
    * Starts the copy from this state, and discards any earlier copy. Resolves when the state is on
    * disk.
@@ -149,6 +147,8 @@ export interface TakenOver {
   readonly state: MachineState;
   /** Monotonic time at which this member learned of the move. */
   readonly sinceMs: number;
+  /** Called once the data directory has the whole cluster. */
+  readonly onDurable?: () => void;
 }
 
 /** The part of {@link MemberStatus} that is fast to read. */

@@ -488,7 +488,8 @@ export class RaftMember implements ClusterMember {
       if (revived !== undefined) return revived;
     }
     const { takeOver } = this.#deps;
-    if (takeOver !== undefined) {
+    // A member that replaces its previous identity already belongs to a cluster.
+    if (takeOver !== undefined && this.#identity.replaces === undefined) {
       const takingOver = takeOverCluster(this.#identity, this.#options, {
         ...{ ...this.#deps, takeOver, onWait: this.#onWait, signal: this.#stopped.signal },
         open: async (formation) => {

@@ -4,19 +4,19 @@
  * Kubernetes log like a Raft follower. So only the last entries are missing when the cluster moves,
  * and this member can lead immediately. The record of the cluster UUID and the members (a
  * `FormationRecord`, see recovery/cluster-record.ts) is written to the data directory last. If that
- * record is missing, the next start deletes the copy and builds a new one.
+ * record is missing, the next start sets the copy aside and builds a new one.
  */
 import { assert, assertDefined } from "../../base/assert.js";
 import { exitCode, FatalError, MasterError } from "../../base/errors.js";
 import { sortedNumbers } from "../../base/sorted.js";
 import type { MemberId } from "../../raft/types.js";
+import { dataPaths, isFormed, type Identity } from "../../storage/data-directory.js";
 import {
-  dataPaths,
-  isFormed,
-  markTakeoverStarted,
-  removeUnfinishedCopy,
-  type Identity,
-} from "../../storage/data-directory.js";
+  beginTakeoverCopy,
+  discardOwnCopy,
+  endTakeover,
+  setAsideTakeoverCopy,
+} from "../../storage/takeover-copy.js";
 import type { FormationRecord, PeerAddress } from "../../net/peers/types.js";
 import { foundingDirectory } from "../machine/member-directory.js";
 import type { MachineState } from "../machine/machine.js";
@@ -55,15 +55,17 @@ export async function takeOverCluster(
   const { disk, clock, logger, signal, onWait } = deps;
   const { nodeId, peerAddress: address, dataDir } = options;
   const self = { memberId: identity.memberId, nodeId, address };
-  markTakeoverStarted(disk, dataDir);
+  setAsideTakeoverCopy(disk, dataDir, clock.wallMs());
   const copy = new FollowingCopy(self, options, deps);
   try {
     // `takeOver` passes the Kubernetes log to `copy`, and resolves when the cluster has moved.
-    const { state, sinceMs } = await deps.takeOver(self, { onWait, signal, copy });
+    const { state, sinceMs, onDurable } = await deps.takeOver(self, { onWait, signal, copy });
     const takenMs = clock.monotonicMs();
     const copied = await copy.finish(state);
     const copiedMs = clock.monotonicMs();
     recordCluster(disk, dataDir, { ...copied.formation, logCreated: true });
+    endTakeover(disk, dataDir);
+    onDurable?.();
     if (signal.aborted) throw new MasterError("stopping", "stopped after taking over the cluster");
     const durations = {
       takeOverMs: Math.round(takenMs - sinceMs),
@@ -74,6 +76,11 @@ export async function takeOverCluster(
     return copied;
   } catch (thrown) {
     await copy.close();
+    // Another master has the cluster, so this one must be able to start with --join.
+    if (thrown instanceof FatalError && thrown.details["takeover"] === "takenByOther") {
+      setAsideTakeoverCopy(disk, dataDir, clock.wallMs());
+      endTakeover(disk, dataDir);
+    }
     throw thrown;
   }
 }
@@ -98,12 +105,14 @@ export function readOwnCluster(
     throw new FatalError(exitCode.dataRefused, text, { directory: dataDir });
   }
   const formation = recordedCluster(disk, dataDir);
-  if (takeOver !== undefined && formation !== undefined && !hasStartedTakeover) {
+  // Release 0.5 never cleared this mark, and a crash can also leave it.
+  if (hasStartedTakeover) endTakeover(disk, dataDir);
+  else if (takeOver !== undefined && formation !== undefined) {
     const { clusterUuid } = formation;
     logger.warn(
       { event: "config-key-without-effect", clusterUuid },
       `${dataDir} already belongs to a member of cluster ${clusterUuid}, so --from-kubernetes has no ` +
-        "effect: to take over a cluster, set an empty data_dir",
+        "effect: remove the flag, or set an empty data_dir to take over a cluster",
     );
   }
   return formation;
@@ -134,11 +143,6 @@ class FollowingCopy implements FollowedCluster {
     this.#self = self;
     this.#options = options;
     this.#deps = deps;
-  }
-
-  get isReady(): boolean {
-    const isOpen = this.#openedCopy !== undefined && this.#base?.phase !== "preparing";
-    return isOpen && this.#entries.length === 0;
   }
 
   begin(state: MachineState): Promise<void> {
@@ -187,7 +191,8 @@ class FollowingCopy implements FollowedCluster {
     const { disk, open } = this.#deps;
     const { dataDir } = this.#options;
     await this.#closeCopy();
-    await removeUnfinishedCopy(disk, dataDir);
+    beginTakeoverCopy(disk, dataDir);
+    await discardOwnCopy(disk, dataDir);
     const { clusterUuid, featureVersion } = state.cluster;
     const { memberId } = this.#self;
     const paths = dataPaths(dataDir);

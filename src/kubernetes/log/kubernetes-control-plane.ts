@@ -7,6 +7,7 @@
 import type { Clock } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
 import type { Logger } from "../../base/log.js";
+import { pause } from "../../host/pause.js";
 import type { Random } from "../../base/random.js";
 import { RetryAfterApi } from "../client/retry-after.js";
 import type { KubeApi } from "../client/types.js";
@@ -32,10 +33,17 @@ import type {
   Subscription,
 } from "../../cluster/control-plane.js";
 import { encodeBatch, LogRing, RingCleaner } from "./log-ring.js";
-import { LeaderElection, Lease, type LeaseTimes } from "./leader-election.js";
-import { batchBytesMax, commandBytesMax, objectTextLengthMax, waitingReadsMax } from "../limits.js";
-import { type Damage, LogFollower } from "./log-follower.js";
-import type { LogStore } from "./log-rewrite.js";
+import { LeaderElection, Lease, type LeaseTimes, readLeasePosition } from "./leader-election.js";
+import {
+  batchBytesMax,
+  commandBytesMax,
+  leaseWitnessCheckMs,
+  leaseWitnessMs,
+  objectTextLengthMax,
+  waitingReadsMax,
+} from "../limits.js";
+import type { Damage } from "./log-damage.js";
+import { LogFollower } from "./log-follower.js";
 import {
   type LogProposal,
   LogWriter,
@@ -64,6 +72,8 @@ export interface ControlPlaneDeps {
   readonly logger: Logger;
   readonly soon: (callback: () => void) => void;
   readonly newUuid: () => string;
+  /** Called when this member has found the log damaged, or has caught up after a snapshot. */
+  readonly onStandingChanged?: () => void;
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -73,7 +83,7 @@ export class KubernetesControlPlane implements ControlPlane {
   readonly writer: LogWriter;
   readonly lease: Lease;
   readonly kube: KubeApi;
-  readonly store: LogStore;
+  readonly store: { readonly ring: LogRing; readonly snapshots: Snapshots };
   readonly #options: ControlPlaneOptions;
   readonly #deps: ControlPlaneDeps;
   readonly #hub: WatchHub;
@@ -120,7 +130,11 @@ export class KubernetesControlPlane implements ControlPlane {
     this.store = { ring, snapshots };
     this.#hub = new WatchHub(machine.state.cluster);
     this.#time = new ClusterTime(serverTime, machine);
-    this.follower = new LogFollower({ machine, ring, snapshots, clock, onFatal }, this.#sink());
+    const leasePosition = (): Promise<number> => readLeasePosition(kube, options);
+    this.follower = new LogFollower(
+      { machine, ring, snapshots, leasePosition, clock, onFatal },
+      this.#sink(),
+    );
     this.lease = this.#createLease(kube);
     this.#election = new LeaderElection({
       ...{ machine, lease: this.lease, memberId: self.memberId, clock },
@@ -167,6 +181,7 @@ export class KubernetesControlPlane implements ControlPlane {
         position: () => this.follower.position,
         mayHold: () => this.follower.damage === undefined,
         onChecked: () => {
+          this.follower.onPositionRecorded(this.lease.knownPosition);
           this.#election.onLease();
           this.#snapshotKeeper.onTick();
         },
@@ -180,19 +195,31 @@ export class KubernetesControlPlane implements ControlPlane {
 
   /** Reads the log to its end and joins the election. Also resolves if the log is damaged. */
   async start(): Promise<void> {
-    // The Lease is read first, so an intact log reaches at least the position that the Lease
-    // records, which `mustReach` checks below.
-    await this.lease.read();
+    await this.#awaitRunningMasters();
     await this.follower.findSnapshot();
     this.follower.start();
     await this.follower.sync();
     if (this.#isStopped) return;
-    this.follower.mustReach(this.lease.knownPosition);
     this.#hasStarted = true;
     this.#onStarted();
     this.writer.open();
     this.#election.announce();
     this.lease.start();
+  }
+
+  /**
+   * Waits until another master has written the Lease, or had the time to do so. After a restore of
+   * etcd or a deletion, only the position that it records there shows that entries are missing.
+   */
+  async #awaitRunningMasters(): Promise<void> {
+    const { clock } = this.#deps;
+    await this.lease.read();
+    const { version } = this.lease;
+    const endMs = clock.monotonicMs() + leaseWitnessMs;
+    while (this.lease.version === version && clock.monotonicMs() < endMs && !this.#isStopped) {
+      await pause(clock, leaseWitnessCheckMs);
+      await this.lease.read();
+    }
   }
 
   /** Rejects all waiting and new proposals and linearizable reads, and ends all watches. */
@@ -360,12 +387,17 @@ export class KubernetesControlPlane implements ControlPlane {
     this.#snapshotKeeper.onRestored(position);
     this.#election.onEpoch(false);
     this.writer.onRestored(position);
+    if (this.#hasStarted)
+      this.follower.sync().then(this.#deps.onStandingChanged, this.#deps.onFatal);
   }
 
   #onDamage({ event, text }: Damage): void {
     this.#deps.logger.error({ event, position: this.follower.position }, text);
     this.writer.onDamage({ event, text });
     this.#election.announce();
+    // After a failure, the next check of the Lease repeats this.
+    this.lease.recordPosition().catch(() => undefined);
+    this.#deps.onStandingChanged?.();
   }
 }
 

@@ -31,6 +31,7 @@ import {
   ringObjectsCount,
   stopRequestsMs,
 } from "../limits.js";
+import { readLeasePosition } from "./leader-election.js";
 import { LogRewriter } from "./log-rewrite.js";
 import { MasterList } from "./master-list.js";
 import { MoveToRaft } from "./move-to-raft.js";
@@ -48,7 +49,7 @@ export class KubernetesMember implements ClusterMember {
   readonly #admin: KubernetesAdmin;
   readonly log: LogAdmin;
   readonly backups: BackupAdmin;
-  readonly move: MoveAdmin;
+  readonly #move: MoveToRaft;
   /**
    * UUID for a new cluster, used if this member becomes its first leader and none is configured.
    */
@@ -72,7 +73,15 @@ export class KubernetesMember implements ClusterMember {
       renewMs: leaseRenewMs,
       retryMs: leaseRetryMs,
     };
-    const plane = new KubernetesControlPlane({ ...place, self, ringSize, times }, deps);
+    const plane = new KubernetesControlPlane(
+      { ...place, self, ringSize, times },
+      {
+        ...deps,
+        onStandingChanged: () => {
+          this.#publishPosition();
+        },
+      },
+    );
     this.#plane = plane;
     const { kube } = plane;
     this.#masters = new MasterList(
@@ -82,6 +91,7 @@ export class KubernetesMember implements ClusterMember {
         logger,
         nowMs: () => plane.nowMs(),
         position: () => plane.follower.position,
+        isDamaged: () => plane.follower.damage !== undefined,
         leads: () => plane.leader().isSelf,
       },
       { ...self, httpAddress, release, featureVersionMax: this.#featureVersion },
@@ -102,14 +112,20 @@ export class KubernetesMember implements ClusterMember {
       state: () => (this.#hasJoined ? machine.state : undefined),
     });
     this.log = new LogRewriter({
-      store,
+      store: {
+        ...store,
+        masters: this.#masters,
+        leasePosition: () => readLeasePosition(kube, place),
+      },
       machine,
       follower,
-      clock,
       logger,
-      masters: this.#masters,
     });
-    this.move = new MoveToRaft({ controlPlane: plane, machine, clock, logger });
+    this.#move = new MoveToRaft({ controlPlane: plane, machine, clock, logger });
+  }
+
+  get move(): MoveAdmin {
+    return this.#move;
   }
 
   get controlPlane(): ControlPlane {
@@ -173,9 +189,16 @@ export class KubernetesMember implements ClusterMember {
     const { version, clusterUuid } = this.#plane.local().state;
     refuseOtherCluster(this.#options, clusterUuid);
     this.#hasJoined = true;
+    this.#publishPosition();
+    this.#move.start();
     const { position } = this.#plane.follower;
     const fields = { event: "joined", clusterUuid, memberId: this.#memberId, position, version };
     this.#deps.logger.info(fields, "joined the cluster");
+  }
+
+  /** A move and a rewrite depend on it. After a failure, the next renewal publishes it. */
+  #publishPosition(): void {
+    this.#masters.renew().catch(ignore);
   }
 
   async #tryUntilDone(step: () => Promise<void>): Promise<void> {
@@ -218,6 +241,7 @@ export class KubernetesMember implements ClusterMember {
 
   endCalls(): void {
     this.#isStopped = true;
+    this.#move.close();
     this.#plane.endCalls();
   }
 

@@ -157,6 +157,30 @@ interface LeaseSpec {
 
 const positionAnnotation = "quidditch.io/position";
 
+function recordedPosition({ body }: KubeResponse): number {
+  return Number(body.metadata?.annotations?.[positionAnnotation] ?? 0) || 0;
+}
+
+/**
+ * Reads the log position that the Lease of a cluster records, or 0 if there is no Lease.
+ *
+ * @throws MasterError `no_leader`.
+ */
+export async function readLeasePosition(
+  kube: KubeApi,
+  place: {
+    readonly namespace: string;
+    readonly cluster: string;
+    readonly requestTimeoutMs: number;
+  },
+): Promise<number> {
+  const path = `${leasePath(place.namespace)}/${place.cluster}`;
+  const answer = await kube.call("GET", path, { timeoutMs: place.requestTimeoutMs });
+  if (answer.status === 404) return 0;
+  if (answer.status !== 200) throw failure(answer);
+  return recordedPosition(answer);
+}
+
 /**
  * A Kubernetes Lease that selects the next leader. No clocks are compared: each candidate measures
  * with its own clock how long the Lease has not changed. Two members may believe for a moment that
@@ -164,7 +188,8 @@ const positionAnnotation = "quidditch.io/position";
  *
  * The Lease also records the highest log position (log-ring.ts) that its writers have applied. The
  * Lease remains if the log is deleted, so that a master can distinguish a lost cluster from a new
- * one.
+ * one. A master that finds the log damaged records its position too, so that the other masters do
+ * not continue a shortened log.
  */
 export class Lease {
   readonly #deps: LeaseDeps;
@@ -210,9 +235,24 @@ export class Lease {
     const path = `${this.#path}/${this.#options.name}`;
     const options = { timeoutMs: this.#timeoutMs, isUrgent: true } as const;
     const answer = await this.#deps.kube.call("GET", path, options);
-    if (answer.status === 404) this.#version = "";
+    if (answer.status === 404) this.#record({ ...answer, body: {} });
     else if (answer.status === 200) this.#record(answer);
     else throw failure(answer);
+  }
+
+  /** `resourceVersion` of the Lease at the last read, or empty if there is no Lease. */
+  get version(): string {
+    return this.#version;
+  }
+
+  /**
+   * Records the position of this member, unless the Lease has a higher one. The holder stays.
+   *
+   * @throws MasterError `no_leader`.
+   */
+  async recordPosition(): Promise<void> {
+    do await this.read();
+    while (this.#deps.position() > this.#knownPosition && !(await this.#write(this.#spec)));
   }
 
   start(): void {
@@ -281,14 +321,14 @@ export class Lease {
   }
 
   async #renewOrAcquire(): Promise<void> {
-    const mayHold = this.#deps.mayHold();
-    if (this.isMine && mayHold && (await this.#renew())) return;
+    if (!this.#deps.mayHold()) return this.recordPosition();
+    if (this.isMine && (await this.#renew())) return undefined;
     await this.read();
     const { holderIdentity = "" } = this.#spec;
     const isTaken = holderIdentity !== "" && holderIdentity !== this.#options.identity;
-    if (this.#isStopped || !mayHold || (this.#version !== "" && isTaken && !this.#isExpired))
-      return;
-    await this.#renew();
+    const isFree = !isTaken || this.#isExpired;
+    if (isFree && !this.#isStopped && this.#deps.mayHold()) await this.#renew();
+    return undefined;
   }
 
   /** Returns false if another process has changed the Lease since it was read. */
@@ -322,7 +362,7 @@ export class Lease {
     const answer = isNew
       ? await kube.call("POST", this.#path, options)
       : await kube.call("PUT", `${this.#path}/${name}`, options);
-    if (answer.status === 409) return false;
+    if (answer.status === 409 || (answer.status === 404 && !isNew)) return false;
     if (answer.status !== 200 && answer.status !== 201) throw failure(answer);
     this.#record(answer);
     // Use the time of sending, the earliest moment at which the server can have renewed the Lease.
@@ -330,12 +370,13 @@ export class Lease {
     return true;
   }
 
-  #record({ body: { metadata, spec } }: KubeResponse): void {
+  #record(answer: KubeResponse): void {
+    const { metadata, spec } = answer.body;
     const version = metadata?.resourceVersion ?? "";
     if (version !== this.#version) this.#changedMs = this.#deps.clock.monotonicMs();
     this.#version = version;
     this.#spec = spec ?? {};
-    this.#knownPosition = Number(metadata?.annotations?.[positionAnnotation] ?? 0) || 0;
+    this.#knownPosition = recordedPosition(answer);
     if (this.#spec.holderIdentity !== this.#options.identity) {
       this.#renewedMs = Number.NEGATIVE_INFINITY;
     }

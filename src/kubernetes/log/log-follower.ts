@@ -11,12 +11,12 @@ import { exitCode, FatalError, MasterError } from "../../base/errors.js";
 import { Backoff, retryAfterMsOf } from "../client/retry-after.js";
 import {
   type AppliedEntry,
-  type EpochLeader,
   type Machine,
   type MachineState,
   takeoverLeader,
 } from "../../cluster/machine/machine.js";
-import { decodeBatch, type LogRing, type Slot, type WriteResult } from "./log-ring.js";
+import { damage, type Damage } from "./log-damage.js";
+import { checksumOf, decodeBatch, type LogRing, type Slot, type WriteResult } from "./log-ring.js";
 import {
   idleReadMs,
   slowRetryMs,
@@ -40,6 +40,10 @@ export interface FollowerDeps {
   readonly machine: Machine;
   readonly ring: LogRing;
   readonly snapshots: Pick<Snapshots, "load" | "newest">;
+  /** Reads the highest position that a master has recorded in the Lease, or 0. */
+  readonly leasePosition: () => Promise<number>;
+  /** Time to wait for a missing snapshot. Defaults to `rewriteSnapshotWaitMs`. */
+  readonly snapshotWaitMs?: number;
   readonly clock: Clock;
   /** Called with the error from a bug, or from data that this release cannot use. */
   readonly onFatal: (error: unknown) => void;
@@ -51,6 +55,8 @@ export interface NextPlace {
    * `resourceVersion` of the object to overwrite, or undefined if that object does not exist yet.
    */
   readonly over: string | undefined;
+  /** Checksum of the last applied position, if known. */
+  readonly previous: number | undefined;
 }
 
 const missingText = "the log continues after a snapshot that does not exist yet";
@@ -66,8 +72,11 @@ export class LogFollower {
   readonly #sink: FollowerSink;
   /** Known `resourceVersion` of each object, by its number in the ring. */
   readonly #versions = new Map<number, string>();
+  /** Checksum of each applied position that is still in the ring, by the number of its object. */
+  readonly #checksums = new Map<number, number>();
   #position = 0;
-  #lastAppliedBatch = "";
+  /** Position that an intact log reaches, according to the Lease and the newest snapshot. */
+  #recordedPosition = 0;
   #base = 0;
   /**
    * True if the object of the last applied position was checked for damage since the last failed
@@ -108,6 +117,16 @@ export class LogFollower {
     return this.#base;
   }
 
+  /** Checksum of the last applied position, or undefined if a snapshot did not record it. */
+  get checksum(): number | undefined {
+    return this.checksumAt(this.#position);
+  }
+
+  /** Checksum of the batch that this member applied at `position`, or undefined if unknown. */
+  checksumAt(position: number): number | undefined {
+    return this.#ofLastPass(this.#checksums, position);
+  }
+
   get damage(): Damage | undefined {
     return this.#damage;
   }
@@ -128,16 +147,22 @@ export class LogFollower {
 
   /** `resourceVersion` of the object that holds an applied position, or undefined if unknown. */
   versionOf(position: number): string | undefined {
+    return this.#ofLastPass(this.#versions, position);
+  }
+
+  #ofLastPass<T>(byPlace: ReadonlyMap<number, T>, position: number): T | undefined {
     const { ring } = this.#deps;
     const isInRing = position <= this.#position && position > this.#position - ring.size;
-    return isInRing ? this.#versions.get(ring.placeOf(position)) : undefined;
+    return isInRing ? byPlace.get(ring.placeOf(position)) : undefined;
   }
 
   /** Target of the next write, or undefined if the log must be read first. */
   nextPlace(): NextPlace | undefined {
     if (!this.#isEndChecked || !this.#isNextKnown()) return undefined;
+    if (this.#position < this.#recordedPosition || this.#damage !== undefined) return undefined;
     const position = this.#position + 1;
-    return { position, over: this.#versions.get(this.#deps.ring.placeOf(position)) };
+    const over = this.#versions.get(this.#deps.ring.placeOf(position));
+    return { position, over, previous: this.checksum };
   }
 
   /**
@@ -182,12 +207,29 @@ export class LogFollower {
 
   onWritten(slot: Slot, entries: readonly Uint8Array[]): void {
     // The watch may have reported this member's own write before the response arrived.
-    if (slot.position > this.#position) this.#apply(slot, entries);
+    if (slot.position > this.#position && this.#damage === undefined) this.#apply(slot, entries);
   }
 
-  /** Reports damage if the log ends before `position`, which other masters had already reached. */
-  mustReach(position: number): void {
-    if (this.#position < position) this.#fail(damage.lost(this.#position, position));
+  /** Checks the log again before the next write, if another master has reached a later position. */
+  onPositionRecorded(position: number): void {
+    if (position <= this.#position || this.#damage !== undefined) return;
+    this.#isEndChecked = false;
+    this.#syncSoon();
+  }
+
+  /**
+   * Applies the positions that provably continue the applied ones, although the log is damaged.
+   *
+   * @throws MasterError `no_leader`.
+   */
+  async readDespiteDamage(): Promise<void> {
+    while (this.#damage !== undefined) {
+      const slot = await this.#deps.ring.get(this.#position + 1);
+      if (slot?.position !== this.#position + 1 || slot.previous === undefined) return;
+      const entries = slot.previous === this.checksum ? decodeBatch(slot.data) : undefined;
+      if (entries === undefined) return;
+      this.#apply(slot, entries);
+    }
   }
 
   onUnknownResult(): void {
@@ -206,12 +248,15 @@ export class LogFollower {
   }
 
   restore(restored: Restored): void {
-    const { machine, clock } = this.#deps;
+    const { machine, ring, clock } = this.#deps;
     assert(restored.position > this.#position, "a snapshot is ahead of the applied position");
-    machine.replace(restored.state);
+    machine.restart(restored.state);
     this.#position = restored.position;
     this.#base = restored.base;
     this.#versions.clear();
+    this.#checksums.clear();
+    const { position, checksum } = restored;
+    if (checksum !== undefined) this.#checksums.set(ring.placeOf(position), checksum);
     this.#isEndChecked = false;
     this.#damage = undefined;
     this.#missingSinceMs = undefined;
@@ -323,7 +368,9 @@ export class LogFollower {
         if (!this.#isEndChecked) await this.#checkEnd();
         else if (readCount > 0 ? await this.#readAndApply(readCount) : await this.#isNextFree()) {
           this.#readBackoff.reset();
-          return;
+          if (this.#position >= this.#recordedPosition) return;
+          await this.#bridgeGap();
+          readCount = 0;
         } else readCount = this.#isNextKnown() ? Math.min(countMax, readCount * 2 + 1) : countMax;
       } catch (thrown) {
         this.#onFailure(thrown);
@@ -332,25 +379,49 @@ export class LogFollower {
     }
   }
 
+  /**
+   * Checks the object of the last applied position, and reads how far the log must reach. A free
+   * position alone proves nothing, because its object may have been deleted.
+   */
   async #checkEnd(): Promise<void> {
-    const { ring } = this.#deps;
+    const { ring, snapshots, leasePosition } = this.#deps;
     const position = this.#position;
-    if (position > this.#base) {
-      const slot = await ring.get(position);
-      const place = ring.placeOf(position);
-      const known = this.#versions.get(place);
-      if (slot === undefined) this.#fail(damage.deleted(position));
-      else if (slot.position < position) this.#fail(damage.wentBack(position, slot.position));
-      else if (slot.position === position) {
-        // A new `resourceVersion` alone is no damage: after a change of its encryption key,
-        // Kubernetes rewrites all objects with the same content.
-        const isRewritten = known !== undefined && known !== slot.resourceVersion;
-        const isChanged = isRewritten && slot.data !== "" && slot.data !== this.#lastAppliedBatch;
-        if (isChanged) this.#fail(damage.differs(position));
-        this.#versions.set(place, slot.resourceVersion);
-      }
-    }
+    const isInLog = position > this.#base;
+    const slot = isInLog ? await ring.get(position) : undefined;
+    const inLease = await leasePosition();
+    const snapshot = await snapshots.newest();
+    // A move or a rewrite has started another log. Late writes to this one must not be applied.
+    if (snapshot !== undefined && snapshot.base > position) await this.findSnapshot();
+    if (this.#base > position) return;
+    if (isInLog) this.#checkApplied(position, slot);
+    this.#recordedPosition = Math.max(inLease, snapshot?.position ?? 0);
     this.#isEndChecked = true;
+  }
+
+  #checkApplied(position: number, slot: Slot | undefined): void {
+    if (slot === undefined) this.#fail(damage.deleted(position));
+    else if (slot.position < position) this.#fail(damage.wentBack(position, slot.position));
+    else if (slot.position === position) this.#noteApplied(slot);
+  }
+
+  /** Records the `resourceVersion` of an applied position, and checks its content. */
+  #noteApplied({ position, data, resourceVersion }: Slot): void {
+    const { ring } = this.#deps;
+    if (position <= this.#position - ring.size) return;
+    if (this.versionOf(position) === resourceVersion) return;
+    // A new `resourceVersion` alone is no damage: after a change of its encryption key, Kubernetes
+    // rewrites all objects with the same content.
+    const applied = this.checksumAt(position);
+    const isChanged = applied !== undefined && data !== "" && checksumOf(data) !== applied;
+    if (isChanged) this.#fail(damage.differs(position));
+    this.#versions.set(ring.placeOf(position), resourceVersion);
+  }
+
+  /** Loads a snapshot or reports damage, because the log ends before a recorded position. */
+  async #bridgeGap(): Promise<void> {
+    const position = this.#position;
+    await this.findSnapshot();
+    if (this.#position === position) this.#fail(damage.lost(position, this.#recordedPosition));
   }
 
   /** Returns true if nothing was written after the last applied position. */
@@ -429,8 +500,8 @@ export class LogFollower {
     }
     const nowMs = this.#deps.clock.monotonicMs();
     this.#missingSinceMs ??= nowMs;
-    if (nowMs - this.#missingSinceMs >= rewriteSnapshotWaitMs)
-      this.#fail(damage.noSnapshot(position));
+    const { snapshotWaitMs = rewriteSnapshotWaitMs } = this.#deps;
+    if (nowMs - this.#missingSinceMs >= snapshotWaitMs) this.#fail(damage.noSnapshot(position));
     else {
       this.#noteTrouble(
         `the log continues after position ${String(position)} with a snapshot that does not exist yet`,
@@ -444,15 +515,15 @@ export class LogFollower {
    * applied because it holds a later position or was emptied.
    */
   #applyIfNext(slot: Slot): "applied" | "old" | "ahead" {
-    const { ring } = this.#deps;
     if (slot.position <= this.#position) {
-      const isInLastPass = slot.position > this.#position - ring.size;
-      if (isInLastPass) this.#versions.set(ring.placeOf(slot.position), slot.resourceVersion);
+      this.#noteApplied(slot);
       return "old";
     }
     if (slot.position > this.#position + 1 || slot.data === "") return "ahead";
     const entries = decodeBatch(slot.data);
+    const { checksum = slot.previous } = this;
     if (entries === undefined) this.#fail(damage.unreadable(slot.position));
+    else if ((slot.previous ?? checksum) !== checksum) this.#fail(damage.differs(this.#position));
     else this.#apply(slot, entries);
     return "applied";
   }
@@ -461,7 +532,7 @@ export class LogFollower {
     const { machine, ring, clock } = this.#deps;
     assert(slot.position === this.#position + 1, "positions are applied in order");
     this.#position = slot.position;
-    this.#lastAppliedBatch = slot.data;
+    this.#checksums.set(ring.placeOf(slot.position), checksumOf(slot.data));
     this.#versions.set(ring.placeOf(slot.position), slot.resourceVersion);
     this.#lastProgressMs = clock.monotonicMs();
     this.#readBackoff.reset();
@@ -507,69 +578,3 @@ export class LogFollower {
     }
   }
 }
-
-/**
- * A problem that makes the log unusable, such as a deleted object. A master cannot distinguish a
- * deliberate deletion from a mistake, so it never rewrites the log automatically.
- */
-export interface Damage {
-  readonly event: string;
-  /** Problem and remedy, for operators. */
-  readonly text: string;
-  /** True if only a snapshot is missing or unusable, so that the next snapshot repairs it. */
-  readonly isOfSnapshot?: true;
-}
-
-const remedy =
-  "Writes have stopped, and this master keeps the state in memory: do not restart it. To rewrite " +
-  "the log from the master with the newest state, run `quidditch-admin cluster rewrite`";
-
-function found(event: string, what: string): Damage {
-  return { event, text: `${what}. ${remedy}` };
-}
-
-const damage = {
-  deleted: (position: number): Damage =>
-    found("log-deleted", `the object with position ${String(position)} of the log was deleted`),
-  wentBack: (position: number, actual: number): Damage => {
-    const objects = `position ${String(position)} of the log is missing, its object has position ${String(actual)}`;
-    return found("log-went-back", `${objects}: etcd was restored from a backup`);
-  },
-  differs: (position: number): Damage => {
-    const what = `position ${String(position)} of the log differs from the applied one`;
-    return found(
-      "log-differs",
-      `${what}: etcd was restored from a backup, and other masters continued`,
-    );
-  },
-  noSnapshot: (position: number): Damage => {
-    const what = `position ${String(position)} of the log was overwritten`;
-    const text = `${what}, and the snapshot that covers it was deleted`;
-    return { ...found("snapshot-deleted", text), isOfSnapshot: true };
-  },
-  /** Not real damage: a cluster is moving to this log, and its state will follow. */
-  takenOver: ({ nodeId, grpcAddress }: EpochLeader): Damage => ({
-    event: "log-taken-over",
-    text:
-      `master ${nodeId} (${grpcAddress}) in Raft mode is copying its cluster to this log: this ` +
-      "master will follow the log when the copy is complete",
-  }),
-  unreadable: (position: number): Damage => {
-    const what = `position ${String(position)} of the log cannot be read`;
-    return found("log-unreadable", `${what}: its object was changed manually`);
-  },
-  unusable: (why: string): Damage => ({
-    ...found("snapshot-unusable", why),
-    isOfSnapshot: true,
-  }),
-  /** Reported by a master that has just started. */
-  lost: (position: number, known: number): Damage => ({
-    event: "log-lost",
-    text:
-      `the log ends at position ${String(position)}, but masters had reached ${String(known)}: ` +
-      "its objects were deleted, or etcd was restored from a backup. To rewrite the log from the " +
-      "master with the newest state, run `quidditch-admin cluster rewrite`; a master that still " +
-      "runs has everything. To start with an empty cluster, stop all masters, delete the Lease, " +
-      "and start them again",
-  }),
-} as const;

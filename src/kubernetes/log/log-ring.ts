@@ -4,9 +4,12 @@
  * position p - size. Each write names the `resourceVersion` that the writer has read, so exactly
  * one of several writers gets a position, however late their requests arrive. No object is ever
  * deleted: a delayed old request could create a deleted object again, with outdated content.
+ *
+ * Users can still delete objects or restore etcd, and then two masters can write the same position.
+ * So an object names the checksum of the position before it, and a reader never combines the two.
  */
 import { pause } from "../../host/pause.js";
-import { gunzipSync, gzipSync } from "node:zlib";
+import { crc32, gunzipSync, gzipSync } from "node:zlib";
 
 import { assert } from "../../base/assert.js";
 import { MasterError } from "../../base/errors.js";
@@ -16,6 +19,7 @@ import {
   averageTextLengthMax,
   emptiedTextLengthMin,
   emptyingPauseMs,
+  listedObjectsCount,
   objectTextLengthMax,
   unpackedBytesMax,
 } from "../limits.js";
@@ -28,6 +32,8 @@ export interface Slot {
    */
   readonly data: string;
   readonly resourceVersion: string;
+  /** {@link checksumOf} the position before. Absent if the writer did not know or record it. */
+  readonly previous?: number | undefined;
 }
 
 export type WriteResult =
@@ -53,6 +59,7 @@ export interface RingOptions {
 }
 
 const placeDigits = 4;
+const previousAnnotation = "quidditch.io/previous";
 /** Messages in responses with status 500 which prove that etcd has rejected the object. */
 const etcdRefusals = /request is too large|database space exceeded/;
 
@@ -98,16 +105,39 @@ export class LogRing {
     return answer.body.metadata?.resourceVersion ?? "";
   }
 
+  /** Yields all objects as they were at one moment, in no particular order. */
+  async *list(): AsyncGenerator<Slot, void> {
+    for (let next = ""; ;) {
+      const query = `limit=${String(listedObjectsCount)}&continue=${encodeURIComponent(next)}`;
+      // A page can have many large objects.
+      const options = { timeoutMs: 5 * this.#timeoutMs };
+      const answer = await this.#kube.call("GET", `${this.#path}?${query}`, options);
+      if (answer.status !== 200) throw failure(answer);
+      for (const object of answer.body.items ?? []) if (this.#isOurs(object)) yield slotOf(object);
+      next = answer.body.metadata?.continue ?? "";
+      if (next === "") return;
+    }
+  }
+
   /**
    * Writes `position` if its object still has the `resourceVersion` `over`. Without `over`, creates
    * the object.
    *
    * @throws MasterError `no_leader` if the result is unknown.
    */
-  async put(position: number, data: string, over: string | undefined): Promise<WriteResult> {
+  async put(
+    position: number,
+    data: string,
+    over: string | undefined,
+    previous?: number,
+  ): Promise<WriteResult> {
     assert(data.length <= objectTextLengthMax, "an object of the log fits into etcd");
     const name = this.#nameOf(position);
-    const metadata = over === undefined ? { name } : { name, resourceVersion: over };
+    const metadata = {
+      name,
+      ...(over !== undefined && { resourceVersion: over }),
+      ...(previous !== undefined && { annotations: { [previousAnnotation]: String(previous) } }),
+    };
     const object = { apiVersion: customGroup, kind: "QuidditchLog", metadata };
     const options = {
       body: { ...object, spec: { position, data } },
@@ -169,7 +199,14 @@ export function failure({ status, body, retryAfterMs }: KubeResponse): MasterErr
 
 function slotOf({ metadata, spec }: KubeBody): Slot {
   const { position, data } = spec as { readonly position: number; readonly data: string };
-  return { position, data, resourceVersion: metadata?.resourceVersion ?? "" };
+  const slot = { position, data, resourceVersion: metadata?.resourceVersion ?? "" };
+  const previous = metadata?.annotations?.[previousAnnotation];
+  return previous === undefined ? slot : { ...slot, previous: Number(previous) };
+}
+
+/** Identifies the batch of a position. Each entry has a random UUID, so batches never repeat. */
+export function checksumOf(data: string): number {
+  return crc32(data);
 }
 
 const lengthBytes = 4;

@@ -43,7 +43,8 @@ import {
   yieldMs,
   yieldWindowMs,
 } from "../limits.js";
-import type { Damage, LogFollower, NextPlace } from "./log-follower.js";
+import type { Damage } from "./log-damage.js";
+import type { LogFollower, NextPlace } from "./log-follower.js";
 import type { WriteLimits } from "./write-limits.js";
 
 /** "unknown" means that no response shows whether the write took effect. */
@@ -310,7 +311,7 @@ export class LogWriter {
     return true;
   }
 
-  async #write(batch: readonly Waiting[], { position, over }: NextPlace): Promise<void> {
+  async #write(batch: readonly Waiting[], { position, over, previous }: NextPlace): Promise<void> {
     const { ring, follower, limits, others } = this.#deps;
     const entries = batch.map((one) => this.#encodeEntry(one));
     const data = encodeBatch(entries);
@@ -322,7 +323,7 @@ export class LogWriter {
     for (const one of batch) one.offeredAt = position;
     limits.onBatch(data.length);
     this.#figures.writtenBytes += data.length;
-    const answer = await ring.put(position, data, over).catch((thrown: unknown) => {
+    const answer = await ring.put(position, data, over, previous).catch((thrown: unknown) => {
       if (!(thrown instanceof MasterError)) throw thrown;
       return { kind: "unknown", retryAfterMs: retryAfterMsOf(thrown) } as const;
     });

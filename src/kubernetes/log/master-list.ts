@@ -24,6 +24,8 @@ export interface MasterIdentity {
 export interface ListedMaster extends MasterIdentity {
   /** Last log position that the master had applied at its last renewal. */
   readonly position: number;
+  /** True if the master had found the log damaged at its last renewal. */
+  readonly isDamaged: boolean;
   /** Time since its last renewal, by the API server's clock. */
   readonly silentMs: number;
 }
@@ -35,8 +37,12 @@ export interface MasterListDeps {
   /** The API server's clock, because a wrong clock of one master must not affect the list. */
   readonly nowMs: () => number;
   readonly position: () => number;
+  readonly isDamaged: () => boolean;
   readonly leads: () => boolean;
 }
+
+/** An annotation, because older CustomResourceDefinitions would drop a new field of the status. */
+const damagedAnnotation = "quidditch.io/log-damaged";
 
 interface MasterStatus {
   readonly position: number;
@@ -53,6 +59,7 @@ export class MasterList {
   #known: readonly ListedMaster[] = [];
   #timer: TimerHandle | undefined;
   #isStopped = false;
+  #renewal: Promise<unknown> = Promise.resolve();
 
   constructor(
     deps: MasterListDeps,
@@ -76,13 +83,23 @@ export class MasterList {
   }
 
   async start(): Promise<void> {
-    await this.#renew();
+    await this.renew();
     await this.refresh();
     this.#scheduleRenewal();
   }
 
-  /** @throws MasterError `no_leader`. */
+  /**
+   * Returns the masters that have renewed their objects recently.
+   *
+   * @throws MasterError `no_leader`.
+   */
   async refresh(): Promise<readonly ListedMaster[]> {
+    await this.list();
+    return this.#known;
+  }
+
+  /** Like {@link refresh}, but also returns masters that have probably ended. */
+  async list(): Promise<readonly ListedMaster[]> {
     const options = { timeoutMs: this.#timeoutMs };
     const answer = await this.#deps.kube.call("GET", `${this.#path}?limit=500`, options);
     if (answer.status !== 200) throw failure(answer);
@@ -95,7 +112,18 @@ export class MasterList {
       .map(({ master }) => master)
       .filter(({ silentMs }) => silentMs < masterSilentMs)
       .sort((a, b) => a.memberId - b.memberId);
-    return this.#known;
+    return all.map(({ master }) => master);
+  }
+
+  /**
+   * Publishes the current position of this master.
+   *
+   * @throws MasterError `no_leader`.
+   */
+  renew(): Promise<void> {
+    const renewal = this.#renewal.then(() => this.#write());
+    this.#renewal = renewal.catch(() => undefined);
+    return renewal;
   }
 
   async stop(): Promise<void> {
@@ -108,7 +136,7 @@ export class MasterList {
   #scheduleRenewal(): void {
     if (this.#isStopped) return;
     this.#timer = this.#deps.clock.after(masterRenewMs, () => {
-      this.#renew()
+      this.renew()
         .then(() => this.refresh())
         .catch((thrown: unknown) => {
           const { code, message } = MasterError.from(thrown);
@@ -121,15 +149,19 @@ export class MasterList {
   }
 
   /** Creates or updates the object of this master, which no other process writes. */
-  async #renew(): Promise<void> {
-    const { kube, nowMs, position } = this.#deps;
+  async #write(): Promise<void> {
+    const { kube, nowMs, position, isDamaged } = this.#deps;
     const timeoutMs = this.#timeoutMs;
     const path = `${this.#path}/${this.#name}`;
     const found = await kube.call("GET", path, { timeoutMs, metadataOf: "object" });
     if (found.status !== 200 && found.status !== 404) throw failure(found);
     const { resourceVersion = "" } = found.status === 200 ? (found.body.metadata ?? {}) : {};
     const isNew = resourceVersion === "";
-    const metadata = { name: this.#name, ...(!isNew && { resourceVersion }) };
+    const metadata = {
+      name: this.#name,
+      ...(!isNew && { resourceVersion }),
+      ...(isDamaged() && { annotations: { [damagedAnnotation]: "true" } }),
+    };
     const renewedAt = new Date(nowMs()).toISOString();
     const status: MasterStatus = { position: position(), renewedAt };
     const object = { apiVersion: customGroup, kind: "QuidditchMaster", metadata };
@@ -151,10 +183,11 @@ export class MasterList {
     }
   }
 
-  #parse({ spec, status }: KubeBody): ListedMaster {
+  #parse({ metadata, spec, status }: KubeBody): ListedMaster {
     const self = spec as MasterIdentity;
     const { position = 0, renewedAt = "" } = (status ?? {}) as Partial<MasterStatus>;
     const silentMs = this.#deps.nowMs() - (Date.parse(renewedAt) || 0);
-    return { ...self, position, silentMs: Math.max(0, silentMs) };
+    const isDamaged = metadata?.annotations?.[damagedAnnotation] !== undefined;
+    return { ...self, position, isDamaged, silentMs: Math.max(0, silentMs) };
   }
 }

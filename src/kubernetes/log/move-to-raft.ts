@@ -1,22 +1,30 @@
 /**
- * Moves a cluster from the Kubernetes API to Raft, seen from a master in Kubernetes mode. This
- * master closes the log on the API for writes with the command `cluster.move`, which sets the home
- * of the cluster (the backend of its log) to Raft. The first Raft master waits for this command and
- * takes over the cluster (moving/takeover.ts). If no Raft master does so, the move is cancelled
- * after 10 s, so that a mistake costs only seconds.
+ * Moves a cluster from the Kubernetes API to Raft, seen from a master in Kubernetes mode. The
+ * request closes the log on the API for changes. The first Raft master waits for that entry and
+ * takes over the cluster (moving/takeover.ts). If none does so within 10 s, any master reopens the
+ * log, so that a mistake costs only seconds. The takeover and the reopening need the same position
+ * of the log, so only one of them happens.
  */
-import type { Clock } from "../../base/clock.js";
+import type { Clock, TimerHandle } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
 import type { Logger } from "../../base/log.js";
+import {
+  isSourceClosed,
+  moveFrom,
+  type MoveEvent,
+  unrecordedMoveId,
+} from "../../state/backend-move.js";
+import type { BackendMove } from "../../state/backend-move-record.js";
 import { homeOf, type Home } from "../../state/model.js";
-import { upgradeNeeded } from "../../state/versions.js";
-import type { AdministerOptions, MoveAdmin, MoveView } from "../../cluster/member.js";
+import { isEnabled } from "../../state/versions.js";
+import type { AdministerOptions, MoveAdmin, MoveOptions, MoveView } from "../../cluster/member.js";
 import type { MachineState } from "../../cluster/machine/machine.js";
 import type { ControlPlane } from "../../cluster/control-plane.js";
-import { moveProposeMs, cancelledMoveMs, takeoverMs } from "../limits.js";
+import { moveCheckMs, takeoverMs } from "../limits.js";
+import { idFieldOf, type MoveProposer, proposeStep, requireNotCancelled } from "./move-requests.js";
 
 export interface MoveToRaftDeps {
-  readonly controlPlane: Pick<ControlPlane, "propose">;
+  readonly controlPlane: Pick<ControlPlane, "propose" | "read" | "nowMs">;
   readonly machine: { readonly state: MachineState };
   readonly clock: Clock;
   readonly logger: Logger;
@@ -24,97 +32,130 @@ export interface MoveToRaftDeps {
 
 export class MoveToRaft implements MoveAdmin {
   readonly #deps: MoveToRaftDeps;
-  /**
-   * Clients poll a move by repeating the request. After a cancellation, requests fail with `text`
-   * until `untilMs` (monotonic), so that a poll starts no new move.
-   */
-  #cancelled = { text: "", untilMs: Number.NEGATIVE_INFINITY };
+  readonly #proposer: MoveProposer;
+  #timer: TimerHandle | undefined;
 
   constructor(deps: MoveToRaftDeps) {
+    const { controlPlane, clock } = deps;
     this.#deps = deps;
+    this.#proposer = {
+      clock,
+      propose: (command, options) => controlPlane.propose(command, options),
+    };
+  }
+
+  start(): void {
+    this.#timer = this.#deps.clock.after(moveCheckMs, () => {
+      this.#expireIfDue();
+      this.start();
+    });
+  }
+
+  close(): void {
+    this.#timer?.cancel();
   }
 
   get isMoving(): boolean {
-    return homeOf(this.#state.cluster) === "raft" && !this.#isTakenOver;
+    return !this.#isLedInRaft && isSourceClosed(this.#move);
   }
 
-  async move(to: Home, { origin = "unknown", ...limits }: AdministerOptions): Promise<MoveView> {
-    const { cluster } = this.#state;
-    if (to === "kubernetes" && homeOf(cluster) === "kubernetes") return this.#view();
-    if (to === "kubernetes") throw new MasterError("wrong_state", movedAwayText);
-    const { text, untilMs } = this.#cancelled;
-    if (this.#deps.clock.monotonicMs() < untilMs) throw new MasterError("wrong_state", text);
-    if (homeOf(cluster) === "raft") return this.#view();
-    const needed = upgradeNeeded(cluster, "move", "moving the cluster");
-    if (needed !== undefined) throw new MasterError(needed.code, needed.message, needed.details);
-    await this.#propose("raft", { origin, ...limits });
-    this.#deps.clock.after(takeoverMs, () => {
-      this.#cancelUnlessTakenOver();
-    });
-    return this.#view();
+  async move(to: Home, { moveId, ...options }: MoveOptions): Promise<MoveView> {
+    if (to === "kubernetes") {
+      if (this.#home === "kubernetes") return this.#view();
+      throw new MasterError("wrong_state", movedAwayText);
+    }
+    if (moveId !== undefined) return this.#progressOf(moveId);
+    if (this.#home === "kubernetes") await this.#propose({ step: "request" }, options);
+    // A cancellation may have followed the request at once.
+    return this.#home === "raft" ? this.#view() : this.#progressOf(this.#move?.id ?? 0);
   }
 
-  async cancel({ origin = "unknown", ...limits }: AdministerOptions): Promise<MoveView> {
-    if (homeOf(this.#state.cluster) === "kubernetes") return this.#view();
-    if (this.#isTakenOver) throw new MasterError("wrong_state", this.#view().text);
-    await this.#propose("kubernetes", { origin, ...limits });
-    this.#onCancelled("the move was cancelled: wait a few seconds before you start another one");
-    return this.#view();
+  async cancel(options: AdministerOptions): Promise<MoveView> {
+    if (this.#isLedInRaft) throw new MasterError("wrong_state", this.#ledInRaftText());
+    if (this.#move?.id === unrecordedMoveId) {
+      await proposeStep(this.#proposer, { kind: "cluster.move", to: "kubernetes" }, options);
+    } else if (isEnabled(this.#state.cluster, "moveRecord")) {
+      // This is also written without a known move, because it must follow any request that timed out.
+      await this.#propose({ step: "cancel" }, options);
+    } else await this.#deps.controlPlane.read("linearizable", options);
+    return onKubernetesView;
   }
 
   get #state(): MachineState {
     return this.#deps.machine.state;
   }
 
-  get #isTakenOver(): boolean {
-    return homeOf(this.#state.leader) === "raft";
+  /** A master that has not read a cluster yet counts as its home. */
+  get #home(): Home {
+    const { cluster } = this.#state;
+    return cluster.clusterUuid === "" ? "kubernetes" : homeOf(cluster);
+  }
+
+  get #move(): BackendMove | undefined {
+    const { cluster } = this.#state;
+    return cluster.clusterUuid === "" ? undefined : moveFrom(cluster, "kubernetes");
+  }
+
+  /** True after a takeover, and while this log is only a copy of a cluster in Raft mode. */
+  get #isLedInRaft(): boolean {
+    const { leader } = this.#state;
+    return leader.epoch > 0 && homeOf(leader) === "raft";
+  }
+
+  #progressOf(moveId: number): MoveView {
+    // Another master accepted the request, and this one has not applied it yet.
+    if (this.#state.cluster.version < moveId) return { ...waitingView, moveId };
+    if (!this.#isLedInRaft) requireNotCancelled(moveId, this.#move);
+    return this.#view();
   }
 
   #view(): MoveView {
-    const { cluster, leader } = this.#state;
-    const home = homeOf(cluster);
-    if (home === "kubernetes") {
-      return { home, isDone: true, text: "the cluster is on the Kubernetes API" };
-    }
-    const text = this.#isTakenOver
-      ? `master ${leader.nodeId} (${leader.grpcAddress}) leads the cluster in Raft mode`
-      : "waiting for the master that was started with --from-kubernetes";
-    return { home, isDone: this.#isTakenOver, text };
+    const home = this.#home;
+    if (home === "kubernetes") return this.#isLedInRaft ? arrivingView : onKubernetesView;
+    if (!this.#isLedInRaft) return { ...waitingView, ...idFieldOf(this.#move) };
+    return { home, isDone: true, text: this.#ledInRaftText() };
   }
 
-  #onCancelled(text: string): void {
-    this.#cancelled = { text, untilMs: this.#deps.clock.monotonicMs() + cancelledMoveMs };
+  #ledInRaftText(): string {
+    const { nodeId, grpcAddress } = this.#state.leader;
+    return `master ${nodeId} (${grpcAddress}) leads the cluster in Raft mode`;
   }
 
-  #cancelUnlessTakenOver(): void {
-    if (homeOf(this.#state.cluster) === "kubernetes" || this.#isTakenOver) return;
-    this.#propose("kubernetes", { origin: "move", deadlineMs: undefined }).then(
+  #expireIfDue(): void {
+    const { controlPlane, logger } = this.#deps;
+    const move = this.#move;
+    if (move === undefined || move.id === unrecordedMoveId || !this.isMoving) return;
+    if (controlPlane.nowMs() < move.atMs + takeoverMs) return;
+    this.#propose({ step: "expire", id: move.id }, { origin: "move", deadlineMs: undefined }).then(
       () => {
-        this.#onCancelled(noMasterText);
-        this.#deps.logger.warn({ event: "move-taken-back" }, noMasterText);
+        logger.warn({ event: "move-taken-back" }, this.#move?.reason ?? "cancelled the move");
       },
       (thrown: unknown) => {
         const { code, message } = MasterError.from(thrown);
-        this.#deps.logger.warn({ event: "move-waits", code }, message);
+        if (this.isMoving) logger.warn({ event: "move-waits", code }, message);
       },
     );
   }
 
-  async #propose(to: Home, options: AdministerOptions): Promise<void> {
-    const { clock, controlPlane } = this.#deps;
-    const { origin = "unknown" } = options;
-    const deadlineMs = Math.min(
-      clock.monotonicMs() + moveProposeMs,
-      options.deadlineMs ?? Infinity,
-    );
-    const limits = { ...options, origin, deadlineMs };
-    const { result } = await controlPlane.propose({ kind: "cluster.move", to }, limits);
-    if (!result.ok) throw new MasterError(result.code, result.message, result.details);
+  #propose(event: MoveEvent, options: AdministerOptions): Promise<void> {
+    return proposeStep(this.#proposer, { kind: "cluster.moveStep", event }, options);
   }
 }
 
+const onKubernetesView: MoveView = {
+  home: "kubernetes",
+  isDone: true,
+  text: "the cluster is on the Kubernetes API",
+};
+const arrivingView: MoveView = {
+  home: "kubernetes",
+  isDone: false,
+  text: "waiting for a master in Kubernetes mode to lead the cluster",
+};
+const waitingView: MoveView = {
+  home: "raft",
+  isDone: false,
+  text: "waiting for the master that was started with --from-kubernetes",
+};
 const movedAwayText =
   "the cluster is moving to Raft or has moved: cancel the move with --cancel, or use the Raft masters";
-const noMasterText =
-  "no Raft master has taken over the cluster, so it stays on the Kubernetes API: start the first one " +
-  "with --from-kubernetes, wait until it follows the log, and repeat this command";

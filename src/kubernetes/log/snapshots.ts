@@ -44,6 +44,8 @@ export interface SnapshotPlace {
 }
 
 export interface Restored extends SnapshotPlace {
+  /** Checksum of the batch at `position` (log-ring.ts), if the writer of the snapshot knew it. */
+  readonly checksum?: number | undefined;
   readonly state: MachineState;
 }
 
@@ -64,6 +66,7 @@ interface Head {
   readonly term: number;
   /** Absent = 0. */
   readonly base?: number;
+  readonly checksum?: number;
   readonly meta: string;
 }
 
@@ -120,7 +123,8 @@ export class Snapshots {
       if (named === undefined || named.position <= afterPosition) return undefined;
       const state = await this.#read(named);
       const { position } = named;
-      if (state !== undefined) return { position, base: headOf(named).base ?? 0, state };
+      const { base = 0, checksum } = headOf(named);
+      if (state !== undefined) return { position, base, checksum, state };
       // A chunk is missing. Either a newer snapshot has replaced this one, or it is damaged.
       if ((await this.newest())?.position === position) {
         throw unusable(position, "a part of it was deleted");
@@ -132,7 +136,8 @@ export class Snapshots {
    * Writes a snapshot unless there is a newer one. Returns the position of the newest one and the
    * number of written bytes.
    */
-  async save({ position, base, state }: Restored): Promise<{ position: number; bytes: number }> {
+  async save(snapshot: Restored): Promise<{ position: number; bytes: number }> {
+    const { position, base, checksum, state } = snapshot;
     const { logIndex, term } = state;
     const { writer, pause, beforeBytes } = this.#deps;
     // `metaOf` reads the hash of the state. This happens before the first `await`, because after
@@ -141,6 +146,7 @@ export class Snapshots {
       logIndex,
       term,
       ...(base > 0 && { base }),
+      ...(checksum !== undefined && { checksum }),
       meta: encodeMeta(metaOf(state, state.cluster.clusterUuid)),
     };
     let chunks = 0;
@@ -362,7 +368,7 @@ interface SnapshotKeeperDeps {
   readonly snapshots: Pick<Snapshots, "newest" | "save">;
   readonly machine: Machine;
   readonly ringSize: number;
-  readonly place: () => { readonly position: number; readonly base: number };
+  readonly place: () => Omit<Restored, "state">;
   readonly leads: () => boolean;
   /** Called when everything up to `floor` is covered by a snapshot. */
   readonly onSaved: (floor: number) => void;
@@ -481,6 +487,7 @@ export class SnapshotKeeper {
     const { position, bytes } = await snapshots.save({
       position: at.position,
       base: at.base,
+      checksum: at.checksum,
       state: machine.state,
     });
     this.#floor = Math.max(this.#floor, position);

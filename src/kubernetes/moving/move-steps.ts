@@ -1,88 +1,162 @@
 /**
- * The steps of a move from Raft members to the Kubernetes API. The next step depends only on the
- * state of the members and on the log on the Kubernetes API, so that a new leader can continue. The
- * home of a cluster is the backend that stores its log, according to the cluster state.
+ * The next step of a Raft leader that moves its cluster to the Kubernetes API, as a pure function
+ * of the replicated state (state/backend-move.ts) and of the log on the API. So a new leader
+ * continues where the old one stopped, and a step with an unknown outcome needs no special case.
  *
- *     home       | log on the API  | step   | action of the leader
- *     -----------+-----------------+--------+--------------------------------------------------
- *     raft       | free, behind    | move   | on request: copies state and entries, closes Raft
- *     kubernetes | free, behind    | finish | copies the last entries and continues the move
- *     kubernetes | complete        | wait   | waits; the move can still be cancelled
- *     kubernetes | ahead           | leave  | nothing: the cluster continues there
- *     raft       | complete, ahead | refuse | rejects the move
- *     any        | outranked       | pause  | nothing: a later leader runs the move
- *     any        | foreign         | refuse | rejects the move: another cluster uses the log
+ *     phase       log on the API                    step
+ *     ----------  --------------------------------  ---------------------------------------------
+ *     copying     empty, or an older copy           copy: copy state and entries, then close Raft
+ *     copying     other data, or damaged            refuse
+ *     closed      lacks the entry that closed Raft  handOver: copy the final state
+ *     closed      complete                          awaitLeader
+ *     cancelling  not fenced                        fence: start a log in which no master may lead
+ *     cancelling  fenced                            reopen Raft
+ *     either      led in Kubernetes mode            finish
+ *     either      damaged, or lacks this move       blocked, until an operator accepts data loss
  *
- * The cluster never accepts writes on both sides. An entry in the Raft log closes Raft for writes.
- * The leader copies this entry after its commit, and masters in Kubernetes mode cannot lead before
- * they have read it. To cancel the move, the leader first writes to the next position of the log on
- * the API, and then reopens Raft. A new leader in Kubernetes mode would write to the same position,
- * and only one of the two writes can succeed.
+ * Only one side ever accepts writes. Masters in Kubernetes mode cannot lead before they have read
+ * the entry that closed Raft. Their first entry and the fence need the same object, so only one of
+ * the two is written. After the phase `cancelling` is committed, no leader hands over again.
+ *
+ * The caller must confirm its leadership after it has read the log, and before it uses the state.
+ * Then a deposed leader has read the log before its successor wrote to it, and its own write fails.
  */
-import { homeOf, type Home } from "../../state/model.js";
-import type { MachineState } from "../../cluster/machine/machine.js";
+import { unrecordedMoveId } from "../../state/backend-move.js";
+import type { BackendMove } from "../../state/backend-move-record.js";
+import { type ClusterState, homeOf } from "../../state/model.js";
+import type { EpochLeader } from "../../cluster/machine/machine.js";
+import { type LogSurvey, masterBeyond, reportedBy } from "../log/log-fences.js";
 
-/**
- * State of the log on the Kubernetes API, compared with the Raft members:
- *
- * - `free`: it contains no cluster, or an empty one.
- * - `behind`: it lacks entries of this cluster.
- * - `complete`: it contains all entries, including the one that closes Raft.
- * - `ahead`: masters in Kubernetes mode have continued the cluster.
- * - `outranked`: a later Raft leader writes to it.
- * - `foreign`: it contains another cluster.
- */
-export type LogStatus = "free" | "behind" | "complete" | "ahead" | "outranked" | "foreign";
+export type MoveStep =
+  | { readonly kind: "copy" | "handOver" | "awaitLeader" | "fence" | "reopen" | "finish" }
+  | { readonly kind: "refuse" | "blocked"; readonly why: string };
 
-export type Step = "move" | "finish" | "wait" | "leave" | "pause" | "refuse";
+export interface MovingCluster extends Pick<ClusterState, "clusterUuid" | "version"> {
+  /** In the phase `copying`, `closed` or `cancelling`. */
+  readonly move: BackendMove;
+}
 
-export const steps: Readonly<Record<Home, Readonly<Record<LogStatus, Step>>>> = {
-  raft: {
-    free: "move",
-    behind: "move",
-    complete: "refuse",
-    ahead: "refuse",
-    outranked: "pause",
-    foreign: "refuse",
-  },
-  kubernetes: {
-    free: "finish",
-    behind: "finish",
-    complete: "wait",
-    ahead: "leave",
-    outranked: "pause",
-    foreign: "refuse",
-  },
-};
+/** The log on the API, as far as it can be read. */
+export interface ApiLogSummary {
+  readonly cluster: Pick<
+    ClusterState,
+    "clusterUuid" | "clusterName" | "version" | "home" | "backendMove"
+  >;
+  /** True if users have stored nothing in that cluster. */
+  readonly holdsNothing: boolean;
+  readonly leader: Pick<EpochLeader, "epoch" | "home">;
+  /** Last position that was read. */
+  readonly position: number;
+  /** True if damage stopped the reader. */
+  readonly isDamaged: boolean;
+  /** From after the read. */
+  readonly survey: LogSurvey;
+}
 
-export interface ApiLogSummary extends Pick<MachineState, "cluster" | "leader"> {
+export function nextMoveStep(raft: MovingCluster, log: ApiLogSummary): MoveStep {
+  const unread = unreadOf(log);
+  const isSameCluster = log.cluster.clusterUuid === raft.clusterUuid;
+  const hasContinued = isSameCluster && hasContinuedElsewhere(raft, log, unread);
+  const isForeign = !isSameCluster && !isReplaceable(log);
+  if (raft.move.phase === "copying") {
+    return hasContinued || isForeign
+      ? { kind: "refuse", why: foreignText(log) }
+      : copyStep(log, unread);
+  }
+  if (hasContinued) return { kind: "finish" };
+  const hasThisMove = isSameCluster && moveIdOf(log) === raft.move.id;
+  if (hasThisMove && !unread.isIncomplete) return closedStep(raft, log, unread);
+  // Masters in Kubernetes mode may have led the cluster, and the entries that prove it are lost.
+  if (raft.move.acceptsDataLoss === true) return { kind: isForeign ? "reopen" : "fence" };
+  return { kind: "blocked", why: lostText(isForeign ? foreignText(log) : incompleteText) };
+}
+
+function copyStep(log: ApiLogSummary, unread: Unread): MoveStep {
+  const hasObjects = log.position > 0 || unread.hasObjects;
+  if (unread.isIncomplete && hasObjects) return { kind: "refuse", why: damagedText };
+  // After the deletion of all objects, the memory of that master has the only copy of its cluster.
+  const holder = masterBeyond(log.survey, unread.explainedPosition);
+  if (holder === undefined) return { kind: "copy" };
+  const why =
+    `master ${holder.nodeId} (${holder.grpcAddress}) in Kubernetes mode still has the state of a ` +
+    "log that was deleted: stop it to discard that state, or run `quidditch-admin cluster rewrite` there";
+  return { kind: "blocked", why };
+}
+
+function closedStep(raft: MovingCluster, { cluster }: ApiLogSummary, unread: Unread): MoveStep {
+  // The version of a closed cluster is above that of each copy from before it was closed.
+  const isFinal = cluster.version === raft.version && unread.claimedMoveId === undefined;
+  if (isFinal && homeOf(cluster) === "raft") return { kind: "reopen" };
+  if (raft.move.phase === "cancelling") return { kind: "fence" };
+  return { kind: isFinal ? "awaitLeader" : "handOver" };
+}
+
+/** The part of the log after the position at which the reader stopped. */
+interface Unread {
+  /** Move of the highest claim without a snapshot, if there is such a claim. */
+  readonly claimedMoveId: number | undefined;
   /**
-   * Epoch (term) of a Raft leader that has started to copy the cluster state by writing a first
-   * entry (its claim) beyond the end of this log, or 0 if there is no such entry.
+   * Position of that claim, or else the last position that was read. The writer of a claim has
+   * checked that everything before it may be replaced.
    */
-  readonly claimedEpoch: number;
+  readonly explainedPosition: number;
+  /** True if an entry or a snapshot exists after `explainedPosition`. */
+  readonly hasObjects: boolean;
+  /** True if the log may have had entries that the reader does not know. */
+  readonly isIncomplete: boolean;
 }
 
-export function logStatusOf(
-  raftState: Pick<MachineState, "cluster">,
-  raftEpoch: number,
-  { cluster, leader, claimedEpoch }: ApiLogSummary,
-): LogStatus {
-  const { clusterUuid, version } = raftState.cluster;
-  const isSameUuid = cluster.clusterUuid === clusterUuid;
-  if (isSameUuid && (cluster.version > version || homeOf(leader) === "kubernetes")) return "ahead";
-  if (!isSameUuid && !holdsNothing(cluster)) return "foreign";
-  if (claimedEpoch > raftEpoch) return "outranked";
-  if (!isSameUuid) return "free";
-  if (leader.epoch > raftEpoch) return "outranked";
-  const isComplete = cluster.version === version && homeOf(cluster) === "kubernetes";
-  return isComplete && claimedEpoch === 0 ? "complete" : "behind";
+export function unreadOf({ position, isDamaged, survey }: ApiLogSummary): Unread {
+  let claimedMoveId: number | undefined;
+  let explainedPosition = position;
+  let highest = survey.snapshot?.position ?? 0;
+  for (const slot of survey.slots.values()) {
+    highest = Math.max(highest, slot.position);
+    if (slot.marker?.kind !== "move" || slot.position <= explainedPosition) continue;
+    claimedMoveId = slot.marker.moveId;
+    explainedPosition = slot.position;
+  }
+  const hasObjects = highest > explainedPosition;
+  const isReported = Math.max(...reportedBy(survey)) > explainedPosition;
+  const isIncomplete = hasObjects || isReported || (isDamaged && claimedMoveId === undefined);
+  return { claimedMoveId, explainedPosition, hasObjects, isIncomplete };
 }
 
-/**
- * True for an empty cluster, which a move may replace. Masters in Kubernetes mode create one if
- * they start before the move.
- */
-function holdsNothing({ indices, nodes, settings }: MachineState["cluster"]): boolean {
-  return indices.size === 0 && nodes.size === 0 && Object.keys(settings).length === 0;
+/** True if the cluster was led in Kubernetes mode, even if it has moved on to other Raft masters. */
+function hasContinuedElsewhere(raft: MovingCluster, log: ApiLogSummary, unread: Unread): boolean {
+  const newestMoveId = Math.max(moveIdOf(log), unread.claimedMoveId ?? unrecordedMoveId);
+  const isNewer = newestMoveId > raft.move.id || log.cluster.version > raft.version;
+  return isNewer || homeOf(log.leader) === "kubernetes";
+}
+
+function moveIdOf({ cluster }: ApiLogSummary): number {
+  return cluster.backendMove?.id ?? unrecordedMoveId;
+}
+
+/** Masters in Kubernetes mode create an empty cluster if they start before the move. */
+function isReplaceable({ cluster, leader, holdsNothing }: ApiLogSummary): boolean {
+  if (cluster.clusterUuid === "") return holdsNothing;
+  return holdsNothing && homeOf(cluster) === "kubernetes" && homeOf(leader) === "kubernetes";
+}
+
+const discardAdvice =
+  "set another kubernetes_namespace, or stop its masters in Kubernetes mode and discard the log " +
+  "with `kubectl delete quidditchlogs,quidditchsnapshots --all`";
+const damagedText = `the log on the Kubernetes API is damaged, so its content is unknown: ${discardAdvice}`;
+const incompleteText =
+  "objects of the log on the Kubernetes API were deleted, or etcd was restored";
+
+function foreignText({ cluster: { clusterUuid, clusterName, version } }: ApiLogSummary): string {
+  return (
+    `the log on the Kubernetes API has newer or other data (cluster ${clusterUuid}, named ` +
+    `"${clusterName}", version ${String(version)}): ${discardAdvice}`
+  );
+}
+
+function lostText(what: string): string {
+  return (
+    `${what}. Masters in Kubernetes mode may have led the cluster. If one of them still runs, run ` +
+    "`quidditch-admin cluster rewrite` there. To return to the Raft masters instead, run " +
+    "`quidditch-admin cluster move --cancel --accept-data-loss`"
+  );
 }

@@ -2,7 +2,8 @@
  * Moves a cluster from the Kubernetes API to Raft, seen from the first Raft member. This member
  * follows the log on the API until the move is requested, takes over the cluster by writing an
  * entry, and starts a Raft log with the state. Other members are added later. The entry names the
- * member that takes over, so after a restart only that member can continue.
+ * member that takes over, so after a restart only that member can continue. A second entry records
+ * that its Raft log is durable, so that an old copy of its disk cannot continue a second time.
  */
 import type { Clock } from "../../base/clock.js";
 import { pause } from "../../host/pause.js";
@@ -10,19 +11,14 @@ import { exitCode, FatalError, MasterError } from "../../base/errors.js";
 import type { OpenDeps, TakenOver } from "../../cluster/raft/member-options.js";
 import type { PeerAddress } from "../../net/peers/types.js";
 import { Backoff } from "../client/retry-after.js";
-import { homeOf } from "../../state/model.js";
 import { encodeBatch } from "../log/log-ring.js";
-import type { LogFollower } from "../log/log-follower.js";
-import { encodeEnvelope } from "../../cluster/machine/log-entry.js";
-import {
-  encodeLeader,
-  Machine,
-  type EpochLeader,
-  type MachineState,
-} from "../../cluster/machine/machine.js";
+import type { LogFollower, NextPlace } from "../log/log-follower.js";
+import { Machine, type EpochLeader } from "../../cluster/machine/machine.js";
 import { emptyMachineState, hashText } from "../../cluster/machine/machine-codec.js";
 import type { ApiLog } from "./api-log.js";
-import { logRetryMaxMs, logRetryMs } from "../limits.js";
+import { logRetryMaxMs, logRetryMs, takeoverConfirmMs } from "../limits.js";
+import { LogCopy } from "./log-copy.js";
+import { nextTakeoverStep, type TakeoverStep } from "./takeover-steps.js";
 
 export interface TakeoverMember extends PeerAddress {
   readonly grpcAddress: string;
@@ -41,155 +37,229 @@ export interface TakeoverDeps {
 }
 
 /**
- * Waits until a move to Raft is requested, and takes over the cluster. Resolves with the state, led
- * by this member, and the monotonic time at which this member learned of the move. While it waits,
- * it keeps a copy of the cluster in the data directory up to date, so that the move interrupts
- * writes only briefly.
+ * Waits until a move to Raft is requested, and takes over the cluster. While it waits, it keeps a
+ * copy of the cluster in the data directory up to date, so that the move interrupts writes only
+ * briefly.
  *
- * @throws FatalError with exit status 79 if another Raft member has taken over the cluster.
+ * @throws FatalError with exit status 79 if the cluster was taken over before.
  * @throws MasterError `stopping` if the signal is aborted.
  */
-export async function takeOver(self: TakeoverMember, deps: TakeoverDeps): Promise<TakenOver> {
-  const { log, signal, onWait, onFatal, clock, copy } = deps;
-  const machine = new Machine(emptyMachineState([]), hashText);
-  let wake = (): void => undefined;
-  const onProgress = (): void => {
-    wake();
+export function takeOver(self: TakeoverMember, deps: TakeoverDeps): Promise<TakenOver> {
+  return new Takeover(self, deps).run();
+}
+
+/** Number of entries that a takeover appends. */
+const entriesCount = 2;
+
+class Takeover {
+  readonly #self: TakeoverMember;
+  readonly #deps: TakeoverDeps;
+  readonly #machine = new Machine(emptyMachineState([]), hashText);
+  readonly #follower: LogFollower;
+  readonly #backoff = new Backoff({ minMs: logRetryMs, maxMs: logRetryMaxMs });
+  /** False until the log was read to its end. Earlier entries can describe earlier moves. */
+  #isAtEnd = false;
+  #restoresCount = 0;
+  /** Resolves when the local copy is open. Undefined while there is none for this snapshot. */
+  #opening: Promise<void> | undefined;
+  /** The last value of `#opening` that has resolved. */
+  #opened: Promise<void> | undefined;
+  /** Position up to which the ring may be overwritten, as far as this member knows. */
+  #coveredPosition = 0;
+  #wake = (): void => undefined;
+  readonly #onChange = (): void => {
+    this.#wake();
   };
-  let copying: Promise<void> | undefined;
-  const beginCopy = (): void => {
-    copying = copy.begin(machine.state);
-    copying.then(onProgress, onFatal);
-  };
-  const follower = log.follower(machine, {
-    onPosition: onProgress,
-    onDamage: onProgress,
-    onEntry: (_, data) => {
-      if (copying !== undefined) copy.follow(data, machine.state.leader.epoch);
-    },
-    onRestored: () => {
-      if (copying !== undefined) beginCopy();
-      wake();
-    },
-  });
-  signal.addEventListener("abort", onProgress);
-  follower.start();
-  const backoff = new Backoff({ minMs: logRetryMs, maxMs: logRetryMaxMs });
-  let sinceMs: number | undefined;
-  try {
-    for (;;) {
-      // Resolves at the next change of the log or of the local copy, or when the signal is aborted.
-      const changed = new Promise<void>((resolve) => {
-        wake = resolve;
-      });
-      if (signal.aborted) throw new MasterError("stopping", "stopped before the cluster moved");
-      // If the cluster once came from Raft, old entries also name a Raft leader. So read the log to
-      // its end before treating this as a takeover.
-      if (isLedInRaft(machine.state)) await follower.sync();
-      const { leader, cluster } = machine.state;
-      const isTaken = isLedInRaft(machine.state);
-      if (isTaken && leader.memberId !== self.memberId) throw takenByOther(leader);
-      if (copying === undefined && cluster.clusterUuid !== "") beginCopy();
-      if (!isMoving(machine.state) || follower.damage !== undefined) {
-        sinceMs = undefined;
-        onWait(waitText(machine.state, follower, copy));
-        await changed;
-      } else {
-        sinceMs ??= clock.monotonicMs();
-        await copying;
-        const isMine =
-          isTaken || (await writeTakeoverEntry(self, { follower, machine, backoff }, deps));
-        if (isMine) return { state: machine.state, sinceMs };
+
+  constructor(self: TakeoverMember, deps: TakeoverDeps) {
+    this.#self = self;
+    this.#deps = deps;
+    this.#follower = deps.log.follower(this.#machine, {
+      onPosition: this.#onChange,
+      onDamage: this.#onChange,
+      onEntry: (_, data) => {
+        if (this.#opening !== undefined) deps.copy.follow(data, this.#machine.state.leader.epoch);
+      },
+      onRestored: ({ position }) => {
+        this.#coveredPosition = position;
+        this.#opening = undefined;
+        this.#restoresCount += 1;
+        this.#readToEnd();
+      },
+    });
+  }
+
+  async run(): Promise<TakenOver> {
+    const { signal, clock, onWait } = this.#deps;
+    const stop = (): void => {
+      this.#follower.stop();
+      this.#wake();
+    };
+    signal.addEventListener("abort", stop);
+    this.#follower.start();
+    this.#readToEnd();
+    let sinceMs: number | undefined;
+    try {
+      // Each `await` ends its iteration, so that every step is chosen for the current state.
+      for (;;) {
+        const changed = new Promise<void>((resolve) => {
+          this.#wake = resolve;
+        });
+        if (signal.aborted) throw new MasterError("stopping", "stopped before the cluster moved");
+        const step = this.#nextStep();
+        if (step === "takenByOther" || step === "outdated")
+          throw rejectionOf(step, this.#machine.state.leader);
+        this.#openCopy();
+        sinceMs = step === "wait" ? undefined : (sinceMs ?? clock.monotonicMs());
+        if (sinceMs === undefined || !this.#isCopyOpen) {
+          onWait(this.#waitText());
+          await changed;
+        } else if (step === "take") await this.#tryToTake();
+        else return { state: this.#machine.state, sinceMs, onDurable: this.#confirmation() };
       }
+    } finally {
+      signal.removeEventListener("abort", stop);
+      this.#follower.stop();
     }
-  } finally {
-    signal.removeEventListener("abort", onProgress);
-    follower.stop();
   }
-}
 
-/** True if the cluster state names Raft as its home, the backend that is to store its log. */
-function isMoving({ cluster }: MachineState): boolean {
-  return cluster.clusterUuid !== "" && homeOf(cluster) === "raft";
-}
+  #nextStep(): TakeoverStep {
+    const isKnown = this.#isAtEnd && this.#follower.damage === undefined;
+    return isKnown ? nextTakeoverStep(this.#machine.state, this.#self.memberId) : "wait";
+  }
 
-/**
- * True if a Raft member has taken over the cluster, or if the log is only a copy of a cluster that
- * still runs in Raft mode.
- */
-function isLedInRaft(state: MachineState): boolean {
-  return isMoving(state) && homeOf(state.leader) === "raft";
-}
+  #readToEnd(): void {
+    const restoresCount = this.#restoresCount;
+    this.#isAtEnd = false;
+    this.#follower.sync().then(() => {
+      this.#isAtEnd ||= this.#restoresCount === restoresCount;
+      this.#wake();
+    }, this.#deps.onFatal);
+  }
 
-interface TakeoverProgress {
-  readonly follower: LogFollower;
-  readonly machine: Machine;
-  readonly backoff: Backoff;
-}
+  get #isCopyOpen(): boolean {
+    return this.#opening !== undefined && this.#opened === this.#opening;
+  }
 
-/**
- * Appends the entry that makes this member the leader, directly after all applied entries. Returns
- * false if the write failed or its result is unknown. In that case it first reads the log again, so
- * that `machine` shows whether the entry was written.
- */
-async function writeTakeoverEntry(
-  self: TakeoverMember,
-  { follower, machine, backoff }: TakeoverProgress,
-  { log, clock, newUuid }: TakeoverDeps,
-): Promise<boolean> {
-  const { leader: last, timeMs } = machine.state;
-  const { memberId, nodeId, grpcAddress } = self;
-  const epoch = last.epoch + 1;
-  const leader: EpochLeader = { epoch, memberId, nodeId, grpcAddress, electedAtMs: timeMs };
-  const place = follower.nextPlace();
-  if (place !== undefined) {
-    const entry = encodeEnvelope({
-      kind: "epoch",
+  #openCopy(): void {
+    const { state } = this.#machine;
+    if (this.#opening !== undefined || !this.#isAtEnd || state.cluster.clusterUuid === "") return;
+    const opening = this.#deps.copy.begin(state);
+    this.#opening = opening;
+    opening.then(() => {
+      this.#opened = opening;
+      this.#wake();
+    }, this.#deps.onFatal);
+  }
+
+  /** Does one thing towards the takeover entry. Afterwards, the state shows whether it exists. */
+  async #tryToTake(): Promise<void> {
+    const place = this.#follower.nextPlace();
+    try {
+      if (place === undefined) await this.#follower.sync();
+      else if (this.#hasRoom()) await this.#writeEntry(place);
+      else await this.#makeRoom();
+    } catch (thrown) {
+      if (!(thrown instanceof MasterError)) throw thrown;
+      this.#follower.onUnknownResult();
+      await pause(this.#deps.clock, this.#backoff.nextMs());
+    }
+  }
+
+  #hasRoom(): boolean {
+    return (
+      this.#follower.position + entriesCount - this.#deps.log.ring.size <= this.#coveredPosition
+    );
+  }
+
+  /** Saves a snapshot if the entries of the takeover would overwrite positions that none covers. */
+  async #makeRoom(): Promise<void> {
+    const { snapshots } = this.#deps.log;
+    this.#coveredPosition = (await snapshots.newest())?.position ?? 0;
+    if (this.#hasRoom()) return;
+    const { position, base, checksum } = this.#follower;
+    const saved = await snapshots.save({ position, base, checksum, state: this.#machine.state });
+    this.#coveredPosition = saved.position;
+  }
+
+  async #writeEntry({ position, over, previous }: NextPlace): Promise<void> {
+    const { log, clock } = this.#deps;
+    const { state } = this.#machine;
+    const { memberId, nodeId, grpcAddress } = this.#self;
+    const epoch = state.leader.epoch + 1;
+    const entry = log.encodeMarker(state, {
       epoch,
-      timeMs,
-      uuid: newUuid(),
-      origin: "move",
-      tag: { member: memberId, boot: 0, sequence: 0 },
-      payload: encodeLeader(leader),
+      memberId,
+      nodeId,
+      grpcAddress,
+      electedAtMs: state.timeMs,
     });
-    const { position } = place;
     const data = encodeBatch([entry]);
-    const answer = await log.ring.put(position, data, place.over).catch((thrown: unknown) => {
-      if (thrown instanceof MasterError) return undefined;
-      throw thrown;
-    });
-    if (answer?.kind === "written") {
-      follower.onWritten({ position, data, resourceVersion: answer.resourceVersion }, [entry]);
-      return true;
+    const answer = await log.ring.put(position, data, over, previous);
+    if (answer.kind === "written") {
+      this.#follower.onWritten({ position, data, resourceVersion: answer.resourceVersion }, [
+        entry,
+      ]);
+      return;
     }
-    if (answer?.kind !== "taken") {
-      follower.onUnknownResult();
-      const delayMs = backoff.nextMs(answer?.kind === "refused" ? answer.retryAfterMs : 0);
-      await pause(clock, delayMs);
+    if (answer.kind !== "taken") {
+      this.#follower.onUnknownResult();
+      await pause(clock, this.#backoff.nextMs(answer.kind === "refused" ? answer.retryAfterMs : 0));
     }
+    await this.#follower.sync();
   }
-  await follower.sync();
-  return false;
+
+  /** Returns a function that appends the second entry in the background. */
+  #confirmation(): () => void {
+    const { log, clock, signal, newUuid, onFatal } = this.#deps;
+    const { commands, state } = this.#machine;
+    const { backendMove } = state.cluster;
+    const { position, checksum } = this.#follower;
+    return () => {
+      if (backendMove === undefined) return;
+      const event = { step: "finish", id: backendMove.id } as const;
+      const entry = commands.encodeEntry({
+        kind: "command",
+        epoch: state.leader.epoch,
+        timeMs: state.timeMs,
+        uuid: newUuid(),
+        origin: "move",
+        tag: { member: this.#self.memberId, boot: 0, sequence: 0 },
+        payload: commands.encode({ kind: "cluster.moveStep", event }),
+      });
+      const endMs = clock.monotonicMs() + takeoverConfirmMs;
+      const shouldRetry = (): boolean => !signal.aborted && clock.monotonicMs() < endMs;
+      new LogCopy(log.ring, clock, { position, checksum })
+        .write([entry], shouldRetry)
+        .catch(onFatal);
+    };
+  }
+
+  #waitText(): string {
+    const { clusterUuid } = this.#machine.state.cluster;
+    const { position, damage, trouble } = this.#follower;
+    const problem = damage?.text ?? trouble;
+    if (problem !== undefined) return `cannot follow the log on the Kubernetes API: ${problem}`;
+    if (!this.#isAtEnd) return "reading the log on the Kubernetes API";
+    if (clusterUuid === "") return "there is no cluster on the Kubernetes API yet";
+    if (!this.#isCopyOpen) return `copying cluster ${clusterUuid} from the Kubernetes API`;
+    return (
+      `following cluster ${clusterUuid} on the Kubernetes API, at position ` +
+      `${String(position)}; run \`quidditch-admin cluster move --to raft\` there`
+    );
+  }
 }
 
-function waitText(
-  { cluster }: MachineState,
-  { position, damage, trouble }: LogFollower,
-  { isReady }: Copy,
-): string {
-  const problem = damage?.text ?? trouble;
-  if (problem !== undefined) return `cannot follow the log on the Kubernetes API: ${problem}`;
-  if (cluster.clusterUuid === "") return "there is no cluster on the Kubernetes API yet";
-  if (!isReady) return `copying cluster ${cluster.clusterUuid} from the Kubernetes API`;
-  return (
-    `following cluster ${cluster.clusterUuid} on the Kubernetes API, at position ` +
-    `${String(position)}; run \`quidditch-admin cluster move --to raft\` there`
-  );
-}
-
-function takenByOther({ nodeId, grpcAddress }: EpochLeader): FatalError {
+function rejectionOf(
+  step: "takenByOther" | "outdated",
+  { nodeId, grpcAddress }: EpochLeader,
+): FatalError {
   const text =
-    `master ${nodeId} (${grpcAddress}) has taken over the cluster from the Kubernetes API: start ` +
-    `this master with --join and with ${nodeId} in peers, then run \`quidditch-admin member add\``;
-  return new FatalError(exitCode.dataRefused, text);
+    step === "takenByOther"
+      ? `master ${nodeId} (${grpcAddress}) has taken over the cluster from the Kubernetes API: start ` +
+        `this master with --join and with ${nodeId} in peers, then run \`quidditch-admin member add\``
+      : "this master has already taken over the cluster from the Kubernetes API, and its data " +
+        "directory is from before that time: empty the directory, and start this master with --join " +
+        "and with the other members in peers. If there are none, use `quidditch-admin backup restore`";
+  return new FatalError(exitCode.dataRefused, text, { takeover: step });
 }

@@ -1,5 +1,6 @@
 /** Commands that initialize, upgrade and move the cluster, and record its backups. */
-import { natural, oneOf, optional, string, type Codec } from "../codec.js";
+import { afterMoveEvent, type MoveEvent } from "../backend-move.js";
+import { boolean, natural, object, oneOf, optional, string, union, type Codec } from "../codec.js";
 import type { Draft } from "../draft.js";
 import { limits } from "../limits.js";
 import { homeOf, homeField, type Home } from "../model.js";
@@ -27,14 +28,19 @@ export interface ClusterUpgrade {
 }
 
 /**
- * Moves the cluster to the other backend (`Home`) for its log: Raft or the Kubernetes API. From
- * then on, the masters on the old backend reject all changes. A second `cluster.move` back to the
- * old backend cancels the move. The code that proposes that second command must check that the move
- * can still be cancelled.
+ * Sets the backend (`Home`) of the cluster: Raft or the Kubernetes API. Masters on the other backend
+ * then reject all changes. Releases up to 0.5 move a cluster with this command. This release
+ * proposes it only to cancel such a move.
  */
 export interface ClusterMove {
   readonly kind: "cluster.move";
   readonly to: Home;
+}
+
+/** Starts, continues or ends a move to the other backend (backend-move.ts). */
+export interface ClusterMoveStep {
+  readonly kind: "cluster.moveStep";
+  readonly event: MoveEvent;
 }
 
 export interface ClusterBackedUp {
@@ -52,8 +58,20 @@ const featureVersion: Codec<number> = {
   },
 };
 
+const moveEvent = union<MoveEvent, "step">("step", {
+  request: object({ step: oneOf("request") }),
+  cancel: object({ step: oneOf("cancel"), acceptsDataLoss: optional(boolean) }),
+  close: object({ step: oneOf("close"), id: natural }),
+  reopen: object({ step: oneOf("reopen"), id: natural }),
+  expire: object({ step: oneOf("expire"), id: natural }),
+  finish: object({ step: oneOf("finish"), id: natural }),
+  refuse: object({ step: oneOf("refuse"), id: natural, reason: string }),
+});
+
+const noClusterToMove = rejection("wrong_state", "there is no cluster to move yet");
+
 export const clusterCommands: CommandTable<
-  ClusterInit | ClusterUpgrade | ClusterMove | ClusterBackedUp
+  ClusterInit | ClusterUpgrade | ClusterMove | ClusterMoveStep | ClusterBackedUp
 > = {
   "cluster.init": {
     codec: {
@@ -81,13 +99,16 @@ export const clusterCommands: CommandTable<
   "cluster.move": {
     codec: { to: oneOf("raft", "kubernetes") },
     apply: (draft, { to }) => {
-      if (draft.before.clusterUuid === "") {
-        return rejected(rejection("wrong_state", "there is no cluster to move yet"));
-      }
+      if (draft.before.clusterUuid === "") return rejected(noClusterToMove);
       if (homeOf(draft.before) !== to) draft.setCluster(homeField(to));
       return done();
     },
     since: introducedBy("move", "moving the cluster"),
+  },
+  "cluster.moveStep": {
+    codec: { event: moveEvent },
+    apply: applyMoveStep,
+    since: introducedBy("moveRecord", "moving the cluster"),
   },
   "cluster.backedUp": {
     codec: { version: natural },
@@ -108,6 +129,20 @@ function initialize(draft: Draft, command: ClusterInit): CommandResult {
   const { clusterUuid, clusterName, featureVersion = draft.before.featureVersion } = command;
   const { home } = draft.context;
   draft.setCluster({ clusterUuid, clusterName, featureVersion, home });
+  return done();
+}
+
+function applyMoveStep(draft: Draft, { event }: ClusterMoveStep): CommandResult {
+  const { before, context } = draft;
+  if (before.clusterUuid === "") return rejected(noClusterToMove);
+  const { version } = before;
+  const after = afterMoveEvent(before, event, {
+    side: homeOf(context),
+    nowMs: context.nowMs,
+    version,
+  });
+  if ("code" in after) return rejected(after);
+  if (after !== before) draft.setCluster(after);
   return done();
 }
 

@@ -114,6 +114,17 @@ export const commandArbitraries: {
     kind: is("cluster.move"),
     to: fc.constantFrom("raft", "kubernetes"),
   }),
+  "cluster.moveStep": fc.record({
+    kind: is("cluster.moveStep"),
+    event: fc.oneof(
+      fc.record({ step: is("request") }),
+      fc.record({ step: is("cancel"), acceptsDataLoss: fc.boolean() }),
+      ...(["close", "reopen", "expire", "finish"] as const).map((step) =>
+        fc.record({ step: is(step), id: count }),
+      ),
+      fc.record({ step: is("refuse"), id: count, reason: fc.string() }),
+    ),
+  }),
   "cluster.backedUp": fc.record({ kind: is("cluster.backedUp"), version: count }),
   "cluster.settings": fields(
     { kind: is("cluster.settings"), changes: record(fc.option(text)) },

@@ -14,6 +14,7 @@ import { TestCluster } from "../../support/state/test-cluster.js";
 const template = { template: "component", name: "a" } as const;
 const early: readonly (readonly [number, string, Command])[] = [
   [6, "moving the cluster", { kind: "cluster.move", to: "kubernetes" }],
+  [11, "moving the cluster", { kind: "cluster.moveStep", event: { step: "request" } }],
   [6, "an access token", tokenSet("ci", "a")],
   [6, "an access token", { kind: "token.delete", name: "ci" }],
   [

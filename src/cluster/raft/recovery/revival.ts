@@ -16,6 +16,7 @@ import { exitCode, FatalError, MasterError } from "../../../base/errors.js";
 import type { Logger } from "../../../base/log.js";
 import { voteResult } from "../../../raft/quorum.js";
 import type { MemberId } from "../../../raft/types.js";
+import { settledAt } from "../../../state/backend-move.js";
 import { homeField } from "../../../state/model.js";
 import type { Disk } from "../../../storage/disk.js";
 import {
@@ -212,7 +213,7 @@ type Unhashed = Omit<MachineState, "hash">;
 function storedInRaft(state: Unhashed): Unhashed {
   return {
     ...state,
-    cluster: { ...state.cluster, ...homeField("raft") },
+    cluster: { ...state.cluster, ...settledAt("raft") },
     leader: { ...state.leader, ...homeField("raft") },
   };
 }

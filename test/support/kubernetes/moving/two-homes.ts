@@ -7,12 +7,11 @@ import { createRandom, type Random } from "../../../../src/base/random.js";
 import type { MoveView } from "../../../../src/cluster/member.js";
 import { ApiLog } from "../../../../src/kubernetes/moving/api-log.js";
 import { takeOver } from "../../../../src/kubernetes/moving/takeover.js";
-import {
-  MoveToKubernetes,
-  raftSideOf,
-} from "../../../../src/kubernetes/moving/move-to-kubernetes.js";
+import { MoveToKubernetes } from "../../../../src/kubernetes/moving/move-to-kubernetes.js";
+import { raftSideOf } from "../../../../src/kubernetes/moving/raft-side.js";
 import type { KubeApi } from "../../../../src/kubernetes/client/types.js";
 import type { Command } from "../../../../src/state/commands.js";
+import type { Home } from "../../../../src/state/model.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
 import type { BudgetedPlane } from "../../cluster/budgeted.js";
 import type { Lane } from "../../cluster/lane.js";
@@ -27,6 +26,11 @@ import { Writer } from "./writer.js";
 
 const ringSize = 512;
 
+/** The move commands of one Raft master. `move` lets time pass until its request is committed. */
+export interface HarnessMove extends Pick<MoveToKubernetes, "cancel" | "close"> {
+  move(to: Home, moveId?: number): Promise<MoveView>;
+}
+
 /** See the file comment. */
 export class TwoHomes implements KubernetesWorld {
   readonly raft: MemberCluster;
@@ -34,7 +38,7 @@ export class TwoHomes implements KubernetesWorld {
   /** Undefined until masters are started there. */
   kubernetes!: KubernetesCluster<TwoHomes>;
   /** By place. */
-  readonly moves: MoveToKubernetes[] = [];
+  readonly moves: HarnessMove[] = [];
   /**
    * Asked before a Raft master writes to the API: true = its process ends first. It is started
    * again a second later, and the next one is not asked about.
@@ -51,11 +55,11 @@ export class TwoHomes implements KubernetesWorld {
   }
 
   /** A named cluster of Raft masters, and masters on the API that have founded nothing of use. */
-  static async start(): Promise<TwoHomes> {
+  static async start(featureVersion: number = featureVersionMax): Promise<TwoHomes> {
     const homes = new TwoHomes(await MemberCluster.formed({ size: 3 }));
     homes.kubernetes = await KubernetesCluster.start(homes, { size: 2, ringSize });
     for (const at of homes.raft.members) homes.openMove(at);
-    const uuid = { clusterUuid: "moving", clusterName: "c", featureVersion: featureVersionMax };
+    const uuid = { clusterUuid: "moving", clusterName: "c", featureVersion };
     await homes.change(await homes.raftPlane(), { kind: "cluster.init", ...uuid });
     return homes;
   }
@@ -82,7 +86,7 @@ export class TwoHomes implements KubernetesWorld {
   }
 
   /** What a Raft master at this place does for a move, from its start on. */
-  openMove(at: number): MoveToKubernetes {
+  openMove(at: number): void {
     this.moves[at]?.close();
     const move = new MoveToKubernetes({
       side: raftSideOf(this.raft.member(at)),
@@ -93,9 +97,14 @@ export class TwoHomes implements KubernetesWorld {
         this.raft.fatal.push(error);
       },
     });
-    this.moves[at] = move;
+    this.moves[at] = {
+      move: (to, moveId) => this.raft.settle(move.move(to, { deadlineMs: undefined, moveId })),
+      cancel: (options) => move.cancel(options),
+      close: () => {
+        move.close();
+      },
+    };
     move.start();
-    return move;
   }
 
   openLog(at: number, around: (api: KubeApi) => KubeApi = (api) => api): ApiLog {
@@ -235,8 +244,12 @@ export class TwoHomes implements KubernetesWorld {
   }
 }
 
-/** As the admin program does: whoever does not lead any more has a successor. */
+/** Ignores the errors after which `quidditch-admin` repeats the request. */
 function unlessPassing(thrown: unknown): undefined {
-  if (thrown instanceof MasterError && thrown.code === "not_leader") return undefined;
+  if (
+    thrown instanceof MasterError &&
+    ["not_leader", "no_leader", "leader_lost", "stopping"].includes(thrown.code)
+  )
+    return undefined;
   throw thrown;
 }

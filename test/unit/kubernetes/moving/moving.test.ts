@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { assertDefined } from "../../../../src/base/assert.js";
 import { MasterError } from "../../../../src/base/errors.js";
 import { hashText } from "../../../../src/cluster/machine/machine-codec.js";
-import { raftSideOf } from "../../../../src/kubernetes/moving/move-to-kubernetes.js";
+import { raftSideOf } from "../../../../src/kubernetes/moving/raft-side.js";
 import { hashState } from "../../../../src/state/hash.js";
 import type { ClusterState } from "../../../../src/state/model.js";
 import type { BudgetedPlane } from "../../../support/cluster/budgeted.js";
@@ -23,7 +23,7 @@ afterEach(async () => {
 
 /** Everything but where it lives, and the versions that moves took. */
 function contentOf(state: ClusterState): string {
-  return hashState({ ...state, home: undefined, version: 0 }, hashText);
+  return hashState({ ...state, home: undefined, backendMove: undefined, version: 0 }, hashText);
 }
 
 async function kubernetesPlane(): Promise<BudgetedPlane> {
@@ -42,7 +42,8 @@ describe("a cluster in Raft masters", () => {
     expect(contentOf(after.state)).toBe(contentOf(before.state));
     expect(after.state).toMatchObject({ clusterUuid: "moving", home: "kubernetes" });
     expect(after.state.backups).toMatchObject([{ version: 1 }]);
-    expect(after.state.version).toBe(before.state.version + 1);
+    // One version for the request, and one for closing Raft.
+    expect(after.state.version).toBe(before.state.version + 2);
     expect(after.leader.epoch).toBe(before.leader.epoch + 1);
     expect(await homes.change(there, indexCreate("after"))).toBe(after.state.version + 1);
     await homes.kubernetes.agreement();
@@ -99,9 +100,8 @@ describe("a cluster in Raft masters", () => {
     await homes.pass(500);
     const before = await homes.raft.settle(log.read());
     for (let n = 0; n < count; n += 1) await homes.change(there, nodeRegister("n1"));
-    const found = { ...before, next: await homes.raft.settle(log.ring.get(before.position + 1)) };
     const state = raftSideOf(homes.raft.member(homes.leading())).state();
-    const begun = homes.raft.settle(log.begin(found, state));
+    const begun = homes.raft.settle(log.begin(before, state));
     await expect(begun).rejects.toMatchObject({ code: "version_conflict" });
   });
 });

@@ -1,12 +1,19 @@
 // Original file: proto/admin.proto
 
+import type { Long } from '@grpc/proto-loader';
 
 export interface MoveClusterRequest {
   'to'?: (string);
   'cancel'?: (boolean);
+  'move_id'?: (number | string | Long);
+  'accept_data_loss'?: (boolean);
+  '_move_id'?: "move_id";
 }
 
 export interface MoveClusterRequest__Output {
   'to': (string);
   'cancel': (boolean);
+  'move_id'?: (number);
+  'accept_data_loss': (boolean);
+  '_move_id'?: "move_id";
 }

@@ -1,11 +1,14 @@
 // Original file: proto/admin.proto
 
+import type { Long } from '@grpc/proto-loader';
 
 export interface MoveClusterResponse {
   'ask'?: (string);
   'home'?: (string);
   'is_done'?: (boolean);
   'text'?: (string);
+  'move_id'?: (number | string | Long);
+  '_move_id'?: "move_id";
 }
 
 export interface MoveClusterResponse__Output {
@@ -13,4 +16,6 @@ export interface MoveClusterResponse__Output {
   'home': (string);
   'is_done': (boolean);
   'text': (string);
+  'move_id'?: (number);
+  '_move_id'?: "move_id";
 }

@@ -2,7 +2,9 @@
 
 
 export interface RewriteLogRequest {
+  'accept_data_loss'?: (boolean);
 }
 
 export interface RewriteLogRequest__Output {
+  'accept_data_loss': (boolean);
 }

@@ -1,0 +1,13 @@
+/** Changes a state outside of the log, for the first snapshot of a new log. */
+import { hashText } from "../../cluster/machine/machine-codec.js";
+import type { MachineState } from "../../cluster/machine/machine.js";
+import { updateHash } from "../../state/hash.js";
+import { itemDelta } from "../../state/items.js";
+import type { ClusterMeta } from "../../state/cluster-meta.js";
+
+export function withClusterFields(state: MachineState, fields: Partial<ClusterMeta>): MachineState {
+  const before = state.cluster;
+  const cluster = { ...before, ...fields };
+  const hash = updateHash(state.hash, itemDelta({ before, after: cluster, changes: [] }), hashText);
+  return { ...state, cluster, hash };
+}

@@ -1,0 +1,73 @@
+/** Reads the objects from which log-fences.ts plans a new log, and writes the planned fences. */
+import { MasterError } from "../../base/errors.js";
+import { decodeEnvelope } from "../../cluster/machine/log-entry.js";
+import { takeoverLeader } from "../../cluster/machine/machine.js";
+import { markerTextLengthMax, masterSilentMs } from "../limits.js";
+import type { LogSurvey, Marker, NewLogPlan, SurveyedSlot } from "./log-fences.js";
+import { checksumOf, decodeBatch, type LogRing } from "./log-ring.js";
+import type { MasterList } from "./master-list.js";
+import type { Snapshots } from "./snapshots.js";
+
+export interface LogStore {
+  readonly ring: LogRing;
+  readonly snapshots: Pick<Snapshots, "newest" | "save">;
+  readonly masters: Pick<MasterList, "list" | "renew">;
+  readonly leasePosition: () => Promise<number>;
+}
+
+/** @throws MasterError `no_leader`. */
+export async function surveyLog(store: LogStore): Promise<LogSurvey> {
+  const { ring } = store;
+  // The ring is read last. So a position that is recorded elsewhere but not there is really lost.
+  const [listed, leasePosition, snapshot] = await Promise.all([
+    store.masters.list(),
+    store.leasePosition(),
+    store.snapshots.newest(),
+  ]);
+  const slots = new Map<number, SurveyedSlot>();
+  for await (const { position, resourceVersion, data } of ring.list()) {
+    const checksum = data === "" ? undefined : checksumOf(data);
+    slots.set(ring.placeOf(position), {
+      position,
+      resourceVersion,
+      checksum,
+      marker: markerOf(data),
+    });
+  }
+  const masters = listed.map(({ nodeId, grpcAddress, position, silentMs }) => ({
+    nodeId,
+    grpcAddress,
+    position,
+    isRunning: silentMs < masterSilentMs,
+  }));
+  return { ringSize: ring.size, slots, snapshot, leasePosition, masters };
+}
+
+/**
+ * Writes `data` as the claim and as all fences. The caller may then save the snapshot.
+ *
+ * @throws MasterError `version_conflict` if another process has written since the survey;
+ *   `no_leader` if a write was rejected or its outcome is unknown. A new attempt needs a new survey.
+ */
+export async function writeFences(ring: LogRing, plan: NewLogPlan, data: string): Promise<void> {
+  for (const { position, over } of [plan.claim, ...plan.fences]) {
+    const answer = await ring.put(position, data, over);
+    if (answer.kind === "taken") throw logBusy();
+    if (answer.kind !== "written") {
+      throw new MasterError("no_leader", `the log cannot be written: ${answer.why}`);
+    }
+  }
+}
+
+export function logBusy(): MasterError {
+  return new MasterError("version_conflict", "another master is writing to the log; try again");
+}
+
+function markerOf(data: string): Marker | undefined {
+  const [entry] = (data.length > markerTextLengthMax ? undefined : decodeBatch(data)) ?? [];
+  if (entry === undefined) return undefined;
+  if (entry.length === 0) return { kind: "rewrite" };
+  const envelope = decodeEnvelope(entry);
+  if (typeof envelope === "string" || takeoverLeader(entry) === undefined) return undefined;
+  return { kind: "move", moveId: envelope.tag.sequence };
+}

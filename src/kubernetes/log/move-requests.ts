@@ -1,0 +1,40 @@
+/** The handling of `cluster move` that is the same on both backends. */
+import type { Clock } from "../../base/clock.js";
+import { MasterError } from "../../base/errors.js";
+import type { ControlPlane, ProposeOptions } from "../../cluster/control-plane.js";
+import type { MoveView } from "../../cluster/member.js";
+import { moveCancelledText, unrecordedMoveId } from "../../state/backend-move.js";
+import type { Command } from "../../state/commands.js";
+import type { BackendMove } from "../../state/backend-move-record.js";
+import { moveProposeMs } from "../limits.js";
+
+export interface MoveProposer extends Pick<ControlPlane, "propose"> {
+  readonly clock: Pick<Clock, "monotonicMs">;
+}
+
+/**
+ * Commits a step of a move.
+ *
+ * @throws MasterError if the step is rejected, or if its outcome is unknown.
+ */
+export async function proposeStep(
+  proposer: MoveProposer,
+  command: Extract<Command, { readonly kind: "cluster.move" | "cluster.moveStep" }>,
+  options: Partial<ProposeOptions>,
+): Promise<void> {
+  const { origin = "unknown", deadlineMs: callerMs = Infinity } = options;
+  const deadlineMs = Math.min(proposer.clock.monotonicMs() + moveProposeMs, callerMs);
+  const { result } = await proposer.propose(command, { ...options, origin, deadlineMs });
+  if (!result.ok) throw new MasterError(result.code, result.message, result.details);
+}
+
+/** @throws MasterError `wrong_state` if the move with this ID ended without moving the cluster. */
+export function requireNotCancelled(moveId: number, last: BackendMove | undefined): void {
+  const isSame = last?.id === moveId;
+  if (isSame && last.phase !== "cancelled" && last.phase !== "refused") return;
+  throw new MasterError("wrong_state", (isSame ? last.reason : undefined) ?? moveCancelledText);
+}
+
+export function idFieldOf(move: BackendMove | undefined): Pick<MoveView, "moveId"> {
+  return move === undefined || move.id === unrecordedMoveId ? {} : { moveId: move.id };
+}

@@ -1,0 +1,81 @@
+/** Decides whether `cluster rewrite` may start a new log from the state of one master. Pure. */
+import { type ClusterState, homeOf } from "../../state/model.js";
+import { rejection, type Rejection } from "../../state/outcome.js";
+import type { EpochLeader } from "../../cluster/machine/machine.js";
+import { type LogSurvey, masterBeyond, reportedBy, slotFor } from "./log-fences.js";
+
+export interface Rewriter {
+  readonly cluster: Pick<ClusterState, "clusterUuid" | "home">;
+  readonly leader: Pick<EpochLeader, "epoch" | "home" | "nodeId">;
+  /** Last applied position, from before the survey. */
+  readonly position: number;
+  /** True if the master has found the log damaged. */
+  readonly isDamaged: boolean;
+  /** Checksum of the batch that the master applied at a position, if known. */
+  readonly checksumAt: (position: number) => number | undefined;
+  readonly acceptsDataLoss: boolean;
+}
+
+const lossCommand = "`quidditch-admin cluster rewrite --accept-data-loss`";
+
+export function rewriteProblem(self: Rewriter, survey: LogSurvey): Rejection | undefined {
+  const { leader, position } = self;
+  if (!self.isDamaged && isReadableUpTo(position, survey)) {
+    const text =
+      "the log is intact: there is nothing to rewrite. Restart masters that report damage";
+    return rejection("wrong_state", text);
+  }
+  if (leader.epoch > 0 && homeOf(leader) === "raft") {
+    const text = `master ${leader.nodeId} leads the cluster in Raft mode, so this log is not used`;
+    return rejection("wrong_state", text);
+  }
+  const ahead = masterBeyond(survey, position);
+  if (ahead !== undefined) {
+    const { nodeId, grpcAddress } = ahead;
+    const text = `master ${nodeId} (${grpcAddress}) has applied the log up to ${String(ahead.position)}`;
+    const own = `this one up to ${String(position)}`;
+    return rejection("wrong_state", `${text}, ${own}: use that one`, { nodeId, grpcAddress });
+  }
+  const loss = self.acceptsDataLoss ? undefined : lossText(self, survey);
+  return loss === undefined ? undefined : rejection("wrong_state", loss);
+}
+
+/** True if a new master would find every position up to `position`. */
+function isReadableUpTo(position: number, survey: LogSurvey): boolean {
+  for (let next = (survey.snapshot?.position ?? 0) + 1; next <= position; next += 1) {
+    if (slotFor(survey, next)?.position !== next) return false;
+  }
+  return true;
+}
+
+function lossText(
+  { cluster, position, checksumAt }: Rewriter,
+  survey: LogSurvey,
+): string | undefined {
+  if (cluster.clusterUuid !== "" && homeOf(cluster) === "raft") {
+    return (
+      "the cluster was moving to Raft, and the log no longer shows whether a Raft master took it " +
+      "over. If one did, use that master. Otherwise, stop the master with --from-kubernetes, and " +
+      `run ${lossCommand}`
+    );
+  }
+  const slots = [...survey.slots.values()].filter(({ marker }) => marker?.kind !== "rewrite");
+  const written = slots.map((slot) => slot.position);
+  const highest = Math.max(survey.snapshot?.position ?? 0, ...written, ...reportedBy(survey));
+  if (highest > position) {
+    return (
+      `the log had reached position ${String(highest)}, but this master has applied it only up to ` +
+      `${String(position)}: use a master with a newer state. If there is none, and the cluster has ` +
+      `not moved to Raft, run ${lossCommand}`
+    );
+  }
+  const other = slots.find(({ position: at, checksum }) => {
+    const applied = checksumAt(at);
+    return checksum !== undefined && applied !== undefined && checksum !== applied;
+  });
+  if (other === undefined) return undefined;
+  return (
+    `other masters have continued the log with other changes at position ${String(other.position)}. ` +
+    `To keep their changes, restart this master. To keep those of this master, run ${lossCommand}`
+  );
+}

@@ -1,0 +1,165 @@
+/**
+ * The move of a cluster between its two backends (`Home`), as a pure function of the state and an
+ * event. The state records the request, the cancellation and the deadline, so they survive a new
+ * leader and a restart. The source is the backend that the cluster leaves.
+ *
+ *     source      phase       event    next phase
+ *     ----------  ----------  -------  ----------------------------------------------------
+ *     raft        (none)      request  copying
+ *     raft        copying     close    closed
+ *     raft        copying     cancel   cancelled
+ *     raft        copying     refuse   refused: the log on the API cannot be replaced
+ *     raft        closed      cancel   cancelling: the leader must fence the log on the API
+ *     raft        cancelling  reopen   cancelled
+ *     kubernetes  (none)      request  closed
+ *     kubernetes  closed      cancel   cancelled
+ *     kubernetes  closed      expire   cancelled: no Raft master took over in time
+ *     both        closed, cancelling   finish: finished
+ *
+ * The source accepts no changes in the phases `closed`, `cancelling` and `finished`. All events
+ * except `request` and `cancel` name their move and have one valid phase. So an entry that commits
+ * after its timeout cannot undo a later decision.
+ */
+import type { BackendMove } from "./backend-move-record.js";
+import { type ClusterState, type Home, homeField, homeOf } from "./model.js";
+import { rejection, type Rejection } from "./outcome.js";
+
+export type MoveEvent =
+  | { readonly step: "request" }
+  | { readonly step: "cancel"; readonly acceptsDataLoss?: boolean | undefined }
+  | { readonly step: "close"; readonly id: number }
+  | { readonly step: "reopen"; readonly id: number }
+  | { readonly step: "expire"; readonly id: number }
+  | { readonly step: "finish"; readonly id: number }
+  | { readonly step: "refuse"; readonly id: number; readonly reason: string };
+
+export type MoveFields = Pick<ClusterState, "home" | "backendMove">;
+
+export interface MoveContext {
+  /** Backend of the leader in whose epoch the entry was appended. */
+  readonly side: Home;
+  readonly nowMs: number;
+  /** Version of the state before the event. */
+  readonly version: number;
+}
+
+/**
+ * Time after a cancellation during which no move starts. Older clients follow a move by repeating
+ * the request, and such a repeat must not start a new move.
+ */
+export const cancelledMoveMs = 5000;
+
+/** ID of a move that release 0.5 or older began. The state has no record of such a move. */
+export const unrecordedMoveId = 0;
+
+export const moveCancelledText =
+  "the move was cancelled: wait a few seconds before you start another one";
+
+/** Stored in the state, so this text must not change without a new feature version. */
+const expiredText =
+  "no Raft master has taken over the cluster, so it stays on the Kubernetes API: start the first " +
+  "one with --from-kubernetes, wait until it follows the log, and repeat this command";
+
+export function otherHome(home: Home): Home {
+  return home === "raft" ? "kubernetes" : "raft";
+}
+
+/** True if the source of the move accepts no changes. */
+export function isSourceClosed(move: BackendMove | undefined): boolean {
+  return move?.phase === "closed" || move?.phase === "cancelling" || move?.phase === "finished";
+}
+
+/** The last move away from `source`, or undefined if there was none since the cluster arrived. */
+export function moveFrom(state: MoveFields, source: Home): BackendMove | undefined {
+  const to = otherHome(source);
+  const recorded = state.backendMove?.to === to ? state.backendMove : undefined;
+  const isClosed = homeOf(state) === to;
+  if (isClosed === isSourceClosed(recorded)) return recorded;
+  return isClosed ? { id: unrecordedMoveId, to, phase: "closed", atMs: 0 } : undefined;
+}
+
+/** Returns the fields after the event, which are `state` itself if nothing changes. */
+export function afterMoveEvent(
+  state: MoveFields,
+  event: MoveEvent,
+  context: MoveContext,
+): MoveFields | Rejection {
+  if (event.step === "request") return afterRequest(state, context);
+  if (event.step === "cancel") return afterCancel(state, event, context);
+  const move = state.backendMove;
+  if (move?.id !== event.id || !phasesBefore[event.step].includes(move.phase)) {
+    return rejection("version_conflict", `the move has changed before its step "${event.step}"`);
+  }
+  const atMs = context.nowMs;
+  const { id, to } = move;
+  switch (event.step) {
+    case "close":
+      return withMove({ id, to, atMs, phase: "closed" });
+    case "reopen":
+      return withMove({ id, to, atMs, phase: "cancelled" });
+    case "expire":
+      return withMove({ id, to, atMs, phase: "cancelled", reason: expiredText });
+    case "refuse":
+      return withMove({ id, to, atMs, phase: "refused", reason: event.reason });
+    case "finish":
+      return withMove({ id, to, atMs, phase: "finished" });
+  }
+}
+
+type NamedStep = Extract<MoveEvent, { readonly id: number }>["step"];
+
+const phasesBefore: Readonly<Record<NamedStep, readonly BackendMove["phase"][]>> = {
+  close: ["copying"],
+  refuse: ["copying"],
+  reopen: ["cancelling"],
+  expire: ["closed"],
+  finish: ["closed", "cancelling"],
+};
+
+function afterRequest(
+  state: MoveFields,
+  { side, nowMs, version }: MoveContext,
+): MoveFields | Rejection {
+  const move = moveFrom(state, side);
+  if (move?.phase === "copying" || isSourceClosed(move)) return state;
+  if (move?.phase === "cancelled" && nowMs < move.atMs + cancelledMoveMs) {
+    return rejection("wrong_state", move.reason ?? moveCancelledText);
+  }
+  // A Raft master copies the log on the API before the request, so there is nothing to wait for.
+  const phase = side === "raft" ? "copying" : "closed";
+  return withMove({ id: version + 1, to: otherHome(side), phase, atMs: nowMs });
+}
+
+function afterCancel(
+  state: MoveFields,
+  { acceptsDataLoss = false }: { readonly acceptsDataLoss?: boolean | undefined },
+  { side, nowMs: atMs }: MoveContext,
+): MoveFields {
+  const move = moveFrom(state, side);
+  if (move === undefined || move.phase === "cancelled" || move.phase === "finished") return state;
+  if (move.phase === "refused") return { ...homeField(side), backendMove: undefined };
+  const { id, to } = move;
+  // A takeover would have been appended to the same log, so this entry proves that there was none.
+  if (move.phase === "copying" || side === "kubernetes") {
+    return withMove({ id, to, atMs, phase: "cancelled" });
+  }
+  const isRepeat =
+    move.phase === "cancelling" && (move.acceptsDataLoss === true || !acceptsDataLoss);
+  if (isRepeat) return state;
+  return withMove({
+    id,
+    to,
+    atMs,
+    phase: "cancelling",
+    ...(acceptsDataLoss && { acceptsDataLoss }),
+  });
+}
+
+function withMove(move: BackendMove): MoveFields {
+  return { ...homeField(isSourceClosed(move) ? move.to : otherHome(move.to)), backendMove: move };
+}
+
+/** Fields of a state that runs on `home` and is not moving, as after a revival or a restore. */
+export function settledAt(home: Home): Required<MoveFields> {
+  return { ...homeField(home), backendMove: undefined };
+}

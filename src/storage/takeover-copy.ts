@@ -1,0 +1,54 @@
+/**
+ * The files of a member that copies a cluster from the Kubernetes API in order to take it over.
+ * `Identity.arrives` marks them as an unfinished copy, until the formation file is durable.
+ */
+import { join } from "node:path";
+
+import { assert } from "../base/assert.js";
+import { type DataPaths, dataPaths, isFormed, markTakeover } from "./data-directory.js";
+import type { Disk } from "./disk.js";
+import { moveInto, takeoverCopyReason, unusedName } from "./set-aside.js";
+
+function partsOf({ wal, snapshots, state }: DataPaths): readonly string[] {
+  return [wal, snapshots, state];
+}
+
+/**
+ * Moves the files of an earlier process below `set-aside/`. They are not deleted, because they look
+ * like those of a member that has served the cluster and lost its formation file.
+ */
+export function setAsideTakeoverCopy(disk: Disk, directory: string, nowMs: number): void {
+  assert(!isFormed(disk, directory), "an unfinished copy has no formation file");
+  const paths = dataPaths(directory);
+  const parts = partsOf(paths).filter(
+    (path) => disk.stat(path) !== undefined && disk.list(path).length > 0,
+  );
+  if (parts.length === 0) return;
+  const target = join(
+    paths.setAside,
+    unusedName(disk, paths, { reason: takeoverCopyReason, nowMs }),
+  );
+  disk.makeDirectory(target);
+  disk.syncDirectory(directory);
+  disk.syncDirectory(paths.setAside);
+  for (const path of parts) moveInto(disk, path, target);
+  disk.syncDirectory(target);
+  disk.syncDirectory(directory);
+}
+
+export function beginTakeoverCopy(disk: Disk, directory: string): void {
+  assert(!isFormed(disk, directory), "a member of a cluster does not take over another one");
+  markTakeover(disk, directory, true);
+}
+
+/** Removes a copy that this process has written and never served, to start from a newer state. */
+export async function discardOwnCopy(disk: Disk, directory: string): Promise<void> {
+  assert(!isFormed(disk, directory), "an unfinished copy has no formation file");
+  for (const path of partsOf(dataPaths(directory))) await disk.background.remove(path);
+  await disk.background.syncDirectory(directory);
+}
+
+/** From now on, a missing formation file is damage. */
+export function endTakeover(disk: Disk, directory: string): void {
+  markTakeover(disk, directory, false);
+}
