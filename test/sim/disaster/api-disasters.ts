@@ -14,12 +14,11 @@ import {
   type Part,
   type Step,
 } from "../site/part.js";
-import type { Pod } from "../site/pod.js";
 import type { Site } from "../site/site.js";
 import { ApiLosses } from "./api-losses.js";
+import { ApiRemedies } from "./api-remedies.js";
 import { type Plural, type StoredName, StoredObjects } from "./stored-objects.js";
 
-const budgetMs = 10_000;
 const destructions = [
   "deleteLogObject",
   "deleteLogObjectUnseen",
@@ -44,6 +43,7 @@ export const apiDisasters: Part = {
     "log rolled back",
     "rewrite rejected",
     "remedy: cluster rewrite",
+    "loss allowed: cluster rewrite",
     "loss allowed: etcd restored while no master ran",
   ],
   draw,
@@ -63,7 +63,7 @@ function draw(random: Random, { stormMs }: SiteConfig): Omit<Step, "no">[] {
     steps.push(drawStep(random, "writeEverywhere", atMs + exponential(random, 300), 0));
     for (let count = random.below(4); count > 0; count -= 1) {
       const delayMs = exponential(random, pick(random, [500, 4000]));
-      const command = pick(random, ["rewrite", "rewrite", "rewriteEverywhere"]);
+      const command = pick(random, ["rewrite", "rewrite", "rewriteEverywhere", "followAdvice"]);
       steps.push(drawStep(random, command, atMs + delayMs, 0));
     }
     const kinds = Array.from({ length: random.below(3) }, () => pick(random, aimedKinds));
@@ -76,11 +76,13 @@ function draw(random: Random, { stormMs }: SiteConfig): Omit<Step, "no">[] {
 class ApiDisasters {
   readonly #site: Site;
   readonly #losses: ApiLosses;
+  readonly #remedies: ApiRemedies;
   readonly #backups: Backup[];
 
   constructor(site: Site) {
     this.#site = site;
     this.#losses = new ApiLosses(site);
+    this.#remedies = new ApiRemedies(site, this.#losses);
     this.#backups = [site.server.backup()];
   }
 
@@ -90,10 +92,10 @@ class ApiDisasters {
     const effects: Record<string, Effect> = {
       backUpEtcd: once(() => this.#backups.push(server.backup())),
       rewrite: once(({ who }) => {
-        this.#rewrite(pods[Math.abs(who) % pods.length]);
+        this.#remedies.rewrite(pods[Math.abs(who) % pods.length]);
       }),
       rewriteEverywhere: once(() => {
-        for (const pod of pods) this.#rewrite(pod);
+        for (const pod of pods) this.#remedies.rewrite(pod);
       }),
     };
     for (const kind of destructions) {
@@ -112,15 +114,7 @@ class ApiDisasters {
         site.isApiDamaged &&
         code === exitCode.dataRefused &&
         (side === "kubernetes" || message.includes("snapshot")),
-      remedies: [
-        {
-          name: "cluster rewrite",
-          advice: /cluster rewrite/,
-          run: (master) => {
-            this.#rewrite(pods.find((one) => one === master));
-          },
-        },
-      ],
+      remedies: this.#remedies.all(),
     };
   }
 
@@ -167,31 +161,6 @@ class ApiDisasters {
     world.after(lastsMs, () => {
       server.start();
       for (const pod of pods) pod.start();
-    });
-  }
-
-  #rewrite(pod: Pod | undefined): void {
-    const site = this.#site;
-    const log = pod?.member?.log;
-    if (pod === undefined || log === undefined) return;
-    site.triggers.fire("rewrite", pod);
-    const onEnded = this.#losses.onRewrite(pod);
-    const end = (outcome: string, text: string): void => {
-      onEnded();
-      site.coverage.count(`rewrite ${outcome}`);
-      site.note(`rewrite at ${pod.name}: ${outcome}: ${text}`);
-    };
-    site.call(pod, budgetMs, {
-      send: (_, options) => log.rewriteLog(options),
-      onDone: (answer) => {
-        end("done", JSON.stringify(answer));
-      },
-      onFailed: ({ message }) => {
-        end("rejected", message);
-      },
-      onLost: () => {
-        end("interrupted", "the master has ended");
-      },
     });
   }
 }

@@ -1,14 +1,14 @@
 /**
  * Decides which writes may be lost after objects were deleted or etcd was restored.
  *
- * A rewrite may lose only entries that its master cannot read from the API any more.
+ * A command with --accept-data-loss may lose the entries that its master has not applied.
  *
  * A rollback removes the end of the log without a trace, so only a master that has applied the lost
- * entries (a witness) can detect it. Then the witnesses alone keep running until the log is
- * replaced, as docs/kubernetes.md requires. If no witness remains, the exception of the guarantees
- * applies: etcd was restored while no master ran.
+ * entries (a witness) can detect it. Then the witnesses alone keep running until one of them has
+ * written to the API. If no witness remains before that, the exception of the guarantees applies:
+ * etcd was restored while no master ran.
  */
-import type { ClusterState } from "../../../src/state/model.js";
+import type { ClusterState, Home } from "../../../src/state/model.js";
 import { isWaiting } from "../move/operator.js";
 import type { Pod } from "../site/pod.js";
 import type { SiteMaster } from "../site/site-master.js";
@@ -25,25 +25,33 @@ interface Rollback {
   readonly witnesses: Set<SiteMaster>;
 }
 
+interface Announcement {
+  readonly command: string;
+  readonly side: Home;
+  /** State that the command keeps. */
+  readonly state: ClusterState;
+}
+
 export class ApiLosses {
   readonly #site: Site;
   /** Highest position that was stored since the last allowed loss. */
   #endPosition = 0;
   #rollback: Rollback | undefined;
-  /** The oldest state from which a rewrite may have started a log that lacks entries. */
-  #rewritten: ClusterState | undefined;
-  readonly #rewriting = new Set<{ readonly pod: Pod }>();
-  #version = 0;
+  #announced: Announcement[] = [];
   #mayStartEmpty = false;
 
   constructor(site: Site) {
     this.#site = site;
     site.server.onStored = ({ path, type, object }) => {
-      if (type === "DELETED" || !path.endsWith("/quidditchlogs")) return;
-      this.#onWritten((object.spec as { readonly position: number }).position);
+      if (type === "DELETED") return;
+      if (path.endsWith("/quidditchlogs")) {
+        const { position } = object.spec as { readonly position: number };
+        this.#endPosition = Math.max(this.#endPosition, position);
+      }
+      this.#releaseIfRecorded();
     };
-    site.history.beforeAnswer.push((_, state) => {
-      this.#beforeAnswer(state);
+    site.history.beforeAnswer.push((master, state) => {
+      this.#beforeAnswer(master, state);
     });
     site.onEnded.push((place) => {
       const master = site.masters.find((one) => one.place === place);
@@ -53,18 +61,17 @@ export class ApiLosses {
     this.#checkRegularly();
   }
 
-  /** Returns the function to call when the command has ended. */
-  onRewrite(pod: Pod): () => void {
-    const call = { pod };
-    this.#rewriting.add(call);
-    this.#permitRewrite(pod);
-    return () => this.#rewriting.delete(call);
+  /** Call this before a command that announces the loss of what `master` has not applied. */
+  announce(command: string, master: SiteMaster): void {
+    const state = master.member?.controlPlane.local().state;
+    if (state === undefined) return;
+    if (state.clusterUuid !== this.#site.clusterUuid) this.#mayStartEmpty = true;
+    else this.#announced.push({ command, side: master.side, state });
   }
 
   /** Call this directly after each deletion and restore. */
   onDestroyed(): void {
     const site = this.#site;
-    for (const { pod } of this.#rewriting) this.#permitRewrite(pod);
     const stored = new StoredObjects(site.server);
     const reach = stored.reachFrom(0);
     if (reach >= this.#endPosition) return;
@@ -72,8 +79,7 @@ export class ApiLosses {
     // A master that trusts its watch has no reason to search for a trace before it writes.
     for (const pod of site.pods) {
       const position = pod.member?.status()?.position ?? 0;
-      const missesEntries = stored.reachFrom(position) < this.#endPosition;
-      if (pod.isUp && missesEntries && stored.reachFrom(position) >= reach) this.#restart(pod);
+      if (pod.isUp && stored.reachFrom(position) < this.#endPosition) this.#restart(pod);
     }
     if (!hasTrace) this.#beginRollback(reach);
   }
@@ -104,9 +110,10 @@ export class ApiLosses {
     return machine === undefined || (isWaiting(machine) && !machine.hasWrittenLog);
   }
 
-  #onWritten(position: number): void {
-    this.#endPosition = Math.max(this.#endPosition, position);
-    if (this.#rollback !== undefined && position > this.#rollback.lostPosition) this.#release();
+  #releaseIfRecorded(): void {
+    if (this.#rollback === undefined) return;
+    const recorded = new StoredObjects(this.#site.server).highestPosition();
+    if (recorded >= this.#rollback.lostPosition) this.#release();
   }
 
   #release(): void {
@@ -116,24 +123,16 @@ export class ApiLosses {
     });
   }
 
-  #permitRewrite({ member }: Pod): void {
-    const position = member?.status()?.position;
-    const state = member?.controlPlane.local().state;
-    if (position === undefined || state === undefined) return;
-    if (new StoredObjects(this.#site.server).reachFrom(position) >= this.#endPosition) return;
-    if (state.clusterUuid !== this.#site.clusterUuid) this.#mayStartEmpty = true;
-    else if (state.version < (this.#rewritten?.version ?? Infinity)) this.#rewritten = state;
-  }
-
-  /** A rejected rewrite allows no loss, so wait until an answer shows that it took effect. */
-  #beforeAnswer({ version }: ClusterState): void {
-    const isRewritten = version > this.#version + versionGapMin;
-    this.#version = Math.max(this.#version, version);
-    if (!isRewritten || this.#rewritten === undefined) return;
-    if (!this.#site.history.isComplete(this.#rewritten))
-      this.#site.coverage.count("rewrite lost writes");
-    this.#site.allowLoss("cluster rewrite", this.#rewritten);
-    this.#rewritten = undefined;
+  /** A rejected command allows no loss, so wait for an answer that shows its effect. */
+  #beforeAnswer(master: SiteMaster, { version }: ClusterState): void {
+    const site = this.#site;
+    const isEffective = ({ side, state }: Announcement): boolean =>
+      side === master.side && (side === "raft" || version > state.version + versionGapMin);
+    for (const { command, side, state } of this.#announced.filter(isEffective)) {
+      site.allowLoss(command, state);
+      if (side === "raft") site.reopen(master);
+    }
+    this.#announced = this.#announced.filter((one) => !isEffective(one));
   }
 
   #checkRegularly(): void {
@@ -156,7 +155,6 @@ export class ApiLosses {
     site.entries.forgetApiLog();
     site.forgetVersions();
     this.#endPosition = new StoredObjects(site.server).highestPosition();
-    this.#version = 0;
     this.#mayStartEmpty = true;
     this.#release();
   }

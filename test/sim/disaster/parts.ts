@@ -4,7 +4,7 @@ import { aimedFaults } from "../site/aimed-faults.js";
 import { basicFaults } from "../site/basic-faults.js";
 import type { Part } from "../site/part.js";
 import { apiDisasters } from "./api-disasters.js";
-import { upgrades } from "./upgrades.js";
+import { upgrades } from "../site/upgrades.js";
 
 export const disasterParts: readonly Part[] = [
   basicFaults,

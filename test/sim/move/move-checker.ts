@@ -8,7 +8,8 @@ import type { AcknowledgedWrite } from "../site/site-clients.js";
 import type { Site } from "../site/site.js";
 
 export interface MoveCall {
-  readonly command: "move" | "cancel";
+  /** A poll names its move, so it never starts one. */
+  readonly command: "move" | "poll" | "cancel";
   /** Side on which the cluster is to be. */
   readonly home: Home;
   readonly sentMs: number;

@@ -1,5 +1,6 @@
 /** The part that moves the cluster in both directions. */
 import { exitCode } from "../../../src/base/errors.js";
+import { isEnabled } from "../../../src/state/versions.js";
 import { chance, streamOf } from "../seeded.js";
 import {
   type ActivePart,
@@ -25,6 +26,7 @@ export const moves: Part = {
       `cancel confirmed: ${side}`,
       `cancel rejected: ${side}`,
       `move rejected: ${side}`,
+      `closed by release 0.5: ${side}`,
     ]),
     "cancel unknown: raft",
     "log: move-taken-back",
@@ -52,10 +54,9 @@ function open(site: Site): ActivePart {
     remedies: [
       {
         name: "cluster move --cancel",
-        advice: /cluster move --cancel/,
-        run: ({ side }) => {
-          const master = operator.contactOf(side);
-          if (master !== undefined) operator.cancel(master);
+        advice: /cluster move --cancel(?! --accept)/,
+        run: (master) => {
+          if (site.belongsToCluster(master)) operator.cancel(master);
         },
       },
     ],
@@ -67,6 +68,8 @@ function open(site: Site): ActivePart {
 }
 
 function effectsOf(site: Site, operator: Operator): Record<string, Effect> {
+  // The old protocol is unsafe if two moves overlap.
+  let mayMoveLikeOldRelease = true;
   const anyMaster = ({ who }: Step): SiteMaster | undefined => {
     const masters = site.reachable();
     return masters[Math.abs(who) % Math.max(1, masters.length)];
@@ -75,7 +78,16 @@ function effectsOf(site: Site, operator: Operator): Record<string, Effect> {
     prepare: once(() => {
       operator.prepare(otherSide(site.clients.side));
     }),
-    move: (step) => poll(site, operator, step),
+    move: (step) => {
+      const master = operator.contactOf(site.clients.side);
+      const state = master?.member?.controlPlane.local().state;
+      const isOld = state !== undefined && !isEnabled(state, "moveRecord");
+      if (master === undefined || !isOld || !mayMoveLikeOldRelease)
+        return poll(site, operator, step);
+      mayMoveLikeOldRelease = false;
+      operator.moveLikeOldRelease(master);
+      return undefined;
+    },
     moveAnywhere: once((step) => {
       const master = anyMaster(step);
       if (master === undefined) return;
@@ -110,10 +122,13 @@ function effectsOf(site: Site, operator: Operator): Record<string, Effect> {
 }
 
 /** Repeats the request like the command line program, until the step ends. */
-function poll(site: Site, operator: Operator, { who }: Step): Undo {
+function poll(site: Site, operator: Operator, { who, amount }: Step): Undo {
   const from = site.clients.side;
   let isPolling = true;
-  const onEnd = (repeats: boolean): void => {
+  let knownId: number | undefined;
+  const onEnd = (repeats: boolean, moveId?: number): void => {
+    // Older clients poll without the ID.
+    if (amount < 0.5) knownId ??= moveId;
     if (!repeats) return;
     site.world.after(pollMs, () => {
       if (isPolling) send();
@@ -122,7 +137,7 @@ function poll(site: Site, operator: Operator, { who }: Step): Undo {
   const send = (): void => {
     const master = operator.contactOf(from, who);
     if (master === undefined) onEnd(true);
-    else operator.move(master, otherSide(from), onEnd);
+    else operator.move(master, otherSide(from), onEnd, knownId);
   };
   send();
   return () => {

@@ -1,6 +1,5 @@
 /** An operator who moves the cluster, cancels moves, and starts and removes masters. */
-import { assertDefined } from "../../../src/base/assert.js";
-import type { MoveView } from "../../../src/cluster/member.js";
+import type { MoveOptions, MoveView } from "../../../src/cluster/member.js";
 import type { Home } from "../../../src/state/model.js";
 import type { RaftMachine } from "../site/raft-machine.js";
 import type { SiteMaster } from "../site/site-master.js";
@@ -10,6 +9,9 @@ import { type MoveCall, MoveChecker } from "./move-checker.js";
 const budgetMs = 10_000;
 /** Time that a new master gets to start before it is added. */
 const startMs = 600;
+
+/** `repeats` is true if the command line program would send the request again. */
+type OnEnd = (repeats: boolean, moveId?: number) => void;
 
 export function otherSide(side: Home): Home {
   return side === "raft" ? "kubernetes" : "raft";
@@ -34,14 +36,38 @@ export class Operator {
     );
   }
 
-  /** Calls `onEnd` with true if the command line program would repeat the request. */
-  move(master: SiteMaster, to: Home, onEnd: (repeats: boolean) => void = () => undefined): void {
-    this.#send(master, { command: "move", home: to }, onEnd);
+  /** With `moveId`, the call only polls that move. */
+  move(master: SiteMaster, to: Home, onEnd: OnEnd = () => undefined, moveId?: number): void {
+    this.#send(
+      master,
+      { command: moveId === undefined ? "move" : "poll", home: to, moveId },
+      onEnd,
+    );
   }
 
   cancel(master: SiteMaster): void {
     this.#site.triggers.fire("cancel", master);
     this.#send(master, { command: "cancel", home: master.side }, () => undefined);
+  }
+
+  /** Closes the side of this master as release 0.5 does, without a record of the move. */
+  moveLikeOldRelease(master: SiteMaster): void {
+    const site = this.#site;
+    const to = otherSide(master.side);
+    const machine = site.machines.find((one) => one === master);
+    const call = this.checker.begin("move", to);
+    site.call(master, budgetMs, {
+      send: async ({ controlPlane }, options) => {
+        const { epoch } = controlPlane.leader();
+        await machine?.copyToApi();
+        const limits = machine === undefined ? options : { ...options, epoch };
+        return controlPlane.propose({ kind: "cluster.move", to }, limits);
+      },
+      onDone: () => {
+        call.endedMs = site.world.nowMs;
+        site.coverage.count(`closed by release 0.5: ${master.side}`);
+      },
+    });
   }
 
   /** Starts the masters that a move to this side needs. */
@@ -65,8 +91,8 @@ export class Operator {
 
   #send(
     master: SiteMaster,
-    { command, home }: Pick<MoveCall, "command" | "home">,
-    onEnd: (repeats: boolean) => void,
+    { command, home, moveId }: Pick<MoveCall, "command" | "home"> & Pick<MoveOptions, "moveId">,
+    onEnd: OnEnd,
   ): void {
     const site = this.#site;
     const { moveAdmin } = master;
@@ -83,15 +109,15 @@ export class Operator {
       site.coverage.count(`${command} ${outcome}: ${master.side}`);
     };
     site.call<MoveView>(master, budgetMs, {
-      send: (_, options) => {
-        const admin = assertDefined(moveAdmin, "the master has started");
-        return command === "move" ? admin.move(home, options) : admin.cancel(options);
-      },
+      send: (_, options) =>
+        command === "cancel"
+          ? moveAdmin.cancel(options)
+          : moveAdmin.move(home, { ...options, moveId }),
       onDone: (view) => {
-        const isConfirmed = command === "cancel" || (!view.isDone && view.home !== home);
+        const isConfirmed = command === "cancel" ? view.isDone : !view.isDone && view.home !== home;
         end(isConfirmed ? "confirmed" : "unknown", JSON.stringify(view));
         if (!view.isDone) site.lastErrors.set(master, view.text);
-        onEnd(!view.isDone);
+        onEnd(!view.isDone, view.moveId);
       },
       onFailed: ({ code, message }) => {
         end(code === "wrong_state" || code === "not_leader" ? "rejected" : "unknown", message);

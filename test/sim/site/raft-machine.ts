@@ -39,6 +39,7 @@ export class RaftMachine extends SimMaster implements SiteMaster {
   client: ModelClient | undefined;
   moveAdmin: MoveToKubernetes | undefined;
   readonly #site: SiteContext;
+  #parts: ProcessParts | undefined;
 
   /** The place is free at first. */
   constructor(place: number, site: SiteContext) {
@@ -84,6 +85,14 @@ export class RaftMachine extends SimMaster implements SiteMaster {
     this.crash("kill");
   }
 
+  /** Starts a copy of the state on the API, without a request to move. */
+  async copyToApi(): Promise<void> {
+    const state = this.member?.running?.machine.state;
+    if (state === undefined || this.#parts === undefined) return;
+    const log = this.#openLog(this.#parts);
+    await log.begin(await log.read(), state);
+  }
+
   /** Called when the process has ended. */
   disconnect(): void {
     this.client?.close();
@@ -93,6 +102,7 @@ export class RaftMachine extends SimMaster implements SiteMaster {
 
   protected override moreDeps(parts: ProcessParts, disk: Disk): Partial<OpenDeps> {
     const site = this.#site;
+    this.#parts = parts;
     this.client = connect(parts.lane, parts.name, site.masterDeps);
     const takeOverCluster: OpenDeps["takeOver"] = async (self, waiting) => {
       const { lane, random, onFatal } = parts;

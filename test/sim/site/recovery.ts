@@ -2,6 +2,8 @@
  * Checks liveness after the faults. If the cluster makes no progress, an operator reads the
  * messages of the masters, and runs only commands that these messages name.
  */
+import { clusterFindings } from "../../../src/api/findings/cluster-findings.js";
+import type { ClusterFacts } from "../../../src/api/findings/facts.js";
 import type { SiteMaster } from "./site-master.js";
 import type { Site } from "./site.js";
 
@@ -42,7 +44,7 @@ export class Recovery {
       const followsAdvice = world.nowMs >= remedyMs;
       if (followsAdvice) remedyMs = world.nowMs + remedyEveryMs;
       world.after(0, () => {
-        if (followsAdvice) this.#followAdvice();
+        if (followsAdvice) this.followAdvice();
         attempt();
       });
       await site.pass(stepMs);
@@ -108,11 +110,16 @@ export class Recovery {
 
   #messagesOf(master: SiteMaster): string[] {
     const { member, exit } = master;
-    const messages = [member?.waitsBecause, exit?.message, this.#site.lastErrors.get(master)];
+    const messages = [
+      member?.waitsBecause,
+      exit?.message,
+      this.#site.lastErrors.get(master),
+      movedAdvice(master),
+    ];
     return messages.filter((message) => message !== undefined);
   }
 
-  #followAdvice(): void {
+  followAdvice(): void {
     const site = this.#site;
     for (const { name, advice, run } of this.#remedies) {
       for (const master of site.masters) {
@@ -135,4 +142,16 @@ export class Recovery {
     });
     return lines.join("");
   }
+}
+
+/** Advice and commands that `status` shows on a side that a move has closed. */
+function movedAdvice({ member, moveAdmin }: SiteMaster): string | undefined {
+  const { state, leader } = member?.controlPlane.local() ?? {};
+  if (state === undefined || leader?.movedTo === undefined || moveAdmin?.isMoving !== true)
+    return undefined;
+  const pendingMove = { blockedBecause: moveAdmin.blockedBecause };
+  const facts: Partial<ClusterFacts> = { state, movedTo: leader.movedTo, pendingMove };
+  // With `movedTo`, the findings depend on no other fact.
+  const findings = clusterFindings(facts as ClusterFacts);
+  return findings.flatMap(({ advice, commands }) => [advice, ...commands]).join("; ");
 }

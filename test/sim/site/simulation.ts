@@ -9,7 +9,7 @@ import { drawPlan, type Request } from "../plan.js";
 import { streamOf } from "../seeded.js";
 import { requestKinds } from "./aimed-faults.js";
 import { drawSiteConfig, type SiteConfig } from "./config.js";
-import type { ActivePart, Effect, Part, Step, Undo } from "./part.js";
+import { type ActivePart, type Effect, once, type Part, type Step, type Undo } from "./part.js";
 import { Recovery } from "./recovery.js";
 import type { SiteMaster } from "./site-master.js";
 import { Site } from "./site.js";
@@ -64,13 +64,22 @@ class SiteSimulation {
   readonly #site: Site;
   readonly #parts: readonly ActivePart[];
   readonly #effects: ReadonlyMap<string, Effect>;
+  readonly #recovery: Recovery;
   readonly #undos = new Set<Undo>();
   #isCalm = false;
 
   constructor(site: Site, parts: readonly Part[]) {
     this.#site = site;
     this.#parts = parts.map((part) => part.open(site));
-    this.#effects = new Map(this.#parts.flatMap(({ effects }) => Object.entries(effects)));
+    const recovery = new Recovery(
+      site,
+      this.#parts.flatMap((part) => part.remedies ?? []),
+    );
+    this.#recovery = recovery;
+    this.#effects = new Map([
+      ...this.#parts.flatMap(({ effects }) => Object.entries(effects)),
+      ["followAdvice", once(recovery.followAdvice.bind(recovery))],
+    ]);
     site.expectsExit = (master, exit) =>
       this.#parts.some(({ expectsExit }) => expectsExit?.(master, exit) === true);
   }
@@ -173,8 +182,7 @@ class SiteSimulation {
       for (const master of site.masters) if (master.exit === undefined) master.start();
     });
     await site.pass(1);
-    const remedies = this.#parts.flatMap((part) => part.remedies ?? []);
-    const recovery = new Recovery(site, remedies);
+    const recovery = this.#recovery;
     await recovery.untilWritten("one side accepts writes");
     for (const { finish } of this.#parts) await finish?.(recovery);
     await recovery.restartAll();

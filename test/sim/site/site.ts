@@ -201,6 +201,12 @@ export class Site implements SiteContext {
     this.#newest = { version: 0, home: "kubernetes" };
   }
 
+  /** Call this if the cluster has returned to a Raft master from which it had moved away. */
+  reopen({ place }: SiteMaster): void {
+    this.#firstVersions.set(this.machines[place]?.lineage ?? 0, this.clients.kubernetesVersion);
+    this.#newest = { version: 0, home: "raft" };
+  }
+
   /** Sends a call to a master. It is lost if the master does not run. */
   call<T>(master: SiteMaster, budgetMs: number, call: MasterCall<T>): void {
     const { lane, member, place } = master;

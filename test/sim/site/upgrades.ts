@@ -2,10 +2,10 @@
 import type { Random } from "../../../src/base/random.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { between, exponential } from "../seeded.js";
-import type { SiteConfig } from "../site/config.js";
-import { type ActivePart, drawStep, once, type Part, type Step } from "../site/part.js";
-import type { SiteMaster } from "../site/site-master.js";
-import type { Site } from "../site/site.js";
+import type { SiteConfig } from "./config.js";
+import { type ActivePart, drawStep, once, type Part, type Step } from "./part.js";
+import type { SiteMaster } from "./site-master.js";
+import type { Site } from "./site.js";
 
 const budgetMs = 5000;
 
@@ -17,7 +17,7 @@ export const upgrades: Part = {
 };
 
 function startsOld(seed: number): boolean {
-  return seed % 4 === 0;
+  return seed % 6 === 0;
 }
 
 function draw(random: Random, { stormMs }: SiteConfig): Omit<Step, "no">[] {

@@ -1,0 +1,158 @@
+/**
+ * The commands that messages name for a damaged log on the API. The operator obeys the conditions
+ * in those messages before a command that announces data loss.
+ */
+import { homeOf } from "../../../src/state/model.js";
+import { isWaiting } from "../move/operator.js";
+import type { Pod } from "../site/pod.js";
+import type { Remedy } from "../site/recovery.js";
+import type { SiteMaster } from "../site/site-master.js";
+import type { Site } from "../site/site.js";
+import type { ApiLosses } from "./api-losses.js";
+import { StoredObjects } from "./stored-objects.js";
+
+const budgetMs = 10_000;
+
+export class ApiRemedies {
+  readonly #site: Site;
+  readonly #losses: ApiLosses;
+
+  constructor(site: Site, losses: ApiLosses) {
+    this.#site = site;
+    this.#losses = losses;
+  }
+
+  all(): Remedy[] {
+    const { pods } = this.#site;
+    const podOf = (master: SiteMaster): Pod | undefined => pods.find((one) => one === master);
+    const named = (message: string): Pod | undefined =>
+      pods.find(({ name }) => message.includes(`master ${name} `));
+    return [
+      remedy("cluster rewrite", /cluster rewrite`/, (master) => {
+        for (const pod of master.side === "raft" ? pods : [podOf(master)]) this.rewrite(pod);
+      }),
+      remedy("cluster rewrite at the named master", /use that one/, (_, message) => {
+        this.rewrite(named(message));
+      }),
+      remedy("cluster rewrite --accept-data-loss", /rewrite --accept-data-loss/, (master) => {
+        this.#rewriteWithLoss(podOf(master));
+      }),
+      remedy(
+        "cluster move --cancel --accept-data-loss",
+        /--cancel --accept-data-loss/,
+        (master) => {
+          this.#cancelWithLoss(master);
+        },
+      ),
+      remedy("restart damaged masters", /Restart masters that report damage/, () => {
+        for (const pod of pods) if (pod.member?.waitsBecause !== undefined) restart(pod);
+      }),
+      remedy(
+        "stop the master with an old state",
+        /stop it to discard that state/,
+        (master, text) => {
+          if (this.#serves(master)) restart(named(text));
+        },
+      ),
+      remedy("discard the log", /kubectl delete quidditchlogs,quidditchsnapshots/, (master) => {
+        if (this.#serves(master)) this.#discardLog();
+      }),
+    ];
+  }
+
+  rewrite(pod: Pod | undefined, acceptsDataLoss = false): void {
+    const site = this.#site;
+    const log = pod?.member?.log;
+    if (pod === undefined || log === undefined) return;
+    site.triggers.fire("rewrite", pod);
+    const end = (outcome: string, text: string): void => {
+      site.coverage.count(`rewrite ${outcome}`);
+      site.note(
+        `rewrite${acceptsDataLoss ? " with loss" : ""} at ${pod.name}: ${outcome}: ${text}`,
+      );
+    };
+    site.call(pod, budgetMs, {
+      send: (_, options) => log.rewriteLog({ ...options, acceptsDataLoss }),
+      onDone: (answer) => {
+        end("done", JSON.stringify(answer));
+      },
+      onFailed: ({ message }) => {
+        end("rejected", message);
+      },
+      onLost: () => {
+        end("interrupted", "the master has ended");
+      },
+    });
+  }
+
+  /** Conditions: no master has a newer state, and the cluster has not moved to Raft. */
+  #rewriteWithLoss(pod: Pod | undefined): void {
+    const site = this.#site;
+    if (pod?.member === undefined) return;
+    if (site.pods.some((other) => positionOf(other) > positionOf(pod))) return;
+    const { version } = pod.member.controlPlane.local().state;
+    const hasRaftCluster = site.machines.some((machine) => {
+      if (machine.isUnused || isWaiting(machine) || site.isObsolete(machine)) return false;
+      const state = machine.member?.running?.machine.state.cluster;
+      return state === undefined || homeOf(state) === "raft" || state.version > version;
+    });
+    if (hasRaftCluster) return;
+    for (const machine of site.machines) if (isWaiting(machine)) machine.vacate();
+    this.#losses.announce("cluster rewrite", pod);
+    this.rewrite(pod, true);
+  }
+
+  /** Conditions: no pod has a newer state, and no other Raft master has taken the cluster over. */
+  #cancelWithLoss(master: SiteMaster): void {
+    const site = this.#site;
+    const machine = site.machines.find((one) => one === master);
+    const { moveAdmin } = master;
+    if (machine === undefined || moveAdmin === undefined || !site.belongsToCluster(master)) return;
+    if (site.reachable("kubernetes").some((pod) => versionOf(pod) > versionOf(master))) return;
+    const others = site.machines.filter((one) => !one.isUnused && one.lineage !== machine.lineage);
+    if (others.some((one) => one.lineage !== undefined && !site.isObsolete(one))) return;
+    for (const other of others) if (isWaiting(other)) other.vacate();
+    this.#losses.announce("cluster move --cancel", master);
+    site.call(master, budgetMs, {
+      send: (_, options) => moveAdmin.cancel({ ...options, acceptsDataLoss: true }),
+    });
+  }
+
+  #serves(master: SiteMaster): boolean {
+    const site = this.#site;
+    return (
+      site.clients.side === "raft" &&
+      master === site.raftLeader() &&
+      site.belongsToCluster(master) &&
+      master.member?.controlPlane.leader().isSelf === true
+    );
+  }
+
+  #discardLog(): void {
+    const site = this.#site;
+    for (const pod of site.pods) pod.kill();
+    const stored = new StoredObjects(site.server);
+    const objects = [...stored.of("quidditchlogs"), ...stored.of("quidditchsnapshots")];
+    site.isApiDamaged = true;
+    for (const { path } of objects) site.server.answer("DELETE", path);
+    this.#losses.onDestroyed();
+    for (const pod of site.pods) pod.start();
+  }
+}
+
+function remedy(name: string, advice: RegExp, run: Remedy["run"]): Remedy {
+  return { name, advice, run };
+}
+
+function restart(pod: Pod | undefined): void {
+  pod?.kill();
+  pod?.start();
+}
+
+function positionOf({ member }: Pod): number {
+  return member?.status()?.position ?? 0;
+}
+
+function versionOf({ member }: SiteMaster): number {
+  return member?.controlPlane.local().state.version ?? 0;
+}
