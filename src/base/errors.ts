@@ -184,8 +184,7 @@ const deniedFailure: SystemFailure = {
 const misplacedFailure: SystemFailure = {
   exit: exitCode.dataRefused,
   remedy:
-    "found a file instead of a directory, or the reverse: restore the data from a copy, or " +
-    "replace this member with an empty one",
+    "found a file instead of a directory, or the reverse: replace this member with an empty one",
 };
 
 const systemFailures: ReadonlyMap<string, SystemFailure> = new Map([

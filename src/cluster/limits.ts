@@ -146,11 +146,24 @@ export const healingReminderMs = 10_000;
  */
 export const revivalPatienceMs = 10_000;
 /**
- * After `cluster revive` or a restore from a backup, the term, the log position and the version of
- * the state each jump ahead by this number. The lost members cannot have used any of the new
- * numbers.
+ * Minimum jump of the term, the log position and the version of the state in a revival or a restore
+ * if the clock is wrong (recovery/lineage.ts). The lost members cannot have used that many numbers.
  */
 export const revivalGapCount = 1_000_000_000;
+/** Two members whose terms differ by this number belong to different incarnations. */
+export const incarnationDistanceMin = 1_000_000;
+/** Range of the random part of an incarnation's first number. It equals 0.1 s on the clock. */
+export const incarnationJitterCount = 100_000;
+/** A clock before the year 2001 or after the year 2191 is wrong. */
+export const plausibleClockMsMin = 1e12;
+export const plausibleClockMsMax = 7e12;
+/** Number of addresses of earlier incarnations that the members keep probing. */
+export const formerAddressesMax = 18;
+/** Time after the last contact for which `status` reports a master of an older incarnation. */
+export const oldMasterRememberedMs: number = 10 * 60_000;
+export const oldMastersCountMax = 32;
+/** Maximum time until a member writes the newest positions of its peers to disk. */
+export const positionsSaveDelayMs = 500;
 export const rejoinBudgetMs = 5000;
 /** Maximum number of members, including learners. One more is allowed during a replacement. */
 export const clusterMembersMax = 9;

@@ -304,6 +304,15 @@ export interface MemberLag {
   readonly seconds: number;
 }
 
+/** A master with data from before the last revival or restore. */
+export interface OldMaster {
+  readonly nodeId: string;
+  /** host:port of its Raft port. */
+  readonly address: string;
+  /** True if the cluster has kept a place for it, which it takes automatically. */
+  readonly rejoins: boolean;
+}
+
 /**
  * Results of the checks that a member of a Raft cluster runs on its disk, its state and its peers.
  */
@@ -321,6 +330,7 @@ export interface SelfCheckFigures {
   readonly differingMembersCount: number;
   /** Empty unless this member is the leader. */
   readonly lags: readonly MemberLag[];
+  readonly oldMasters?: readonly OldMaster[];
 }
 
 /** Outcomes of writes to the log in the Kubernetes API. */

@@ -13,6 +13,7 @@ import { assert, assertDefined } from "../base/assert.js";
 import { FatalError, exitCode } from "../base/errors.js";
 import { sortedStrings } from "../base/sorted.js";
 import { type Disk, systemCode, writeFailure } from "./disk.js";
+import { type Incarnation, isIncarnation } from "./incarnation.js";
 import {
   damaged,
   headerBytes,
@@ -78,6 +79,8 @@ export interface Formation {
   readonly logCreated?: boolean | undefined;
   /** Newest feature version (state/versions.ts) that all founding members support (default: 1). */
   readonly featureVersion?: number | undefined;
+  /** Absent if the cluster was never revived or restored. */
+  readonly incarnation?: Incarnation | undefined;
 }
 
 export interface DataPaths {
@@ -98,8 +101,7 @@ export interface DataPaths {
   readonly state: string;
 }
 
-const remedy =
-  "nothing was changed: restore this file from a copy, or replace this member with an empty one";
+const remedy = "nothing was changed: replace this member with an empty one";
 const identityKind: SmallFileKind = { name: "identity", version: 1, remedy };
 const formationKind: SmallFileKind = { name: "formation", version: 1, remedy };
 
@@ -242,6 +244,14 @@ export function writeFormation(disk: Disk, directory: string, formation: Formati
   assert(written.clusterUuid === formation.clusterUuid, "the stored formation is the written one");
 }
 
+/** Replaces the incarnation that an interrupted revival has recorded, and that never ran. */
+export function replaceIncarnation(disk: Disk, directory: string, incarnation: Incarnation): void {
+  assert(readIdentity(disk, directory)?.revives !== undefined, "a revival is in progress");
+  const formation = assertDefined(readFormation(disk, directory), "a formation file exists");
+  const { formation: path } = dataPaths(directory);
+  writeSmallFile(disk, path, formationKind, { ...formation, incarnation });
+}
+
 /**
  * Records the current addresses of the members, so that this member can find them even if its log
  * is damaged. Calls must not overlap.
@@ -272,7 +282,7 @@ export function refuseLostLog(disk: Disk, directory: string): void {
   if (readFormation(disk, directory)?.logCreated !== true || holdsLog(disk, paths)) return;
   const text =
     `the log in ${wal} is missing or has no segment, although ${formation} records that it ` +
-    "existed; nothing was changed: restore a copy, or replace this member with an empty one";
+    "existed; nothing was changed: replace this member with an empty one";
   throw new FatalError(exitCode.dataRefused, text, { file: wal });
 }
 
@@ -392,7 +402,12 @@ function isFormation(value: unknown): value is Formation {
   if (hints !== undefined && !isStringList(hints)) return false;
   if (logCreated !== undefined && typeof logCreated !== "boolean") return false;
   if (featureVersion !== undefined && !Number.isSafeInteger(featureVersion)) return false;
-  return Array.isArray(members) && members.length > 0 && members.every(isFoundingMember);
+  if (value["incarnation"] !== undefined && !isIncarnation(value["incarnation"])) return false;
+  return isFounderList(members);
+}
+
+function isFounderList(value: unknown): boolean {
+  return Array.isArray(value) && value.length > 0 && value.every(isFoundingMember);
 }
 
 function isFoundingMember(value: unknown): value is FoundingMember {

@@ -26,6 +26,7 @@ import {
   readIdentity,
   writeIdentity,
 } from "./data-directory.js";
+import { isNewerMaster, type NewerMaster } from "./incarnation.js";
 import { setAsideCountMax } from "./limits.js";
 import {
   damaged,
@@ -41,6 +42,11 @@ export const revivalReason = "revival";
 
 /** Reason for a new identity: the member restarts a cluster from a backup. */
 export const restoreReason = "restore";
+
+/** True if a master has taken a new identity to rejoin a revived or restored cluster. */
+export function followsRestart(reason: string): boolean {
+  return reason === revivalReason || reason === restoreReason || reason === "superseded";
+}
 
 /** Reason for a new identity: the member leaves an empty cluster that it founded alone. */
 const foundedAloneReason = "founded-alone";
@@ -82,13 +88,9 @@ export function replaceIdentity(
   assert(disk.stat(paths.rebirth) === undefined, "no identity replacement is pending");
   const old = assertDefined(readIdentity(disk, directory), "an old identity exists");
   assert(old.memberId !== plan.identity.memberId, "a new identity has another ID");
-  const replacedId = plan.identity.replaces?.memberId;
-  // If the old identity never joined the cluster, the cluster still knows the one before it.
-  const replacesOld = replacedId === old.memberId || replacedId === old.replaces?.memberId;
-  const wasAlone = plan.reason === foundedAloneReason;
   assert(
-    replacesOld || wasAlone,
-    "the new identity replaces the old one, unless the old one was the only member",
+    plan.identity.replaces !== undefined || plan.reason === foundedAloneReason,
+    "the new identity replaces a member, unless the old one was the only member",
   );
   const name = chooseName(disk, paths, plan);
   const identity = { ...plan.identity, ...(plan.reason === revivalReason && { revives: name }) };
@@ -196,8 +198,12 @@ function readPlan(disk: Disk, paths: DataPaths): StoredPlan | undefined {
 const suspicionReasons = [
   /** The log ends with bytes that a power cut cannot explain. */
   "suspect-tail",
-  /** A peer knows of later starts of this directory, so the directory is an older copy. */
+  /** A peer knows of a later start or position of this directory, so it is an older copy. */
   "boot-regress",
+  /** The leader has an acknowledgement of entries that the log does not contain. */
+  "entries-lost",
+  /** The cluster was revived or restored from other data. */
+  "superseded",
   /** After the same entries, the state of most voters differs from that of this member. */
   "state-diverged",
   /** The file with the number of starts cannot be read. */
@@ -214,6 +220,8 @@ type SuspicionReason = (typeof suspicionReasons)[number];
 export interface Suspicion {
   readonly reason: SuspicionReason;
   readonly detail: string;
+  /** Set for the reason `superseded`. */
+  readonly newer?: NewerMaster;
 }
 
 const suspectKind: SmallFileKind = {
@@ -246,6 +254,7 @@ export function readSuspicion(disk: Disk, directory: string): Suspicion | undefi
 
 function isSuspicion(value: unknown): value is Suspicion {
   if (!isRecord(value) || typeof value["detail"] !== "string") return false;
+  if (value["newer"] !== undefined && !isNewerMaster(value["newer"])) return false;
   return suspicionReasons.some((reason) => reason === value["reason"]);
 }
 

@@ -15,6 +15,7 @@ import {
   answerProbe,
   type Receiver,
   rejectHello,
+  reportRefusal,
 } from "../../src/net/peers/greeting.js";
 import type { GrpcTransportOptions } from "../../src/net/peers/transport.js";
 import type {
@@ -29,7 +30,7 @@ import type {
   PeerSet,
   ProbeAnswer,
   ProbeNotice,
-  RefusalCode,
+  Refusal,
   SnapshotId,
   StateReport,
   Transport,
@@ -227,7 +228,7 @@ export class SimTransport implements Transport {
       const { memberId } = other.options;
       if (!peers.removed.includes(memberId)) continue;
       this.#greeted.delete(other);
-      this.#refuse(other, "removed");
+      this.#refuse(other, { code: "removed" });
     }
     for (const { memberId } of peers.members) this.#guests.delete(memberId);
     for (const memberId of peers.removed) this.#guests.delete(memberId);
@@ -374,17 +375,21 @@ export class SimTransport implements Transport {
   /** Says hello to `other`, unless it has, and returns whether it may go on. */
   #isHeardBy(other: SimTransport, to: MemberId): boolean {
     if (other.options.memberId === to && other.#greeted.has(this)) return true;
-    const code = other.#greet(this, to);
-    if (code === undefined) other.#greeted.add(this);
-    else other.#refuse(this, code, to);
-    return code === undefined;
+    const refusal = other.#greet(this, to);
+    if (refusal === undefined) other.#greeted.add(this);
+    else other.#refuse(this, refusal, to);
+    return refusal === undefined;
   }
 
   /** Lets another one know that it is not heard here. */
-  #refuse(other: SimTransport, code: RefusalCode, as: MemberId = this.options.memberId): void {
+  #refuse(
+    other: SimTransport,
+    refusal: Pick<Refusal, "code" | "newer">,
+    as: MemberId = this.options.memberId,
+  ): void {
     this.#network.carry(this.place, other.place, () => {
       other.lane.run(() => {
-        other.handlers.onRefused(as, code);
+        reportRefusal(as, refusal, other.handlers);
       });
     });
   }
@@ -398,11 +403,17 @@ export class SimTransport implements Transport {
     return { selfId, cluster: this.#cluster, guests: this.#guests, handlers: this.handlers };
   }
 
-  #greet(from: SimTransport, to: MemberId): RefusalCode | undefined {
+  #greet(from: SimTransport, to: MemberId): Refusal | undefined {
     const { memberId } = from.options;
-    const hello = { ...from.options, clusterUuid: from.#clusterUuid, to, seenAddress: "" };
+    const hello = {
+      ...from.options,
+      ...from.handlers.describeData(),
+      clusterUuid: from.#clusterUuid,
+      to,
+      seenAddress: "",
+    };
     const refusal = rejectHello(hello, this.#receiver);
-    if (refusal !== undefined) return refusal.code;
+    if (refusal !== undefined) return refusal;
     const isMember = this.#cluster?.members.some((member) => member.memberId === memberId) === true;
     if (!isMember) this.#guests.set(memberId, from.options.peerAddress);
     return undefined;

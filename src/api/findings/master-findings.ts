@@ -7,6 +7,7 @@
  * is the reason why a master's API does not answer.
  */
 import type { Finding } from "../../base/finding.js";
+import type { OldMaster } from "../../cluster/member.js";
 import { compareStrings } from "../../base/sorted.js";
 import type { ClusterFacts, MasterFacts } from "./facts.js";
 import { refusalKind } from "./refused-nodes.js";
@@ -76,7 +77,7 @@ function leaderFindings(facts: ClusterFacts): Finding[] {
         silent.length === 0
           ? ""
           : `Start ${names}. Only if their data is lost for good, follow 'When most masters lost ` +
-            "their data' in docs/members.md",
+            "their data' in docs/members.md (`quidditch-admin cluster revive`)",
       commands: ["member list"],
       ...certificateRemedy(facts),
       ...(facts.leaderLostMs !== undefined && { startedMs: facts.leaderLostMs }),
@@ -378,7 +379,25 @@ export function ownFindings({
   const warned = (warnings?.() ?? []).map((text) =>
     finding(distrusted.includes(text) ? "peer_distrusted" : "master_warning", text),
   );
-  return [...own, ...warned, ...(sources?.() ?? [])];
+  const old = (care?.oldMasters ?? []).map(oldMasterFinding);
+  return [...own, ...old, ...warned, ...(sources?.() ?? [])];
+}
+
+function oldMasterFinding({ nodeId, address, rejoins }: OldMaster): Finding {
+  const text = `Rejected the old master ${nodeId} at ${address}, whose data is from before the cluster was revived or restored`;
+  const shared = { kind: "old_master", text, subjects: [], commands: ["member list"] };
+  if (rejoins) {
+    const advice = "Keep it running: it moves its data to set-aside/ and rejoins automatically";
+    return { ...shared, severity: "warning", consequences: [], advice };
+  }
+  return {
+    ...shared,
+    severity: "critical",
+    consequences: ["Changes that the old masters have accepted are not part of this cluster"],
+    advice:
+      "Stop all old masters, and move the contents of their data directories to another folder. " +
+      "Then start those that you still need with --join",
+  };
 }
 
 /** While a master has one of these findings, the other masters must keep running. */

@@ -5,7 +5,8 @@
  *
  * The formation is the record of the cluster's UUID and its founders (initial members). A suspicion
  * is the reason why this member's data is not trusted: a running member then stops serving
- * (quarantine), and a starting one takes a new identity and rejoins (healing).
+ * (quarantine), and a starting one takes a new identity and rejoins (healing). A member whose
+ * cluster was revived or restored without it (superseded) heals without a restart.
  */
 import { StateBackups } from "../backup/state-backups.js";
 import { initialState } from "../../state/model.js";
@@ -19,20 +20,28 @@ import {
   prepareDataDirectory,
 } from "../../storage/data-directory.js";
 import { openLevel } from "../../storage/level-key-value.js";
-import type { Suspicion } from "../../storage/set-aside.js";
+import { type Suspicion, writeSuspicion } from "../../storage/set-aside.js";
 import { GrpcTransport } from "../../net/peers/transport.js";
 import type { MemberId } from "../../raft/types.js";
 import type {
   FormationRecord,
+  Introduction,
   PeerHandlers,
   ProbeAnswer,
   RefusalCode,
   Transport,
 } from "../../net/peers/types.js";
-import { outdatedError, refuseOtherCluster, removedError } from "./recovery/cluster-record.js";
+import {
+  outdatedError,
+  recordedCluster,
+  refuseOtherCluster,
+  removedError,
+} from "./recovery/cluster-record.js";
 import {
   distrustText,
   healDirectory,
+  healingText,
+  oldCopySuspicion,
   markSuspectTail,
   openDataDirectory,
   type OpenedDirectory,
@@ -41,6 +50,11 @@ import {
 } from "./recovery/data-trust.js";
 import { currentMembers, type Directory } from "../machine/member-directory.js";
 import { announceCluster, ExistingCluster } from "./recovery/existing-cluster.js";
+import {
+  IncarnationWatch,
+  introductionOf,
+  supersededSuspicion,
+} from "./recovery/incarnation-watch.js";
 import { findCluster, waitsToBeAdded } from "./recovery/formation.js";
 import {
   FounderInvitations,
@@ -105,6 +119,8 @@ export class RaftMember implements ClusterMember {
     },
   });
   #formation: FormationRecord | undefined;
+  /** Set while this member waits to set its data aside. */
+  #distrustedFormation: FormationRecord | undefined;
   #running: RunningMember | undefined;
   /** Set if this member has taken over a cluster from the Kubernetes API. */
   #takenOver: Promise<RunningMember> | undefined;
@@ -119,6 +135,9 @@ export class RaftMember implements ClusterMember {
   #mayBeAdded = false;
   readonly #invitations: FounderInvitations;
   readonly #existing: ExistingCluster;
+  readonly #incarnations: IncarnationWatch;
+  /** True from the start of Raft until this member is superseded. */
+  #isStarted = false;
   #listening: Promise<unknown> | undefined;
   /** Settles when the log and the state are open, or failed to open. */
   #restoring: Promise<unknown> = Promise.resolve();
@@ -166,6 +185,15 @@ export class RaftMember implements ClusterMember {
       follow: (founders) => deps.onInvited?.(founders),
     });
     this.#existing = new ExistingCluster(clock, options.clusterUuid);
+    this.#incarnations = new IncarnationWatch({
+      ...{ clock, logger: deps.logger },
+      self: () => this.#introduction(),
+      directory: () => this.#running?.replica.directory,
+      probe: (...args) => this.#transport.probe(...args),
+      onSuperseded: (newer) => {
+        this.#onSuperseded(supersededSuspicion(newer));
+      },
+    });
     this.#quarantine = this.#createQuarantine();
     this.#transport = this.#createTransport();
   }
@@ -227,15 +255,68 @@ export class RaftMember implements ClusterMember {
     // Waits for pending writes of the start counter (`ledger`), because healing moves that file.
     await this.#openedDir.ledger?.close();
     this.#formation = undefined;
+    this.#distrustedFormation = recordedCluster(this.#deps.disk, this.#options.dataDir);
     this.#waitsBecause = distrustText(suspicion);
+    if (suspicion.newer !== undefined) this.#incarnations.learn(suspicion.newer);
     const damaged = { identity: this.#identity, suspicion, nonce: this.#nonce };
     await healDirectory(damaged, this.#options, {
-      ...{ ...this.#deps, transport: this.#transport, signal: this.#stopped.signal },
+      ...{ ...this.#deps, ...this.#contact, signal: this.#stopped.signal },
       onWait: (why) => {
-        this.#waitsBecause = `${distrustText(suspicion)}; waiting for a leader: ${why}`;
+        this.#waitsBecause = healingText(suspicion, why);
       },
     });
     await this.#reopen();
+  }
+
+  /**
+   * Stops Raft before anything else runs, so that no further write is acknowledged. The mark in the
+   * data directory prevents a return to the old cluster after a restart.
+   */
+  #onSuperseded(suspicion: Suspicion): void {
+    const running = this.#running;
+    if (running === undefined || !this.#isStarted || this.isSuspect || this.#isStopped()) return;
+    if (this.#isRemoved) {
+      this.#onSuspicion(suspicion);
+      return;
+    }
+    this.#isStarted = false;
+    this.#running = undefined;
+    this.#takenOver = undefined;
+    this.#openedDir = { ...this.#openedDir, suspicion };
+    this.#waitsBecause = distrustText(suspicion);
+    for (const part of partsOf(running).reverse()) part.close();
+    this.controlPlane.leave();
+    this.#rejoin(running, suspicion).catch((thrown: unknown) => {
+      if (!this.#isStopped()) this.#deps.onFatal(thrown);
+    });
+  }
+
+  async #rejoin(running: RunningMember, suspicion: Suspicion): Promise<void> {
+    const closing = Promise.all([this.#savingAddresses, running.receiver.finish()]).then(() =>
+      closeFiles(running),
+    );
+    this.#restoring = closing.catch(() => undefined);
+    writeSuspicion(this.#deps.disk, this.#options.dataDir, suspicion);
+    await closing;
+    await this.#heal(suspicion);
+    await this.#joinCluster();
+  }
+
+  /** Calls to other masters, in which a master of an older incarnation counts as unreachable. */
+  get #contact(): {
+    transport: Pick<Transport, "probe" | "administer">;
+    incarnations: IncarnationWatch;
+  } {
+    const incarnations = this.#incarnations;
+    const administer: Transport["administer"] = (...args) => this.#transport.administer(...args);
+    return { transport: { probe: incarnations.probe, administer }, incarnations };
+  }
+
+  #introduction(): Introduction | undefined {
+    const { nodeId, peerAddress: address } = this.#options;
+    const formation = this.#formation ?? this.#distrustedFormation;
+    const log = this.#running?.replica.driver.durablePosition;
+    return introductionOf({ ...this.#openedDir, formation, nodeId, address }, log);
   }
 
   async #joinCluster(): Promise<void> {
@@ -245,7 +326,7 @@ export class RaftMember implements ClusterMember {
     refuseOtherCluster(this.#options.clusterUuid, formation.clusterUuid);
     if (this.#isStopped()) return;
     const self = { identity: this.#identity, options: this.#options };
-    const deps = { ...this.#deps, transport: this.#transport };
+    const deps = { ...this.#deps, ...this.#contact };
     const hasLeft = await announceCluster(self, deps, () => this.#restoreAndStart(formation));
     if (hasLeft) await this.#joinCluster();
   }
@@ -265,6 +346,7 @@ export class RaftMember implements ClusterMember {
     if (this.#isStopped()) return false;
     this.#transport.join({ clusterUuid: formation.clusterUuid, ...roster.peers() });
     this.#start(running);
+    this.#incarnations.checkSelf();
     return false;
   }
 
@@ -274,6 +356,7 @@ export class RaftMember implements ClusterMember {
       ...{ identity: this.#identity, options: this.#options, deps: this.#deps },
       ...{ paths: this.#paths, transport: this.#transport, hub: this.#hub },
       controlPlane: this.controlPlane,
+      probe: this.#incarnations.probe,
       bootCount: this.#openedDir.boot.count,
       onSuspicion: (suspicion) => {
         this.#onSuspicion(suspicion);
@@ -308,6 +391,7 @@ export class RaftMember implements ClusterMember {
   #start(running: RunningMember): void {
     const { replica, machine, diskWatch: disk } = running;
     for (const part of partsOf(running)) part.start();
+    this.#isStarted = true;
     this.controlPlane.join({ replica, disk });
     this.#onMembersChanged(machine.state.directory);
     const { clusterUuid } = this;
@@ -318,6 +402,8 @@ export class RaftMember implements ClusterMember {
   }
 
   async #reopen(): Promise<void> {
+    this.#distrustedFormation = undefined;
+    this.#removalCheck.reset();
     this.#openedDir = openDataDirectory(this.#options, this.#nonce, this.#deps);
     this.#transport = this.#createTransport();
     await this.#transport.listen();
@@ -354,7 +440,8 @@ export class RaftMember implements ClusterMember {
   }
 
   status(): MemberStatus | undefined {
-    return this.#running && statusOf(this.#running, this.#transport);
+    const oldMasters = this.#incarnations.oldMasters();
+    return this.#running && statusOf(this.#running, this.#transport, oldMasters);
   }
 
   async handOver(waitMs: number): Promise<void> {
@@ -447,11 +534,9 @@ export class RaftMember implements ClusterMember {
   }
 
   #onRefused(from: MemberId, code: RefusalCode): void {
+    if (this.#openedDir.suspicion !== undefined) return;
     if (code === "bootRegress") {
-      const detail =
-        `member ${String(from)} has recorded a start count above this data directory's ` +
-        `${String(this.#openedDir.boot.count)}, so the directory is an old copy`;
-      this.#onSuspicion({ reason: "boot-regress", detail });
+      this.#onSuspicion(oldCopySuspicion(from, this.#openedDir.boot));
       return;
     }
     if (code === "removed") this.#removalCheck.onRejected(from).catch(this.#deps.onFatal);
@@ -483,7 +568,7 @@ export class RaftMember implements ClusterMember {
     if (revives !== undefined) {
       const revived = await reviveCluster({ ...this.#identity, revives }, this.#options, {
         ...{ openKeyValue: openLevel, ...this.#deps },
-        ...{ transport: this.#transport, signal: this.#stopped.signal, onWait: this.#onWait },
+        ...{ ...this.#contact, signal: this.#stopped.signal, onWait: this.#onWait },
       });
       if (revived !== undefined) return revived;
     }
@@ -505,7 +590,7 @@ export class RaftMember implements ClusterMember {
       return formation;
     }
     return findCluster(this.#identity, this.#options, {
-      ...{ ...this.#deps, transport: this.#transport, nonce: this.#nonce },
+      ...{ ...this.#deps, ...this.#contact, nonce: this.#nonce },
       featureVersion: this.#featureVersion,
       existing: this.#existing,
       onWait: ({ why, joins = false }) => {
@@ -538,6 +623,7 @@ export class RaftMember implements ClusterMember {
       zone: this.#options.zone,
       takesEmptyDisks: replica !== undefined && takesEmptyDisks(replica.local(true).state),
       leavesIfInvited: this.#canLeaveOwnCluster,
+      lineage: this.#introduction(),
       probedBy: this.#formation === undefined ? this.#existing.known?.clusterUuid : undefined,
     };
   }
@@ -555,6 +641,7 @@ export class RaftMember implements ClusterMember {
   #peerHandlers(): PeerHandlers {
     return {
       onMessages: (messages) => {
+        this.#openedDir.ledger?.onMessages(messages);
         this.#running?.replica.onMessages(messages);
       },
       onForward: (request) => {
@@ -564,8 +651,9 @@ export class RaftMember implements ClusterMember {
       },
       describe: () => this.#answerProbe(),
       admit: (hello) => {
-        const { memberId, boot } = hello;
-        if (this.#openedDir.ledger?.admits(memberId, boot) === false) return "bootRegress";
+        const { memberId, boot, startPosition } = hello;
+        if (this.#openedDir.ledger?.admits(memberId, boot, startPosition) === false)
+          return "bootRegress";
         return this.#running?.upgrades.admits(hello) === false ? "outdated" : undefined;
       },
       onInvited: (founders) => {
@@ -575,10 +663,19 @@ export class RaftMember implements ClusterMember {
         this.#invitations.onInvited(founders, self);
       },
       onProbedBy: this.#existing.onProbed,
+      describeData: () => ({
+        lineage: this.#introduction(),
+        startPosition: this.#running?.startPosition,
+      }),
+      meet: (sender) => this.#incarnations.meet(sender),
+      onNewerIncarnation: (master) => {
+        this.#incarnations.learn(master);
+      },
       onRefused: (member, code) => {
         this.#onRefused(member, code);
       },
       onReport: (member, report) => {
+        this.#openedDir.ledger?.onReport(member, report);
         this.#running?.replica.roster.onReport(member, report);
         this.#running?.selfCheck.onReport(member, report);
       },

@@ -16,7 +16,7 @@ import { openLevel } from "../../storage/level-key-value.js";
 import type { Suspicion } from "../../storage/set-aside.js";
 import { openWal } from "../../storage/wal/background-wal.js";
 import type { Wal } from "../../storage/wal/wal.js";
-import type { FormationRecord, Transport } from "../../net/peers/types.js";
+import type { DurablePosition, FormationRecord, Transport } from "../../net/peers/types.js";
 import { compareWithDirectory } from "./recovery/cluster-record.js";
 import { DiskWatch, type DiskWatchDeps } from "./replica/disk-watch.js";
 import type { Directory } from "../machine/member-directory.js";
@@ -35,6 +35,7 @@ import { administerBudgetMs } from "../limits.js";
 import type { MemberOptions, MemberStatus, OpenDeps } from "./member-options.js";
 import type { RaftControlPlane } from "./replica/raft-control-plane.js";
 import { Replica, type ReplicaEvents } from "./replica/replica.js";
+import type { LogEnd } from "./replica/driver.js";
 import { Persistence } from "./persistence/persistence.js";
 import { openStores, restoreMachine, type Stores } from "./persistence/restore.js";
 import { isEmptyAfterReplay } from "./recovery/single-member-cluster.js";
@@ -44,6 +45,7 @@ import { SelfCheck } from "./recovery/self-check.js";
 import { SnapshotReceiver } from "./persistence/snapshots.js";
 import type { WatchHub } from "../machine/watch-hub.js";
 import type { Clock } from "../../base/clock.js";
+import type { OldMaster } from "../member.js";
 import type { ControlPlane } from "../control-plane.js";
 
 export interface RunningMember {
@@ -60,6 +62,9 @@ export interface RunningMember {
   readonly holdsNothing: boolean;
   readonly diskWatch: DiskWatch;
   readonly selfCheck: SelfCheck;
+  readonly receiver: SnapshotReceiver;
+  /** Position on the disk when the log was opened. */
+  readonly startPosition: DurablePosition;
 }
 
 export interface RunningParts {
@@ -68,6 +73,8 @@ export interface RunningParts {
   readonly deps: OpenDeps;
   readonly paths: DataPaths;
   readonly transport: Transport;
+  /** Probes with the check of the incarnation (recovery/incarnation-watch.ts). */
+  readonly probe: Transport["probe"];
   readonly hub: WatchHub;
   readonly controlPlane: RaftControlPlane;
   readonly bootCount: number;
@@ -126,12 +133,13 @@ export function quarantined({ replica, leaderAdmin }: RunningMember): Quarantine
 export function statusOf(
   { replica, selfCheck, wal }: RunningMember,
   transport: Pick<Transport, "stats">,
+  oldMasters: readonly OldMaster[],
 ): MemberStatus {
   const { connectedPeers, droppedMessages } = transport.stats();
   return {
     ...replica.standing(),
     votersCount: replica.directory.membership.voters.length,
-    care: selfCheck.figures(),
+    care: { ...selfCheck.figures(), oldMasters },
     connectedPeers,
     droppedMessages: droppedMessages + replica.driver.droppedMessages,
     wal: wal.stats(),
@@ -199,7 +207,8 @@ async function openInto(
   const node = new RaftNode(config, restored.raft);
   const { logIndex } = restored.machine;
   const applied = entries.filter((entry) => entry.logIndex <= logIndex);
-  const running = wireUp(formation, { ...parts, stores, wal, machine, node, applied });
+  const logEnd = entries.at(-1) ?? restored.raft.snapshot;
+  const running = wireUp(formation, { ...parts, stores, wal, machine, node, applied, logEnd });
   const addressTracking = createAddressTracking(formation, { ...parts, ...running });
   return { ...running, ...addressTracking, holdsNothing };
 }
@@ -212,10 +221,11 @@ function wireUp(
     readonly machine: Machine;
     readonly node: RaftNode;
     readonly applied: readonly Entry[];
+    readonly logEnd: LogEnd;
   },
 ): Omit<RunningMember, "memberFinder" | "addressUpdater" | "holdsNothing"> {
   const { identity, options, deps, transport, hub, stores, wal, machine, node } = parts;
-  const { controlPlane } = parts;
+  const { controlPlane, logEnd } = parts;
   const { clock, random, soon, logger, newUuid, onFatal } = deps;
   const persistence = createPersistence(formation, parts);
   const receiver = new SnapshotReceiver({
@@ -235,7 +245,7 @@ function wireUp(
       controlPlane.endWaiting();
     },
   });
-  const selfCheck = createSelfCheck(parts, machine, diskWatch);
+  const selfCheck = createSelfCheck(parts, diskWatch, () => replica.driver.durablePosition);
   const isChanging = (): boolean => leaderAdmin.isBusy;
   const upgrades = new Upgrades({ transport, logger, replica: () => replica, isChanging });
   const { nodeId, grpcAddress, tickMs } = options;
@@ -246,6 +256,7 @@ function wireUp(
       proposals: controlPlane.proposals,
       reads: controlPlane.reads,
       disk: diskWatch,
+      logEnd,
       refuseUpgrade: (featureVersion) => upgrades.refuse(featureVersion),
       onWriteStage: deps.onWriteStage ?? (() => undefined),
       events: memberEvents(parts, { persistence, receiver, selfCheck, machine }),
@@ -267,6 +278,8 @@ function wireUp(
     selfCheck,
     leaderAdmin,
     upgrades,
+    receiver,
+    startPosition: replica.driver.durablePosition,
   };
 }
 
@@ -299,18 +312,22 @@ function createPersistence(
 }
 
 function createAddressTracking(
-  { clusterUuid }: FormationRecord,
+  { clusterUuid, incarnation }: FormationRecord,
   parts: RunningParts & { readonly replica: Replica; readonly leaderAdmin: LeaderAdmin },
 ): Pick<RunningMember, "memberFinder" | "addressUpdater"> {
   const { identity, options, deps, transport, replica, leaderAdmin } = parts;
   const { clock, resolveHost, onFatal } = deps;
-  const probe = new AddressProbe({ transport, clock, resolveHost });
+  const probe = new AddressProbe({ transport: { probe: parts.probe }, clock, resolveHost });
   const shared = {
     ...{ selfId: identity.memberId, clusterUuid, peers: options.peers },
     ...{ transport, probe, clock, onFatal },
   };
   return {
-    memberFinder: new MemberFinder({ ...shared, known: () => replica.roster.peers() }),
+    memberFinder: new MemberFinder({
+      ...shared,
+      formerAddresses: incarnation?.formerAddresses ?? [],
+      known: () => replica.roster.peers(),
+    }),
     addressUpdater: new AddressUpdater({
       ...shared,
       led: () => (replica.leader().isSelf ? replica.directory : undefined),
@@ -336,20 +353,20 @@ function createDiskWatch(
 }
 
 function createSelfCheck(
-  parts: RunningParts & { readonly node: RaftNode },
-  machine: Machine,
+  parts: RunningParts & { readonly node: RaftNode; readonly machine: Machine },
   disk: DiskWatch,
+  durablePosition: () => DurablePosition,
 ): SelfCheck {
-  const { deps, transport, node, bootCount, onSuspicion } = parts;
+  const { deps, transport, node, machine, bootCount, onSuspicion } = parts;
   const { clock, logger } = deps;
   const view = (): RaftView => node.inspect();
   return new SelfCheck(comparablePosition(machine), {
-    ...{ disk, clock, logger, transport, bootCount, view, onSuspicion },
+    ...{ disk, clock, logger, transport, bootCount, view, durablePosition, onSuspicion },
   });
 }
 
 function memberEvents(
-  { deps, onLeaderChange, onMembersChanged }: RunningParts,
+  { deps, onLeaderChange, onMembersChanged, onSuspicion }: RunningParts,
   receivers: {
     readonly persistence: Persistence;
     readonly receiver: SnapshotReceiver;
@@ -381,6 +398,11 @@ function memberEvents(
       receiver.onOffered(message);
     },
     onMembersChanged,
+    onEntriesLost: () => {
+      const detail =
+        "the leader has an acknowledgement from this member for entries that its log lacks";
+      onSuspicion({ reason: "entries-lost", detail });
+    },
     onFatal: deps.onFatal,
   };
 }

@@ -37,6 +37,9 @@ export function rejectHello(hello: PeerHello, receiver: Receiver): Refusal | und
     const text = `cluster uuid mismatch: caller ${hello.clusterUuid}, here ${cluster.clusterUuid}`;
     return { code: "otherCluster", text };
   }
+  // Precedes the check of the IDs, because a revived master has a new ID at its old address.
+  const superseded = rejectSuperseded(hello, receiver.handlers);
+  if (superseded !== undefined) return superseded;
   if (hello.to !== selfId) {
     const text = `member id mismatch: caller expects ${String(hello.to)}, here is ${String(selfId)}`;
     return { code: "wrongReceiver", text };
@@ -55,6 +58,28 @@ export function rejectHello(hello: PeerHello, receiver: Receiver): Refusal | und
 const outdatedText =
   "runs a release that is too old for this cluster: start it with the release of the other members";
 
+/** Accepts a member of an older release, which sends no lineage. */
+function rejectSuperseded(hello: PeerHello, handlers: PeerHandlers): Refusal | undefined {
+  const { lineage, clusterUuid, memberId, nodeId, peerAddress: address } = hello;
+  if (lineage === undefined) return undefined;
+  const newer = handlers.meet({ ...lineage, clusterUuid, memberId, nodeId, address });
+  if (newer === undefined) return undefined;
+  const text =
+    `member ${nodeId} (id ${String(memberId)}) has data from before the cluster was revived or ` +
+    `restored; the cluster continues with ${newer.nodeId} at ${newer.address}`;
+  return { code: "superseded", text, newer };
+}
+
+/** Passes the rejection of a hello to the member that has sent the hello to `by`. */
+export function reportRefusal(
+  by: MemberId,
+  { code, newer }: Pick<Refusal, "code" | "newer">,
+  handlers: PeerHandlers,
+): void {
+  if (newer !== undefined) handlers.onNewerIncarnation(newer);
+  handlers.onRefused(by, code);
+}
+
 function rejectGuest(
   { memberId, peerAddress }: PeerHello,
   { members }: ClusterPeers,
@@ -66,7 +91,9 @@ function rejectGuest(
 }
 
 export function answerProbe(notice: ProbeNotice, { handlers }: Receiver): ProbeAnswer {
-  const { founders = [], cluster } = notice;
+  const { founders = [], cluster, sender, newer } = notice;
+  if (sender !== undefined) handlers.meet(sender);
+  if (newer !== undefined) handlers.onNewerIncarnation(newer);
   if (founders.length > 0) handlers.onInvited(founders);
   if (cluster !== undefined) handlers.onProbedBy(cluster);
   return handlers.describe();

@@ -24,6 +24,8 @@ export const guestsCountMax = 9;
 export const peerConnectionsMax = 1_024;
 /** Allows several members on one host, but keeps one host from using all connections. */
 export const peerConnectionsPerHostMax = 256;
+/** Lifetime of a connection whose only purpose is to make a removed member send its hello. */
+export const removedGreetingMs = 2000;
 export const peerAddressesMax = 6;
 export const memberTextCharsMax = 1024;
 /**
@@ -89,6 +91,8 @@ assert(2 * frameFullBytes < peerMessageBytesMax, "a full frame must still fit it
  * was rejected.
  */
 export const refusalKey = "quidditch-refusal";
+/** Name of the gRPC trailer with the master that the rejection `superseded` names. */
+export const newerMasterKey = "quidditch-newer-master-bin";
 
 /**
  * Options of grpc-js for port 9300. Connections between members have no age or idle limit. Only the

@@ -35,17 +35,24 @@ import type {
   StateReport as WireReport,
   StateReport__Output,
 } from "../protocol/gen/quidditch/raft/StateReport.js";
+import { wire as protocol } from "../protocol/load.js";
+import { administerBudgetMsMax, membersCountMax, removedCountMax } from "./limits.js";
 import {
-  administerBudgetMsMax,
-  membersCountMax,
-  memberTextCharsMax,
-  removedCountMax,
-} from "./limits.js";
-import { malformed, memberId, position } from "./message-codec.js";
+  decodeIncarnation,
+  decodeIntroduction,
+  decodeLineage,
+  decodePosition,
+  encodeIncarnation,
+  encodeIntroduction,
+  encodeLineage,
+  encodePosition,
+} from "./lineage-codec.js";
+import { checkedTexts, malformed, memberId, position, text } from "./message-codec.js";
 import type {
   AdministerCall,
   AdministerResult,
   FormationRecord,
+  Introduction,
   MemberDescription,
   MemberRequest,
   MembersDescription,
@@ -77,6 +84,7 @@ export function encodeProbe(answer: ProbeAnswer): ProbeResponse {
     probed_by: answer.probedBy ?? "",
     zone: answer.zone ?? "",
     takes_empty_disks: answer.takesEmptyDisks === true,
+    lineage: encodeLineage(answer.lineage),
   };
 }
 
@@ -109,14 +117,17 @@ export function decodeProbe(wire: ProbeResponse__Output): ProbeAnswer {
     probedBy: text(wire.probed_by, "probed_by") || undefined,
     zone: text(wire.zone, "zone") || undefined,
     ...(wire.takes_empty_disks && { takesEmptyDisks: true }),
+    ...(wire.lineage !== null && { lineage: decodeLineage(wire.lineage) }),
   };
 }
 
-export function encodeNotice({ founders = [], cluster }: ProbeNotice): ProbeRequest {
+export function encodeNotice({ founders = [], cluster, sender, newer }: ProbeNotice): ProbeRequest {
   return {
     founders: [...founders],
     cluster_uuid: cluster?.clusterUuid ?? "",
     members: [...(cluster?.addresses ?? [])],
+    sender: encodeIntroduction(sender),
+    newer: encodeIntroduction(newer),
   };
 }
 
@@ -126,12 +137,23 @@ export function decodeNotice(wire: ProbeRequest__Output): ProbeNotice {
   return {
     founders: checkedTexts(wire.founders, "founders"),
     ...(clusterUuid === "" ? {} : { cluster: { clusterUuid, addresses } }),
+    ...(wire.sender !== null && { sender: decodeIntroduction(wire.sender) }),
+    ...(wire.newer !== null && { newer: decodeIntroduction(wire.newer) }),
   };
 }
 
-function checkedTexts(wire: readonly string[], field: string): readonly string[] {
-  if (wire.length > membersCountMax) throw malformed(field, wire.length);
-  return wire.map((one) => text(one, field));
+/** Encodes the master that a rejection names, for a trailer of gRPC. */
+export function encodeNewerMaster(newer: Introduction): Buffer {
+  return protocol.PeerService.service.Probe.requestSerialize(encodeNotice({ newer }));
+}
+
+/** Returns undefined for invalid bytes, because the rejection is valid without them. */
+export function decodeNewerMaster(bytes: Buffer): Introduction | undefined {
+  try {
+    return decodeNotice(protocol.PeerService.service.Probe.requestDeserialize(bytes)).newer;
+  } catch {
+    return undefined;
+  }
 }
 
 function encodeFormation(formation: FormationRecord): Formation {
@@ -139,6 +161,7 @@ function encodeFormation(formation: FormationRecord): Formation {
   return {
     cluster_uuid: clusterUuid,
     members: members.map(encodeAddress),
+    incarnation: encodeIncarnation(formation.incarnation),
     ...(featureVersion === undefined ? {} : { feature_version: featureVersion }),
   };
 }
@@ -150,6 +173,7 @@ function decodeFormation(wire: Formation__Output): FormationRecord {
   return {
     clusterUuid: text(wire.cluster_uuid, "cluster_uuid"),
     members: wire.members.map(decodeAddress),
+    ...(wire.incarnation !== null && { incarnation: decodeIncarnation(wire.incarnation) }),
     ...(wire.feature_version === undefined ? {} : { featureVersion: wire.feature_version }),
   };
 }
@@ -177,6 +201,7 @@ export function encodeReport(report: StateReport): WireReport {
     disk_critical: report.diskCritical,
     boot_count: report.bootCount,
     hash_log_index: report.hashLogIndex,
+    durable: encodePosition(report.durable),
   };
 }
 
@@ -191,6 +216,7 @@ export function decodeReport(wire: StateReport__Output): StateReport {
     diskCritical: wire.disk_critical,
     bootCount: position(wire.boot_count, "report.boot_count"),
     hashLogIndex: position(wire.hash_log_index, "report.hash_log_index"),
+    ...(wire.durable !== null && { durable: decodePosition(wire.durable) }),
   };
 }
 
@@ -370,9 +396,4 @@ function decodeMember(wire: MemberDescription__Output): MemberDescription {
 function removedIds(values: readonly number[]): MemberId[] {
   if (values.length > removedCountMax) throw malformed("removed", values.length);
   return values.map((value) => memberId(value, "removed"));
-}
-
-function text(value: string, field: string): string {
-  if (value.length > memberTextCharsMax) throw malformed(field, value.length);
-  return value;
 }

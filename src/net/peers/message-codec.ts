@@ -16,7 +16,7 @@ import type {
   SnapshotDescription,
   SnapshotDescription__Output,
 } from "../protocol/gen/quidditch/raft/SnapshotDescription.js";
-import { frameMessagesMax, membersCountMax } from "./limits.js";
+import { frameMessagesMax, membersCountMax, memberTextCharsMax } from "./limits.js";
 import type { ForwardRequest } from "./types.js";
 
 export function encodeMessage(message: Message): RaftMessage {
@@ -275,6 +275,16 @@ export function memberId(value: number, field: string): MemberId {
 export function position(value: number, field: string): number {
   if (!Number.isSafeInteger(value) || value < 0) throw malformed(field, value);
   return value;
+}
+
+export function text(value: string, field: string): string {
+  if (value.length > memberTextCharsMax) throw malformed(field, value.length);
+  return value;
+}
+
+export function checkedTexts(wire: readonly string[], field: string): readonly string[] {
+  if (wire.length > membersCountMax) throw malformed(field, wire.length);
+  return wire.map((one) => text(one, field));
 }
 
 export function malformed(field: string, value: number | string): MasterError {

@@ -24,6 +24,7 @@ import { credentialsOf, type OutgoingSecurity } from "../protocol/security.js";
 import {
   frameFullBytes,
   frameMessagesMax,
+  newerMasterKey,
   openingPatienceMaxMs,
   openingPatienceMinMs,
   openingStaleMs,
@@ -34,15 +35,18 @@ import {
   reconnectBackoffMinMs,
   refusalKey,
 } from "./limits.js";
-import { encodeReport } from "./member-codec.js";
+import { encodeLineage, encodePosition } from "./lineage-codec.js";
+import { decodeNewerMaster, encodeReport } from "./member-codec.js";
 import { encodeMessage } from "./message-codec.js";
 import { PlainLink } from "./plain/link.js";
 import { plainTokenKey, plainVersion, plainVersionKey } from "./plain/records.js";
 import type {
+  DataFacts,
   ForwardRequest,
   ForwardResult,
   PeerAddress,
   PeerBoot,
+  Refusal,
   RefusalCode,
   SnapshotId,
   StateReport,
@@ -60,12 +64,13 @@ export interface SelfFacts {
   readonly release: string | undefined;
   readonly zone: string | undefined;
   readonly opensPlain: boolean;
+  readonly describeData: () => DataFacts;
 }
 
 export interface LinkEvents {
   onLost(): void;
   onUnreachable(): void;
-  onRefused(code: RefusalCode): void;
+  onRefused(refusal: Refusal): void;
 }
 
 export interface LinkDeps {
@@ -206,6 +211,7 @@ export class PeerLink {
       this.#log.info({ event: "peer-connected", ...this.#logFields() }, "connected to a peer");
     });
     const self = this.#self;
+    const { lineage, startPosition } = self.describeData();
     stream.write({
       hello: {
         cluster_uuid: self.clusterUuid,
@@ -220,6 +226,8 @@ export class PeerLink {
         feature_version: self.featureVersion,
         release: self.release ?? "",
         zone: self.zone ?? "",
+        lineage: encodeLineage(lineage),
+        start_position: encodePosition(startPosition),
       },
     });
   }
@@ -372,7 +380,10 @@ export class PeerLink {
         "a different member answers at the address of a peer",
       );
     } else this.#log.info(fields, "a peer refused the connection");
-    if (code !== undefined) this.#events.onRefused(code);
+    if (code === undefined) return;
+    const [bytes] = error.metadata.get(newerMasterKey);
+    const newer = Buffer.isBuffer(bytes) ? decodeNewerMaster(bytes) : undefined;
+    this.#events.onRefused({ code, text: error.details, newer });
   }
 
   #abortAttempt(stream: ClientWritableStream<PeerFrame>, timer: TimerHandle): void {
@@ -448,6 +459,7 @@ const refusalCodes: readonly RefusalCode[] = [
   "removed",
   "bootRegress",
   "outdated",
+  "superseded",
   "malformed",
 ];
 

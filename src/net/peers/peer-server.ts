@@ -41,6 +41,7 @@ import {
   type Receiver,
 } from "./greeting.js";
 import {
+  newerMasterKey,
   peerConnectionsMax,
   peerConnectionsPerHostMax,
   peerServerOptions,
@@ -51,8 +52,10 @@ import {
   decodeNotice,
   decodeReport,
   encodeAdministered,
+  encodeNewerMaster,
   encodeProbe,
 } from "./member-codec.js";
+import { decodeLineage, decodePosition } from "./lineage-codec.js";
 import { decodeForward, decodeMessages, memberId, position } from "./message-codec.js";
 import { plainTokenKey, plainVersion, plainVersionKey } from "./plain/records.js";
 import { PlainAcceptor, SharedPortServer } from "./plain/server.js";
@@ -181,10 +184,11 @@ export class PeerServer {
       if (finish("ended")) callback(null, {});
     };
     this.#streamClosers.add(end);
-    const refuse = ({ code, text }: Refusal): void => {
+    const refuse = ({ code, text, newer }: Refusal): void => {
       if (!finish("ended")) return;
       const metadata = new Metadata();
       metadata.set(refusalKey, code);
+      if (newer !== undefined) metadata.set(newerMasterKey, encodeNewerMaster(newer));
       callback({ code: status.FAILED_PRECONDITION, details: text, metadata }, {});
     };
     call.on("data", (frame: PeerFrame__Output) => {
@@ -310,6 +314,8 @@ function decodeHello(hello: Hello__Output, sourceAddress: string): PeerHello {
     featureVersion: hello.feature_version ?? 1,
     release: hello.release || undefined,
     zone: hello.zone || undefined,
+    ...(hello.lineage !== null && { lineage: decodeLineage(hello.lineage) }),
+    ...(hello.start_position !== null && { startPosition: decodePosition(hello.start_position) }),
   };
 }
 

@@ -9,7 +9,7 @@
 import { status, type ServiceError } from "@grpc/grpc-js";
 
 import { assert } from "../../base/assert.js";
-import type { Clock } from "../../base/clock.js";
+import type { Clock, TimerHandle } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
 import type { Logger } from "../../base/log.js";
 import type { MemberId, Message } from "../../raft/types.js";
@@ -17,8 +17,13 @@ import type { PeerServiceClient } from "../protocol/gen/quidditch/raft/PeerServi
 import { unaryCall } from "../protocol/grpc-client.js";
 import { wire } from "../protocol/load.js";
 import { credentialsOf, type ConnectionSecurity } from "../protocol/security.js";
-import { type Receiver, rejectHello } from "./greeting.js";
-import { administerGraceMs, guestsCountMax, peerClientOptions } from "./limits.js";
+import { type Receiver, rejectHello, reportRefusal } from "./greeting.js";
+import {
+  administerGraceMs,
+  guestsCountMax,
+  peerClientOptions,
+  removedGreetingMs,
+} from "./limits.js";
 import { decodeAdministered, decodeProbe, encodeAdminister, encodeNotice } from "./member-codec.js";
 import { PeerLink } from "./peer-link.js";
 import { PeerServer } from "./peer-server.js";
@@ -37,7 +42,6 @@ import type {
   ProbeAnswer,
   ProbeNotice,
   Refusal,
-  RefusalCode,
   SnapshotId,
   StateReport,
   Transport,
@@ -90,6 +94,7 @@ export class GrpcTransport implements Transport {
    * connection).
    */
   readonly #outdated = new Set<MemberId>();
+  readonly #greetingTimers = new Set<TimerHandle>();
   #cluster: ClusterPeers | undefined;
 
   constructor(options: GrpcTransportOptions, deps: GrpcTransportDeps) {
@@ -211,7 +216,22 @@ export class GrpcTransport implements Transport {
     const { memberId } = peer;
     const link = this.#links.get(memberId);
     if (link !== undefined) link.onFound(peer.address);
+    else if (this.#cluster?.removed.includes(memberId) === true) this.#greetRemoved(peer);
     else if (memberId !== this.#options.memberId) this.#openGuest(peer);
+  }
+
+  /**
+   * Stops an old master of a release that does not know incarnations. It responds to the hello with
+   * its own, and exits when that is rejected.
+   */
+  #greetRemoved(peer: PeerAddress): void {
+    if ((this.#handlers.describeData().lineage?.incarnationId ?? 0) === 0) return;
+    this.#openLink(peer);
+    const timer = this.#clock.after(removedGreetingMs, () => {
+      this.#greetingTimers.delete(timer);
+      this.#closeLink(peer.memberId);
+    });
+    this.#greetingTimers.add(timer);
   }
 
   stats(): TransportStats {
@@ -224,6 +244,7 @@ export class GrpcTransport implements Transport {
   }
 
   async close(): Promise<void> {
+    for (const timer of this.#greetingTimers) timer.cancel();
     for (const link of this.#links.values()) link.close();
     await this.#server.close();
   }
@@ -274,6 +295,7 @@ export class GrpcTransport implements Transport {
       release,
       zone,
       opensPlain,
+      describeData: () => this.#handlers.describeData(),
     };
     const events = {
       onLost: () => {
@@ -282,8 +304,8 @@ export class GrpcTransport implements Transport {
       onUnreachable: () => {
         this.#handlers.onUnreachable(peer.memberId);
       },
-      onRefused: (code: RefusalCode) => {
-        this.#handlers.onRefused(peer.memberId, code);
+      onRefused: (refusal: Refusal) => {
+        reportRefusal(peer.memberId, refusal, this.#handlers);
       },
     };
     const deps = { events, clock: this.#clock, log: this.#log, security: this.#security };

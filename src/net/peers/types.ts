@@ -20,6 +20,48 @@ export interface FormationRecord {
    * 1.
    */
   readonly featureVersion?: number | undefined;
+  /** Absent if the cluster was never revived or restored. */
+  readonly incarnation?: Incarnation | undefined;
+}
+
+/** A run of a cluster that a revival or a restore has begun. */
+export interface Incarnation {
+  readonly id: number;
+  /** A newer incarnation has a higher one. */
+  readonly firstTerm: number;
+  /** Addresses at which masters of earlier incarnations may return. */
+  readonly formerAddresses: readonly string[];
+}
+
+/** The incarnation to which the data of a master belongs. */
+export interface Lineage {
+  /** This field and `firstTerm` are 0 if the master has no record of an incarnation. */
+  readonly incarnationId: number;
+  readonly firstTerm: number;
+  /** Term of a recent entry in the log, or 0 if that is not known. */
+  readonly logTerm: number;
+}
+
+export interface Introduction extends PeerAddress, Lineage {
+  readonly clusterUuid: string;
+}
+
+/** The Raft state on the disk of a member. */
+export interface DurablePosition {
+  readonly term: number;
+  readonly vote: MemberId;
+  /** Index of the last entry. */
+  readonly logIndex: number;
+  /** Term of the last entry. */
+  readonly logTerm: number;
+  readonly commitLogIndex: number;
+}
+
+/** The part of a hello that describes the data of the sender. Older releases omit it. */
+export interface DataFacts {
+  readonly lineage?: Lineage | undefined;
+  /** Position that the sender found on its disk when it started. */
+  readonly startPosition?: DurablePosition | undefined;
 }
 
 export interface PeerSet {
@@ -78,6 +120,7 @@ export interface ProbeAnswer {
    * automatically.
    */
   readonly takesEmptyDisks?: boolean;
+  readonly lineage?: Lineage | undefined;
 }
 
 export interface KnownCluster {
@@ -93,6 +136,10 @@ export interface ProbeNotice {
   readonly founders?: readonly string[];
   /** Cluster of the sender. A receiver without a cluster must not found a second one. */
   readonly cluster?: KnownCluster;
+  /** Absent if the sender does not know its cluster. */
+  readonly sender?: Introduction | undefined;
+  /** A master of a newer incarnation than that of the sender. */
+  readonly newer?: Introduction | undefined;
 }
 
 export interface Replacement {
@@ -126,11 +173,15 @@ export type RefusalCode =
   | "bootRegress"
   /** The release of the sender does not support the feature version of the cluster. */
   | "outdated"
+  /** The data of the sender is from before a revival or a restore. */
+  | "superseded"
   | "malformed";
 
 export interface Refusal {
   readonly code: RefusalCode;
   readonly text: string;
+  /** With the code `superseded`, a master of the newer incarnation. */
+  readonly newer?: Introduction | undefined;
 }
 
 /**
@@ -153,6 +204,8 @@ export interface StateReport {
   /** True if the disk is so full that the member accepts no entries. */
   readonly diskCritical: boolean;
   readonly bootCount: number;
+  /** Older releases omit it. */
+  readonly durable?: DurablePosition | undefined;
 }
 
 export type MemberRequest =
@@ -287,7 +340,7 @@ export interface PeerFacts {
   readonly zone?: string | undefined;
 }
 
-export interface PeerHello extends PeerFacts {
+export interface PeerHello extends PeerFacts, DataFacts {
   readonly clusterUuid: string;
   readonly memberId: MemberId;
   /** Member that the sender expects at the address. */
@@ -298,7 +351,10 @@ export interface PeerHello extends PeerFacts {
   readonly featureVersion: number;
 }
 
-export type AdmittedHello = Pick<PeerHello, "memberId" | "boot" | "featureVersion">;
+export type AdmittedHello = Pick<
+  PeerHello,
+  "memberId" | "boot" | "featureVersion" | "startPosition"
+>;
 
 export interface PeerHandlers {
   /** Must not throw or block. */
@@ -311,6 +367,15 @@ export interface PeerHandlers {
    */
   onInvited(founders: readonly string[]): void;
   onProbedBy(cluster: KnownCluster): void;
+  /** Called for each hello that this member sends. */
+  describeData(): DataFacts;
+  /**
+   * Called for the sender of a hello or a probe. Returns a master of a newer incarnation if the
+   * sender is superseded.
+   */
+  meet(sender: Introduction): Introduction | undefined;
+  /** Called if a probe or a rejection names a master of a newer incarnation. */
+  onNewerIncarnation(master: Introduction): void;
   /** Undefined if the snapshot no longer exists. */
   openSnapshot(snapshot: SnapshotId): AsyncIterable<Uint8Array> | undefined;
   /** A message to `member` was dropped, because the peer is slow or not connected. */

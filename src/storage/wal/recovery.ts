@@ -90,7 +90,7 @@ function refuseMissingLog(options: OpenLogOptions): void {
   const ofSnapshot = snapshot === undefined ? [] : [{ ...snapshot, source: "a snapshot" }];
   const witness = [...options.witnesses, ...ofSnapshot].find(({ logIndex }) => logIndex > 0);
   if (witness === undefined) return;
-  const text = `write-ahead log ${options.directory} is missing: ${witness.source} records position ${witness.logIndex}, but the log has no segments; nothing was changed: restore the directory, or replace this member with an empty one`;
+  const text = `write-ahead log ${options.directory} is missing: ${witness.source} records position ${witness.logIndex}, but the log has no segments; nothing was changed: replace this member with an empty one`;
   throw new FatalError(exitCode.dataRefused, text, {
     file: options.directory,
     offset: 0,

@@ -6,6 +6,12 @@ import { assertDefined } from "../../../src/base/assert.js";
 import { MasterError } from "../../../src/base/errors.js";
 import type { Clock } from "../../../src/base/clock.js";
 import type { MemberId, Message } from "../../../src/raft/types.js";
+import {
+  answerProbe,
+  type Receiver,
+  rejectHello,
+  reportRefusal,
+} from "../../../src/net/peers/greeting.js";
 import { decodeMessages, encodeMessage } from "../../../src/net/peers/message-codec.js";
 import type { GrpcTransportOptions } from "../../../src/net/peers/transport.js";
 import {
@@ -30,7 +36,7 @@ import type {
   PeerSet,
   ProbeAnswer,
   ProbeNotice,
-  RefusalCode,
+  Refusal,
   SnapshotId,
   StateReport,
   Transport,
@@ -166,7 +172,7 @@ export class MemoryTransport implements Transport {
     for (const other of [...this.#greeted]) {
       if (!peers.removed.includes(other.options.memberId)) continue;
       this.#greeted.delete(other);
-      other.#onRefused(this, "removed");
+      other.#onRefused(this, { code: "removed" });
     }
     for (const memberId of peers.removed) this.#told.delete(memberId);
     this.#greetAll();
@@ -270,18 +276,12 @@ export class MemoryTransport implements Transport {
     });
   }
 
-  probe(
-    address: string,
-    _timeoutMs: number,
-    { founders = [], cluster }: ProbeNotice = {},
-  ): Promise<ProbeAnswer> {
+  probe(address: string, _timeoutMs: number, notice: ProbeNotice = {}): Promise<ProbeAnswer> {
     const other = this.#network.at(address);
     if (other === undefined || !this.#network.areConnected(this, other)) {
       return Promise.reject(new MasterError("internal", "no answer"));
     }
-    if (founders.length > 0) other.handlers.onInvited(founders);
-    if (cluster !== undefined) other.handlers.onProbedBy(cluster);
-    return Promise.resolve(probeThroughWire(other.handlers.describe()));
+    return Promise.resolve(probeThroughWire(answerProbe(notice, other.#receiver)));
   }
 
   async *fetchSnapshot(from: MemberId, snapshot: SnapshotId): AsyncIterable<Uint8Array> {
@@ -348,25 +348,33 @@ export class MemoryTransport implements Transport {
   /** Says hello to `other`, unless it has, and returns whether it may go on. */
   #isHeardBy(other: MemoryTransport, to: MemberId): boolean {
     if (other.options.memberId === to && other.#greeted.has(this)) return true;
-    const code = other.#greet(this, to);
-    if (code === undefined) other.#greeted.add(this);
-    else this.#onRefused(other, code, to);
-    return code === undefined;
+    const refusal = other.#greet(this, to);
+    if (refusal === undefined) other.#greeted.add(this);
+    else this.#onRefused(other, refusal, to);
+    return refusal === undefined;
   }
 
-  #onRefused(by: MemoryTransport, code: RefusalCode, to: MemberId = by.options.memberId): void {
+  #onRefused(
+    by: MemoryTransport,
+    refusal: Pick<Refusal, "code" | "newer">,
+    to: MemberId = by.options.memberId,
+  ): void {
     this.#lane.soon(() => {
-      this.handlers.onRefused(to, code);
+      reportRefusal(to, refusal, this.handlers);
     });
   }
 
-  #greet(from: MemoryTransport, to: MemberId): RefusalCode | undefined {
+  get #receiver(): Receiver {
+    const { memberId: selfId } = this.options;
+    return { selfId, cluster: this.#cluster, guests: new Set(), handlers: this.handlers };
+  }
+
+  #greet(from: MemoryTransport, to: MemberId): Refusal | undefined {
     const { memberId } = from.options;
-    if (this.#cluster === undefined) return "noCluster";
-    if (from.#cluster?.clusterUuid !== this.#cluster.clusterUuid) return "otherCluster";
-    if (to !== this.options.memberId) return "wrongReceiver";
-    if (this.#cluster.removed.includes(memberId)) return "removed";
-    const refusal = this.handlers.admit(from.options);
+    const clusterUuid = from.#cluster?.clusterUuid ?? "";
+    const data = from.handlers.describeData();
+    const hello = { ...from.options, ...data, clusterUuid, to, seenAddress: "" };
+    const refusal = rejectHello(hello, this.#receiver);
     if (refusal !== undefined) return refusal;
     this.#told.set(memberId, from.address);
     return undefined;

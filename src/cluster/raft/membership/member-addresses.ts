@@ -33,6 +33,8 @@ export interface MemberFinderDeps {
   readonly selfId: MemberId;
   readonly clusterUuid: string;
   readonly peers: readonly string[];
+  /** Addresses at which masters from before a revival or restore may return. */
+  readonly formerAddresses?: readonly string[];
   readonly known: () => PeerSet;
   readonly transport: Pick<Transport, "connectedAt" | "onFound">;
   readonly probe: Pick<AddressProbe, "probe">;
@@ -47,7 +49,8 @@ export interface MemberFinderDeps {
  *
  * The probes also announce this cluster to masters with an empty disk, so that they do not found a
  * second one. So addresses where no member has responded are probed even while all members are
- * connected.
+ * connected. Former addresses get a probe without that announcement: it stops a master of an earlier
+ * incarnation, but lets another cluster use the address.
  */
 export class MemberFinder {
   readonly #deps: MemberFinderDeps;
@@ -76,7 +79,7 @@ export class MemberFinder {
   }
 
   #search(): void {
-    const { known, peers, transport, selfId } = this.#deps;
+    const { known, peers, formerAddresses = [], transport, selfId } = this.#deps;
     const { members } = known();
     const others = members.filter(({ memberId }) => memberId !== selfId);
     const connected = others.flatMap(({ memberId }) => transport.connectedAt(memberId) ?? []);
@@ -84,18 +87,20 @@ export class MemberFinder {
     const connectedAddresses = new Set(connected.map(comparableAddress));
     const memberIds = new Set([selfId, ...members.map(({ memberId }) => memberId)]);
     const addresses = members.map((one) => one.address);
-    for (const address of new Set([...peers, ...others.map((one) => one.address)])) {
+    const current = new Set([...peers, ...others.map((one) => one.address)]);
+    for (const address of new Set([...current, ...formerAddresses])) {
       // The address of a removed member is probed again, because a process with an empty disk may
       // start there.
       const isFound = this.#respondersAt.get(address)?.every((id) => memberIds.has(id)) === true;
       if (isFound || connectedAddresses.has(comparableAddress(address))) continue;
-      this.#probe(address, addresses).catch(this.#deps.onFatal);
+      this.#probe(address, current.has(address) ? addresses : undefined).catch(this.#deps.onFatal);
     }
   }
 
-  async #probe(searched: string, addresses: readonly string[]): Promise<void> {
+  async #probe(searched: string, addresses: readonly string[] | undefined): Promise<void> {
     const { clusterUuid, probe } = this.#deps;
-    const found = (await probe.probe(searched, { cluster: { clusterUuid, addresses } })) ?? [];
+    const notice = addresses === undefined ? {} : { cluster: { clusterUuid, addresses } };
+    const found = (await probe.probe(searched, notice)) ?? [];
     if (this.#isClosed) return;
     const ofThisCluster = found.filter(
       ({ answer }) => answer.formation?.clusterUuid === clusterUuid,

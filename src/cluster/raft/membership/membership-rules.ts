@@ -28,6 +28,7 @@ import {
   recordOf,
 } from "../../machine/member-directory.js";
 import { isEnabled, upgradeNeeded } from "../../../state/versions.js";
+import { followsRestart } from "../../../storage/set-aside.js";
 import { clusterMembersMax } from "../../limits.js";
 
 export type Plan =
@@ -123,8 +124,9 @@ export function planReplace(
 
 /**
  * Replaces a member's previous identity (its old member ID) after its disk was found damaged or
- * empty. Both identities must have the same address; otherwise, an operator must replace the
- * member. If the addresses differ and the previous identity still runs (`isOldRunning`), the error
+ * empty. Both identities must have the same address, unless a revival or restore has kept the place
+ * for this master; otherwise, an operator must replace the member.
+ * If the addresses differ and the previous identity still runs (`isOldRunning`), the error
  * says that the requester runs on a copy of the previous identity's data directory.
  */
 export function planRejoin(
@@ -139,10 +141,11 @@ export function planRejoin(
     return { kind: "done", memberId: newMemberId };
   const old = recordOf(directory, memberId);
   if (old === undefined) return unknownMember(directory, memberId);
-  if (!isSame(old.address, peerAddress)) {
-    if (isOldRunning) {
-      return { kind: "refuse", code: "wrong_state", message: copyText(old, peerAddress) };
-    }
+  const hasMoved = !isSame(old.address, peerAddress);
+  if (hasMoved && isOldRunning) {
+    return { kind: "refuse", code: "wrong_state", message: copyText(old, peerAddress) };
+  }
+  if (hasMoved && !isKeptPlace(directory, request)) {
     const message = `${labelOf(directory, memberId)} is at ${old.address}, not at ${peerAddress}: replace it with \`quidditch-admin member replace\``;
     return { kind: "refuse", code: "wrong_state", message };
   }
@@ -161,6 +164,13 @@ export function planRejoin(
   if (isSame(earlier.address, peerAddress)) return planToReplace(view, earlier, add);
   const message = `${labelOf(directory, earlier.memberId)} at ${earlier.address} already replaces ${old.nodeId}`;
   return { kind: "refuse", code: "wrong_state", message };
+}
+
+function isKeptPlace(
+  { membership }: Directory,
+  { memberId, reason }: Extract<MemberRequest, { kind: "rejoin" }>,
+): boolean {
+  return membership.learners.includes(memberId) && followsRestart(reason);
 }
 
 /** Marks a learner for promotion, which {@link planPromotion} carries out later. */

@@ -33,6 +33,11 @@ export class RemovalCheck {
     this.#deps = deps;
   }
 
+  /** Forgets the rejections of a previous identity. */
+  reset(): void {
+    this.#refusers.clear();
+  }
+
   /** Call it for each rejection with the code `removed`. The next one repeats a failed probe. */
   async onRejected(from: MemberId): Promise<void> {
     const { selfId, transport, stop, signal } = this.#deps;

@@ -191,7 +191,7 @@ async function* piecesOf(
 export function nothingToRestore(floorLogIndex: number, why: string): FatalError {
   const text =
     `the log starts after position ${String(floorLogIndex)}, and no snapshot reaches that far: ` +
-    `${why}; restore the data directory from a copy, or replace this member`;
+    `${why}; replace this member with an empty one`;
   return new FatalError(exitCode.dataRefused, text, { floorLogIndex });
 }
 
@@ -209,16 +209,14 @@ interface ReceiverDeps extends SnapshotReader {
  */
 export class SnapshotReceiver {
   readonly #deps: ReceiverDeps;
-  #receiving = false;
+  #receiving: Promise<void> | undefined;
 
   constructor(deps: ReceiverDeps) {
     this.#deps = deps;
   }
 
   onOffered(message: SnapshotMessage): void {
-    if (this.#receiving) return;
-    this.#receiving = true;
-    this.#receive(message)
+    this.#receiving ??= this.#receive(message)
       .catch((thrown: unknown) => {
         if (thrown instanceof FatalError && !isDiskFullError(thrown)) {
           this.#deps.onFatal(thrown);
@@ -235,8 +233,13 @@ export class SnapshotReceiver {
         );
       })
       .finally(() => {
-        this.#receiving = false;
+        this.#receiving = undefined;
       });
+  }
+
+  /** Resolves when no download writes to the data directory. */
+  async finish(): Promise<void> {
+    await this.#receiving;
   }
 
   async #receive(message: SnapshotMessage): Promise<void> {

@@ -7,14 +7,18 @@
  * remembered start, may have lost votes and acknowledged entries. It is always rejected, because it
  * must not use its ID again.
  *
+ * A copy that was taken while the member ran has the right count. So the peers also remember the
+ * position that the member has on its disk (peer-positions.ts), and reject a start below it.
+ *
  * A delayed connection from an earlier process of a peer has a lower count and is rejected too, but
  * that does not affect the peer's current process. Peers that do not count their starts send the
  * count 0, and are accepted.
  */
 import { assert } from "../../../base/assert.js";
+import type { Clock, TimerHandle } from "../../../base/clock.js";
 import { exitCode, FatalError } from "../../../base/errors.js";
-import type { MemberId } from "../../../raft/types.js";
-import type { Disk } from "../../../storage/disk.js";
+import type { MemberId, Message } from "../../../raft/types.js";
+import { type Disk, isDiskFullError } from "../../../storage/disk.js";
 import { dataPaths } from "../../../storage/data-directory.js";
 import {
   damaged,
@@ -24,13 +28,22 @@ import {
   writeSmallFile,
   type SmallFileKind,
 } from "../../../storage/small-file.js";
-import type { PeerBoot } from "../../../net/peers/types.js";
-import { bootNoncesMax, bootPeersMax } from "../../limits.js";
+import type { DurablePosition, PeerBoot, StateReport } from "../../../net/peers/types.js";
+import { bootNoncesMax, bootPeersMax, positionsSaveDelayMs } from "../../limits.js";
+import { hasLostData, laterPosition, provenByMessage, provenByReport } from "./peer-positions.js";
 
 interface KnownBoot {
   readonly memberId: MemberId;
   readonly count: number;
   readonly nonce: number;
+  /** Highest position that this start or an earlier one has proven. */
+  readonly position?: DurablePosition | undefined;
+}
+
+interface LedgerDeps {
+  readonly disk: Disk;
+  readonly clock: Clock;
+  readonly onError: (error: unknown) => void;
 }
 
 const bootsKind: SmallFileKind = {
@@ -38,32 +51,33 @@ const bootsKind: SmallFileKind = {
   version: 1,
   remedy:
     "the file counts the starts of this data directory, and a wrong count makes the other members " +
-    "treat it as an old copy: restore the file, or replace this member with an empty one",
+    "treat it as an old copy: replace this member with an empty one",
 };
 
 export class BootLedger {
   readonly own: PeerBoot;
   readonly #disk: Disk;
+  readonly #clock: Clock;
   readonly #path: string;
   readonly #onError: (error: unknown) => void;
   /** Ordered by the time of the last change, oldest first. */
   readonly #peers = new Map<MemberId, KnownBoot>();
-  #isDirty = false;
+  /** A full disk delays the write of a position, but ends the process for the write of a start. */
+  #unsaved: "nothing" | "position" | "start" = "nothing";
+  #saveTimer: TimerHandle | undefined;
+  #isClosed = false;
   #saving: Promise<void> | undefined;
 
   private constructor(
     own: PeerBoot,
     peers: readonly KnownBoot[],
-    deps: {
-      readonly disk: Disk;
-      readonly path: string;
-      readonly onError: (error: unknown) => void;
-    },
+    deps: LedgerDeps & { readonly path: string },
   ) {
     assert(own.count > 0, "the count includes this start");
     this.own = own;
     for (const peer of peers) this.#peers.set(peer.memberId, peer);
     this.#disk = deps.disk;
+    this.#clock = deps.clock;
     this.#path = deps.path;
     this.#onError = deps.onError;
   }
@@ -73,11 +87,7 @@ export class BootLedger {
    *
    * @throws FatalError 79 if the file is damaged, because the count is lost.
    */
-  static open(
-    directory: string,
-    nonce: number,
-    deps: { readonly disk: Disk; readonly onError: (error: unknown) => void },
-  ): BootLedger {
+  static open(directory: string, nonce: number, deps: LedgerDeps): BootLedger {
     const path = dataPaths(directory).boots;
     const value = readSmallFile(deps.disk, path, bootsKind) ?? { count: 0, nonces: [], peers: [] };
     const known = readBoots(value);
@@ -92,11 +102,7 @@ export class BootLedger {
    * Replaces a damaged file and restarts the count at 1. Call it only if there is no other member
    * that could remember a higher count.
    */
-  static startOver(
-    directory: string,
-    nonce: number,
-    deps: { readonly disk: Disk; readonly onError: (error: unknown) => void },
-  ): BootLedger {
+  static startOver(directory: string, nonce: number, deps: LedgerDeps): BootLedger {
     const path = dataPaths(directory).boots;
     const own = { count: 1, nonces: [nonce] };
     writeSmallFile(deps.disk, path, bootsKind, { ...own, peers: [] });
@@ -108,19 +114,55 @@ export class BootLedger {
    * written to disk in the background, so a crash of this member right afterwards can lose that
    * record.
    */
-  admits(memberId: MemberId, boot: PeerBoot): boolean {
+  admits(memberId: MemberId, boot: PeerBoot, startPosition?: DurablePosition): boolean {
     const known = this.#peers.get(memberId);
     if (boot.count === 0) return true;
     if (known !== undefined && isOldCopy(boot, known)) return false;
     const [nonce] = boot.nonces;
-    if (known?.count !== boot.count && nonce !== undefined) {
-      this.#remember({ memberId, count: boot.count, nonce });
-    }
+    if (known?.count === boot.count || nonce === undefined) return true;
+    const position = known?.position;
+    const isComparable = position !== undefined && startPosition !== undefined;
+    if (isComparable && hasLostData(startPosition, position)) return false;
+    this.#remember({ memberId, count: boot.count, nonce, position });
     return true;
   }
 
+  /** Remembers the acknowledgements and votes among the messages of an admitted peer. */
+  onMessages(messages: readonly Message[]): void {
+    for (const message of messages) {
+      const proven = provenByMessage(message);
+      if (proven !== undefined) this.#advance(message.from, proven);
+    }
+  }
+
+  onReport(memberId: MemberId, { durable }: Pick<StateReport, "durable">): void {
+    if (durable !== undefined) this.#advance(memberId, provenByReport(durable));
+  }
+
   async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#saveTimer?.cancel();
+    if (this.#saveTimer !== undefined) this.#savePositions();
+    this.#saveTimer = undefined;
     await this.#saving;
+  }
+
+  /** Writes the file later and in the background, so that no write of a client waits for it. */
+  #advance(memberId: MemberId, proven: DurablePosition): void {
+    const known = this.#peers.get(memberId);
+    if (known === undefined || this.#isClosed) return;
+    const position = laterPosition(known.position, proven);
+    if (position === known.position) return;
+    this.#peers.set(memberId, { memberId, count: known.count, nonce: known.nonce, position });
+    this.#saveTimer ??= this.#clock.after(positionsSaveDelayMs, () => {
+      this.#saveTimer = undefined;
+      this.#savePositions();
+    });
+  }
+
+  #savePositions(): void {
+    if (this.#unsaved === "nothing") this.#unsaved = "position";
+    this.#startSaving();
   }
 
   #remember(boot: KnownBoot): void {
@@ -130,22 +172,30 @@ export class BootLedger {
       if (this.#peers.size <= bootPeersMax) break;
       this.#peers.delete(memberId);
     }
-    this.#isDirty = true;
+    if (this.#isClosed) return;
+    this.#unsaved = "start";
+    this.#startSaving();
+  }
+
+  #startSaving(): void {
     this.#saving ??= this.#save().finally(() => {
       this.#saving = undefined;
     });
   }
 
   async #save(): Promise<void> {
-    try {
-      while (this.#isDirty) {
-        this.#isDirty = false;
-        const value = { ...this.own, peers: [...this.#peers.values()] };
+    while (this.#unsaved !== "nothing") {
+      const isRequired = this.#unsaved === "start";
+      this.#unsaved = "nothing";
+      const value = { ...this.own, peers: [...this.#peers.values()] };
+      try {
         await replaceSmallFile(this.#disk, this.#path, bootsKind, value);
+      } catch (thrown) {
+        if (!isRequired && isDiskFullError(thrown)) continue;
+        const text = `${this.#path} cannot be written: check the disk and its free space, then restart`;
+        this.#onError(new FatalError(exitCode.temporary, text, { file: this.#path }, thrown));
+        return;
       }
-    } catch (thrown) {
-      const text = `${this.#path} cannot be written: check the disk and its free space, then restart`;
-      this.#onError(new FatalError(exitCode.temporary, text, { file: this.#path }, thrown));
     }
   }
 }
@@ -168,8 +218,15 @@ function readBoots(
 
 function isKnownBoot(value: unknown): value is KnownBoot {
   if (!isRecord(value)) return false;
-  const { memberId, count, nonce } = value;
+  const { memberId, count, nonce, position } = value;
+  if (position !== undefined && !isPosition(position)) return false;
   return isWhole(memberId) && isWhole(count) && isWhole(nonce);
+}
+
+function isPosition(value: unknown): boolean {
+  if (!isRecord(value)) return false;
+  const { term, vote, logIndex, logTerm, commitLogIndex } = value;
+  return [term, vote, logIndex, logTerm, commitLogIndex].every(isWhole);
 }
 
 function isWhole(value: unknown): value is number {

@@ -19,8 +19,13 @@ export const addMembersHint: string =
 export function recordedCluster(disk: Disk, dataDir: string): FormationRecord | undefined {
   const recorded = readFormation(disk, dataDir);
   if (recorded === undefined) return undefined;
-  const { clusterUuid, members, featureVersion } = recorded;
-  return { clusterUuid, members, ...(featureVersion === undefined ? {} : { featureVersion }) };
+  const { clusterUuid, members, featureVersion, incarnation } = recorded;
+  return {
+    clusterUuid,
+    members,
+    ...(featureVersion !== undefined && { featureVersion }),
+    ...(incarnation !== undefined && { incarnation }),
+  };
 }
 
 /**
@@ -33,8 +38,9 @@ export function recordCluster(
   formation: FormationRecord & { readonly logCreated?: boolean },
   hints?: readonly string[],
 ): void {
-  const { clusterUuid, members, featureVersion, logCreated } = formation;
-  writeFormation(disk, dataDir, { clusterUuid, hints, members, featureVersion, logCreated });
+  const { clusterUuid, members, featureVersion, logCreated, incarnation } = formation;
+  const record = { clusterUuid, hints, members, featureVersion, logCreated, incarnation };
+  writeFormation(disk, dataDir, record);
 }
 
 /**

@@ -70,10 +70,12 @@ export function openDataDirectory(
   const identity = readIdentity(disk, dataDir) ?? createIdentity(options, deps);
   const marked = readSuspicion(disk, dataDir);
   if (marked !== undefined) {
-    if (otherAddresses(options, identity, disk).length === 0) throw noPeersError(dataDir, marked);
+    const hasPeers =
+      marked.newer !== undefined || otherAddresses(options, identity, disk).length > 0;
+    if (!hasPeers) throw noPeersError(dataDir, marked);
     return { identity, boot: { count: 0, nonces: [nonce] }, ledger: undefined, suspicion: marked };
   }
-  const ledgerDeps = { disk, onError: deps.onFatal };
+  const ledgerDeps = { disk, clock: deps.clock, onError: deps.onFatal };
   try {
     const ledger = BootLedger.open(dataDir, nonce, ledgerDeps);
     return { identity, boot: ledger.own, ledger, suspicion: undefined };
@@ -120,34 +122,37 @@ export function markSuspectTail(
 export async function healDirectory(
   damaged: { readonly identity: Identity; readonly suspicion: Suspicion; readonly nonce: number },
   options: MemberOptions,
-  deps: DataDirectoryDeps & Pick<HealingDeps, "transport" | "signal" | "onWait">,
+  deps: DataDirectoryDeps & Pick<HealingDeps, "transport" | "signal" | "onWait" | "incarnations">,
 ): Promise<void> {
   const { identity, suspicion, nonce } = damaged;
   const { dataDir, nodeId, peerAddress } = options;
   const { disk, clock, logger } = deps;
-  const clusterUuid = readFormation(disk, dataDir)?.clusterUuid ?? identity.replaces?.clusterUuid;
+  const formation = readFormation(disk, dataDir);
+  const clusterUuid = formation?.clusterUuid ?? identity.replaces?.clusterUuid;
   if (clusterUuid === undefined) throw noPeersError(dataDir, suspicion);
   const memberId = knownIdOf(identity, disk, dataDir);
   const old = {
     memberId,
+    nodeId,
     clusterUuid,
     suspicion,
+    incarnationId: formation?.incarnation?.id ?? 0,
     addresses: otherAddresses(options, identity, disk),
   };
-  const members = await announceCluster({ identity, options }, deps, () =>
+  const step = await announceCluster({ identity, options }, deps, () =>
     awaitLeader(old, { ...deps, log: logger }),
   );
   if (deps.signal.aborted) throw new MasterError("stopping", "stopped while waiting to rejoin");
   const { reason } = suspicion;
-  const addresses = members.filter((address) => address !== peerAddress);
+  const addresses = step.addresses.filter((address) => address !== peerAddress);
   throwIfRunsElsewhere({ memberId, nonce, peerAddress, dataDir }, await probeAll(addresses, deps));
-  const replaces = { memberId, reason, clusterUuid, addresses };
+  const replaces = { memberId: step.memberId, reason, clusterUuid, addresses };
   const nowMs = clock.wallMs();
   const newIdentity = { memberId: deps.newId(), nodeId, createdMs: nowMs, replaces };
   const place = replaceIdentity(disk, dataDir, { reason, nowMs, identity: newIdentity });
   logger.warn(
     { event: "reborn", memberId: newIdentity.memberId, replaces: identity.memberId, place, reason },
-    "moved damaged data aside; rejoining with a new member ID",
+    "moved the data aside; rejoining with a new member ID",
   );
 }
 
@@ -195,7 +200,7 @@ function otherAddresses(options: MemberOptions, identity: Identity, disk: Disk):
 function noPeersError(dataDir: string, { reason, detail }: Suspicion): FatalError {
   const text =
     `the data in ${dataDir} is not trusted (${reason}: ${detail}), and no other member is known ` +
-    "to recover from. Nothing was changed: list the other members in peers, or restore an undamaged copy";
+    "to recover from. Nothing was changed: list the other members in peers. If there are none, run `quidditch-admin cluster revive`";
   return new FatalError(exitCode.dataRefused, text, { directory: dataDir });
 }
 
@@ -271,8 +276,23 @@ interface QuarantineDeps {
   readonly onFatal: (error: FatalError) => void;
 }
 
-export function distrustText({ reason }: Suspicion): string {
-  return `this member's data is not trusted (${reason}); use another one`;
+export function distrustText({ reason, detail }: Suspicion): string {
+  const why = reason === "superseded" ? `${reason}: ${detail}` : reason;
+  return `this member's data is not trusted (${why}); use another one`;
+}
+
+export function oldCopySuspicion(rejectedBy: MemberId, { count }: PeerBoot): Suspicion {
+  const detail =
+    `member ${String(rejectedBy)} has recorded a later start or log position than this data ` +
+    `directory has at its start number ${String(count)}, so the directory is an old copy`;
+  return { reason: "boot-regress", detail };
+}
+
+export function healingText(suspicion: Suspicion, why: string): string {
+  return (
+    `${distrustText(suspicion)}; waiting for a leader: ${why}. Only if most masters have lost ` +
+    "their data for good, run `quidditch-admin cluster revive`"
+  );
 }
 
 /**
@@ -329,7 +349,7 @@ export class Quarantine {
       writeSuspicion(disk, dataDir, suspicion);
     } catch (thrown) {
       const { suspect } = dataPaths(dataDir);
-      const text = `${why}, and ${suspect}, which marks it, cannot be written: do not start this member with this data again. Restore an undamaged copy, or replace the member with an empty one`;
+      const text = `${why}, and ${suspect}, which marks it, cannot be written: do not start this member with this data again. Replace the member with an empty one`;
       return new FatalError(exitCode.dataRefused, text, { reason }, thrown);
     }
     const text = `${why}; after a restart, this member rejoins the cluster with a new identity`;

@@ -212,7 +212,7 @@ function decideForCluster(
   const current = members.find((member) => member.memberId === self.memberId);
   if (current?.suffrage === "learner") return { kind: "adopt", formation };
   if (current !== undefined) {
-    const text = `member ID ${id} is a voter of cluster ${clusterUuid}, but its data directory has no record of the cluster: restore the directory, or replace this member with an empty one`;
+    const text = `member ID ${id} is a voter of cluster ${clusterUuid}, but its data directory has no record of the cluster: replace this member with an empty one`;
     return { kind: "refuse", exit: exitCode.dataRefused, text };
   }
   // A member that restores a backup lists no members until it runs Raft, so it cannot show a
@@ -246,7 +246,7 @@ function decideForForeignCluster(
   const text =
     `${address} belongs to cluster ${clusterUuid}, which does not include this member, and the` +
     " data directory is empty. If the member is new, start it with --join and add it" +
-    " (`quidditch-admin member add`). If it has lost its data, restore the directory, or start it" +
+    " (`quidditch-admin member add`). If it has lost its data, start it" +
     " with --join and replace the old member (`quidditch-admin member replace`)";
   return { kind: "refuse", exit: exitCode.dataRefused, text };
 }

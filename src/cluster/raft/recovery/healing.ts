@@ -11,10 +11,12 @@ import type { Logger } from "../../../base/log.js";
 import { sortedStrings } from "../../../base/sorted.js";
 import type { MemberId } from "../../../raft/types.js";
 import type { PreviousIdentity } from "../../../storage/data-directory.js";
-import type { Suspicion } from "../../../storage/set-aside.js";
-import type { Transport } from "../../../net/peers/types.js";
+import { followsRestart, type Suspicion } from "../../../storage/set-aside.js";
+import type { ProbeAnswer, Transport } from "../../../net/peers/types.js";
 import { healingProbeIntervalMs, healingReminderMs } from "../../limits.js";
+import { isPlaceholderId } from "../../member.js";
 import { requestAdmission } from "./admission.js";
+import type { IncarnationWatch } from "./incarnation-watch.js";
 import {
   type DependentMember,
   knownAddresses,
@@ -28,6 +30,8 @@ export type HealingStep =
   | {
       readonly kind: "heal";
       readonly leader: string;
+      /** Member whose place the new identity takes. */
+      readonly memberId: MemberId;
       readonly addresses: readonly string[];
       /** Nonces (random IDs) of the processes that form the majority. */
       readonly processes: readonly number[];
@@ -35,7 +39,12 @@ export type HealingStep =
   | { readonly kind: "removed"; readonly leader: string }
   | { readonly kind: "wait"; readonly why: string };
 
-export function decideHealing(probed: readonly ProbedAddress[], old: DependentMember): HealingStep {
+export interface DamagedMember extends DependentMember {
+  /** Set if the cluster was revived or restored after this member had joined it. */
+  readonly supersededName?: string | undefined;
+}
+
+export function decideHealing(probed: readonly ProbedAddress[], old: DamagedMember): HealingStep {
   const answering: string[] = [];
   let unsupported: string | undefined;
   for (const { address, answer } of probed) {
@@ -43,16 +52,19 @@ export function decideHealing(probed: readonly ProbedAddress[], old: DependentMe
     answering.push(address);
     if (answer.leaderEpoch === 0) continue;
     if (answer.removed.includes(old.memberId)) return { kind: "removed", leader: address };
-    // Skips a leader that does not list this member: a new leader may not have applied all
-    // membership changes yet.
-    if (!answer.members.some(({ memberId }) => memberId === old.memberId)) continue;
+    const memberId = placeOf(old, answer, probed);
+    if (memberId === undefined) {
+      if (old.supersededName !== undefined) return { kind: "removed", leader: address };
+      // A new leader may not have applied all membership changes yet.
+      continue;
+    }
     const support = supportOf(answer, probed, old);
     if (support.missingCount > 0) {
       unsupported = missingSupportText(address, support);
       continue;
     }
     const addresses = sortedStrings(answer.members.map((member) => member.address));
-    return { kind: "heal", leader: address, addresses, processes: support.processes };
+    return { kind: "heal", leader: address, memberId, addresses, processes: support.processes };
   }
   const responding =
     answering.length === 0 ? "no member of its cluster responds" : answering.join(", ");
@@ -64,6 +76,25 @@ export function decideHealing(probed: readonly ProbedAddress[], old: DependentMe
   return { kind: "wait", why: silence === "" ? status : `${status}; ${silence}` };
 }
 
+/**
+ * Returns the member that `old` may replace. A cluster that was revived from an older disk lists an
+ * earlier identity of this master, as a learner that never responds.
+ */
+function placeOf(
+  { memberId, supersededName }: DamagedMember,
+  { members }: ProbeAnswer,
+  probed: readonly ProbedAddress[],
+): MemberId | undefined {
+  if (members.some((member) => member.memberId === memberId)) return memberId;
+  return members.find(
+    (member) =>
+      member.nodeId === supersededName &&
+      member.suffrage === "learner" &&
+      !isPlaceholderId(member.memberId) &&
+      !probed.some(({ answer }) => answer?.memberId === member.memberId),
+  )?.memberId;
+}
+
 export interface HealingDeps {
   readonly transport: Pick<Transport, "probe" | "administer">;
   readonly clock: Clock;
@@ -72,10 +103,19 @@ export interface HealingDeps {
   readonly signal: AbortSignal;
   /** Called with a message for operators after each round without a leader. */
   readonly onWait?: (why: string) => void;
+  readonly incarnations?: Pick<IncarnationWatch, "newer">;
+}
+
+interface WaitingMember extends DependentMember {
+  readonly nodeId: string;
+  readonly addresses: readonly string[];
+  readonly suspicion: Suspicion;
+  /** 0 if the data directory records no incarnation. */
+  readonly incarnationId: number;
 }
 
 /**
- * Returns the addresses of the members once the cluster has a leader with a majority. The same
+ * Resolves once the cluster has a leader with a majority. The same
  * processes must form the majority in two consecutive rounds of probes, because a member that has
  * just started may not know yet that its own data is an old copy.
  *
@@ -83,9 +123,9 @@ export interface HealingDeps {
  * @throws MasterError `stopping` if the signal is aborted.
  */
 export async function awaitLeader(
-  old: DependentMember & { readonly addresses: readonly string[]; readonly suspicion: Suspicion },
+  old: WaitingMember,
   deps: HealingDeps,
-): Promise<readonly string[]> {
+): Promise<Extract<HealingStep, { kind: "heal" }>> {
   const { reason, detail } = old.suspicion;
   deps.log.error(
     { event: "suspect", reason, detail, memberId: old.memberId },
@@ -96,12 +136,13 @@ export async function awaitLeader(
   let lastMajority = "";
   for (;;) {
     if (deps.signal.aborted) throw new MasterError("stopping", "stopped while waiting to rejoin");
+    const newer = deps.incarnations?.newer;
+    if (newer !== undefined) addresses.add(newer.address);
     const probed = await probeAll(sortedStrings(addresses), deps);
     for (const address of knownAddresses(probed, old)) addresses.add(address);
-    const step = decideHealing(probed, old);
-    if (step.kind === "removed") throw removedMeanwhile(old, step.leader);
+    const step = decideOrThrow(probed, old);
     const majority = step.kind === "heal" ? step.processes.join() : "";
-    if (step.kind === "heal" && majority === lastMajority) return step.addresses;
+    if (step.kind === "heal" && majority === lastMajority) return step;
     lastMajority = majority;
     const why = step.kind === "wait" ? step.why : `rechecking the quorum of ${step.leader}`;
     deps.onWait?.(why);
@@ -109,13 +150,29 @@ export async function awaitLeader(
       loggedAtMs = deps.clock.monotonicMs();
       deps.log.error(
         { event: "healing-waiting", why, reason, detail },
-        "still waiting for a leader. If most members are in this state, none can lead: restore " +
-          "undamaged data directories for a majority of the members, or restart the cluster from " +
-          "the member with the most data (`quidditch-admin cluster revive`)",
+        "still waiting for a leader. If most members are in this state, none can lead: restart " +
+          "the cluster from the member with the most data (`quidditch-admin cluster revive`)",
       );
     }
     await pause(deps.clock, healingProbeIntervalMs);
   }
+}
+
+function decideOrThrow(
+  probed: readonly ProbedAddress[],
+  old: WaitingMember,
+): Exclude<HealingStep, { kind: "removed" }> {
+  const isSuperseded =
+    old.suspicion.reason === "superseded" ||
+    probed.some(({ answer }) => {
+      const incarnation = answer?.formation?.incarnation;
+      const isOfCluster = answer?.formation?.clusterUuid === old.clusterUuid;
+      return isOfCluster && incarnation !== undefined && incarnation.id !== old.incarnationId;
+    });
+  const supersededName = isSuperseded ? old.nodeId : undefined;
+  const step = decideHealing(probed, { ...old, supersededName });
+  if (step.kind !== "removed") return step;
+  throw isSuperseded ? supersededError(old, step.leader) : removedMeanwhile(old, step.leader);
 }
 
 export interface RejoiningMember {
@@ -131,9 +188,12 @@ export async function requestRejoin(self: RejoiningMember, deps: HealingDeps): P
   const { memberId: newMemberId, nodeId } = self;
   const applicant = { ...self.replaces, memberId: newMemberId };
   const kind = "rejoin";
+  let attemptsCount = 0;
   await requestAdmission(applicant, deps, ({ members }, probed) => {
     const former = members.find(({ memberId }) => memberId === formerId)?.address;
-    const peerAddress = ownAddress(self, former, probed);
+    attemptsCount += 1;
+    const mayHaveMoved = followsRestart(reason) && attemptsCount % 2 === 0;
+    const peerAddress = ownAddress(self, former, { probed, mayHaveMoved });
     const origin = `${nodeId} itself (${reason})`;
     return { kind, memberId: formerId, newMemberId, nodeId, peerAddress, reason, origin };
   });
@@ -142,16 +202,26 @@ export async function requestRejoin(self: RejoiningMember, deps: HealingDeps): P
 /**
  * Returns the recorded address of the previous identity, unless another member responds there. The
  * recorded address is preferred to this member's `peerAddress` because it may be a host name, while
- * this member knows only its IP address.
+ * this member knows only its IP address. If nothing responds there, this member has either moved or
+ * cannot reach its own address, so the caller tries both with `mayHaveMoved`.
  */
 function ownAddress(
   self: RejoiningMember,
   former: string | undefined,
-  probed: readonly ProbedAddress[],
+  { probed, mayHaveMoved }: { readonly probed: readonly ProbedAddress[]; mayHaveMoved: boolean },
 ): string {
   const respondingId = probed.find(({ address }) => address === former)?.answer?.memberId;
-  const isTaken = respondingId !== undefined && respondingId !== self.memberId;
-  return former === undefined || isTaken ? self.peerAddress : former;
+  const isElsewhere = respondingId === undefined ? mayHaveMoved : respondingId !== self.memberId;
+  return former === undefined || isElsewhere ? self.peerAddress : former;
+}
+
+function supersededError({ nodeId, memberId }: WaitingMember, leader: string): FatalError {
+  const text =
+    `the cluster was revived or restored from a backup, and its leader at ${leader} has no place ` +
+    `for the data of ${nodeId} (id ${String(memberId)}). Nothing was deleted. To add this master ` +
+    "again, move the contents of its data directory to another folder, and start it with --join. " +
+    "If it does not join automatically, run `quidditch-admin member add`";
+  return new FatalError(exitCode.dataRefused, text, { memberId });
 }
 
 function removedMeanwhile(old: DependentMember, leader: string): FatalError {

@@ -2,11 +2,11 @@
  * Implements `cluster revive`, which restarts a cluster from the data of one member after most
  * voters have lost theirs (see `planRevival` in storage/set-aside.ts).
  *
- * The member reads the state that its previous identity left and continues as the only voter, with
- * much higher terms, log positions and versions than any member can know. First it compares the
- * state with the shard copies on the data nodes, which may know newer primaries. The other members
- * receive the state as a snapshot and become voters again. If the cluster turns out to have a
- * leader, this member rejoins it instead. A restore from a backup takes the same path.
+ * The member reads the state that its previous identity left and continues as the only voter of a
+ * new incarnation (lineage.ts). First it compares the state with the shard copies on the data
+ * nodes, which may know newer primaries. The other members set their data aside and rejoin with new
+ * IDs (healing.ts). If the cluster turns out to have a leader, this member rejoins it instead. A
+ * restore from a backup takes the same path.
  */
 import { join } from "node:path";
 
@@ -17,21 +17,28 @@ import type { Logger } from "../../../base/log.js";
 import { voteResult } from "../../../raft/quorum.js";
 import type { MemberId } from "../../../raft/types.js";
 import { settledAt } from "../../../state/backend-move.js";
-import { homeField } from "../../../state/model.js";
+import { homeField, homeOf } from "../../../state/model.js";
 import type { Disk } from "../../../storage/disk.js";
 import {
   dataPaths,
   type DataPaths,
   forgetRevival,
   type Identity,
+  replaceIncarnation,
 } from "../../../storage/data-directory.js";
 import type { OpenKeyValue } from "../../../storage/key-value.js";
-import { restoreReason, revivalReason } from "../../../storage/set-aside.js";
-import type { FormationRecord, Transport } from "../../../net/peers/types.js";
+import { readSuspicion, restoreReason, revivalReason } from "../../../storage/set-aside.js";
+import type {
+  FormationRecord,
+  Incarnation,
+  PeerAddress,
+  Transport,
+} from "../../../net/peers/types.js";
 import { recordCluster, recordedCluster } from "./cluster-record.js";
 import { announceCluster } from "./existing-cluster.js";
 import {
   type Directory,
+  foundingDirectory,
   recordOf,
   restoredDirectory,
   revivedDirectory,
@@ -43,7 +50,10 @@ import {
   type LeaderSupport,
 } from "./leader-support.js";
 import { probeAll, type ProbedAddress } from "./probe-peers.js";
+import type { IncarnationWatch } from "./incarnation-watch.js";
+import { firstNumberOf, highestTermOf, lineageOf } from "./lineage.js";
 import {
+  formerAddressesMax,
   healingProbeIntervalMs,
   healingReminderMs,
   revivalGapCount,
@@ -71,7 +81,9 @@ export interface RevivalDeps {
   readonly logger: Logger;
   readonly openKeyValue: OpenKeyValue;
   readonly soon: (callback: () => void) => void;
+  readonly newId: () => number;
   readonly transport: Pick<Transport, "probe">;
+  readonly incarnations: Pick<IncarnationWatch, "learn" | "newer">;
   readonly compareWithDataNodes?: OpenDeps["compareWithDataNodes"];
   readonly onWait: (why: string) => void;
   readonly signal: AbortSignal;
@@ -174,30 +186,44 @@ async function restartCluster(
   const { memberId } = self;
   const { state, termMax } = await readRestartState(source, { formation, formerId }, deps);
   const { clusterUuid } = formation;
-  const { directory } = state;
   const isBackup = self.replaces?.reason === restoreReason;
+  const own = { memberId, nodeId, address: ownAddress(state.directory, formerId, options) };
+  const lineage = lineageOf(formation.incarnation, state.term);
+  deps.incarnations.learn({ ...own, ...lineage, clusterUuid });
+  const { newer } = readSuspicion(disk, source.directory) ?? {};
+  if (newer !== undefined) deps.incarnations.learn(newer);
   const hasNodes = state.cluster.nodes.size > 0;
-  const former = { clusterUuid, directory, isBackup, hasNodes };
-  const isRevived = await awaitRestartAllowed(former, { ...options, memberId }, deps);
-  if (!isRevived && recordedCluster(disk, dataDir) !== undefined) throw interruptedError(dataDir);
-  if (isRevived) {
-    const own = { memberId, nodeId, address: ownAddress(directory, formerId, options), formerId };
-    const next = isBackup ? restoredDirectory(directory, own) : revivedDirectory(directory, own);
-    const advanced = skipAhead(state, termMax, next);
-    const revived = await reconcileWithDataNodes(
-      isBackup ? storedInRaft(advanced) : advanced,
-      deps,
-    );
-    const hash = await hashGradually(revived.cluster, pauseBy(deps.soon));
-    const initialLog = { paths, state: { ...revived, hash }, memberId, clusterUuid };
-    await writeRevived({ ...initialLog, formation }, options, disk);
-    logger.warn(
-      { event: "revived", logIndex: state.logIndex, term: state.term, source: source.directory },
-      "restarted the cluster from this member's data; data that only other members had is lost",
-    );
+  const former = { clusterUuid, directory: state.directory, isBackup, hasNodes };
+  const probed = await awaitRestartAllowed(former, { ...options, memberId }, deps);
+  const interrupted = recordedCluster(disk, dataDir);
+  if (probed === undefined) {
+    if (interrupted !== undefined) throw interruptedError(dataDir);
+    forgetRevival(disk, dataDir, nodeId);
+    return undefined;
   }
+  const next = isBackup
+    ? restoredState(state, own)
+    : { ...state, directory: revivedDirectory(state.directory, { ...own, formerId }) };
+  const usedTerm = Math.max(termMax, interrupted?.incarnation?.firstTerm ?? 0);
+  const revived = await reconcileWithDataNodes(skipAhead(next, usedTerm, deps), deps);
+  const addresses = new Set([...probed, ...(formation.incarnation?.formerAddresses ?? [])]);
+  const formerAddresses = [...addresses].slice(0, formerAddressesMax);
+  const incarnation = { id: deps.newId(), firstTerm: revived.term, formerAddresses };
+  const hash = await hashGradually(revived.cluster, pauseBy(deps.soon));
+  const initialLog = { paths, state: { ...revived, hash }, memberId, clusterUuid };
+  await writeRevived({ ...initialLog, formation, incarnation }, options, disk);
+  logger.warn(
+    {
+      event: "revived",
+      logIndex: state.logIndex,
+      term: state.term,
+      source: source.directory,
+      incarnation: incarnation.id,
+    },
+    "restarted the cluster from this member's data; data that only other members had is lost",
+  );
   forgetRevival(disk, dataDir, nodeId);
-  return isRevived ? formation : undefined;
+  return { ...formation, incarnation };
 }
 
 /**
@@ -207,12 +233,16 @@ async function restartCluster(
 type Unhashed = Omit<MachineState, "hash">;
 
 /**
- * Records Raft as the backend (`home`) of the state, because a backup may come from a cluster that
- * stored its state in the Kubernetes API.
+ * Returns the state of a backup with Raft as its backend (`home`). A backup from Kubernetes mode
+ * still lists the Raft members from before the move, which get no placeholders.
  */
-function storedInRaft(state: Unhashed): Unhashed {
+function restoredState(state: Unhashed, own: PeerAddress): Unhashed {
+  const directory = restoredDirectory(state.directory, own);
+  const isFromKubernetes = homeOf(state.cluster) === "kubernetes";
+  const { removed } = directory;
   return {
     ...state,
+    directory: isFromKubernetes ? { ...foundingDirectory([own]), removed } : directory,
     cluster: { ...state.cluster, ...settledAt("raft") },
     leader: { ...state.leader, ...homeField("raft") },
   };
@@ -241,8 +271,8 @@ function ownAddress(former: Directory, formerId: MemberId, options: MemberOption
 }
 
 /**
- * Logs the data that this member loses when it accepts the state of a restarted cluster. Only this
- * log line shows that the data existed.
+ * Logs the data that this member loses when it accepts the state of a cluster that an older release
+ * has restarted. Such a leader names no incarnation, so the data was not set aside.
  */
 export function reportOverwritten(own: MachineState, next: MachineState, logger: Logger): void {
   // Only a restart of the cluster makes the log position jump this far (see `skipAhead`).
@@ -268,13 +298,13 @@ const waitingText = `waiting ${patienceText} for other masters, then restarting 
 
 /**
  * Waits until {@link decideRevival} has allowed the restart for 10 s without interruption. Returns
- * false if the cluster has a leader with a majority.
+ * the probed addresses, or undefined if the cluster has a leader with a majority.
  */
 async function awaitRestartAllowed(
   former: RestartSource,
   { memberId, peerAddress, peers }: MemberOptions & { readonly memberId: MemberId },
-  { transport, clock, logger, onWait, signal }: RevivalDeps,
-): Promise<boolean> {
+  { transport, incarnations, clock, logger, onWait, signal }: RevivalDeps,
+): Promise<readonly string[] | undefined> {
   const addresses = new Set([...former.directory.members.map((one) => one.address), ...peers]);
   addresses.delete(peerAddress);
   let unblockedSinceMs = clock.monotonicMs();
@@ -285,15 +315,16 @@ async function awaitRestartAllowed(
       throw new MasterError("stopping", "stopped before the cluster was restarted");
     const probed = await probeAll([...addresses], { transport });
     for (const address of knownAddresses(probed, { ...former, memberId })) addresses.add(address);
+    addresses.add(incarnations.newer?.address ?? peerAddress);
     addresses.delete(peerAddress);
     const step = decideRevival(probed, former, memberId);
     const nowMs = clock.monotonicMs();
-    if (step.kind === "rejoin") return false;
+    if (step.kind === "rejoin") return undefined;
     // The restart begins without waiting if the source is a backup that lists no other masters and
     // no data nodes, such as a test copy.
     const hasOthers = former.isBackup !== true || addresses.size > 0 || former.hasNodes === true;
     const hasWaited = !hasOthers || nowMs - unblockedSinceMs >= revivalPatienceMs;
-    if (step.kind === "begin" && hasWaited) return true;
+    if (step.kind === "begin" && hasWaited) return [...addresses];
     if (step.kind === "wait") unblockedSinceMs = nowMs;
     onWait(step.kind === "wait" ? step.why : waitingText);
     if (step.kind === "wait" && nowMs - loggedAtMs >= healingReminderMs) {
@@ -304,29 +335,43 @@ async function awaitRestartAllowed(
   }
 }
 
-function skipAhead(state: Unhashed, term: number, directory: Directory): Unhashed {
-  const { leader, timeMs } = state;
+function skipAhead(
+  state: Unhashed,
+  usedTerm: number,
+  { incarnations, clock, newId }: RevivalDeps,
+): Unhashed {
+  const { leader, timeMs, directory, cluster } = state;
+  const { newer } = incarnations;
+  const newestTerm = newer === undefined ? 0 : highestTermOf(newer);
+  const highestKnown = Math.max(
+    usedTerm,
+    newestTerm,
+    leader.epoch,
+    state.logIndex,
+    cluster.version,
+  );
+  const first = firstNumberOf({ highestKnown, wallMs: clock.wallMs(), random: newId() });
   return {
     leader,
     timeMs,
     directory,
-    cluster: { ...state.cluster, version: state.cluster.version + revivalGapCount },
-    logIndex: state.logIndex + revivalGapCount,
-    term: term + revivalGapCount,
+    cluster: { ...cluster, version: first },
+    logIndex: first,
+    term: first,
   };
 }
 
 async function writeRevived(
-  what: InitialLog & { readonly formation: FormationRecord },
+  what: InitialLog & { readonly formation: FormationRecord; readonly incarnation: Incarnation },
   options: MemberOptions,
   disk: Disk,
 ): Promise<void> {
-  const { paths, formation, state } = what;
+  const { paths, formation, incarnation, state } = what;
   const { directory } = paths;
   if (recordedCluster(disk, directory) === undefined) {
     const addresses = state.directory.members.map((one) => one.address);
-    recordCluster(disk, directory, formation, addresses);
-  }
+    recordCluster(disk, directory, { ...formation, incarnation }, addresses);
+  } else replaceIncarnation(disk, directory, incarnation);
   await writeInitialLog(what, options, disk);
 }
 

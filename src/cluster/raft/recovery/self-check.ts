@@ -8,7 +8,7 @@ import type { Logger } from "../../../base/log.js";
 import { compareNumbers } from "../../../base/sorted.js";
 import { allMembers } from "../../../raft/membership.js";
 import type { MemberId, Membership, RaftView } from "../../../raft/types.js";
-import type { StateReport, Transport } from "../../../net/peers/types.js";
+import type { DurablePosition, StateReport, Transport } from "../../../net/peers/types.js";
 import type { DiskWatch } from "../replica/disk-watch.js";
 import {
   comparedChangesMax,
@@ -31,6 +31,7 @@ export interface SelfCheckDeps {
   readonly transport: Pick<Transport, "sendReport">;
   readonly bootCount: number;
   readonly view: () => RaftView;
+  readonly durablePosition?: () => DurablePosition;
   /**
    * Called once if the state of this member differs from that of most voters, to stop the member.
    */
@@ -167,6 +168,7 @@ export class SelfCheck {
       bootCount,
       diskLow: disk.isLow,
       diskCritical: disk.isCritical,
+      durable: this.#deps.durablePosition?.(),
     });
     this.#logUndecided();
   }

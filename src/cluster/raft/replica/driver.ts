@@ -7,6 +7,7 @@ import { assert } from "../../../base/assert.js";
 import type { Clock, TimerHandle } from "../../../base/clock.js";
 import type { Logger } from "../../../base/log.js";
 import { BoundedQueue } from "../../../base/bounded-queue.js";
+import type { DurablePosition } from "../../../net/peers/types.js";
 import { checkStep } from "../../../raft/invariants.js";
 import {
   type AppendMessage,
@@ -69,6 +70,8 @@ export interface DriverEvents {
   onSnapshotOffered(message: SnapshotMessage): void;
   /** This member is about to send a vote or pre-vote for another member. */
   onVoteGranted(): void;
+  /** The leader has an acknowledgement from this member for entries that its log lacks. */
+  onEntriesLost(): void;
   onFatal(error: unknown): void;
 }
 
@@ -101,7 +104,12 @@ interface PendingBatch {
   readonly hasSnapshot: boolean;
   /** Position of the last membership change that this batch commits, or 0. */
   readonly membershipLogIndex: number;
+  readonly hardState: HardState;
+  /** End of the log after this batch, if the batch changes it. */
+  readonly logEnd: LogEnd | undefined;
 }
+
+export type LogEnd = Pick<Entry, "logIndex" | "term">;
 
 const readysPerIterationMax = 16;
 /**
@@ -139,6 +147,8 @@ export class Driver {
   readonly #commitNotices: CommitNotices;
   #hardState: HardState;
   #softState: SoftState;
+  #durableHardState: HardState;
+  #durableLogEnd: LogEnd;
   /** Oldest first. */
   #pending: PendingBatch[] = [];
   /** Committed entries that are not applied yet, in log order. */
@@ -161,9 +171,11 @@ export class Driver {
   #isRunning = false;
   #isStopped = false;
 
-  constructor(deps: DriverDeps, hardState: HardState) {
+  constructor(deps: DriverDeps, hardState: HardState, logEnd: LogEnd = { logIndex: 0, term: 0 }) {
     this.#deps = deps;
     this.#hardState = hardState;
+    this.#durableHardState = hardState;
+    this.#durableLogEnd = logEnd;
     this.#softState = { role: "follower", leader: noMember, term: hardState.term };
     this.#lastTickMs = deps.clock.monotonicMs();
     this.#commitNotices = new CommitNotices(deps.clock, (messages) => {
@@ -184,6 +196,12 @@ export class Driver {
 
   get appliedLogIndex(): number {
     return this.#deps.machine.state.logIndex;
+  }
+
+  get durablePosition(): DurablePosition {
+    const { term, vote, commit } = this.#durableHardState;
+    const { logIndex, term: logTerm } = this.#durableLogEnd;
+    return { term, vote, logIndex, logTerm, commitLogIndex: Math.min(commit, logIndex) };
   }
 
   get droppedMessages(): number {
@@ -364,7 +382,9 @@ export class Driver {
     const { events, logger, machine, writeTimer } = this.#deps;
     for (const { event, fields } of ready.events) {
       logger.debug({ event: `raft-${event}`, ...fields }, "consensus event");
+      if (event === "impossible-commit") events.onEntriesLost();
     }
+    if (this.#isStopped) return;
     if (ready.softState !== undefined) {
       this.#softState = ready.softState;
       this.#commitNotices.forgetAwaited();
@@ -431,11 +451,21 @@ export class Driver {
     }
     const hasSnapshot = snapshot !== undefined;
     const messages = ready.sendAfterPersist;
-    this.#pending.push({ mark, messages, isEmpty, hasSnapshot, membershipLogIndex });
-    if (isEmpty) return;
     const lastEntry = entries.at(-1);
+    const hardState = this.#hardState;
+    const logEnd = lastEntry ?? snapshot;
+    this.#pending.push({
+      mark,
+      messages,
+      isEmpty,
+      hasSnapshot,
+      membershipLogIndex,
+      hardState,
+      logEnd,
+    });
+    if (isEmpty) return;
     if (lastEntry !== undefined) writeTimer.onLogged(mark, lastEntry.logIndex);
-    const batch = { seq: mark, hardState: this.#hardState, entries };
+    const batch = { seq: mark, hardState, entries };
     if (snapshot === undefined) log.append(batch);
     else log.append({ ...batch, snapshot: { logIndex: snapshot.logIndex, term: snapshot.term } });
   }
@@ -459,6 +489,8 @@ export class Driver {
       const batch = this.#pending.shift();
       assert(batch !== undefined, "only pending batches are confirmed");
       node.persisted(batch.mark);
+      this.#durableHardState = batch.hardState;
+      this.#durableLogEnd = batch.logEnd ?? this.#durableLogEnd;
       writeTimer.onDurable(batch.mark);
       // If a newer snapshot is pending, it has already replaced the state and is not durable yet.
       const isReplaced = this.#pending.some((later) => later.hasSnapshot);

@@ -108,6 +108,12 @@ export class Proposals {
     this.onLeaderChange();
   }
 
+  /** Ends the waiting calls. New calls wait for the next {@link open}. */
+  leave(): void {
+    this.#route = undefined;
+    this.endWaiting();
+  }
+
   get waitingCount(): number {
     return this.#calls.size;
   }
@@ -159,9 +165,9 @@ export class Proposals {
         if (this.#route?.leader()?.epoch !== call.epoch) continue;
       }
       const leader = await this.#findLeader(options, budget);
-      if (leader === undefined) throw mayBeAppended ? unknownOutcome() : this.#notProposed();
+      const tag = this.#route?.tagOf(sequence);
+      if (leader === undefined || tag === undefined) throw this.#failure(mayBeAppended);
       call.epoch = leader.epoch;
-      const tag = assertDefined(this.#route, "a leader is known only in a cluster").tagOf(sequence);
       const tagged = { epoch: leader.epoch, command, tag, origin: options.origin };
       const result = await this.#send(tagged, leader, call);
       isConfirmed = result === "accepted";
@@ -250,6 +256,10 @@ export class Proposals {
       throw new MasterError("leader_lost", "a snapshot was installed; the outcome is unknown");
     }
     return outcome;
+  }
+
+  #failure(mayBeAppended: boolean): MasterError {
+    return mayBeAppended ? unknownOutcome() : this.#notProposed();
   }
 
   #notProposed(): MasterError {

@@ -78,6 +78,16 @@ export class RaftControlPlane implements ControlPlane {
     this.announceLeader();
   }
 
+  /** Ends all calls and watches, and returns to the state before {@link join}. */
+  leave(): void {
+    this.#joined = undefined;
+    this.#hub.close();
+    this.#hub.replace(this.#initial);
+    this.proposals.leave();
+    this.reads.leave();
+    this.announceLeader();
+  }
+
   announceLeader(): void {
     const leader = this.leader();
     if (isSameLeader(leader, this.#lastLeader)) return;

@@ -67,6 +67,12 @@ export class Reads {
     driver.wake();
   }
 
+  /** Ends the waiting reads as unconfirmed. New reads wait for the next {@link open}. */
+  leave(): void {
+    this.#driver = undefined;
+    this.endWaiting();
+  }
+
   /** Ends all waiting and future reads as unconfirmed. */
   stop(): void {
     this.#stopped = true;

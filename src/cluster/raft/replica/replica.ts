@@ -35,6 +35,7 @@ import {
   Driver,
   type DriverEvents,
   type DriverLog,
+  type LogEnd,
   type OnWriteStage,
   WriteTimer,
 } from "./driver.js";
@@ -60,6 +61,7 @@ export interface ReplicaEvents {
   onSnapshotOffered(message: SnapshotMessage): void;
   /** Called once the log has durably recorded a membership change. */
   onMembersChanged(directory: Directory): void;
+  onEntriesLost(): void;
   onFatal(error: unknown): void;
 }
 
@@ -76,6 +78,8 @@ export interface ReplicaDeps {
   readonly node: RaftNodeApi;
   readonly machine: Machine;
   readonly log: DriverLog;
+  /** Last entry of the log at the start. The default is an empty log. */
+  readonly logEnd?: LogEnd;
   readonly transport: Transport;
   readonly hub: WatchHub;
   readonly proposals: Proposals;
@@ -142,6 +146,7 @@ export class Replica implements DriverEvents {
         events: this,
       },
       { term, vote, commit },
+      deps.logEnd,
     );
     this.time = new ClusterTime(clock, machine);
     this.route = new LeaderRoute(identity, { ...deps, driver: this.driver, time: this.time });
@@ -308,6 +313,10 @@ export class Replica implements DriverEvents {
 
   onVoteGranted(): void {
     this.#lastGrantMs = this.#deps.clock.monotonicMs();
+  }
+
+  onEntriesLost(): void {
+    this.#deps.events.onEntriesLost();
   }
 
   onFatal(error: unknown): void {

@@ -4,11 +4,15 @@ import type { MessageTypeDefinition } from '@grpc/proto-loader';
 import type { AdministerRequest as _quidditch_raft_AdministerRequest, AdministerRequest__Output as _quidditch_raft_AdministerRequest__Output } from './quidditch/raft/AdministerRequest.js';
 import type { AdministerResponse as _quidditch_raft_AdministerResponse, AdministerResponse__Output as _quidditch_raft_AdministerResponse__Output } from './quidditch/raft/AdministerResponse.js';
 import type { CurrentMember as _quidditch_raft_CurrentMember, CurrentMember__Output as _quidditch_raft_CurrentMember__Output } from './quidditch/raft/CurrentMember.js';
+import type { DurablePosition as _quidditch_raft_DurablePosition, DurablePosition__Output as _quidditch_raft_DurablePosition__Output } from './quidditch/raft/DurablePosition.js';
 import type { FetchSnapshotRequest as _quidditch_raft_FetchSnapshotRequest, FetchSnapshotRequest__Output as _quidditch_raft_FetchSnapshotRequest__Output } from './quidditch/raft/FetchSnapshotRequest.js';
 import type { Formation as _quidditch_raft_Formation, Formation__Output as _quidditch_raft_Formation__Output } from './quidditch/raft/Formation.js';
 import type { ForwardProposalRequest as _quidditch_raft_ForwardProposalRequest, ForwardProposalRequest__Output as _quidditch_raft_ForwardProposalRequest__Output } from './quidditch/raft/ForwardProposalRequest.js';
 import type { ForwardProposalResponse as _quidditch_raft_ForwardProposalResponse, ForwardProposalResponse__Output as _quidditch_raft_ForwardProposalResponse__Output } from './quidditch/raft/ForwardProposalResponse.js';
 import type { Hello as _quidditch_raft_Hello, Hello__Output as _quidditch_raft_Hello__Output } from './quidditch/raft/Hello.js';
+import type { Incarnation as _quidditch_raft_Incarnation, Incarnation__Output as _quidditch_raft_Incarnation__Output } from './quidditch/raft/Incarnation.js';
+import type { Introduction as _quidditch_raft_Introduction, Introduction__Output as _quidditch_raft_Introduction__Output } from './quidditch/raft/Introduction.js';
+import type { Lineage as _quidditch_raft_Lineage, Lineage__Output as _quidditch_raft_Lineage__Output } from './quidditch/raft/Lineage.js';
 import type { MemberAddress as _quidditch_raft_MemberAddress, MemberAddress__Output as _quidditch_raft_MemberAddress__Output } from './quidditch/raft/MemberAddress.js';
 import type { MemberDescription as _quidditch_raft_MemberDescription, MemberDescription__Output as _quidditch_raft_MemberDescription__Output } from './quidditch/raft/MemberDescription.js';
 import type { MembersDescription as _quidditch_raft_MembersDescription, MembersDescription__Output as _quidditch_raft_MembersDescription__Output } from './quidditch/raft/MembersDescription.js';
@@ -33,11 +37,15 @@ export interface ProtoGrpcType {
       AdministerRequest: MessageTypeDefinition<_quidditch_raft_AdministerRequest, _quidditch_raft_AdministerRequest__Output>
       AdministerResponse: MessageTypeDefinition<_quidditch_raft_AdministerResponse, _quidditch_raft_AdministerResponse__Output>
       CurrentMember: MessageTypeDefinition<_quidditch_raft_CurrentMember, _quidditch_raft_CurrentMember__Output>
+      DurablePosition: MessageTypeDefinition<_quidditch_raft_DurablePosition, _quidditch_raft_DurablePosition__Output>
       FetchSnapshotRequest: MessageTypeDefinition<_quidditch_raft_FetchSnapshotRequest, _quidditch_raft_FetchSnapshotRequest__Output>
       Formation: MessageTypeDefinition<_quidditch_raft_Formation, _quidditch_raft_Formation__Output>
       ForwardProposalRequest: MessageTypeDefinition<_quidditch_raft_ForwardProposalRequest, _quidditch_raft_ForwardProposalRequest__Output>
       ForwardProposalResponse: MessageTypeDefinition<_quidditch_raft_ForwardProposalResponse, _quidditch_raft_ForwardProposalResponse__Output>
       Hello: MessageTypeDefinition<_quidditch_raft_Hello, _quidditch_raft_Hello__Output>
+      Incarnation: MessageTypeDefinition<_quidditch_raft_Incarnation, _quidditch_raft_Incarnation__Output>
+      Introduction: MessageTypeDefinition<_quidditch_raft_Introduction, _quidditch_raft_Introduction__Output>
+      Lineage: MessageTypeDefinition<_quidditch_raft_Lineage, _quidditch_raft_Lineage__Output>
       MemberAddress: MessageTypeDefinition<_quidditch_raft_MemberAddress, _quidditch_raft_MemberAddress__Output>
       MemberDescription: MessageTypeDefinition<_quidditch_raft_MemberDescription, _quidditch_raft_MemberDescription__Output>
       MembersDescription: MessageTypeDefinition<_quidditch_raft_MembersDescription, _quidditch_raft_MembersDescription__Output>

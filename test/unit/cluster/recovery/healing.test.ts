@@ -49,7 +49,7 @@ describe("a member that is not trusted", () => {
     const addresses = ["m1:1", "m2:1", "m3:1"];
     const processes = [102, 103];
     expect(decideHealing(probed, old)).toEqual({
-      ...{ kind: "heal", leader: "m2:1", addresses, processes },
+      ...{ kind: "heal", leader: "m2:1", memberId: 1, addresses, processes },
     });
   });
 
@@ -85,12 +85,12 @@ describe("a member that is not trusted", () => {
     const suspicion = { reason: "suspect-tail", detail: "at 5" } as const;
     let found: readonly string[] | undefined;
     const healing = awaitLeader(
-      { ...old, addresses: ["m2:1"], suspicion },
+      { ...old, nodeId: "m1", incarnationId: 0, addresses: ["m2:1"], suspicion },
       {
         ...{ clock, log: silentLogger, signal: new AbortController().signal },
         transport: { probe, administer: () => Promise.reject(new Error("not called")) },
       },
-    ).then((addresses) => {
+    ).then(({ addresses }) => {
       found = addresses;
     });
     for (let n = 0; n < 20 && found === undefined; n += 1) {

@@ -175,18 +175,18 @@ describe("a cluster of which most logs have a suspect tail", { timeout }, () => 
     await revive(members, 1);
     for (const at of [0, 1, 2]) await members.restart(at);
     await allVoteAgain(members);
-    expect(members.idOf(0)).toBe(trusted);
+    expect(members.idOf(0)).not.toBe(trusted);
     for (const at of members.members) expect(namesAt(members, at)).toHaveLength(13);
   });
 
-  it("overwrites what a member has beyond the chosen one, as was accepted", async () => {
+  it("sets aside the entries that a member has beyond the chosen one", async () => {
     const members = await formed();
     await members.agreement();
     await members.stop(2);
     await members.leader([0, 1]);
     for (let n = 0; n < 20; n += 1) await write(members, 0, `lost-${String(n)}`);
     await members.agreement([0, 1]);
-    const lost = members.plane(0).local().state.version;
+    const lost = members.status(0).lastLogIndex;
     for (const at of [0, 1]) await members.stop(at);
     damageTail(members.paths(1));
     await revive(members, 2);
@@ -195,8 +195,10 @@ describe("a cluster of which most logs have a suspect tail", { timeout }, () => 
     for (const at of [0, 1]) await members.restart(at);
     await allVoteAgain(members);
     for (const at of members.members) expect(namesAt(members, at)).toEqual(["first"]);
-    const overwritten = members.events.filter(({ event }) => event === "overwritten");
-    expect(overwritten).toMatchObject([{ at: 0, version: lost }]);
+    const { setAside } = members.paths(0);
+    const [place = ""] = readdirSync(setAside);
+    expect(place).toMatch(/-superseded$/);
+    expect(verifyWal(createDisk(), join(setAside, place, "wal"))?.lastLogIndex).toBe(lost);
     await members.pass(3000);
     expect(members.fatal).toEqual([]);
   });
@@ -516,6 +518,8 @@ describe("a new beginning that is cut off", { timeout }, () => {
       logger: silentLogger,
       openKeyValue: memoryKeyValue(disk),
       soon: setImmediate,
+      newId: () => 77,
+      incarnations: { learn: () => undefined, newer: undefined },
       transport: { probe: () => Promise.reject(new Error("nobody is there")) },
       onWait: (why) => reasons.add(why),
       signal: new AbortController().signal,
@@ -540,10 +544,10 @@ describe("a new beginning that is cut off", { timeout }, () => {
     expect(readIdentity(disk, dataDir)?.revives).toBeUndefined();
     expect(readFormation(disk, dataDir)?.clusterUuid).toBe("c");
     const snapshots = new SnapshotStore({ disk, directory: paths.snapshots, clusterUuid: "c" });
-    const [snapshot, ...others] = snapshots.list();
-    const position = { logIndex: lastLogIndex + revivalGapCount, term: 3 + revivalGapCount };
-    expect([label, snapshot]).toMatchObject([label, position]);
-    expect(others).toEqual([]);
+    const { id, firstTerm = 0 } = readFormation(disk, dataDir)?.incarnation ?? {};
+    expect([id, firstTerm > revivalGapCount]).toEqual([77, true]);
+    const position = { logIndex: firstTerm, term: firstTerm };
+    expect([label, snapshots.list()[0]]).toMatchObject([label, position]);
     const { recovered } = openLog({
       disk,
       directory: paths.wal,

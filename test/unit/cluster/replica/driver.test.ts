@@ -74,6 +74,7 @@ function loopOf(node: RaftNode): Loop {
     onReadState: ignore,
     onSnapshotOffered: ignore,
     onVoteGranted: ignore,
+    onEntriesLost: ignore,
     onFatal: (error) => fatal.push(error),
     onMembershipDurable: (logIndex) => {
       expect(machine.state.logIndex).toBeGreaterThanOrEqual(logIndex);

@@ -1,5 +1,7 @@
 // Original file: proto/raft.proto
 
+import type { Lineage as _quidditch_raft_Lineage, Lineage__Output as _quidditch_raft_Lineage__Output } from '../../quidditch/raft/Lineage.js';
+import type { DurablePosition as _quidditch_raft_DurablePosition, DurablePosition__Output as _quidditch_raft_DurablePosition__Output } from '../../quidditch/raft/DurablePosition.js';
 import type { Long } from '@grpc/proto-loader';
 
 export interface Hello {
@@ -15,6 +17,8 @@ export interface Hello {
   'feature_version'?: (number);
   'release'?: (string);
   'zone'?: (string);
+  'lineage'?: (_quidditch_raft_Lineage | null);
+  'start_position'?: (_quidditch_raft_DurablePosition | null);
   '_feature_version'?: "feature_version";
 }
 
@@ -31,5 +35,7 @@ export interface Hello__Output {
   'feature_version'?: (number);
   'release': (string);
   'zone': (string);
+  'lineage': (_quidditch_raft_Lineage__Output | null);
+  'start_position': (_quidditch_raft_DurablePosition__Output | null);
   '_feature_version'?: "feature_version";
 }

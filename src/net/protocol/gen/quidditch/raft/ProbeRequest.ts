@@ -1,5 +1,6 @@
 // Original file: proto/raft.proto
 
+import type { Introduction as _quidditch_raft_Introduction, Introduction__Output as _quidditch_raft_Introduction__Output } from '../../quidditch/raft/Introduction.js';
 import type { Long } from '@grpc/proto-loader';
 
 export interface ProbeRequest {
@@ -7,6 +8,8 @@ export interface ProbeRequest {
   'founders'?: (string)[];
   'cluster_uuid'?: (string);
   'members'?: (string)[];
+  'sender'?: (_quidditch_raft_Introduction | null);
+  'newer'?: (_quidditch_raft_Introduction | null);
 }
 
 export interface ProbeRequest__Output {
@@ -14,4 +17,6 @@ export interface ProbeRequest__Output {
   'founders': (string)[];
   'cluster_uuid': (string);
   'members': (string)[];
+  'sender': (_quidditch_raft_Introduction__Output | null);
+  'newer': (_quidditch_raft_Introduction__Output | null);
 }

@@ -2,6 +2,7 @@
 
 import type { Formation as _quidditch_raft_Formation, Formation__Output as _quidditch_raft_Formation__Output } from '../../quidditch/raft/Formation.js';
 import type { CurrentMember as _quidditch_raft_CurrentMember, CurrentMember__Output as _quidditch_raft_CurrentMember__Output } from '../../quidditch/raft/CurrentMember.js';
+import type { Lineage as _quidditch_raft_Lineage, Lineage__Output as _quidditch_raft_Lineage__Output } from '../../quidditch/raft/Lineage.js';
 import type { Long } from '@grpc/proto-loader';
 
 export interface ProbeResponse {
@@ -22,6 +23,7 @@ export interface ProbeResponse {
   'probed_by'?: (string);
   'zone'?: (string);
   'takes_empty_disks'?: (boolean);
+  'lineage'?: (_quidditch_raft_Lineage | null);
   '_feature_version'?: "feature_version";
 }
 
@@ -43,5 +45,6 @@ export interface ProbeResponse__Output {
   'probed_by': (string);
   'zone': (string);
   'takes_empty_disks': (boolean);
+  'lineage': (_quidditch_raft_Lineage__Output | null);
   '_feature_version'?: "feature_version";
 }

@@ -1,5 +1,6 @@
 // Original file: proto/raft.proto
 
+import type { DurablePosition as _quidditch_raft_DurablePosition, DurablePosition__Output as _quidditch_raft_DurablePosition__Output } from '../../quidditch/raft/DurablePosition.js';
 import type { Long } from '@grpc/proto-loader';
 
 export interface StateReport {
@@ -12,6 +13,7 @@ export interface StateReport {
   'boot_count'?: (number | string | Long);
   'hash_log_index'?: (number | string | Long);
   'disk_critical'?: (boolean);
+  'durable'?: (_quidditch_raft_DurablePosition | null);
 }
 
 export interface StateReport__Output {
@@ -24,4 +26,5 @@ export interface StateReport__Output {
   'boot_count': (number);
   'hash_log_index': (number);
   'disk_critical': (boolean);
+  'durable': (_quidditch_raft_DurablePosition__Output | null);
 }

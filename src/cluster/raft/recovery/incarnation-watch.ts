@@ -1,0 +1,189 @@
+/**
+ * Compares the incarnation (lineage.ts) of this member with that of each master that it meets in a
+ * hello, a probe or a response. A member of an older incarnation is superseded and must stop. Its
+ * probes name the newer master, so that the rest of its cluster stops too.
+ */
+import type { Clock } from "../../../base/clock.js";
+import { MasterError } from "../../../base/errors.js";
+import { comparableAddress } from "../../../base/host-port.js";
+import type { Logger } from "../../../base/log.js";
+import type {
+  CurrentMember,
+  DurablePosition,
+  FormationRecord,
+  Introduction,
+  ProbeAnswer,
+  ProbeNotice,
+  Transport,
+} from "../../../net/peers/types.js";
+import type { MemberId } from "../../../raft/types.js";
+import type { Identity } from "../../../storage/data-directory.js";
+import type { Suspicion } from "../../../storage/set-aside.js";
+import { oldMasterRememberedMs, oldMastersCountMax } from "../../limits.js";
+import { currentMembers, type Directory } from "../../machine/member-directory.js";
+import { isPlaceholderId, type OldMaster } from "../../member.js";
+import { highestTermOf, isOlderLineage, lineageOf } from "./lineage.js";
+
+export interface IncarnationWatchDeps {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Returns undefined while this member does not know its cluster. */
+  readonly self: () => Introduction | undefined;
+  /** Returns undefined while this member does not run Raft. */
+  readonly directory: () => Directory | undefined;
+  readonly probe: Transport["probe"];
+  /** Called at each contact while this member belongs to an older incarnation than `newer`. */
+  readonly onSuperseded: (newer: Introduction) => void;
+}
+
+interface Sighting {
+  readonly master: Introduction;
+  readonly atMs: number;
+  /** Member that had the node ID of the old master at that time. */
+  readonly namesakeId: MemberId | undefined;
+}
+
+export class IncarnationWatch {
+  readonly #deps: IncarnationWatchDeps;
+  /** Masters of older incarnations, in the order of their last contact. */
+  readonly #sightings = new Map<MemberId, Sighting>();
+  #newest: Introduction | undefined;
+
+  constructor(deps: IncarnationWatchDeps) {
+    this.#deps = deps;
+  }
+
+  /** A master of the newest known incarnation, unless this member is known to belong to it. */
+  get newer(): Introduction | undefined {
+    const self = this.#deps.self();
+    const newest = this.#newest;
+    if (self === undefined || newest?.clusterUuid !== self.clusterUuid) return undefined;
+    return highestTermOf(self) === 0 || isOlderLineage(self, newest) ? newest : undefined;
+  }
+
+  /** Records that an incarnation exists, without direct contact to `master`. */
+  learn(master: Introduction): void {
+    if (master.clusterUuid !== this.#deps.self()?.clusterUuid) return;
+    if (highestTermOf(master) === 0) return;
+    const newest = this.#newest;
+    const isKnown = newest?.clusterUuid === master.clusterUuid && !isOlderLineage(newest, master);
+    if (!isKnown) this.#newest = master;
+    this.checkSelf();
+  }
+
+  /** Call it when the lineage of this member has become known. */
+  checkSelf(): void {
+    const { newer } = this;
+    const self = this.#deps.self();
+    if (newer === undefined || self === undefined || !isOlderLineage(self, newer)) return;
+    this.#deps.onSuperseded(newer);
+  }
+
+  /** Returns a master of a newer incarnation if `master` is superseded. */
+  meet(master: Introduction): Introduction | undefined {
+    this.learn(master);
+    const self = this.#deps.self();
+    if (self?.clusterUuid !== master.clusterUuid) return undefined;
+    if (isOlderLineage(master, self)) this.#remember(master);
+    const newest = this.newer ?? self;
+    return isOlderLineage(master, newest) ? newest : undefined;
+  }
+
+  /** Like `Transport.probe`, but fails if a superseded master responds. */
+  readonly probe = async (
+    address: string,
+    timeoutMs: number,
+    notice: ProbeNotice = {},
+  ): Promise<ProbeAnswer> => {
+    const introductions = { sender: this.#deps.self(), newer: this.newer };
+    const answer = await this.#deps.probe(address, timeoutMs, { ...notice, ...introductions });
+    const { formation, lineage, memberId, nodeId } = answer;
+    if (formation === undefined) return answer;
+    const master = { clusterUuid: formation.clusterUuid, memberId, nodeId, address };
+    if (lineage === undefined) {
+      if (this.#isReplacedByRestore(answer))
+        this.#remember({ ...master, ...lineageOf(undefined, 0) });
+      return answer;
+    }
+    if (this.meet({ ...lineage, ...master }) === undefined) return answer;
+    throw new MasterError("internal", `${address} has data from before a revival or restore`);
+  };
+
+  /** Returns the recently seen masters of older incarnations that were not replaced since. */
+  oldMasters(): readonly OldMaster[] {
+    const nowMs = this.#deps.clock.monotonicMs();
+    return [...this.#sightings.values()].flatMap(({ master, atMs, namesakeId }) => {
+      const { memberId, nodeId, address } = master;
+      const namesake = this.#namesakeOf(master);
+      if (nowMs - atMs > oldMasterRememberedMs || namesake?.memberId !== namesakeId) return [];
+      if (namesake === undefined || isPlaceholderId(namesake.memberId)) {
+        return [{ nodeId, address, rejoins: false }];
+      }
+      const isAtSameAddress = comparableAddress(namesake.address) === comparableAddress(address);
+      if (isAtSameAddress && namesake.memberId !== memberId) return [];
+      return [{ nodeId, address, rejoins: namesake.suffrage === "learner" }];
+    });
+  }
+
+  #remember(master: Introduction): void {
+    const { memberId, nodeId, address } = master;
+    if (!this.#sightings.delete(memberId)) {
+      this.#deps.logger.warn(
+        { event: "old-master", member: nodeId, memberId, address },
+        "rejected a master whose data is from before the last revival or restore",
+      );
+    }
+    const namesakeId = this.#namesakeOf(master)?.memberId;
+    this.#sightings.set(memberId, { master, atMs: this.#deps.clock.monotonicMs(), namesakeId });
+    for (const known of this.#sightings.keys()) {
+      if (this.#sightings.size <= oldMastersCountMax) break;
+      this.#sightings.delete(known);
+    }
+  }
+
+  #namesakeOf({ nodeId }: Introduction): CurrentMember | undefined {
+    const directory = this.#deps.directory();
+    return directory && currentMembers(directory).find((member) => member.nodeId === nodeId);
+  }
+
+  /** True for a master of an older release that a restore has removed, and that does not know it. */
+  #isReplacedByRestore({ memberId, members }: ProbeAnswer): boolean {
+    const self = this.#deps.self();
+    if (self === undefined || self.incarnationId === 0 || members.length === 0) return false;
+    const isRemoved = this.#deps.directory()?.removed.includes(memberId) === true;
+    return isRemoved && !members.some((member) => member.memberId === self.memberId);
+  }
+}
+
+export function supersededSuspicion(newer: Introduction): Suspicion {
+  const detail =
+    `the cluster was revived or restored from a backup, and continues with ${newer.nodeId} at ` +
+    `${newer.address} in term ${String(highestTermOf(newer))}`;
+  return { reason: "superseded", detail, newer };
+}
+
+interface OwnData {
+  readonly identity: Identity;
+  readonly formation: FormationRecord | undefined;
+  readonly suspicion: Suspicion | undefined;
+  readonly nodeId: string;
+  readonly address: string;
+}
+
+/**
+ * Describes this member, or returns undefined if it does not know its cluster. `log` is undefined
+ * while the log is not open.
+ */
+export function introductionOf(
+  { identity, formation, suspicion, nodeId, address }: OwnData,
+  log: Pick<DurablePosition, "logTerm"> | undefined,
+): Introduction | undefined {
+  const { memberId, replaces } = identity;
+  const clusterUuid = formation?.clusterUuid ?? replaces?.clusterUuid;
+  if (clusterUuid === undefined) return undefined;
+  // A founder can be elected with an empty log, so its incarnation must never count as unknown.
+  const isFounder = formation?.members.some((founder) => founder.memberId === memberId) === true;
+  const hasData = log === undefined ? suspicion?.reason === "superseded" : isFounder;
+  const logTerm = Math.max(log?.logTerm ?? 0, Number(hasData));
+  return { ...lineageOf(formation?.incarnation, logTerm), clusterUuid, memberId, nodeId, address };
+}
