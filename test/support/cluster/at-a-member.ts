@@ -17,3 +17,22 @@ export function votersAt(members: MemberCluster, at: number): readonly number[] 
   const known = members.transport(at).handlers.describe().members;
   return known.filter((one) => one.suffrage === "voter").map((one) => one.memberId);
 }
+
+export function indexNamesAt(members: MemberCluster, at: number): string[] {
+  return [...members.plane(at).local().state.indices.keys()].sort();
+}
+
+/** Waits until exactly the members at these places are voters, and have the same state. */
+export async function untilAllVote(
+  members: MemberCluster,
+  places: readonly number[] = members.members,
+): Promise<void> {
+  await members.until("all vote", () =>
+    places.every((at) => {
+      const voters = votersAt(members, at);
+      const hasAll = places.every((place) => voters.includes(members.idOf(place)));
+      return hasAll && voters.length === places.length;
+    }),
+  );
+  await members.agreement(places);
+}

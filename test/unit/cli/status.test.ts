@@ -134,6 +134,20 @@ describe("status", () => {
     expect((await status()).text).toMatch(/^Master m3: Its state differs from that of 2 other/m);
   });
 
+  it("shows an old master that has returned after a restore, with the remedy", async () => {
+    const other = new FakeMemberAdmin();
+    other.known = () => ({ ...other.view, seenBy: "m3" });
+    const oldMasters = [{ nodeId: "m7", address: "10.0.0.7:9300", rejoins: false }];
+    const third = new GrpcHarness({ memberAdmin: other, care: healthyCare({ oldMasters }) });
+    await third.start();
+    onTestFinished(() => third.stop());
+    admin.edit(103, { grpcAddress: `127.0.0.1:${String(third.port)}` });
+    const { text } = await status();
+    expect(text).toContain("Rejected the old master m7 at 10.0.0.7:9300");
+    expect(text).toContain("Stop all old masters");
+    expect(text).toContain("act now");
+  });
+
   it("names the full disk of a master that cannot be called", async () => {
     const [port = 0] = await freePorts(1);
     const disk = { diskLow: true, diskCritical: true };

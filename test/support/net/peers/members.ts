@@ -38,6 +38,8 @@ export interface PeerOptions {
   readonly peerAddress?: string;
   /** 13 is refused by all others, as too old. */
   readonly featureVersion?: number;
+  /** Replace the default handlers. */
+  readonly handlers?: Partial<PeerHandlers>;
   /** Absent = plain text. */
   readonly security?: ConnectionSecurity | undefined;
 }
@@ -81,7 +83,7 @@ export async function listen(
     plain,
     featureVersion,
   };
-  const handlers = handlersOf(memberId, told);
+  const handlers = { ...handlersOf(memberId, told), ...given.handlers };
   const transport = new GrpcTransport(options, {
     handlers,
     clock,

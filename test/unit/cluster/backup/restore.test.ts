@@ -5,6 +5,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
+import { assertDefined } from "../../../../src/base/assert.js";
+import { StateBackups } from "../../../../src/cluster/backup/state-backups.js";
 import { BackupFile } from "../../../../src/cluster/backup/backup-file.js";
 import { openBackup } from "../../../../src/cluster/backup/backup-reader.js";
 import {
@@ -24,7 +26,7 @@ import { createDisk } from "../../../../src/storage/disk.js";
 import { openLevel } from "../../../../src/storage/level-key-value.js";
 import { acquireProcessLock } from "../../../../src/storage/process-lock.js";
 import { RecordedTerminal } from "../../../support/cli/recorded-terminal.js";
-import { votersAt, write } from "../../../support/cluster/at-a-member.js";
+import { untilAllVote, votersAt, write } from "../../../support/cluster/at-a-member.js";
 import { MemberCluster } from "../../../support/cluster/member-cluster.js";
 import { KubernetesCluster } from "../../../support/kubernetes/kubernetes-cluster.js";
 import { ModelWorld } from "../../../support/kubernetes/worlds.js";
@@ -46,8 +48,8 @@ afterEach(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-async function formed(): Promise<MemberCluster> {
-  cluster = await MemberCluster.formed({ size: 3 });
+async function formed(size = 3): Promise<MemberCluster> {
+  cluster = await MemberCluster.formed({ size });
   const { clusterUuid } = cluster.member(0);
   const commands: readonly Command[] = [
     { kind: "cluster.init", clusterUuid, clusterName: "library" },
@@ -58,7 +60,7 @@ async function formed(): Promise<MemberCluster> {
     await cluster.settle(cluster.plane(0).propose(command, { origin: "test", budgetMs: 8000 }));
   }
   await write(cluster, 0, "first");
-  await write(cluster, 1, "second");
+  await write(cluster, size - 1, "second");
   // Whoever is looked at next has applied it.
   await cluster.agreement();
   return cluster;
@@ -200,7 +202,82 @@ describe("a cluster whose masters all lost their data", { timeout }, () => {
   });
 });
 
+describe("a restored cluster", { timeout }, () => {
+  /** Restores the backup on a new machine at place 5, under the name of the first master. */
+  async function restoreElsewhere(members: MemberCluster): Promise<void> {
+    const master = { dataDir: members.paths(5).directory, nodeId: "m1" };
+    await restore(members, 5, {}, { master });
+    await members.restart(5, { nodeId: "m1", peers: [] });
+    await members.leader([5]);
+  }
+
+  it.each([1, 3])("stops %i old masters that return, and reports them", async (size) => {
+    const members = await formed(size);
+    await backUp(members, 0);
+    for (const at of members.members) await members.stop(at);
+    await restoreElsewhere(members);
+    for (const at of members.members) await members.restart(at);
+    await members.until("all have exited", () => members.fatal.length === size);
+    for (const error of members.takeFatal()) {
+      expect(error).toMatchObject({ exit: 79 });
+      expect(String(error)).toMatch(/restored from a backup.*Nothing was deleted/);
+    }
+    const reported = members.status(5).care.oldMasters ?? [];
+    expect(reported.map(({ address }) => address).sort()).toEqual(
+      members.members.map((at) => members.addressOf(at)),
+    );
+    expect(reported.filter(({ rejoins }) => rejoins)).toEqual([]);
+    await write(members, 5, "third");
+  });
+
+  it("is superseded by a second restore of the same backup, with other versions", async () => {
+    const members = await formed(1);
+    await backUp(members, 0);
+    await members.stop(0);
+    await restoreElsewhere(members);
+    await write(members, 5, "third");
+    const { version } = members.plane(5).local().state;
+    await members.stop(5);
+    members.wipe(0);
+    await members.pass(2000);
+    await restore(members, 0);
+    await members.restart(0);
+    await members.leader([0]);
+    expect(members.plane(0).local().state.version).toBeGreaterThan(version);
+    await members.restart(5, { nodeId: "m1", peers: [] });
+    await members.until("the first one exits", () => members.fatal.length > 0);
+    expect(members.takeFatal()).toMatchObject([{ exit: 79 }]);
+    expect(members.member(5).isSuspect).toBe(true);
+    await write(members, 0, "fourth");
+  });
+
+  it("adds a master with its old name at a new address", async () => {
+    const members = await formed();
+    await backUp(members, 0);
+    for (const at of members.members) await members.stop(at);
+    await restoreElsewhere(members);
+    await members.restart(6, { nodeId: "m2", peers: [members.addressOf(5), members.addressOf(6)] });
+    await untilAllVote(members, [5, 6]);
+    expect(names(members, 6)).toEqual(["first", "second"]);
+  });
+});
+
 describe("a backup of a cluster on the Kubernetes API", { timeout }, () => {
+  it("gets no placeholders for the Raft members from before the move", async () => {
+    const source = await formed();
+    const state = assertDefined(source.member(0).running, "it runs").machine.state;
+    const there = { ...state.cluster, home: "kubernetes" as const };
+    const moved = { ...state, cluster: there, hash: hashItems(itemsOf(there), hashText) };
+    const { controlPlane, admin } = source.member(0);
+    const backups = new StateBackups({ controlPlane, admin, state: () => moved });
+    await save(await source.settle(backups.backup({ deadlineMs: undefined })));
+    for (const at of source.members) await source.stop(at);
+    await restore(source, 5);
+    await source.restart(5, { peers: [] });
+    await source.leader([5]);
+    expect(source.knows(5)?.members).toMatchObject([{ nodeId: "m6" }]);
+  });
+
   it("begins again on masters with disks", async () => {
     const there = await KubernetesCluster.start(new ModelWorld(), { size: 2 });
     try {

@@ -1,0 +1,152 @@
+/** Masters of different revivals meet. The older side stops, keeps its data, and rejoins. */
+import { readdirSync } from "node:fs";
+import { afterEach, describe, expect, it } from "vitest";
+
+import { createDisk } from "../../../../src/storage/disk.js";
+import { planRevival, readOfflineMemberData } from "../../../../src/storage/set-aside.js";
+import { indexNamesAt, untilAllVote, write } from "../../../support/cluster/at-a-member.js";
+import { MemberCluster } from "../../../support/cluster/member-cluster.js";
+import { indexCreate } from "../../../support/state/commands.js";
+
+let members: MemberCluster;
+let nextId = 1_000_000;
+
+afterEach(() => members.close());
+
+async function formAndStop(size = 3): Promise<void> {
+  members = await MemberCluster.formed({ size });
+  await write(members, 0, "first");
+  await members.agreement();
+  for (const at of members.members) await members.stop(at);
+}
+
+async function revive(at: number): Promise<void> {
+  const disk = createDisk();
+  const { directory } = members.paths(at);
+  nextId += 1;
+  const nowMs = Math.floor(members.clock.wallMs());
+  const data = readOfflineMemberData(disk, directory);
+  planRevival(disk, directory, { ...data, newMemberId: nextId, nowMs });
+  await members.restart(at);
+  await members.leader([at]);
+}
+
+function acknowledges(at: number): Promise<boolean> {
+  const proposing = members
+    .plane(at)
+    .propose(indexCreate("late"), { origin: "test", budgetMs: 500 });
+  return members.settle(
+    proposing.then(
+      () => true,
+      () => false,
+    ),
+  );
+}
+
+describe("two revivals from different disks", { timeout: 60_000 }, () => {
+  async function reviveTwice(wallOffsetMs: number): Promise<void> {
+    await formAndStop();
+    await revive(0);
+    await members.restart(2);
+    await untilAllVote(members, [0, 2]);
+    await write(members, 0, "first-revival");
+    await members.agreement([0, 2]);
+    for (const at of [0, 2]) await members.stop(at);
+    members.clock.wallOffsetMs = wallOffsetMs;
+    await revive(1);
+    await write(members, 1, "second-revival");
+    for (const at of [0, 2]) await members.restart(at);
+  }
+
+  it("continue with the second one, which the members of the first one join", async () => {
+    await reviveTwice(0);
+    await untilAllVote(members);
+    for (const at of members.members) {
+      expect(indexNamesAt(members, at)).toEqual(["first", "second-revival"]);
+    }
+    expect(readdirSync(members.paths(2).setAside)).toHaveLength(2);
+  });
+
+  it("continue with one state if a wrong clock has reversed their order", async () => {
+    await reviveTwice(-3_600_000);
+    await untilAllVote(members);
+    for (const at of members.members) {
+      expect(indexNamesAt(members, at)).toEqual(["first", "first-revival"]);
+    }
+    expect(readdirSync(members.paths(1).setAside).join()).toContain("superseded");
+  });
+});
+
+describe("an old majority that runs during a revival", { timeout: 60_000 }, () => {
+  async function split(size: number): Promise<void> {
+    await formAndStop(size);
+    await revive(0);
+    members.isolate(0);
+    for (const at of members.others(0)) await members.restart(at);
+    await write(members, await members.leader(members.others(0)), "old-side");
+  }
+
+  it("stops at the first contact, is reported, and rejoins without a restart", async () => {
+    await split(3);
+    members.network.heal();
+    const oldMasters = (): readonly unknown[] => members.status(0).care.oldMasters ?? [];
+    await members.until("both are reported", () => oldMasters().length === 2);
+    expect(oldMasters()).toContainEqual({
+      nodeId: "m2",
+      address: members.addressOf(1),
+      rejoins: true,
+    });
+    for (const at of [1, 2]) expect(members.member(at).waitsBecause).toContain("was revived");
+    await untilAllVote(members);
+    expect(indexNamesAt(members, 1)).toEqual(["first"]);
+    expect(oldMasters()).toEqual([]);
+  });
+
+  it("stops as a whole if only one member has had contact, also after restarts", async () => {
+    await split(5);
+    const { lineage, memberId } = members.transport(0).handlers.describe();
+    const { clusterUuid } = members.member(0);
+    const sender = lineage && {
+      ...lineage,
+      clusterUuid,
+      memberId,
+      nodeId: "m1",
+      address: members.addressOf(0),
+    };
+    await members.transport(1).probe(members.addressOf(1), 1000, { sender });
+    const old = members.others(0);
+    await members.until("all have stopped", () => old.every((at) => members.member(at).isSuspect));
+    for (const at of old) await members.stop(at);
+    for (const at of old) await members.restart(at);
+    await members.pass(4000);
+    for (const at of old) {
+      expect(await acknowledges(at)).toBe(false);
+      expect(members.member(at).waitsBecause).toContain("quidditch-admin cluster revive");
+    }
+  });
+
+  it("is superseded by a revival from one of its members, even with a wrong clock", async () => {
+    await split(3);
+    members.network.heal();
+    await members.until("m2 has stopped", () => members.member(1).isSuspect);
+    for (const at of members.members) await members.stop(at);
+    members.clock.wallOffsetMs = -3_600_000;
+    await revive(1);
+    for (const at of [0, 2]) await members.restart(at);
+    await untilAllVote(members);
+    expect(indexNamesAt(members, 0)).toEqual(["first", "old-side"]);
+  });
+});
+
+describe("a survivor of a revival", { timeout: 60_000 }, () => {
+  it("rejoins from another address", async () => {
+    await formAndStop();
+    await revive(0);
+    const peerAddress = members.addressOf(7);
+    await members.restart(1, { peerAddress, listenAddress: peerAddress });
+    await untilAllVote(members, [0, 1]);
+    expect(members.knows(0)?.members).toContainEqual(
+      expect.objectContaining({ nodeId: "m2", address: peerAddress }),
+    );
+  });
+});

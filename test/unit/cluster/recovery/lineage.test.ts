@@ -1,0 +1,78 @@
+import { describe, expect, it } from "vitest";
+
+import { createRandom } from "../../../../src/base/random.js";
+import {
+  firstNumberOf,
+  isOlderLineage,
+  lineageOf,
+} from "../../../../src/cluster/raft/recovery/lineage.js";
+import type { Lineage } from "../../../../src/net/peers/types.js";
+
+const nowMs = 1_800_000_000_000;
+const random = createRandom(1);
+const draw = (): number => random.uint32() * 65_536 + random.below(65_536);
+
+function recorded(id: number, firstTerm: number, logTerm = firstTerm): Lineage {
+  return lineageOf({ id, firstTerm, formerAddresses: [] }, logTerm);
+}
+
+describe("the first number of an incarnation", () => {
+  it.each([0, nowMs - 1e10, nowMs, nowMs + 1e10, 9e15])("is new with the clock at %i", (wallMs) => {
+    for (const highestKnown of [0, 5, 1e9 + 7, nowMs * 1000]) {
+      const first = firstNumberOf({ highestKnown, wallMs, random: draw() });
+      expect(Number.isSafeInteger(first + 1e15)).toBe(true);
+      expect(isOlderLineage(lineageOf(undefined, highestKnown + 1), recorded(1, first + 1))).toBe(
+        true,
+      );
+    }
+  });
+
+  it("is higher for a later revival from older data, even after a chain of revivals", () => {
+    let highestKnown = 20;
+    for (let n = 0; n < 5; n += 1) {
+      highestKnown =
+        firstNumberOf({ highestKnown, wallMs: nowMs + n * 10_000, random: draw() }) + 1000;
+    }
+    const later = firstNumberOf({ highestKnown: 20, wallMs: nowMs + 50_000, random: draw() });
+    expect(later).toBeGreaterThan(highestKnown);
+  });
+
+  it("differs widely between revivals from the same data if the clock is not set", () => {
+    const firsts = Array.from({ length: 20 }, () =>
+      firstNumberOf({ highestKnown: 20, wallMs: 60_000, random: draw() }),
+    ).sort((a, b) => a - b);
+    const gaps = firsts.slice(1).map((first, at) => first - (firsts[at] ?? 0));
+    expect(Math.min(...gaps)).toBeGreaterThan(1_000_000);
+  });
+});
+
+describe("the order of lineages", () => {
+  const first = nowMs * 1000;
+
+  it.each([
+    ["the original cluster and a revival", lineageOf(undefined, 7), recorded(5, first)],
+    ["two revivals", recorded(9, first, first + 50), recorded(5, first + 1)],
+    ["two revivals with the same term", recorded(5, first), recorded(9, first)],
+    ["a revival by an older release", lineageOf(undefined, 7), lineageOf(undefined, 1e9 + 5)],
+    [
+      "a revival and a later one without a record",
+      recorded(5, first),
+      lineageOf(undefined, first + 1e7),
+    ],
+  ])("is the same on both sides for %s", (_, older, newer) => {
+    expect([isOlderLineage(older, newer), isOlderLineage(newer, older)]).toEqual([true, false]);
+  });
+
+  it.each([
+    ["members in different terms", lineageOf(undefined, 1), lineageOf(undefined, 5000)],
+    ["members of one incarnation", recorded(5, first, 0), recorded(5, first, first + 1e9)],
+    [
+      "a member that joined with an older release",
+      recorded(5, first),
+      lineageOf(undefined, first + 3),
+    ],
+    ["a new member with an empty log", lineageOf(undefined, 0), recorded(5, first)],
+  ])("does not separate %s", (_, one, other) => {
+    expect([isOlderLineage(one, other), isOlderLineage(other, one)]).toEqual([false, false]);
+  });
+});

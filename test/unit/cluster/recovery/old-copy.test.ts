@@ -1,0 +1,139 @@
+/** A disk is reset to a copy that was taken while its member ran, so the start count is right. */
+import { describe, expect, it, onTestFinished } from "vitest";
+
+import { exitCode } from "../../../../src/base/errors.js";
+import { positionsSaveDelayMs } from "../../../../src/cluster/limits.js";
+import { BootLedger } from "../../../../src/cluster/raft/recovery/boot-ledger.js";
+import type { DurablePosition } from "../../../../src/net/peers/types.js";
+import type { Message } from "../../../../src/raft/types.js";
+import { prepareDataDirectory } from "../../../../src/storage/data-directory.js";
+import { ManualClock } from "../../../support/api/manual-clock.js";
+import { indexNamesAt, untilAllVote, write } from "../../../support/cluster/at-a-member.js";
+import { copyDirectory } from "../../../support/cluster/damage.js";
+import { MemberCluster } from "../../../support/cluster/member-cluster.js";
+import { MemoryDisk } from "../../../support/storage/memory-disk.js";
+
+function at(term: number, logIndex: number, more: Partial<DurablePosition> = {}): DurablePosition {
+  return { term, vote: 0, logIndex, logTerm: term, commitLogIndex: 0, ...more };
+}
+
+describe("the recorded position of a peer", () => {
+  const route = { from: 2, to: 1, term: 4 };
+  const hints = { hintLogIndex: 0, hintTerm: 0 };
+  const acknowledged: Message = {
+    kind: "appendResponse",
+    ...route,
+    ...hints,
+    logIndex: 9,
+    reject: false,
+  };
+  const voted: Message = { kind: "voteResponse", ...route, reject: false };
+
+  function openLedger(disk: MemoryDisk, clock: ManualClock, errors: unknown[] = []): BootLedger {
+    prepareDataDirectory(disk, "/data");
+    const ledger = BootLedger.open("/data", 1, {
+      disk,
+      clock,
+      onError: (error) => errors.push(error),
+    });
+    ledger.admits(2, { count: 1, nonces: [10] });
+    return ledger;
+  }
+
+  it.each<[string, Message | DurablePosition, DurablePosition | undefined, boolean]>([
+    ["has all that it reported", at(4, 9), at(4, 9), true],
+    ["lacks a reported entry", at(4, 9), at(4, 8), false],
+    ["lacks an acknowledged entry", acknowledged, at(4, 8), false],
+    ["is in an earlier term", acknowledged, at(3, 20), false],
+    ["has forgotten its vote", voted, at(4, 9), false],
+    ["has kept its vote", voted, at(4, 0, { vote: 1 }), true],
+    ["has a longer log of an earlier leader", at(4, 9), at(4, 12, { logTerm: 3 }), false],
+    ["was truncated by a later leader", at(4, 9), at(5, 6, { logTerm: 2 }), true],
+    [
+      "was truncated by the current leader",
+      at(4, 9, { logTerm: 3 }),
+      at(4, 6, { logTerm: 2 }),
+      true,
+    ],
+    ["lacks a committed entry in a later term", at(4, 9, { commitLogIndex: 7 }), at(5, 6), false],
+    ["has only rejected entries", { ...acknowledged, reject: true }, at(4, 2), true],
+    ["has only granted a pre-vote", { ...voted, kind: "preVoteResponse" }, at(3, 2), true],
+    ["runs an older release", at(4, 9), undefined, true],
+  ])("decides after a restart of both if the peer %s", async (_, proof, start, isAdmitted) => {
+    const disk = new MemoryDisk();
+    const clock = new ManualClock();
+    const ledger = openLedger(disk, clock);
+    if ("kind" in proof) ledger.onMessages([proof]);
+    else ledger.onReport(2, { durable: proof });
+    await ledger.close();
+    expect(openLedger(disk, clock).admits(2, { count: 2, nonces: [11, 10] }, start)).toBe(
+      isAdmitted,
+    );
+  });
+
+  it("is written later, and a full disk does not end the process", async () => {
+    const disk = new MemoryDisk();
+    const clock = new ManualClock();
+    const errors: unknown[] = [];
+    await openLedger(disk, clock).close();
+    const ledger = openLedger(disk, clock, errors);
+    const before = disk.mutations;
+    ledger.onMessages([acknowledged]);
+    expect(disk.mutations).toBe(before);
+    disk.capacityBytes = 0;
+    clock.advance(positionsSaveDelayMs);
+    await ledger.close();
+    expect(disk.mutations).toBeGreaterThan(before);
+    expect(errors).toEqual([]);
+  });
+});
+
+describe("a follower", { timeout: 60_000 }, () => {
+  async function formed(): Promise<{ members: MemberCluster; a: number; b: number; c: number }> {
+    const members = await MemberCluster.formed({ size: 3 });
+    onTestFinished(() => members.close());
+    const a = await members.leader();
+    await write(members, a, "first");
+    await members.agreement();
+    const [b = 0, c = 0] = members.others(a);
+    return { members, a, b, c };
+  }
+
+  it("on a volume snapshot cannot elect a leader that lacks an acknowledged write", async () => {
+    const { members, a, b, c } = await formed();
+    await members.pass(3000);
+    const reset = copyDirectory(members.paths(b).directory);
+    await write(members, a, "second");
+    await members.pass(2000);
+    await members.stop(c);
+    await write(members, a, "precious");
+    for (const place of [b, a]) await members.stop(place);
+    reset();
+    for (const place of [c, b]) await members.restart(place);
+    await members.until("the copy is rejected", () => members.fatal.length > 0);
+    expect(members.takeFatal()).toMatchObject([
+      { exit: exitCode.temporary, details: { reason: "boot-regress" } },
+    ]);
+    await members.stop(b);
+    for (const place of [a, b]) await members.restart(place);
+    await untilAllVote(members);
+    expect(indexNamesAt(members, b)).toEqual(["first", "precious", "second"]);
+  });
+
+  it("stops if the leader knows of acknowledged entries that its log lacks", async () => {
+    const { members, a, b } = await formed();
+    const { term, lastLogIndex } = members.status(b);
+    const route = { from: members.idOf(a), to: members.idOf(b), term };
+    members
+      .transport(b)
+      .handlers.onMessages([
+        { kind: "heartbeat", ...route, commit: lastLogIndex + 1, readRound: 0 },
+      ]);
+    await members.until("it stops", () => members.fatal.length > 0);
+    expect(members.takeFatal()).toMatchObject([{ details: { reason: "entries-lost" } }]);
+    await members.stop(b);
+    await members.restart(b);
+    await untilAllVote(members);
+    expect(members.idOf(b)).not.toBe(route.to);
+  });
+});
