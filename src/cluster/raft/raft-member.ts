@@ -10,7 +10,6 @@
  */
 import { StateBackups } from "../backup/state-backups.js";
 import { initialState } from "../../state/model.js";
-import { featureVersionMax } from "../../state/versions.js";
 import { acquireProcessLock, type ProcessLock } from "../../storage/process-lock.js";
 import {
   dataPaths,
@@ -21,13 +20,10 @@ import {
 } from "../../storage/data-directory.js";
 import { openLevel } from "../../storage/level-key-value.js";
 import { type Suspicion, writeSuspicion } from "../../storage/set-aside.js";
-import { GrpcTransport } from "../../net/peers/transport.js";
 import type { MemberId } from "../../raft/types.js";
 import type {
   FormationRecord,
   Introduction,
-  PeerHandlers,
-  ProbeAnswer,
   RefusalCode,
   Transport,
 } from "../../net/peers/types.js";
@@ -48,14 +44,15 @@ import {
   Quarantine,
   refuseCopy,
 } from "./recovery/data-trust.js";
-import { currentMembers, type Directory } from "../machine/member-directory.js";
+import { type Directory } from "../machine/member-directory.js";
 import { announceCluster, ExistingCluster } from "./recovery/existing-cluster.js";
 import {
+  type Contact,
   IncarnationWatch,
   introductionOf,
   supersededSuspicion,
 } from "./recovery/incarnation-watch.js";
-import { findCluster, waitsToBeAdded } from "./recovery/formation.js";
+import { findCluster } from "./recovery/formation.js";
 import {
   FounderInvitations,
   holdsNothing,
@@ -75,17 +72,15 @@ import {
 } from "./running-member.js";
 import { RaftMemberAdmin, type AdminParts } from "./membership/member-admin.js";
 import { RemovalCheck } from "./membership/removal-check.js";
-import { takesEmptyDisks } from "./membership/spare-rules.js";
 import { RaftUpgradeAdmin } from "./membership/upgrades.js";
 import type { MemberOptions, MemberPosition, MemberStatus, OpenDeps } from "./member-options.js";
+import { createPeerTransport, featureVersionOf, type PeerHost } from "./peer-handlers.js";
 import { reviveCluster } from "./recovery/revival.js";
 import { RaftControlPlane } from "./replica/raft-control-plane.js";
 import { WatchHub } from "../machine/watch-hub.js";
 import { type BackupAdmin, type ClusterMember, noClusterYetPrefix } from "../member.js";
 
 const removedText = "this member was removed from its cluster; use another one";
-
-const notLeader = { accepted: false, code: "not_leader", message: "not in a cluster" } as const;
 
 export class RaftMember implements ClusterMember {
   readonly controlPlane: RaftControlPlane;
@@ -303,13 +298,8 @@ export class RaftMember implements ClusterMember {
   }
 
   /** Calls to other masters, in which a master of an older incarnation counts as unreachable. */
-  get #contact(): {
-    transport: Pick<Transport, "probe" | "administer">;
-    incarnations: IncarnationWatch;
-  } {
-    const incarnations = this.#incarnations;
-    const administer: Transport["administer"] = (...args) => this.#transport.administer(...args);
-    return { transport: { probe: incarnations.probe, administer }, incarnations };
+  get #contact(): Contact {
+    return this.#incarnations.contactThrough(this.#transport);
   }
 
   #introduction(): Introduction | undefined {
@@ -502,17 +492,24 @@ export class RaftMember implements ClusterMember {
   }
 
   #createTransport(): Transport {
-    const { clock, logger, security, createTransport } = this.#deps;
-    const { nodeId, listenAddress, peerAddress, grpcAddress, release, zone } = this.#options;
-    const { boot, identity } = this.#openedDir;
-    const self = { nodeId, listenAddress, peerAddress, grpcAddress, nonce: this.#nonce, boot };
-    const featureVersion = this.#featureVersion;
-    const options = { memberId: identity.memberId, featureVersion, release, zone, ...self };
-    const handlers = this.#peerHandlers();
-    return (
-      createTransport?.(options, handlers) ??
-      new GrpcTransport(options, { handlers, clock, log: logger, security })
-    );
+    const host: PeerHost = {
+      options: this.#options,
+      opened: this.#openedDir,
+      nonce: this.#nonce,
+      invitations: this.#invitations,
+      existing: this.#existing,
+      incarnations: this.#incarnations,
+      formation: () => this.#formation,
+      introduction: () => this.#introduction(),
+      running: () => this.#running,
+      trusted: () => (this.isSuspect ? undefined : this.#running),
+      mayBeAdded: () => this.#mayBeAdded,
+      leavesIfInvited: () => this.#canLeaveOwnCluster,
+      onRefused: (member, code) => {
+        this.#onRefused(member, code);
+      },
+    };
+    return createPeerTransport(host, this.#deps);
   }
 
   #createQuarantine(): Quarantine {
@@ -540,7 +537,8 @@ export class RaftMember implements ClusterMember {
       return;
     }
     if (code === "removed") this.#removalCheck.onRejected(from).catch(this.#deps.onFatal);
-    if (code === "outdated") this.#exit(outdatedError(this.#options.nodeId, this.#featureVersion));
+    if (code === "outdated")
+      this.#exit(outdatedError(this.#options.nodeId, featureVersionOf(this.#options)));
   }
 
   /** Ends the process, because the other members reject this one for good. */
@@ -549,10 +547,6 @@ export class RaftMember implements ClusterMember {
     this.#isRejected = true;
     this.endCalls();
     this.#deps.onFatal(reason);
-  }
-
-  get #featureVersion(): number {
-    return this.#options.featureVersion ?? featureVersionMax;
   }
 
   get #isRemoved(): boolean {
@@ -591,7 +585,7 @@ export class RaftMember implements ClusterMember {
     }
     return findCluster(this.#identity, this.#options, {
       ...{ ...this.#deps, ...this.#contact, nonce: this.#nonce },
-      featureVersion: this.#featureVersion,
+      featureVersion: featureVersionOf(this.#options),
       existing: this.#existing,
       onWait: ({ why, joins = false }) => {
         this.#onWait(why);
@@ -599,33 +593,6 @@ export class RaftMember implements ClusterMember {
       },
       signal: this.#stopped.signal,
     });
-  }
-
-  #answerProbe(): ProbeAnswer {
-    // Other members must not rely on this member once its data is not trusted.
-    const isTrusted = this.#quarantine.suspicion === undefined;
-    const replica = isTrusted ? this.#running?.replica : undefined;
-    const joins = this.#mayBeAdded || waitsToBeAdded(this.#options, this.#identity);
-    const leader = replica?.leader();
-    return {
-      nonce: this.#nonce,
-      memberId: this.#identity.memberId,
-      nodeId: this.#options.nodeId,
-      peers: this.#options.peers,
-      formation: this.#formation,
-      joining: joins && this.#formation === undefined,
-      replaces: this.#identity.replaces,
-      members: replica === undefined ? [] : currentMembers(replica.directory),
-      removed: replica?.directory.removed ?? [],
-      leaderEpoch: leader?.isSelf === true ? leader.epoch : 0,
-      wantedClusterUuid: this.#options.clusterUuid,
-      featureVersion: this.#featureVersion,
-      zone: this.#options.zone,
-      takesEmptyDisks: replica !== undefined && takesEmptyDisks(replica.local(true).state),
-      leavesIfInvited: this.#canLeaveOwnCluster,
-      lineage: this.#introduction(),
-      probedBy: this.#formation === undefined ? this.#existing.known?.clusterUuid : undefined,
-    };
   }
 
   /**
@@ -636,62 +603,5 @@ export class RaftMember implements ClusterMember {
     const state = this.#running?.machine.state;
     if (this.#options.peers.length > 0 || state === undefined) return false;
     return holdsNothing(state, this.#identity.memberId);
-  }
-
-  #peerHandlers(): PeerHandlers {
-    return {
-      onMessages: (messages) => {
-        this.#openedDir.ledger?.onMessages(messages);
-        this.#running?.replica.onMessages(messages);
-      },
-      onForward: (request) => {
-        const isTrusted = this.#quarantine.suspicion === undefined;
-        const replica = isTrusted ? this.#running?.replica : undefined;
-        return Promise.resolve(replica?.route.appendForwarded(request) ?? notLeader);
-      },
-      describe: () => this.#answerProbe(),
-      admit: (hello) => {
-        const { memberId, boot, startPosition } = hello;
-        if (this.#openedDir.ledger?.admits(memberId, boot, startPosition) === false)
-          return "bootRegress";
-        return this.#running?.upgrades.admits(hello) === false ? "outdated" : undefined;
-      },
-      onInvited: (founders) => {
-        const { nodeId, peerAddress: address, clusterUuid } = this.#options;
-        const { memberId } = this.#identity;
-        const self = { nonce: this.#nonce, memberId, nodeId, address, clusterUuid };
-        this.#invitations.onInvited(founders, self);
-      },
-      onProbedBy: this.#existing.onProbed,
-      describeData: () => ({
-        lineage: this.#introduction(),
-        startPosition: this.#running?.startPosition,
-      }),
-      meet: (sender) => this.#incarnations.meet(sender),
-      onNewerIncarnation: (master) => {
-        this.#incarnations.learn(master);
-      },
-      onRefused: (member, code) => {
-        this.#onRefused(member, code);
-      },
-      onReport: (member, report) => {
-        this.#openedDir.ledger?.onReport(member, report);
-        this.#running?.replica.roster.onReport(member, report);
-        this.#running?.selfCheck.onReport(member, report);
-      },
-      onAdminister: ({ request, budgetMs }) =>
-        this.#adminParts()?.leaderAdmin.execute(
-          request,
-          this.#deps.clock.monotonicMs() + budgetMs,
-        ) ?? Promise.resolve(notLeader),
-      openSnapshot: (id) => this.#running?.persistence.openForPeer(id),
-      onUnreachable: (member) => {
-        this.#running?.replica.onUnreachable(member);
-      },
-      onPeerLost: (member) => {
-        this.#running?.selfCheck.onPeerLost(member);
-        this.#running?.replica.onPeerLost(member);
-      },
-    };
   }
 }

@@ -36,6 +36,11 @@ export interface IncarnationWatchDeps {
   readonly onSuperseded: (newer: Introduction) => void;
 }
 
+export interface Contact {
+  readonly transport: Pick<Transport, "probe" | "administer">;
+  readonly incarnations: IncarnationWatch;
+}
+
 interface Sighting {
   readonly master: Introduction;
   readonly atMs: number;
@@ -108,6 +113,11 @@ export class IncarnationWatch {
     if (this.meet({ ...lineage, ...master }) === undefined) return answer;
     throw new MasterError("internal", `${address} has data from before a revival or restore`);
   };
+
+  contactThrough(transport: Pick<Transport, "administer">): Contact {
+    const administer: Transport["administer"] = (...args) => transport.administer(...args);
+    return { transport: { probe: this.probe, administer }, incarnations: this };
+  }
 
   /** Returns the recently seen masters of older incarnations that were not replaced since. */
   oldMasters(): readonly OldMaster[] {

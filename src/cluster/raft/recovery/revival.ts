@@ -320,10 +320,7 @@ async function awaitRestartAllowed(
     const step = decideRevival(probed, former, memberId);
     const nowMs = clock.monotonicMs();
     if (step.kind === "rejoin") return undefined;
-    // The restart begins without waiting if the source is a backup that lists no other masters and
-    // no data nodes, such as a test copy.
-    const hasOthers = former.isBackup !== true || addresses.size > 0 || former.hasNodes === true;
-    const hasWaited = !hasOthers || nowMs - unblockedSinceMs >= revivalPatienceMs;
+    const hasWaited = isAlone(former, addresses) || nowMs - unblockedSinceMs >= revivalPatienceMs;
     if (step.kind === "begin" && hasWaited) return [...addresses];
     if (step.kind === "wait") unblockedSinceMs = nowMs;
     onWait(step.kind === "wait" ? step.why : waitingText);
@@ -333,6 +330,11 @@ async function awaitRestartAllowed(
     }
     await pause(clock, healingProbeIntervalMs);
   }
+}
+
+/** True for a backup that lists no other masters and no data nodes, such as a test copy. */
+function isAlone({ isBackup, hasNodes }: RestartSource, addresses: ReadonlySet<string>): boolean {
+  return isBackup === true && addresses.size === 0 && hasNodes !== true;
 }
 
 function skipAhead(

@@ -1,7 +1,6 @@
 /**
  * Connects the Raft core of this member to the log on disk, the network and the state machine
- * ({@link Driver}), with helpers that time writes ({@link WriteTimer}) and delay messages about
- * commits ({@link CommitNotices}).
+ * ({@link Driver}), with a helper that delays messages about commits ({@link CommitNotices}).
  */
 import { assert } from "../../../base/assert.js";
 import type { Clock, TimerHandle } from "../../../base/clock.js";
@@ -28,6 +27,7 @@ import {
 } from "../../../raft/types.js";
 import { commitNoticeDelayMs, inboxMessagesMax } from "../../limits.js";
 import type { AppliedEntry, Machine, MachineState } from "../../machine/machine.js";
+import type { WriteTimer } from "./write-timer.js";
 
 export interface DriverLog {
   /** Writes a batch atomically. Returns before the batch is on disk. */
@@ -572,69 +572,6 @@ function isSameResponse(one: AppendResponseMessage, other: AppendResponseMessage
     one.term === other.term &&
     one.logIndex === other.logIndex
   );
-}
-
-/**
- * Stages of a write: "log" until it is durable here, "commit" until a quorum has it, "apply" until
- * it is applied.
- */
-type WriteStage = "log" | "commit" | "apply";
-
-export type OnWriteStage = (stage: WriteStage, seconds: number) => void;
-
-const sampleGapMs = 20;
-
-/**
- * Samples the duration of one write at a time, at least `sampleGapMs` apart, to keep the cost low.
- */
-export class WriteTimer {
-  readonly #clock: Pick<Clock, "monotonicMs">;
-  readonly #onStage: OnWriteStage;
-  #stage: WriteStage | undefined;
-  #mark = 0;
-  #logIndex = 0;
-  #sinceMs = -sampleGapMs;
-
-  constructor(clock: Pick<Clock, "monotonicMs">, onStage: OnWriteStage) {
-    this.#clock = clock;
-    this.#onStage = onStage;
-  }
-
-  /** A batch whose last entry is `logIndex` was passed to the log. */
-  onLogged(mark: number, logIndex: number): void {
-    if (this.#stage !== undefined) return;
-    const nowMs = this.#clock.monotonicMs();
-    if (nowMs - this.#sinceMs < sampleGapMs) return;
-    this.#stage = "log";
-    this.#mark = mark;
-    this.#logIndex = logIndex;
-    this.#sinceMs = nowMs;
-  }
-
-  onDurable(mark: number): void {
-    if (this.#stage === "log" && mark >= this.#mark) this.#end("log", "commit");
-  }
-
-  onCommitted(logIndex: number): void {
-    if (this.#stage === "commit" && logIndex >= this.#logIndex) this.#end("commit", "apply");
-  }
-
-  /**
-   * Drops the measurement if the position is applied before the stage "apply" has begun, for
-   * example through a snapshot.
-   */
-  onApplied(logIndex: number): void {
-    if (this.#stage === undefined || logIndex < this.#logIndex) return;
-    if (this.#stage === "apply") this.#end("apply", undefined);
-    else this.#stage = undefined;
-  }
-
-  #end(stage: WriteStage, next: WriteStage | undefined): void {
-    const nowMs = this.#clock.monotonicMs();
-    this.#onStage(stage, (nowMs - this.#sinceMs) / 1000);
-    this.#stage = next;
-    this.#sinceMs = nowMs;
-  }
 }
 
 /**

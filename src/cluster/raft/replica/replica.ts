@@ -31,14 +31,8 @@ import type { WatchHub } from "../../machine/watch-hub.js";
 import { type LeaderView, type ReadView, unknownLeader } from "../../control-plane.js";
 import type { MemberPosition } from "../member-options.js";
 import type { DiskWatch } from "./disk-watch.js";
-import {
-  Driver,
-  type DriverEvents,
-  type DriverLog,
-  type LogEnd,
-  type OnWriteStage,
-  WriteTimer,
-} from "./driver.js";
+import { Driver, type DriverEvents, type DriverLog, type LogEnd } from "./driver.js";
+import { type OnWriteStage, WriteTimer } from "./write-timer.js";
 import { LeaderRoute, type MemberIdentity, type Proposals, type RouteDeps } from "./proposals.js";
 import type { Reads } from "./reads.js";
 import {

@@ -44,14 +44,14 @@ it("carries the start position in a hello, and both masters in a probe", async (
   const describeData = (): { startPosition: typeof startPosition } => ({ startPosition });
   const one = await listen(1, addressOf(formation, 0), { handlers: { describeData } });
   const two = await listen(2, addressOf(formation, 1), {
-    handlers: { admit: (hello) => note(hello.startPosition), meet: note, onNewerIncarnation: note },
+    handlers: { admit: note, meet: note, onNewerIncarnation: note },
   });
   const sender = { ...newer, ...original };
   await one.transport.probe(addressOf(formation, 1), 5000, { sender, newer });
   two.transport.join(formation);
   one.transport.join(formation);
   await eventually("a hello", () => seen[2]);
-  expect(seen).toEqual([sender, newer, startPosition]);
+  expect(seen).toMatchObject([sender, newer, { startPosition }]);
 });
 
 it("makes a removed master of an older release connect, and rejects it", async () => {

@@ -1,0 +1,151 @@
+/** Connects the transport of a member (raft-member.ts) to the parts that handle its peers' calls. */
+import { GrpcTransport } from "../../net/peers/transport.js";
+import type {
+  FormationRecord,
+  Introduction,
+  PeerHandlers,
+  ProbeAnswer,
+  Transport,
+} from "../../net/peers/types.js";
+import { featureVersionMax } from "../../state/versions.js";
+import { currentMembers } from "../machine/member-directory.js";
+import type { MemberOptions, OpenDeps } from "./member-options.js";
+import { takesEmptyDisks } from "./membership/spare-rules.js";
+import type { OpenedDirectory } from "./recovery/data-trust.js";
+import type { ExistingCluster } from "./recovery/existing-cluster.js";
+import { waitsToBeAdded } from "./recovery/formation.js";
+import type { IncarnationWatch } from "./recovery/incarnation-watch.js";
+import type { FounderInvitations } from "./recovery/single-member-cluster.js";
+import type { RunningMember } from "./running-member.js";
+
+/** A member as its transport sees it. Each identity of the member has its own transport. */
+export interface PeerHost {
+  readonly options: MemberOptions;
+  readonly opened: OpenedDirectory;
+  readonly nonce: number;
+  readonly invitations: FounderInvitations;
+  readonly existing: ExistingCluster;
+  readonly incarnations: IncarnationWatch;
+  readonly formation: () => FormationRecord | undefined;
+  readonly introduction: () => Introduction | undefined;
+  readonly running: () => RunningMember | undefined;
+  /** Like `running`, but returns undefined once the data is not trusted. */
+  readonly trusted: () => RunningMember | undefined;
+  readonly mayBeAdded: () => boolean;
+  readonly leavesIfInvited: () => boolean;
+  readonly onRefused: PeerHandlers["onRefused"];
+}
+
+const notLeader = { accepted: false, code: "not_leader", message: "not in a cluster" } as const;
+
+export function featureVersionOf({ featureVersion }: MemberOptions): number {
+  return featureVersion ?? featureVersionMax;
+}
+
+export function createPeerTransport(host: PeerHost, deps: OpenDeps): Transport {
+  const { clock, logger, security, createTransport } = deps;
+  const { nodeId, listenAddress, peerAddress, grpcAddress, release, zone } = host.options;
+  const { boot, identity } = host.opened;
+  const self = { nodeId, listenAddress, peerAddress, grpcAddress, nonce: host.nonce, boot };
+  const featureVersion = featureVersionOf(host.options);
+  const options = { memberId: identity.memberId, featureVersion, release, zone, ...self };
+  const handlers = { ...greetingHandlers(host), ...raftHandlers(host, deps) };
+  return (
+    createTransport?.(options, handlers) ??
+    new GrpcTransport(options, { handlers, clock, log: logger, security })
+  );
+}
+
+type GreetingHandlers = Pick<
+  PeerHandlers,
+  | "describe"
+  | "describeData"
+  | "admit"
+  | "meet"
+  | "onNewerIncarnation"
+  | "onInvited"
+  | "onProbedBy"
+  | "onRefused"
+>;
+
+function greetingHandlers(host: PeerHost): GreetingHandlers {
+  const { options, opened, nonce, running, incarnations } = host;
+  return {
+    describe: () => describeMember(host),
+    describeData: () => ({ lineage: host.introduction(), startPosition: running()?.startPosition }),
+    admit: (hello) => {
+      const { memberId, boot, startPosition } = hello;
+      if (opened.ledger?.admits(memberId, boot, startPosition) === false) return "bootRegress";
+      return running()?.upgrades.admits(hello) === false ? "outdated" : undefined;
+    },
+    meet: (sender) => incarnations.meet(sender),
+    onNewerIncarnation: (master) => {
+      incarnations.learn(master);
+    },
+    onInvited: (founders) => {
+      const { nodeId, peerAddress: address, clusterUuid } = options;
+      const { memberId } = opened.identity;
+      host.invitations.onInvited(founders, { nonce, memberId, nodeId, address, clusterUuid });
+    },
+    onProbedBy: host.existing.onProbed,
+    onRefused: host.onRefused,
+  };
+}
+
+function raftHandlers(
+  { opened: { ledger }, running, trusted }: PeerHost,
+  { clock }: OpenDeps,
+): Omit<PeerHandlers, keyof GreetingHandlers> {
+  return {
+    onMessages: (messages) => {
+      ledger?.onMessages(messages);
+      running()?.replica.onMessages(messages);
+    },
+    onForward: (request) =>
+      Promise.resolve(trusted()?.replica.route.appendForwarded(request) ?? notLeader),
+    onReport: (member, report) => {
+      ledger?.onReport(member, report);
+      running()?.replica.roster.onReport(member, report);
+      running()?.selfCheck.onReport(member, report);
+    },
+    onAdminister: ({ request, budgetMs }) =>
+      trusted()?.leaderAdmin.execute(request, clock.monotonicMs() + budgetMs) ??
+      Promise.resolve(notLeader),
+    openSnapshot: (id) => running()?.persistence.openForPeer(id),
+    onUnreachable: (member) => {
+      running()?.replica.onUnreachable(member);
+    },
+    onPeerLost: (member) => {
+      running()?.selfCheck.onPeerLost(member);
+      running()?.replica.onPeerLost(member);
+    },
+  };
+}
+
+function describeMember(host: PeerHost): ProbeAnswer {
+  const { options, nonce, existing } = host;
+  const { identity } = host.opened;
+  const formation = host.formation();
+  const replica = host.trusted()?.replica;
+  const joins = host.mayBeAdded() || waitsToBeAdded(options, identity);
+  const leader = replica?.leader();
+  return {
+    nonce,
+    memberId: identity.memberId,
+    nodeId: options.nodeId,
+    peers: options.peers,
+    formation,
+    joining: joins && formation === undefined,
+    replaces: identity.replaces,
+    members: replica === undefined ? [] : currentMembers(replica.directory),
+    removed: replica?.directory.removed ?? [],
+    leaderEpoch: leader?.isSelf === true ? leader.epoch : 0,
+    wantedClusterUuid: options.clusterUuid,
+    featureVersion: featureVersionOf(options),
+    zone: options.zone,
+    takesEmptyDisks: replica !== undefined && takesEmptyDisks(replica.local(true).state),
+    leavesIfInvited: host.leavesIfInvited(),
+    lineage: host.introduction(),
+    probedBy: formation === undefined ? existing.known?.clusterUuid : undefined,
+  };
+}
