@@ -49,8 +49,8 @@ export interface MemberFinderDeps {
  *
  * The probes also announce this cluster to masters with an empty disk, so that they do not found a
  * second one. So addresses where no member has responded are probed even while all members are
- * connected. Former addresses get a probe without that announcement: it stops a master of an earlier
- * incarnation, but lets another cluster use the address.
+ * connected. Former addresses get a probe without that announcement: it stops a master of an
+ * earlier incarnation, but lets another cluster use the address.
  */
 export class MemberFinder {
   readonly #deps: MemberFinderDeps;
