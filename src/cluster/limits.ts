@@ -151,7 +151,7 @@ export const revivalPatienceMs = 10_000;
  */
 export const revivalGapCount = 1_000_000_000;
 /** Two members whose terms differ by this number belong to different incarnations. */
-export const incarnationDistanceMin = 1_000_000;
+export const incarnationGapCountMin = 1_000_000;
 /** Range of the random part of an incarnation's first number. It equals 0.1 s on the clock. */
 export const incarnationJitterCount = 100_000;
 /** A clock before the year 2001 or after the year 2191 is wrong. */

@@ -9,7 +9,7 @@
 import type { Lineage } from "../../../net/peers/types.js";
 import type { Incarnation } from "../../../storage/incarnation.js";
 import {
-  incarnationDistanceMin,
+  incarnationGapCountMin,
   incarnationJitterCount,
   plausibleClockMsMax,
   plausibleClockMsMin,
@@ -37,7 +37,7 @@ export function isOlderLineage(one: Lineage, other: Lineage): boolean {
       : one.firstTerm < other.firstTerm;
   }
   const term = highestTermOf(one);
-  return term > 0 && highestTermOf(other) - term >= incarnationDistanceMin;
+  return term > 0 && highestTermOf(other) - term >= incarnationGapCountMin;
 }
 
 export interface IncarnationSeed {
@@ -52,8 +52,8 @@ export interface IncarnationSeed {
 export function firstNumberOf({ highestKnown, wallMs, random }: IncarnationSeed): number {
   const micros = Math.floor(wallMs) * 1000;
   const isPlausible = wallMs >= plausibleClockMsMin && wallMs <= plausibleClockMsMax;
-  if (isPlausible && micros + 2 * incarnationDistanceMin >= highestKnown) {
-    const first = Math.max(micros, highestKnown + 2 * incarnationDistanceMin);
+  if (isPlausible && micros + 2 * incarnationGapCountMin >= highestKnown) {
+    const first = Math.max(micros, highestKnown + 2 * incarnationGapCountMin);
     return first + (random % incarnationJitterCount);
   }
   // The clock is wrong, so only chance separates two revivals from the same data.
