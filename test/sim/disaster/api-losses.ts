@@ -13,15 +13,17 @@ import { isWaiting } from "../move/operator.js";
 import type { Pod } from "../site/pod.js";
 import type { SiteMaster } from "../site/site-master.js";
 import type { Site } from "../site/site.js";
-import { StoredObjects } from "./stored-objects.js";
+import { isFirstSnapshot, StoredObjects } from "./stored-objects.js";
 
 /** A rewrite raises the version by much more than this, and a run writes much less. */
 const versionGapMin = 1_000_000;
+const takeoverMs = 20_000;
 const checkMs = 250;
 
 interface Rollback {
   /** End of the log before the rollback. */
   readonly lostPosition: number;
+  readonly atMs: number;
   readonly witnesses: Set<SiteMaster>;
 }
 
@@ -48,6 +50,7 @@ export class ApiLosses {
         const { position } = object.spec as { readonly position: number };
         this.#endPosition = Math.max(this.#endPosition, position);
       }
+      if (isFirstSnapshot(object.spec)) this.#onNewLog();
       this.#releaseIfRecorded();
     };
     site.history.beforeAnswer.push((master, state) => {
@@ -89,7 +92,7 @@ export class ApiLosses {
     site.note(`the log is rolled back from ${String(this.#endPosition)} to ${String(reach)}`);
     site.coverage.count("log rolled back");
     const witnesses = new Set(site.pods.filter(({ isUp }) => isUp));
-    this.#rollback = { lostPosition: this.#endPosition, witnesses };
+    this.#rollback = { lostPosition: this.#endPosition, atMs: site.world.nowMs, witnesses };
     for (const machine of site.machines) {
       if (isWaiting(machine) && !machine.hasWrittenLog) machine.kill();
       // These masters would still accept a cancellation of their move.
@@ -110,9 +113,17 @@ export class ApiLosses {
     return machine === undefined || (isWaiting(machine) && !machine.hasWrittenLog);
   }
 
+  /** The positions of a new log are lower than before if etcd has lost the old ones. */
+  #onNewLog(): void {
+    if (this.#rollback === undefined) return;
+    this.#endPosition = new StoredObjects(this.#site.server).highestPosition();
+    this.#site.entries.forgetApiLog();
+    this.#release();
+  }
+
   #releaseIfRecorded(): void {
     if (this.#rollback === undefined) return;
-    const recorded = new StoredObjects(this.#site.server).highestPosition();
+    const recorded = new StoredObjects(this.#site.server).recordedPosition();
     if (recorded >= this.#rollback.lostPosition) this.#release();
   }
 
@@ -147,10 +158,12 @@ export class ApiLosses {
   #applyException(): void {
     const site = this.#site;
     if (this.#rollback?.witnesses.size !== 0) return;
-    const mayServe = site.machines.some(
-      (one) => !one.isUnused && !this.#readsLog(one) && !site.isObsolete(one),
-    );
-    if (mayServe) return;
+    // A master that has not finished its takeover in this time never will.
+    if (site.world.nowMs > this.#rollback.atMs + takeoverMs) {
+      for (const machine of site.machines)
+        if (isWaiting(machine) && machine.hasWrittenLog) machine.vacate();
+    }
+    if (site.machines.some((one) => site.mayServe(one))) return;
     site.allowLoss("etcd restored while no master ran", undefined);
     site.entries.forgetApiLog();
     site.forgetVersions();

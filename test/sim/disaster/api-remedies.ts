@@ -92,7 +92,7 @@ export class ApiRemedies {
     if (site.pods.some((other) => positionOf(other) > positionOf(pod))) return;
     const { version } = pod.member.controlPlane.local().state;
     const hasRaftCluster = site.machines.some((machine) => {
-      if (machine.isUnused || isWaiting(machine) || site.isObsolete(machine)) return false;
+      if (isWaiting(machine) || !site.mayServe(machine)) return false;
       const state = machine.member?.running?.machine.state.cluster;
       return state === undefined || homeOf(state) === "raft" || state.version > version;
     });

@@ -46,11 +46,15 @@ export class StoredObjects {
     return position;
   }
 
-  /** Highest position that the log, its snapshot or the Lease mentions. */
-  highestPosition(): number {
+  /** Highest position that the Lease or the snapshot records. */
+  recordedPosition(): number {
     const pointers = this.of("quidditchsnapshots").filter(({ chunks }) => chunks !== undefined);
-    const all = [...this.of("quidditchlogs"), ...pointers, ...this.of("leases")];
-    return Math.max(0, ...all.map(({ position }) => position));
+    return Math.max(0, ...[...pointers, ...this.of("leases")].map(({ position }) => position));
+  }
+
+  /** Highest position that the log, the Lease or the snapshot has. */
+  highestPosition(): number {
+    return Math.max(this.recordedPosition(), this.of("quidditchlogs").at(-1)?.position ?? 0);
   }
 
   /** 0 if there is no complete snapshot. */
@@ -64,4 +68,10 @@ export class StoredObjects {
     const prefix = `sim-${String(position)}-${writer}-`;
     return all.filter(({ name }) => name.startsWith(prefix)).length === chunks ? position : 0;
   }
+}
+
+/** True for the content of the snapshot with which a copy or a rewritten log starts. */
+export function isFirstSnapshot(spec: unknown): boolean {
+  const { chunks, position, data = "{}" } = (spec ?? {}) as Content;
+  return chunks !== undefined && (JSON.parse(data) as { readonly base?: number }).base === position;
 }

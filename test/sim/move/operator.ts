@@ -116,11 +116,14 @@ export class Operator {
       onDone: (view) => {
         const isConfirmed = command === "cancel" ? view.isDone : !view.isDone && view.home !== home;
         end(isConfirmed ? "confirmed" : "unknown", JSON.stringify(view));
-        if (!view.isDone) site.lastErrors.set(master, view.text);
+        if (!view.isDone) site.noteMessage(master, view.text);
         onEnd(!view.isDone, view.moveId);
       },
       onFailed: ({ code, message }) => {
-        end(code === "wrong_state" || code === "not_leader" ? "rejected" : "unknown", message);
+        // A leader can be deposed after it has committed a cancellation, and before it confirms it.
+        const isRejected =
+          code === "wrong_state" || (code === "not_leader" && command !== "cancel");
+        end(isRejected ? "rejected" : "unknown", message);
         onEnd(code !== "wrong_state");
       },
       onLost: () => {
@@ -163,6 +166,12 @@ function freeMachine(site: Site): RaftMachine | undefined {
   return (
     machines.find((one) => one.isUnused) ??
     machines.find((one) => isWaiting(one) && one.exit?.message.includes("--join") === true) ??
-    machines.find((one) => site.isObsolete(one))
+    machines.find((one) => site.isObsolete(one)) ??
+    machines.find((one) => isNeverAdded(one))
   );
+}
+
+function isNeverAdded({ lineage, options, lane, fromKubernetes }: RaftMachine): boolean {
+  const waits = options.join && !fromKubernetes && lineage === undefined;
+  return waits && (lane?.runningMs ?? 0) > 2 * budgetMs;
 }

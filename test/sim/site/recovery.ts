@@ -36,7 +36,7 @@ export class Recovery {
     const { world, findings } = site;
     if (findings.isFailed()) return;
     site.note(`waiting until ${what}`);
-    site.lastErrors.clear();
+    site.messages.clear();
     const endMs = world.nowMs + boundMs;
     let remedyMs = world.nowMs + patienceMs;
     while (!findings.isFailed() && !holds()) {
@@ -113,7 +113,7 @@ export class Recovery {
     const messages = [
       member?.waitsBecause,
       exit?.message,
-      this.#site.lastErrors.get(master),
+      ...(this.#site.messages.get(master) ?? []),
       movedAdvice(master),
     ];
     return messages.filter((message) => message !== undefined);
@@ -121,16 +121,17 @@ export class Recovery {
 
   followAdvice(): void {
     const site = this.#site;
+    const messages = new Map(site.masters.map((one) => [one, this.#messagesOf(one)]));
+    site.messages.clear();
     for (const { name, advice, run } of this.#remedies) {
       for (const master of site.masters) {
-        const message = this.#messagesOf(master).find((one) => advice.test(one));
+        const message = messages.get(master)?.find((one) => advice.test(one));
         if (message === undefined) continue;
         site.note(`remedy at ${master.name}: ${name}`);
         site.coverage.count(`remedy: ${name}`);
         run(master, message);
       }
     }
-    site.lastErrors.clear();
   }
 
   #describe(): string {

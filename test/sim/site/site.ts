@@ -44,8 +44,8 @@ export class Site implements SiteContext {
   readonly machines: readonly RaftMachine[];
   readonly pods: readonly Pod[];
   readonly masters: readonly SiteMaster[];
-  /** Message of the last failed or unfinished command at each master. */
-  readonly lastErrors: Map<SiteMaster, string> = new Map<SiteMaster, string>();
+  /** Messages of recent commands that failed or did not finish, by master. */
+  readonly messages: Map<SiteMaster, Set<string>> = new Map<SiteMaster, Set<string>>();
   /** Listeners for the end of a process, with its place. */
   readonly onEnded: ((place: number) => void)[] = [];
   /** Listeners for a command or an exception that may undo a move or its cancellation. */
@@ -63,6 +63,8 @@ export class Site implements SiteContext {
   faultOfWrite: (master: SiteMaster) => RequestFault = () => ({});
   /** Version of the state at the start of each lineage (see `RaftMachine.lineage`). */
   readonly #firstVersions = new Map<number, number>([[0, 0]]);
+  /** Lineages whose masters report that the cluster is led in Kubernetes mode. */
+  readonly #finishedLineages = new Set<number>();
   readonly #removedIds = new Set<number>();
   readonly #openCalls = new Set<{ readonly place: number; readonly onLost: () => void }>();
   readonly #touched = new Set<number>();
@@ -134,6 +136,10 @@ export class Site implements SiteContext {
     this.timeline.push(`${(this.world.nowMs / 1000).toFixed(3)} ${text}`);
   }
 
+  noteMessage(master: SiteMaster, message: string): void {
+    this.messages.set(master, (this.messages.get(master) ?? new Set<string>()).add(message));
+  }
+
   /** Runs the world for this time, or until a check fails. */
   pass(durationMs: number): Promise<void> {
     if (this.findings.isFailed()) return Promise.resolve();
@@ -177,8 +183,16 @@ export class Site implements SiteContext {
 
   /** True if masters in Kubernetes mode have continued the cluster of this machine. */
   isObsolete({ lineage }: RaftMachine): boolean {
+    if (lineage !== undefined && this.#finishedLineages.has(lineage)) return true;
     const firstVersion = lineage === undefined ? undefined : this.#firstVersions.get(lineage);
     return firstVersion !== undefined && this.clients.kubernetesVersion > firstVersion;
+  }
+
+  /** True if the machine may belong to a Raft cluster that can still accept writes. */
+  mayServe(machine: RaftMachine): boolean {
+    if (machine.isUnused) return false;
+    if (machine.lineage !== undefined) return !this.isObsolete(machine);
+    return machine.fromKubernetes ? machine.hasWrittenLog : !machine.options.join;
   }
 
   /**
@@ -203,7 +217,9 @@ export class Site implements SiteContext {
 
   /** Call this if the cluster has returned to a Raft master from which it had moved away. */
   reopen({ place }: SiteMaster): void {
-    this.#firstVersions.set(this.machines[place]?.lineage ?? 0, this.clients.kubernetesVersion);
+    const lineage = this.machines[place]?.lineage ?? 0;
+    this.#finishedLineages.delete(lineage);
+    this.#firstVersions.set(lineage, this.clients.kubernetesVersion);
     this.#newest = { version: 0, home: "raft" };
   }
 
@@ -229,7 +245,7 @@ export class Site implements SiteContext {
           this.findings.expect(error.code !== "internal", "internal error", () => {
             return `${master.name}: ${thrown instanceof Error ? String(thrown.stack) : error.message}`;
           });
-          this.lastErrors.set(master, error.message);
+          this.noteMessage(master, error.message);
           onFailed?.(error);
         },
       );
@@ -278,6 +294,8 @@ export class Site implements SiteContext {
       const founder = machine.transport?.handlers.describe().formation?.members[0]?.memberId ?? 0;
       machine.lineage = this.#firstVersions.has(founder) ? founder : 0;
     }
+    const { to, phase } = running.machine.state.cluster.backendMove ?? {};
+    if (to === "kubernetes" && phase === "finished") this.#finishedLineages.add(machine.lineage);
     for (const memberId of running.replica.directory.removed) this.#removedIds.add(memberId);
     this.#followState(machine);
     this.entries.checkMachine(machine);
