@@ -181,10 +181,14 @@ const deniedFailure: SystemFailure = {
   exit: exitCode.config,
   remedy: "make the user of this process the owner of the data directory and its files (chown -R)",
 };
+/** Advice for a master whose data directory cannot be used, without a full stop. */
+export const replaceMemberAdvice: string =
+  "replace this member with an empty one. If most members have lost their data, run " +
+  "`quidditch-admin cluster revive` on the one with the most, or else `quidditch-admin backup restore`";
+
 const misplacedFailure: SystemFailure = {
   exit: exitCode.dataRefused,
-  remedy:
-    "found a file instead of a directory, or the reverse: replace this member with an empty one",
+  remedy: `found a file instead of a directory, or the reverse: ${replaceMemberAdvice}`,
 };
 
 const systemFailures: ReadonlyMap<string, SystemFailure> = new Map([

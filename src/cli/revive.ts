@@ -11,6 +11,7 @@ import { join, resolve } from "node:path";
 import { exitCode, FatalError, type ExitCode, refusedExit } from "../base/errors.js";
 import type { Logger } from "../base/log.js";
 import { readRestartState, type RestartState } from "../cluster/raft/recovery/revival.js";
+import { homeOf } from "../state/model.js";
 import { createDisk, systemCode, type Disk } from "../storage/disk.js";
 import { dataPaths, readIdentity } from "../storage/data-directory.js";
 import { verifyWal, type WalVerdict } from "../storage/inspect.js";
@@ -109,6 +110,10 @@ export async function revive(
   }
 }
 
+const movedText =
+  "the cluster has moved to Kubernetes, which has newer data. A revived master accepts no changes " +
+  "unless the move is cancelled (`quidditch-admin cluster move --cancel`)";
+
 /** Describes how much data can be recovered, by reading it as the member will at its next start. */
 async function describe(
   directory: string,
@@ -129,6 +134,7 @@ async function describe(
     ...(isRemoved
       ? ["it was removed from the cluster: the remaining members have newer data"]
       : []),
+    ...(homeOf(recoverable.state.cluster) === "kubernetes" ? [movedText] : []),
     ...recoverableLines(recoverable),
     ...damageLines(verifyWal(disk, paths.wal, expectedOwner)),
     "Stop all other members first: changes that they accept from now on will be lost.",

@@ -10,7 +10,7 @@
 import { dirname, join, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { assert, assertDefined } from "../base/assert.js";
-import { FatalError, exitCode } from "../base/errors.js";
+import { FatalError, exitCode, replaceMemberAdvice } from "../base/errors.js";
 import { sortedStrings } from "../base/sorted.js";
 import { type Disk, systemCode, writeFailure } from "./disk.js";
 import { type Incarnation, isIncarnation } from "./incarnation.js";
@@ -81,6 +81,8 @@ export interface Formation {
   readonly featureVersion?: number | undefined;
   /** Absent if the cluster was never revived or restored. */
   readonly incarnation?: Incarnation | undefined;
+  /** Term of the cluster when this member was added. Absent for a founder. */
+  readonly joinTerm?: number | undefined;
 }
 
 export interface DataPaths {
@@ -101,7 +103,7 @@ export interface DataPaths {
   readonly state: string;
 }
 
-const remedy = "nothing was changed: replace this member with an empty one";
+const remedy = `nothing was changed: ${replaceMemberAdvice}`;
 const identityKind: SmallFileKind = { name: "identity", version: 1, remedy };
 const formationKind: SmallFileKind = { name: "formation", version: 1, remedy };
 
@@ -282,7 +284,7 @@ export function refuseLostLog(disk: Disk, directory: string): void {
   if (readFormation(disk, directory)?.logCreated !== true || holdsLog(disk, paths)) return;
   const text =
     `the log in ${wal} is missing or has no segment, although ${formation} records that it ` +
-    "existed; nothing was changed: replace this member with an empty one";
+    `existed; ${remedy}`;
   throw new FatalError(exitCode.dataRefused, text, { file: wal });
 }
 
@@ -401,7 +403,8 @@ function isFormation(value: unknown): value is Formation {
   if (typeof clusterUuid !== "string" || clusterUuid === "") return false;
   if (hints !== undefined && !isStringList(hints)) return false;
   if (logCreated !== undefined && typeof logCreated !== "boolean") return false;
-  if (featureVersion !== undefined && !Number.isSafeInteger(featureVersion)) return false;
+  const numbers = [featureVersion, value["joinTerm"]];
+  if (numbers.some((one) => one !== undefined && !Number.isSafeInteger(one))) return false;
   if (value["incarnation"] !== undefined && !isIncarnation(value["incarnation"])) return false;
   return isFounderList(members);
 }

@@ -13,7 +13,7 @@ import { join } from "node:path";
 
 import { assert, assertDefined } from "../base/assert.js";
 import { counted } from "../base/counted.js";
-import { exitCode, FatalError } from "../base/errors.js";
+import { exitCode, FatalError, replaceMemberAdvice } from "../base/errors.js";
 import { type Disk, systemCode } from "./disk.js";
 import {
   type DataPaths,
@@ -70,7 +70,7 @@ interface StoredPlan {
 const rebirthKind: SmallFileKind = {
   name: "rebirth",
   version: 1,
-  remedy: "nothing was changed: replace this member with an empty one",
+  remedy: `nothing was changed: ${replaceMemberAdvice}`,
 };
 
 /**

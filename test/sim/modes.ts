@@ -6,7 +6,7 @@ import { requiredOfKubernetes } from "./kubernetes/coverage.js";
 import { simulateKubernetes } from "./kubernetes/simulation.js";
 import { drawLostMastersConfig, drawLostMastersPlan } from "./lost-masters/config.js";
 import type { ModeName, SimMode } from "./mode.js";
-import { disasterParts } from "./disaster/parts.js";
+import { disasterMode } from "./disaster/parts.js";
 import { moveParts } from "./move/parts.js";
 import { modeOf } from "./site/simulation.js";
 import { drawPlan } from "./plan.js";
@@ -45,5 +45,5 @@ export const modes: Readonly<Record<ModeName, SimMode>> = {
     },
   },
   move: modeOf("move", moveParts),
-  disaster: modeOf("disaster", disasterParts),
+  disaster: disasterMode,
 };

@@ -78,7 +78,9 @@ export class SimNetwork {
   /** Hears of the members of a cluster when somebody takes part in it. */
   onJoined: (cluster: ClusterPeers) => void = () => undefined;
   /** Called when the process at a place handles a message of a member. */
-  onHeard: (place: number, from: MemberId) => void = () => undefined;
+  onHeard: (place: number, from: MemberId, sender: SimTransport) => void = () => undefined;
+  /** Called when a hello, a probe or the response to a probe arrives. */
+  onContact: (receiver: SimTransport, sender: SimTransport) => void = () => undefined;
   /** Called when the process at a place learns that the process of a member has ended. */
   onGone: (place: number, member: MemberId) => void = () => undefined;
   /** True if members search for those that have no connection. Only erased disks need that. */
@@ -196,6 +198,10 @@ export class SimTransport implements Transport {
   readonly #greeted = new Set<SimTransport>();
   /** Addresses of those who are no members here and spoke. */
   readonly #guests = new Map<MemberId, string>();
+  /** Addresses at which members were last seen. They can differ from the recorded ones. */
+  readonly #moved = new Map<MemberId, string>();
+  /** Processes of a newer incarnation, to which no connection is open. */
+  readonly #rejectedBy = new WeakSet<SimTransport>();
   #cluster: ClusterPeers | undefined;
   #dropped = 0;
 
@@ -255,7 +261,7 @@ export class SimTransport implements Transport {
         world.trace.add(message.term);
         world.trace.add(message.kind.length);
       }
-      this.#network.onHeard(other.place, this.options.memberId);
+      this.#network.onHeard(other.place, this.options.memberId, this);
       other.handlers.onMessages(received);
     });
   }
@@ -289,9 +295,13 @@ export class SimTransport implements Transport {
 
   async probe(address: string, timeoutMs: number, notice: ProbeNotice = {}): Promise<ProbeAnswer> {
     const lost = (): MasterError => new MasterError("internal", `no answer from ${address}`);
-    return this.#call(address, { timeoutMs, lost }, (other) =>
-      Promise.resolve(answerProbe(notice, other.#receiver)),
-    );
+    const { other, answer } = await this.#call(address, { timeoutMs, lost }, (receiver) => {
+      if (notice.sender !== undefined) this.#network.onContact(receiver, this);
+      return Promise.resolve({ other: receiver, answer: answerProbe(notice, receiver.#receiver) });
+    });
+    if (notice.sender !== undefined && answer.members.length > 0)
+      this.#network.onContact(this, other);
+    return answer;
   }
 
   async *fetchSnapshot(from: MemberId, snapshot: SnapshotId): AsyncIterable<Uint8Array> {
@@ -313,21 +323,23 @@ export class SimTransport implements Transport {
   }
 
   factsOf(member: MemberId): PeerFacts | undefined {
+    if (member === this.options.memberId) return this.options;
     const address = this.#addressOf(member);
     return address === undefined ? undefined : this.#network.at(address)?.options;
   }
 
-  /** Members do not move here. So they count as connected, unless disks are erased. */
+  /** Without searches, members never move or lose their disks, so they count as connected. */
   connectedAt(member: MemberId): string | undefined {
     const address = this.#addressOf(member);
     if (!this.#network.hasSearches || address === undefined) return address;
     const other = this.#network.at(address);
-    return other?.options.memberId === member && other.#cluster !== undefined ? address : undefined;
+    if (other?.options.memberId !== member || this.#rejectedBy.has(other)) return undefined;
+    return other.#cluster === undefined ? undefined : address;
   }
 
-  /** Only a member that this one does not know yet can be found: it has an address from then on. */
   onFound({ memberId, address }: PeerAddress): void {
     const isRemoved = this.#cluster?.removed.includes(memberId) === true;
+    this.#moved.set(memberId, address);
     if (isRemoved || this.#addressOf(memberId) !== undefined) return;
     this.#guests.set(memberId, address);
     // A removed member learns of it from members that have joined later.
@@ -412,16 +424,20 @@ export class SimTransport implements Transport {
       to,
       seenAddress: "",
     };
+    if (this.#cluster !== undefined) this.#network.onContact(this, from);
     const refusal = rejectHello(hello, this.#receiver);
+    if (refusal?.code === "superseded") from.#rejectedBy.add(this);
     if (refusal !== undefined) return refusal;
     const isMember = this.#cluster?.members.some((member) => member.memberId === memberId) === true;
-    if (!isMember) this.#guests.set(memberId, from.options.peerAddress);
+    (isMember ? this.#moved : this.#guests).set(memberId, from.options.peerAddress);
     return undefined;
   }
 
   #addressOf(member: MemberId): string | undefined {
     const known = this.#cluster?.members.find((other) => other.memberId === member);
-    return known?.address ?? this.#guests.get(member);
+    if (known === undefined) return this.#guests.get(member);
+    const seenAt = this.#moved.get(member) ?? known.address;
+    return this.#network.at(seenAt)?.options.memberId === member ? seenAt : known.address;
   }
 
   /** One call and its answer, each of which takes its way over the wire. */

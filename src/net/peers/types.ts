@@ -22,6 +22,11 @@ export interface FormationRecord {
   readonly featureVersion?: number | undefined;
   /** Absent if the cluster was never revived or restored. */
   readonly incarnation?: Incarnation | undefined;
+  /**
+   * Term of the cluster when this member was added, which shows the incarnation of a member with an
+   * empty log. It is not sent to peers.
+   */
+  readonly joinTerm?: number | undefined;
 }
 
 /** A run of a cluster that a revival or a restore has begun. */

@@ -7,7 +7,7 @@
  */
 import { basename, dirname, join } from "node:path";
 import { assert, assertDefined } from "../../base/assert.js";
-import { FatalError, exitCode } from "../../base/errors.js";
+import { FatalError, exitCode, replaceMemberAdvice } from "../../base/errors.js";
 import { discardFile, type Disk, type FileId, workNow, writeFailure } from "../disk.js";
 import { assertAligned, assertSegmentHeader, assertWalState } from "../invariants.js";
 import { sectorBytes, tornCopiesKeptCount, walReadWindowBytes } from "../limits.js";
@@ -90,7 +90,7 @@ function refuseMissingLog(options: OpenLogOptions): void {
   const ofSnapshot = snapshot === undefined ? [] : [{ ...snapshot, source: "a snapshot" }];
   const witness = [...options.witnesses, ...ofSnapshot].find(({ logIndex }) => logIndex > 0);
   if (witness === undefined) return;
-  const text = `write-ahead log ${options.directory} is missing: ${witness.source} records position ${witness.logIndex}, but the log has no segments; nothing was changed: replace this member with an empty one`;
+  const text = `write-ahead log ${options.directory} is missing: ${witness.source} records position ${witness.logIndex}, but the log has no segments; nothing was changed: ${replaceMemberAdvice}`;
   throw new FatalError(exitCode.dataRefused, text, {
     file: options.directory,
     offset: 0,

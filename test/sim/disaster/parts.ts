@@ -1,15 +1,44 @@
-/** The parts of the mode `disaster`. */
+/** The mode `disaster`. A seed strikes either the Kubernetes API or the disks of Raft masters. */
+import type { SimMode } from "../mode.js";
 import { moves } from "../move/moves.js";
 import { aimedFaults } from "../site/aimed-faults.js";
 import { basicFaults } from "../site/basic-faults.js";
 import type { Part } from "../site/part.js";
+import { chance, streamOf, wholeBetween } from "../seeded.js";
+import { drawSiteConfig, type SiteConfig } from "../site/config.js";
+import { modeOf } from "../site/simulation.js";
+import { raftDisasters } from "./raft-disasters.js";
 import { apiDisasters } from "./api-disasters.js";
 import { upgrades } from "../site/upgrades.js";
 
-export const disasterParts: readonly Part[] = [
+const apiParts: readonly Part[] = [basicFaults, aimedFaults, upgrades, apiDisasters, moves];
+
+/** The cluster moves only after the disasters, to show that a revived cluster can move. */
+const raftParts: readonly Part[] = [
   basicFaults,
-  aimedFaults,
   upgrades,
-  apiDisasters,
-  moves,
+  raftDisasters,
+  { ...moves, draw: () => [] },
 ];
+
+/** Two revivals take about 25 s. */
+function drawRaftConfig(seed: number): SiteConfig {
+  const random = streamOf(seed, "raft disaster config");
+  const stormMs = wholeBetween(random, 25_000, 45_000);
+  return { ...drawSiteConfig(seed), stormMs, tickMs: 200, requestEveryMs: 600 };
+}
+
+const apiMode = modeOf("disaster", apiParts);
+const raftMode = modeOf("disaster", raftParts, drawRaftConfig);
+
+function modeFor(seed: number): SimMode {
+  const startsOnRaft = drawSiteConfig(seed).startsOn === "raft";
+  return startsOnRaft && chance(streamOf(seed, "disaster side"), 0.7) ? raftMode : apiMode;
+}
+
+export const disasterMode: SimMode = {
+  ...apiMode,
+  required: [...new Set([...apiMode.required, ...raftMode.required])],
+  draw: (seed) => modeFor(seed).draw(seed),
+  simulate: (seed, dropped) => modeFor(seed).simulate(seed, dropped),
+};

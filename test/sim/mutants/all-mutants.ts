@@ -1,5 +1,6 @@
 /** Every known bug that has to be found. */
 import { coreMutants } from "./core-mutants.js";
+import { incarnationMutants } from "./incarnation-mutants.js";
 import { kubernetesMutants } from "./kubernetes-mutants.js";
 import { lostMastersMutants } from "./lost-masters-mutants.js";
 import type { Mutant } from "./mutant.js";
@@ -13,4 +14,5 @@ export const allMutants: readonly Mutant[] = [
   ...coreMutants,
   ...lostMastersMutants,
   ...kubernetesMutants,
+  ...incarnationMutants,
 ];

@@ -3,6 +3,7 @@
  * messages of the masters, and runs only commands that these messages name.
  */
 import { clusterFindings } from "../../../src/api/findings/cluster-findings.js";
+import { masterFindings } from "../../../src/api/findings/master-findings.js";
 import type { ClusterFacts } from "../../../src/api/findings/facts.js";
 import type { SiteMaster } from "./site-master.js";
 import type { Site } from "./site.js";
@@ -115,6 +116,7 @@ export class Recovery {
       exit?.message,
       ...(this.#site.messages.get(master) ?? []),
       movedAdvice(master),
+      noLeaderAdvice(master),
     ];
     return messages.filter((message) => message !== undefined);
   }
@@ -155,4 +157,19 @@ function movedAdvice({ member, moveAdmin }: SiteMaster): string | undefined {
   // With `movedTo`, the findings depend on no other fact.
   const findings = clusterFindings(facts as ClusterFacts);
   return findings.flatMap(({ advice, commands }) => [advice, ...commands]).join("; ");
+}
+
+/** Advice that `status` shows on a Raft member that knows no leader and gets no response. */
+function noLeaderAdvice({ member, side }: SiteMaster): string | undefined {
+  const view = member?.admin.known();
+  if (side !== "raft" || view === undefined || member?.controlPlane.leader().nodeId !== "") {
+    return undefined;
+  }
+  const masters = view.members.map(({ nodeId, suffrage }) => ({
+    ...{ nodeId, isVoter: suffrage === "voter", isAnswering: nodeId === view.seenBy, silence: "" },
+    ...{ isSpare: false, hasSilentApi: false, isPlaceholder: false, lagEntriesCount: 0 },
+    ...{ disk: "unknown" as const, own: undefined },
+  }));
+  const facts: Partial<ClusterFacts> = { leaderId: "", home: "raft", masters };
+  return masterFindings(facts as ClusterFacts).find(({ kind }) => kind === "no_leader")?.advice;
 }

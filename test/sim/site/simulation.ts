@@ -28,14 +28,18 @@ interface SitePlan {
   readonly requests: readonly Request[];
 }
 
-export function modeOf(name: ModeName, parts: readonly Part[]): SimMode {
+export function modeOf(
+  name: ModeName,
+  parts: readonly Part[],
+  drawConfig: (seed: number) => SiteConfig = drawSiteConfig,
+): SimMode {
   return {
     name,
     required: [...required, ...parts.flatMap((part) => part.required)],
     largeSeedsCount: 1000,
-    draw: (seed) => draw(seed, parts),
+    draw: (seed) => draw(seed, parts, drawConfig(seed)),
     simulate: (seed, dropped) => {
-      const { config, plan } = draw(seed, parts);
+      const { config, plan } = draw(seed, parts, drawConfig(seed));
       const stays = ({ no }: { readonly no: number }): boolean => !dropped.has(no);
       const rest = { faults: plan.faults.filter(stays), requests: plan.requests.filter(stays) };
       const site = new Site(seed, config);
@@ -49,8 +53,11 @@ export function modeOf(name: ModeName, parts: readonly Part[]): SimMode {
   };
 }
 
-function draw(seed: number, parts: readonly Part[]): { config: SiteConfig; plan: SitePlan } {
-  const config = drawSiteConfig(seed);
+function draw(
+  seed: number,
+  parts: readonly Part[],
+  config: SiteConfig,
+): { config: SiteConfig; plan: SitePlan } {
   const { requests } = drawPlan(seed, { ...config, faults: [] });
   const steps = parts.flatMap((part) => part.draw(streamOf(seed, part.name), config));
   const faults = steps

@@ -3,7 +3,7 @@
  * (key-value pair) of the state as a line of JSON. A snapshot is used only after its content
  * matches the recorded hash.
  */
-import { exitCode, FatalError, MasterError } from "../../../base/errors.js";
+import { exitCode, FatalError, MasterError, replaceMemberAdvice } from "../../../base/errors.js";
 import type { ClusterState } from "../../../state/model.js";
 import {
   closeReading,
@@ -191,7 +191,7 @@ async function* piecesOf(
 export function nothingToRestore(floorLogIndex: number, why: string): FatalError {
   const text =
     `the log starts after position ${String(floorLogIndex)}, and no snapshot reaches that far: ` +
-    `${why}; replace this member with an empty one`;
+    `${why}; ${replaceMemberAdvice}`;
   return new FatalError(exitCode.dataRefused, text, { floorLogIndex });
 }
 

@@ -19,12 +19,13 @@ export const addMembersHint: string =
 export function recordedCluster(disk: Disk, dataDir: string): FormationRecord | undefined {
   const recorded = readFormation(disk, dataDir);
   if (recorded === undefined) return undefined;
-  const { clusterUuid, members, featureVersion, incarnation } = recorded;
+  const { clusterUuid, members, featureVersion, incarnation, joinTerm } = recorded;
   return {
     clusterUuid,
     members,
     ...(featureVersion !== undefined && { featureVersion }),
     ...(incarnation !== undefined && { incarnation }),
+    ...(joinTerm !== undefined && { joinTerm }),
   };
 }
 
@@ -38,8 +39,8 @@ export function recordCluster(
   formation: FormationRecord & { readonly logCreated?: boolean },
   hints?: readonly string[],
 ): void {
-  const { clusterUuid, members, featureVersion, logCreated, incarnation } = formation;
-  const record = { clusterUuid, hints, members, featureVersion, logCreated, incarnation };
+  const { clusterUuid, members, featureVersion, logCreated, incarnation, joinTerm } = formation;
+  const record = { clusterUuid, hints, members, featureVersion, logCreated, incarnation, joinTerm };
   writeFormation(disk, dataDir, record);
 }
 

@@ -15,7 +15,13 @@
 import { pause } from "../../../host/pause.js";
 import { assertDefined } from "../../../base/assert.js";
 import type { Clock } from "../../../base/clock.js";
-import { exitCode, type ExitCode, FatalError, MasterError } from "../../../base/errors.js";
+import {
+  exitCode,
+  type ExitCode,
+  FatalError,
+  MasterError,
+  replaceMemberAdvice,
+} from "../../../base/errors.js";
 import { areSameAddresses, comparableAddress } from "../../../base/host-port.js";
 import type { Logger } from "../../../base/log.js";
 import { compareNumbers, sortedStrings } from "../../../base/sorted.js";
@@ -210,9 +216,9 @@ function decideForCluster(
     return { kind: "adopt", formation };
   }
   const current = members.find((member) => member.memberId === self.memberId);
-  if (current?.suffrage === "learner") return { kind: "adopt", formation };
+  if (current?.suffrage === "learner") return { kind: "adopt", formation: withJoinTerm(answer) };
   if (current !== undefined) {
-    const text = `member ID ${id} is a voter of cluster ${clusterUuid}, but its data directory has no record of the cluster: replace this member with an empty one`;
+    const text = `member ID ${id} is a voter of cluster ${clusterUuid}, but its data directory has no record of the cluster: ${replaceMemberAdvice}`;
     return { kind: "refuse", exit: exitCode.dataRefused, text };
   }
   // A member that restores a backup lists no members until it runs Raft, so it cannot show a
@@ -227,6 +233,13 @@ function decideForCluster(
     return { kind: "wait", why: notAddedText(clusterUuid, members, self), cluster };
   }
   return decideForForeignCluster(address, answer, self);
+}
+
+function withJoinTerm({
+  formation,
+  lineage,
+}: ProbeAnswer & { readonly formation: FormationRecord }): FormationRecord {
+  return lineage === undefined ? formation : { ...formation, joinTerm: lineage.logTerm };
 }
 
 /** Decides for a member that the cluster does not list and that was started without --join. */
@@ -272,7 +285,7 @@ function findPlaceholder(
 /** Finds a member with the same node ID and address, whose disk was probably erased. */
 function findPreviousIdentity(
   answer: ProbeAnswer & { readonly formation: FormationRecord },
-  { nodeId, addresses: own }: MemberWithAddresses,
+  { nodeId, address, addresses: own }: MemberWithAddresses,
 ): FormationStep | undefined {
   const { formation, members, takesEmptyDisks } = answer;
   if (takesEmptyDisks !== true) return undefined;
@@ -284,7 +297,9 @@ function findPreviousIdentity(
   const { clusterUuid } = formation;
   const addresses = members.map((member) => member.address);
   const memberToReplace = { memberId, reason: emptyDiskReason, clusterUuid, addresses };
-  const why = `waiting to take the place of ${nodeId}, whose data is missing here`;
+  const why =
+    `waiting to take the place of ${nodeId}, whose data is missing here. To skip the wait, ` +
+    `restart this member with --join, and run \`quidditch-admin member replace ${nodeId} ${address}\``;
   return { kind: "wait", why, memberToReplace };
 }
 
@@ -565,12 +580,11 @@ export async function findCluster(
   };
   if (replaces !== undefined) rejoin(replaces);
   const onWait: FormationDeps["onWait"] = (step) => {
-    if (replaces !== undefined) {
-      deps.onWait(step);
-      return;
-    }
-    if (step.memberToReplace !== undefined) rejoin(step.memberToReplace);
-    if (step.cluster !== undefined && options.joinsAsSpare === true) {
+    const place = step.memberToReplace;
+    // A restore has removed the previous identity, so its placeholder takes precedence.
+    const isFree = replaces === undefined || place?.reason === restoreReason;
+    if (place !== undefined && isFree) rejoin(place);
+    if (step.cluster !== undefined && isFree && options.joinsAsSpare === true) {
       // A member that is starting reports no addresses yet.
       const addresses = [...new Set([...peers, ...step.cluster.addresses])];
       const applicant = { ...step.cluster, addresses, memberId, nodeId, peerAddress };

@@ -191,9 +191,14 @@ export function introductionOf(
   const { memberId, replaces } = identity;
   const clusterUuid = formation?.clusterUuid ?? replaces?.clusterUuid;
   if (clusterUuid === undefined) return undefined;
-  // A founder can be elected with an empty log, so its incarnation must never count as unknown.
-  const isFounder = formation?.members.some((founder) => founder.memberId === memberId) === true;
-  const hasData = log === undefined ? suspicion?.reason === "superseded" : isFounder;
-  const logTerm = Math.max(log?.logTerm ?? 0, Number(hasData));
+  const logTerm =
+    log === undefined
+      ? Number(suspicion?.reason === "superseded")
+      : Math.max(log.logTerm, formation === undefined ? 0 : leastTermOf(formation, memberId));
   return { ...lineageOf(formation?.incarnation, logTerm), clusterUuid, memberId, nodeId, address };
+}
+
+/** Returns the term that stands for an empty log. A founder can be elected with such a log. */
+function leastTermOf({ members, joinTerm = 0 }: FormationRecord, memberId: MemberId): number {
+  return members.some((founder) => founder.memberId === memberId) ? 1 : joinTerm;
 }

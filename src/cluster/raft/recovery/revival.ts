@@ -117,20 +117,27 @@ export function decideRevival(
   selfId: MemberId,
 ): RevivalStep {
   const present = new Map<MemberId, string>();
+  let rival: string | undefined;
   for (const { address, answer } of probed) {
     if (answer === undefined || answer.memberId === selfId) continue;
     const { formation, replaces, leaderEpoch, memberId, nodeId } = answer;
     const isRestarting = replaces?.reason === revivalReason || replaces?.reason === restoreReason;
-    if (formation === undefined && isRestarting) {
-      const why = `${nodeId} at ${address} is also restarting the cluster: stop one of the two`;
-      return { kind: "wait", why };
-    }
+    if (formation === undefined && isRestarting) rival ??= `${nodeId} at ${address}`;
     if (formation?.clusterUuid !== former.clusterUuid) continue;
     if (leaderEpoch > 0) {
       return decideWithLeader(address, supportOf(answer, probed, { ...former, memberId: selfId }));
     }
     present.set(memberId, nodeId);
   }
+  if (rival === undefined) return decideWithoutLeader(present, former);
+  return { kind: "wait", why: `${rival} is also restarting the cluster: stop one of the two` };
+}
+
+/** `present` has the node IDs of the members that have responded. */
+function decideWithoutLeader(
+  present: ReadonlyMap<MemberId, string>,
+  former: RestartSource,
+): RevivalStep {
   const names = [...present.values()].join(", ");
   if (former.isBackup === true) {
     if (present.size === 0) return { kind: "begin" };

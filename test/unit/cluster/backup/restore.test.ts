@@ -251,6 +251,20 @@ describe("a restored cluster", { timeout }, () => {
     await write(members, 0, "fourth");
   });
 
+  it("adds a master on which the backup was restored too", async () => {
+    const members = await formed();
+    await backUp(members, 0);
+    for (const at of members.members) await members.stop(at);
+    for (const at of [0, 1]) {
+      members.wipe(at);
+      await restore(members, at);
+      await members.restart(at);
+      await members.leader([0]);
+    }
+    await untilAllVote(members, [0, 1]);
+    expect(names(members, 1)).toEqual(["first", "second"]);
+  });
+
   it("adds a master with its old name at a new address", async () => {
     const members = await formed();
     await backUp(members, 0);

@@ -139,6 +139,23 @@ describe("an old majority that runs during a revival", { timeout: 60_000 }, () =
 });
 
 describe("a survivor of a revival", { timeout: 60_000 }, () => {
+  it("is superseded even if it was added and has received no entry", async () => {
+    members = await MemberCluster.formed({ size: 1 });
+    await write(members, 0, "first");
+    members.network.drops = () => true;
+    await members.startJoining(1);
+    const add = { kind: "add", peerAddress: members.addressOf(1), suffrage: "voter" } as const;
+    await members.settle(members.admin(0).administer(add, { budgetMs: 8000 }));
+    await members.settle(members.joined(1));
+    const memberId = members.idOf(1);
+    for (const at of [0, 1]) await members.stop(at);
+    members.network.drops = undefined;
+    await revive(0);
+    await members.startJoining(1);
+    await untilAllVote(members, [0, 1]);
+    expect(members.idOf(1)).not.toBe(memberId);
+  });
+
   it("rejoins from another address", async () => {
     await formAndStop();
     await revive(0);

@@ -449,6 +449,15 @@ describe("from what the others answer", () => {
       "wait",
     ],
     [
+      "another one is to begin, but there is a leader with a majority",
+      [
+        at(4, { formation: undefined, joining: true, replaces }),
+        leader,
+        at(3, { members: voters }),
+      ],
+      "rejoin",
+    ],
+    [
       "only this member answers, under the name that the others have for it",
       [at(9, { formation: undefined, joining: true, replaces }), silent],
       "begin",

@@ -1,0 +1,87 @@
+/** Reads the disk of a Raft machine as an operator can, without changing it. */
+import { FatalError, MasterError } from "../../../src/base/errors.js";
+import type { MachineState } from "../../../src/cluster/machine/machine.js";
+import { readRestartState } from "../../../src/cluster/raft/recovery/revival.js";
+import type { DurablePosition } from "../../../src/net/peers/types.js";
+import {
+  dataPaths,
+  type DataPaths,
+  readFormation,
+  readIdentity,
+} from "../../../src/storage/data-directory.js";
+import type { Incarnation } from "../../../src/storage/incarnation.js";
+import {
+  finishIdentityReplacement,
+  readOfflineMemberData,
+} from "../../../src/storage/set-aside.js";
+import { setAsideCountMax } from "../../../src/storage/limits.js";
+import { readSmallFile } from "../../../src/storage/small-file.js";
+import { silentLogger } from "../../support/cluster/silent-logger.js";
+import type { MemoryDisk } from "../../support/storage/memory-disk.js";
+import { memoryKeyValue } from "../../support/storage/memory-key-value.js";
+import { dataDir } from "../site/raft-machine.js";
+
+export const paths: DataPaths = dataPaths(dataDir);
+
+export type IncarnationKey = Pick<Incarnation, "id" | "firstTerm">;
+
+export const original: IncarnationKey = { id: 0, firstTerm: 0 };
+
+/** Returns a copy with enough free space. */
+export function copyOf(disk: MemoryDisk): MemoryDisk {
+  const copy = disk.restart();
+  copy.capacityBytes = 2 ** 40;
+  return copy;
+}
+
+export function memberIdOn(disk: MemoryDisk): number | undefined {
+  return unlessDamaged(() => readIdentity(disk, dataDir)?.memberId);
+}
+
+/** Returns undefined if the disk has no member of this cluster, or its revival has not begun. */
+export function incarnationOn(disk: MemoryDisk, clusterUuid: string): IncarnationKey | undefined {
+  return unlessDamaged(() => {
+    const formation = readFormation(disk, dataDir);
+    if (formation?.clusterUuid !== clusterUuid) return undefined;
+    const isPrepared = readIdentity(disk, dataDir)?.revives !== undefined;
+    return isPrepared ? undefined : (formation.incarnation ?? original);
+  });
+}
+
+/** Returns the position of `memberId` that the owner of the disk has recorded. */
+export function recordedPosition(disk: MemoryDisk, memberId: number): DurablePosition | undefined {
+  const kind = { name: "boots", version: 1, remedy: "" };
+  const boots = unlessDamaged(() => readSmallFile(disk, paths.boots, kind)) as
+    { readonly peers: readonly { memberId: number; position?: DurablePosition }[] } | undefined;
+  return boots?.peers.find((peer) => peer.memberId === memberId)?.position;
+}
+
+/** Returns the state that `cluster revive` announces, or undefined if it rejects the disk. */
+export async function revivableState(disk: MemoryDisk): Promise<MachineState | undefined> {
+  const copy = copyOf(disk);
+  const soon = (callback: () => void): void => void Promise.resolve().then(callback);
+  const deps = { disk: copy, logger: silentLogger, openKeyValue: memoryKeyValue(copy), soon };
+  try {
+    finishIdentityReplacement(copy, dataDir);
+    const { identity, formation } = readOfflineMemberData(copy, dataDir);
+    return (await readRestartState(paths, { formation, formerId: identity.memberId }, deps)).state;
+  } catch (thrown) {
+    if (thrown instanceof FatalError || thrown instanceof MasterError) return undefined;
+    throw thrown;
+  }
+}
+
+/** Removes the oldest data in `set-aside/` if there is no space for another identity. */
+export function freeSetAside(disk: MemoryDisk): void {
+  const names = disk.stat(paths.setAside) === undefined ? [] : disk.list(paths.setAside);
+  if (names.length >= setAsideCountMax) disk.remove(`${paths.setAside}/${String(names.sort()[0])}`);
+}
+
+function unlessDamaged<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch (thrown) {
+    if (thrown instanceof FatalError) return undefined;
+    throw thrown;
+  }
+}

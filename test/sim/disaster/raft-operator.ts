@@ -1,0 +1,278 @@
+/** An operator who creates backups, revives and restores the cluster, and follows advice. */
+import { MasterError } from "../../../src/base/errors.js";
+import type { Random } from "../../../src/base/random.js";
+import { openBackup } from "../../../src/cluster/backup/backup-reader.js";
+import { restoreInto } from "../../../src/cluster/backup/restoration.js";
+import type { MachineState } from "../../../src/cluster/machine/machine.js";
+import type { MemberOperation } from "../../../src/cluster/member.js";
+import {
+  finishIdentityReplacement,
+  planRevival,
+  readOfflineMemberData,
+} from "../../../src/storage/set-aside.js";
+import { MemoryDisk } from "../../support/storage/memory-disk.js";
+import { epochWallMs } from "../lane.js";
+import { streamOf } from "../seeded.js";
+import { dataDir, type RaftMachine } from "../site/raft-machine.js";
+import type { Remedy } from "../site/recovery.js";
+import type { SiteMaster } from "../site/site-master.js";
+import type { Site } from "../site/site.js";
+import { copyOf, freeSetAside, incarnationOn, revivableState } from "./raft-disks.js";
+import type { Incarnations, Restart } from "./raft-incarnations.js";
+
+const budgetMs = 5000;
+const backupFile = "/backups/cluster.backup";
+/** Time without a leader before the operator accepts data loss. A revival takes more than 10 s. */
+const patienceMs = 20_000;
+
+interface Backup {
+  readonly bytes: Uint8Array;
+  readonly state: MachineState;
+}
+
+export class RaftOperator {
+  readonly backups: Backup[] = [];
+  readonly #site: Site;
+  readonly #incarnations: Incarnations;
+  readonly #random: Random;
+  /** Time of the last restart of the cluster, or at which it last had a leader. */
+  #waitingSinceMs = 0;
+
+  constructor(site: Site, incarnations: Incarnations) {
+    this.#site = site;
+    this.#incarnations = incarnations;
+    this.#random = streamOf(site.seed, "raft operator");
+  }
+
+  /** Machines with a disk, whether or not a master runs there. */
+  get installed(): RaftMachine[] {
+    return this.#site.machines.filter(({ isUnused }) => !isUnused);
+  }
+
+  /** The leader of the newest incarnation. */
+  leader(): RaftMachine | undefined {
+    const site = this.#site;
+    return site.machines.find(
+      (one) =>
+        one.member?.controlPlane.leader().isSelf === true &&
+        site.belongsToCluster(one) &&
+        !this.#incarnations.isOld(one) &&
+        !this.#incarnations.isAffected(one),
+    );
+  }
+
+  backUp(): void {
+    const leader = this.leader();
+    if (leader === undefined) return;
+    this.#site.call(leader, budgetMs, {
+      send: ({ backups }, options) => backups.backup(options),
+      onDone: ({ pieces, version }) => {
+        const state = leader.member?.running?.machine.state;
+        if (state?.cluster.version !== version) return;
+        this.backups.push({ bytes: Buffer.concat([...pieces].map(({ bytes }) => bytes)), state });
+      },
+    });
+  }
+
+  /** Stops the master, and runs `cluster revive --accept-data-loss`. Returns false if that fails. */
+  async revive(machine: RaftMachine): Promise<boolean> {
+    machine.replaceDisk(copyOf(machine.disk));
+    const { disk } = machine;
+    const state = await revivableState(disk);
+    if (state?.cluster.clusterUuid !== this.#site.clusterUuid) return false;
+    finishIdentityReplacement(disk, dataDir);
+    freeSetAside(disk);
+    const memberId = this.#announce(machine, "cluster revive", state);
+    const plan = {
+      ...readOfflineMemberData(disk, dataDir),
+      newMemberId: memberId,
+      nowMs: this.#nowMs,
+    };
+    planRevival(disk, dataDir, plan);
+    return true;
+  }
+
+  /** Empties the disk, and runs `backup restore`. */
+  async restore(machine: RaftMachine, { bytes, state }: Backup): Promise<void> {
+    const disk = new MemoryDisk();
+    machine.replaceDisk(disk);
+    this.#incarnations.onDiskChanged();
+    disk.plant(backupFile, bytes);
+    const { head, pages } = await openBackup(disk, backupFile);
+    while ((await pages.next()).done !== true);
+    const memberId = this.#announce(machine, "backup restore", state);
+    const restorer = {
+      memberId,
+      nodeId: machine.options.nodeId,
+      nowMs: this.#nowMs,
+      copyUuid: undefined,
+    };
+    await restoreInto(disk, { file: backupFile, head, directory: dataDir }, restorer);
+  }
+
+  /** Runs offline commands, which use only microtasks, so no other event comes between. */
+  run(commands: () => Promise<void>): void {
+    commands().catch((thrown: unknown) => {
+      const text =
+        thrown instanceof Error ? String(thrown.stack) : MasterError.from(thrown).message;
+      this.#site.findings.add("command failed", text);
+    });
+  }
+
+  /** Follows "When most masters lost their data" in docs/members.md, or else docs/backup.md. */
+  restartCluster(): void {
+    this.#waitingSinceMs = this.#site.world.nowMs;
+    this.run(async () => {
+      const machines = this.installed;
+      for (const machine of machines) machine.kill();
+      const best = await this.#withMostData(machines);
+      const backup = this.backups.at(-1);
+      const first = best ?? machines[0] ?? this.#site.machines[0];
+      if (first === undefined || backup === undefined) return;
+      if (best === undefined || !(await this.revive(best))) await this.restore(first, backup);
+      // A prepared revival on another machine would block this one.
+      for (const machine of machines) {
+        const hasData = incarnationOn(machine.disk, this.#site.clusterUuid) !== undefined;
+        if (machine !== first && !hasData) machine.vacate();
+      }
+      first.clockFaults.wallOffsetMs = 0;
+      this.updatePeers();
+      first.restore();
+      first.start();
+      this.#startOthersAfter(this.#incarnations.newest.id);
+    });
+  }
+
+  #startOthersAfter(incarnationId: number): void {
+    const { world } = this.#site;
+    const isOverdue = world.nowMs - this.#waitingSinceMs >= patienceMs;
+    if (isOverdue || this.#incarnations.newest.id !== incarnationId) {
+      for (const machine of this.installed) machine.start();
+      return;
+    }
+    world.after(1000, () => {
+      this.#startOthersAfter(incarnationId);
+    });
+  }
+
+  /** Removes the members that no machine runs any more, as `member list` shows them. */
+  removeLostMembers(): void {
+    const leader = this.leader();
+    const [memberId] = this.lostMembers();
+    if (leader === undefined || memberId === undefined) return;
+    this.#site.call(leader, budgetMs, {
+      send: ({ admin }, options) => admin.administer({ kind: "remove", memberId }, options),
+    });
+  }
+
+  lostMembers(): number[] {
+    const members = this.leader()?.member?.running?.replica.directory.members ?? [];
+    const present = this.installed.map((machine) => machine.standing()?.memberId);
+    return members.map(({ memberId }) => memberId).filter((id) => !present.includes(id));
+  }
+
+  /** Lists the current addresses of all masters in each configuration. */
+  updatePeers(): void {
+    const peers = this.installed.map(({ peerAddress }) => peerAddress);
+    for (const machine of this.installed) machine.reconfigure({ peers });
+  }
+
+  remedies(): Remedy[] {
+    const restart = (): void => {
+      const { nowMs } = this.#site.world;
+      if (this.leader() !== undefined) this.#waitingSinceMs = nowMs;
+      if (nowMs - this.#waitingSinceMs >= patienceMs) this.restartCluster();
+    };
+    return [
+      {
+        name: "cluster revive or backup restore",
+        advice: /cluster revive|backup restore|stop one of the two/,
+        run: restart,
+      },
+      {
+        name: "empty the data directory",
+        advice:
+          /with an empty one|empty data directory|start it with --join|start this member with --join/,
+        run: (master) => {
+          this.#reinstall(master);
+        },
+      },
+      {
+        name: "remove old data from set-aside/",
+        advice: /remove old data that you do not need/,
+        run: ({ place }) => {
+          const machine = this.#site.machines[place];
+          if (machine === undefined) return;
+          freeSetAside(machine.disk);
+          machine.start();
+        },
+      },
+      {
+        name: "member add or replace",
+        advice: /member (add|replace \S+) [\d.:]+`/,
+        run: (master, message) => {
+          this.#add(master, message);
+        },
+      },
+    ];
+  }
+
+  #reinstall(master: SiteMaster): void {
+    const leader = this.leader();
+    const machine = this.#site.machines[master.place];
+    if (leader === undefined || machine?.exit === undefined) return;
+    machine.install({ join: true, peers: [leader.peerAddress] });
+    this.#incarnations.onDiskChanged();
+  }
+
+  #add(master: SiteMaster, message: string): void {
+    const leader = this.leader();
+    const machine = this.#site.machines[master.place];
+    if (leader === undefined || machine === undefined) return;
+    const { peerAddress } = machine;
+    if (message.includes("restart this member with --join") && !machine.options.join) {
+      machine.kill();
+      machine.reconfigure({ join: true });
+      machine.start();
+      return;
+    }
+    const [, nodeId] = /member replace (\S+)/.exec(message) ?? [];
+    const members = leader.member?.running?.replica.directory.members ?? [];
+    const memberId = members.findLast((one) => one.nodeId === nodeId)?.memberId;
+    const operation: MemberOperation =
+      memberId === undefined
+        ? { kind: "add", peerAddress, suffrage: "voter" }
+        : { kind: "replace", memberId, peerAddress };
+    this.#site.call(leader, budgetMs, {
+      send: ({ admin }, options) => admin.administer(operation, options),
+      onFailed: (error) => {
+        this.#site.note(`member ${operation.kind} for ${master.name}: ${error.message}`);
+      },
+    });
+  }
+
+  async #withMostData(machines: readonly RaftMachine[]): Promise<RaftMachine | undefined> {
+    const candidates: { machine: RaftMachine; state: MachineState }[] = [];
+    for (const machine of machines) {
+      const state = await revivableState(machine.disk);
+      if (state?.cluster.clusterUuid === this.#site.clusterUuid)
+        candidates.push({ machine, state });
+    }
+    candidates.sort((a, b) => b.state.term - a.state.term || b.state.logIndex - a.state.logIndex);
+    return candidates[0]?.machine;
+  }
+
+  #announce(machine: RaftMachine, command: Restart["command"], state: MachineState): number {
+    const memberId = this.#random.uint32() * 1024 + 1;
+    const addresses = state.directory.members.map(({ address }) => address);
+    this.#incarnations.announce(memberId, { command, state: state.cluster, addresses });
+    this.#incarnations.onDiskChanged();
+    this.#waitingSinceMs = this.#site.world.nowMs;
+    this.#site.note(`${command} on ${machine.name}, version ${String(state.cluster.version)}`);
+    return memberId;
+  }
+
+  get #nowMs(): number {
+    return epochWallMs + Math.floor(this.#site.world.nowMs);
+  }
+}

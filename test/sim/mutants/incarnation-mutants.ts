@@ -1,0 +1,51 @@
+/** Known bugs around old copies of a disk, revivals and restores. */
+import type { Mutant } from "./mutant.js";
+
+const shared = { pitfall: 0, mode: "disaster" } as const;
+
+export const incarnationMutants: readonly Mutant[] = [
+  {
+    ...shared,
+    name: "volume-snapshot-is-admitted",
+    foundBy: "old copy",
+    file: "cluster/raft/recovery/boot-ledger.ts",
+    find: "if (isComparable && hasLostData(startPosition, position)) return false;",
+    replace: "",
+    seedsMax: 100,
+  },
+  {
+    ...shared,
+    name: "second-revival-reuses-terms",
+    file: "cluster/raft/recovery/lineage.ts",
+    find: "const micros = Math.floor(wallMs) * 1000;",
+    replace: "const micros = 0; return highestKnown + revivalGapCount;",
+    seedsMax: 300,
+  },
+  {
+    ...shared,
+    name: "revivals-count-as-one-incarnation",
+    foundBy: "one cluster",
+    file: "cluster/raft/recovery/lineage.ts",
+    find: "if (one.incarnationId !== 0 && other.incarnationId !== 0) {",
+    replace: "if (one.incarnationId !== 0 && other.incarnationId !== 0) { return false;",
+    seedsMax: 300,
+  },
+  {
+    ...shared,
+    name: "old-masters-ignore-probes",
+    foundBy: "one cluster",
+    file: "net/peers/greeting.ts",
+    find: "if (sender !== undefined) handlers.meet(sender);",
+    replace: "",
+    seedsMax: 300,
+  },
+  {
+    ...shared,
+    name: "former-addresses-are-not-probed",
+    foundBy: "one cluster",
+    file: "cluster/raft/membership/member-addresses.ts",
+    find: "new Set([...current, ...formerAddresses])",
+    replace: "current",
+    seedsMax: 500,
+  },
+];
