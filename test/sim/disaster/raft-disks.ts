@@ -59,7 +59,7 @@ export function recordedPosition(disk: MemoryDisk, memberId: number): DurablePos
 /** Returns the state that `cluster revive` announces, or undefined if it rejects the disk. */
 export async function revivableState(disk: MemoryDisk): Promise<MachineState | undefined> {
   const copy = copyOf(disk);
-  const soon = (callback: () => void): void => void Promise.resolve().then(callback);
+  const soon = queueMicrotask;
   const deps = { disk: copy, logger: silentLogger, openKeyValue: memoryKeyValue(copy), soon };
   try {
     finishIdentityReplacement(copy, dataDir);

@@ -42,6 +42,7 @@ import type { MemberOptions } from "../member-options.js";
 import { type AdmissionDeps, requestSpareAdmission } from "./admission.js";
 import { addMembersHint, recordCluster } from "./cluster-record.js";
 import { type ExistingCluster, FoundingDelay } from "./existing-cluster.js";
+import { findCopiedDirectory, findDuplicate } from "./founder-duplicates.js";
 import { requestRejoin } from "./healing.js";
 
 /** Founding members, and the newest feature version that all of them support. */
@@ -413,36 +414,6 @@ function inviteLoneMembers(alone: readonly ProbedAddress[]): FormationStep {
     `${names.join(", ")} has an empty cluster of one, because no peers are configured there. ` +
     "It is invited to form a cluster with the others";
   return { kind: "wait", why, invites: alone.map(({ address }) => address) };
-}
-
-function findCopiedDirectory(probed: readonly ProbedAddress[]): string | undefined {
-  for (const [i, { address, answer }] of probed.entries()) {
-    const twin = probed.slice(0, i).find((other) => other.answer?.memberId === answer?.memberId);
-    if (answer === undefined || twin?.answer === undefined) continue;
-    if (twin.answer.nonce === answer.nonce) continue;
-    return (
-      `${twin.address} and ${address} run on copies of one data directory: ` +
-      "stop one of them and empty its data directory"
-    );
-  }
-  return undefined;
-}
-
-function findDuplicate(members: readonly PeerAddress[]): string | undefined {
-  for (const [i, member] of members.entries()) {
-    const twin = members.slice(0, i).find((other) => other.memberId === member.memberId);
-    if (twin !== undefined) {
-      return `${twin.address} and ${member.address} are the same member: list each once`;
-    }
-    const namesake = members.slice(0, i).find((other) => other.nodeId === member.nodeId);
-    if (namesake !== undefined) {
-      return (
-        `${namesake.address} and ${member.address} both have node id ${member.nodeId}: ` +
-        "give each master its own --node-id"
-      );
-    }
-  }
-  return undefined;
 }
 
 export interface FormationDeps {
