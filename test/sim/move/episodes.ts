@@ -25,6 +25,17 @@ const closedKinds = [
   ["transfers", "slowWrites"],
   ["transfers", "slowWrites", "cancel"],
   ["cancel", "raft.kill"],
+  ["cancel"],
+  ["cancel"],
+];
+
+const fenceKinds = [
+  "stallDisks",
+  "stallDisks",
+  "lateWrite",
+  "cancel",
+  "raft.transfer",
+  "raft.kill",
 ];
 
 export function drawEpisodes(random: Random, { stormMs }: SiteConfig): Steps {
@@ -54,6 +65,10 @@ function drawEpisode(random: Random, atMs: number): Steps {
   if (chance(random, 0.4)) {
     const kinds = ["freezePods", ...pick(random, closedKinds)];
     steps.push(...drawBurst(random, moveMs, { event: "closed", count: 1 }, kinds));
+    const fence = { event: "fenceWrite", count: wholeBetween(random, 1, 3) } as const;
+    steps.push(...drawBurst(random, moveMs, fence, [pick(random, fenceKinds)]));
+  } else if (chance(random, 0.25)) {
+    steps.push(...drawBurst(random, moveMs, { event: "closed", count: 1 }, ["deposeWriters"]));
   }
   for (let left = random.below(3); left > 0; left -= 1) {
     const event = pick(random, [

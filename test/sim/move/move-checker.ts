@@ -46,8 +46,10 @@ export class MoveChecker {
 
   /** True if the cluster must still move to Kubernetes without any further command. */
   get isMoveDue(): boolean {
+    // A takeover also proves that the cluster was on Kubernetes.
+    const movedMs = Math.max(this.#kubernetesWriteMs, this.#site.lastTakeoverMs);
     return this.#confirmed("move", "kubernetes").some(
-      (move) => move.sentMs > this.#kubernetesWriteMs && !this.#mayFollow(move, "cancel", "raft"),
+      (move) => move.sentMs > movedMs && !this.#mayFollow(move, "cancel", "raft"),
     );
   }
 

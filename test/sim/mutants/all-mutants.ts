@@ -3,6 +3,7 @@ import { coreMutants } from "./core-mutants.js";
 import { incarnationMutants } from "./incarnation-mutants.js";
 import { kubernetesMutants } from "./kubernetes-mutants.js";
 import { lostMastersMutants } from "./lost-masters-mutants.js";
+import { moveMutants } from "./move-mutants.js";
 import type { Mutant } from "./mutant.js";
 import { raftMutants } from "./raft-mutants.js";
 import { shellMutants } from "./shell-mutants.js";
@@ -15,4 +16,5 @@ export const allMutants: readonly Mutant[] = [
   ...lostMastersMutants,
   ...kubernetesMutants,
   ...incarnationMutants,
+  ...moveMutants,
 ];

@@ -10,6 +10,8 @@ import type { TriggerEvent } from "./triggers.js";
 /** These steps change the request that has fired their trigger, so they must not be deferred. */
 export const requestKinds: ReadonlySet<string> = new Set(["lateWrite", "lostAnswer"]);
 
+const immediateKinds: ReadonlySet<string> = new Set(["freezePods", "deposeWriters"]);
+
 export const aimedFaults: Part = {
   name: "aimed faults",
   required: ["aimed write late", "aimed answer lost", "disks stalled", "pods frozen"],
@@ -25,7 +27,7 @@ export function drawBurst(
   kinds: readonly string[],
 ): Omit<Step, "no">[] {
   return kinds.map((kind) => {
-    const isImmediate = requestKinds.has(kind) || kind === "freezePods" || chance(random, 0.5);
+    const isImmediate = requestKinds.has(kind) || immediateKinds.has(kind) || chance(random, 0.5);
     const delayMs = isImmediate ? 0 : exponential(random, pick(random, [10, 300, 1500]));
     const lastsMs = between(random, 100, pick(random, [2000, 4000, 12_000]));
     return { ...drawStep(random, kind, atMs, lastsMs), trigger: { event, count, delayMs } };
@@ -37,9 +39,22 @@ function open(site: Site): ActivePart {
   const random = streamOf(site.seed, "aimed faults");
   const next: Record<Home, RequestFault[]> = { raft: [], kubernetes: [] };
   let slowWriteMs = 0;
-  site.faultOfWrite = ({ side, name }) => {
-    const isSlow = side === "raft" && slowWriteMs > 0 && chance(random, 0.6);
-    const fault = next[side].shift() ?? (isSlow ? { lateMs: between(random, 0, slowWriteMs) } : {});
+  /** Number of writes since the step `deposeWriters` began, or undefined if it is not active. */
+  let deposedCount: number | undefined;
+  const faultOfLeader = (isSnapshot: boolean): RequestFault => {
+    if (deposedCount === undefined) {
+      const isSlow = slowWriteMs > 0 && chance(random, 0.6);
+      return isSlow ? { lateMs: between(random, 0, slowWriteMs) } : {};
+    }
+    deposedCount += 1;
+    // The first claim is fast. Later ones arrive just before their timeout.
+    if (!isSnapshot && deposedCount > 1) return deposedCount > 2 ? { lateMs: 1900 } : {};
+    if (deposedCount > 3) return {};
+    world.after(0, () => site.raftLeader()?.handOver());
+    return { lateMs: between(random, 1200, 2600) };
+  };
+  site.faultOfWrite = ({ side, name }, isSnapshot) => {
+    const fault = next[side].shift() ?? (side === "raft" ? faultOfLeader(isSnapshot) : {});
     if (fault.lateMs !== undefined) {
       coverage.count("aimed write late");
       site.note(`a write of ${name} is ${fault.lateMs.toFixed(0)} ms late`);
@@ -54,6 +69,19 @@ function open(site: Site): ActivePart {
       slowWriteMs = amount < 0.7 ? 2000 : 6000;
       return () => {
         slowWriteMs = 0;
+      };
+    },
+    // Two leaders in a row lose their leadership while their write is late, so three copies race.
+    deposeWriters: () => {
+      deposedCount = 0;
+      const write = (): void => {
+        for (const pod of site.reachable("kubernetes").slice(0, 1)) site.clients.write(pod);
+        timer = world.after(250, write);
+      };
+      let timer = world.after(0, write);
+      return () => {
+        deposedCount = undefined;
+        timer.cancel();
       };
     },
     // A proposal times out after 5 s, and is committed later.

@@ -79,6 +79,8 @@ export class RaftMachine extends SimMaster implements SiteMaster {
   onApiWrite(): void {
     this.hasWrittenLog = true;
     this.#site.triggers.fire("raftWrite", this);
+    const move = this.member?.running?.machine.state.cluster.backendMove;
+    if (move?.phase === "cancelling") this.#site.triggers.fire("fenceWrite", this);
   }
 
   kill(): void {

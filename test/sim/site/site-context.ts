@@ -32,7 +32,7 @@ export interface SiteContext extends Pick<MasterDeps, "world" | "coverage" | "fi
   readonly isDiskDamaged: boolean;
   readonly isApiDamaged: boolean;
   mayStart(master: SiteMaster): boolean;
-  faultOfWrite(master: SiteMaster): RequestFault;
+  faultOfWrite(master: SiteMaster, isSnapshot: boolean): RequestFault;
   drawClock(place: number): ClockFaults;
   note(text: string): void;
   belongsToCluster(master: SiteMaster): boolean;

@@ -58,9 +58,10 @@ export class Site implements SiteContext {
   isDiskDamaged = false;
   /** True after a fault has changed stored objects. Until then, no master may report damage. */
   isApiDamaged = false;
+  lastTakeoverMs = 0;
   expectsExit: (master: SiteMaster, exit: Exit) => boolean = () => false;
   mayStart: (master: SiteMaster) => boolean = () => true;
-  faultOfWrite: (master: SiteMaster) => RequestFault = () => ({});
+  faultOfWrite: (master: SiteMaster, isSnapshot: boolean) => RequestFault = () => ({});
   /** Version of the state at the start of each lineage (see `RaftMachine.lineage`). */
   readonly #firstVersions = new Map<number, number>([[0, 0]]);
   /** Lineages whose masters report that the cluster is led in Kubernetes mode. */
@@ -253,7 +254,9 @@ export class Site implements SiteContext {
   }
 
   onTakenOver(memberId: number, version: number): void {
-    if (!this.#firstVersions.has(memberId)) this.#firstVersions.set(memberId, version);
+    if (this.#firstVersions.has(memberId)) return;
+    this.#firstVersions.set(memberId, version);
+    this.lastTakeoverMs = this.world.nowMs;
   }
 
   /** Records an exit, and returns true if the mode expects it. */

@@ -3,11 +3,13 @@ import type { SiteMaster } from "./site-master.js";
 
 /**
  * - `raftWrite`, `podWrite`: a master of that kind is about to write a log object or a snapshot.
+ * - `fenceWrite`: a `raftWrite` while a move is being cancelled.
  * - `closed`: the first master has applied an entry that changes the home of the cluster.
  * - `moveLog`: the code for moves writes a log line.
  * - `cancel`, `rewrite`: an operator sends that command.
  */
-export type TriggerEvent = "raftWrite" | "podWrite" | "closed" | "moveLog" | "cancel" | "rewrite";
+export type TriggerEvent =
+  "raftWrite" | "fenceWrite" | "podWrite" | "closed" | "moveLog" | "cancel" | "rewrite";
 
 export interface Trigger {
   readonly event: TriggerEvent;

@@ -21,7 +21,7 @@ export function watchedApi(
       if (lane.hasEnded) return new Promise(() => undefined);
       if (method !== "GET" && logPaths.test(path)) {
         master.onApiWrite();
-        client.spoilNext(site.faultOfWrite(master));
+        client.spoilNext(site.faultOfWrite(master, path.includes("/quidditchsnapshots")));
       }
       return client.call(method, path, options);
     },

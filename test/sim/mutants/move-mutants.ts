@@ -1,0 +1,136 @@
+/** Known bugs of moves, takeovers and rewrites. Each splits the cluster, loses a write or stops it. */
+import type { Mutant } from "./mutant.js";
+
+const bugs: readonly Omit<Mutant, "pitfall">[] = [
+  {
+    name: "takeover-decides-before-it-waits",
+    mode: "move",
+    file: "kubernetes/moving/takeover.ts",
+    find: "        const step = this.#nextStep();\n",
+    replace:
+      "        const next = this.#nextStep();\n" +
+      '        const step = sinceMs !== undefined && next === "takenByOther" ? "take" : next;\n',
+    foundBy: "one history",
+    seedsMax: 100,
+  },
+  {
+    name: "damaged-member-takes-over-again",
+    mode: "move",
+    file: "cluster/raft/raft-member.ts",
+    find: "takeOver !== undefined && this.#identity.replaces === undefined",
+    replace: "takeOver !== undefined",
+    seedsMax: 100,
+  },
+  {
+    name: "move-continues-during-a-cancellation",
+    mode: "move",
+    file: "kubernetes/moving/move-runner.ts",
+    find: "    if (this.#isRunning) return;\n    this.#isRunning = true;\n    this.#run()\n",
+    replace:
+      "    const isSecond = this.#isRunning;\n" +
+      '    if (isSecond && this.move?.phase !== "cancelling") return;\n' +
+      "    this.#isRunning = true;\n    this.#run(isSecond)\n",
+    also: {
+      find: "{ clusterUuid, version, move }",
+      replace: '{ clusterUuid, version, move: arguments[0] ? { ...move, phase: "closed" } : move }',
+    },
+    seedsMax: 200,
+  },
+  {
+    name: "timed-out-reopening-counts-as-failed",
+    mode: "move",
+    file: "kubernetes/moving/move-steps.ts",
+    find: '=== "raft") return { kind: "reopen" };',
+    replace: '=== "raft") return { kind: "handOver" };',
+    seedsMax: 200,
+  },
+  {
+    name: "claim-without-a-snapshot-is-overwritten",
+    mode: "move",
+    file: "kubernetes/log/log-fences.ts",
+    find: "  const first = highest + 1 + ",
+    replace:
+      '  const isClaim = slotFor(survey, highest)?.marker?.kind === "move";\n' +
+      "  const isOpen = isClaim && slotFor(survey, highest - 1)?.position !== highest - 1 &&\n" +
+      "    (survey.snapshot?.position ?? 0) < highest - 1;\n" +
+      "  const first = highest + (isOpen ? 0 : 1) + ",
+    seedsMax: 400,
+  },
+  {
+    name: "new-leader-ignores-a-requested-move",
+    mode: "move",
+    file: "kubernetes/moving/move-to-kubernetes.ts",
+    find: "      this.#runner.wake();\n      this.start();\n",
+    replace: "      if (this.wasRequested) this.#runner.wake();\n      this.start();\n",
+    also: {
+      find: "      this.#requireMovable();\n",
+      replace: "      this.#requireMovable();\n      this.wasRequested = true;\n",
+    },
+    foundBy: "liveness",
+    seedsMax: 100,
+  },
+  {
+    name: "old-leader-repeats-a-cancelled-move",
+    mode: "move",
+    file: "kubernetes/moving/move-to-kubernetes.ts",
+    find: "      this.#runner.wake();\n      this.start();\n",
+    replace:
+      '      if (this.#deps.side.epoch() > this.requestEpoch) this.move("kubernetes", {}).catch(() => {});\n' +
+      "      this.#runner.wake();\n      this.start();\n",
+    also: {
+      find: "      this.#requireMovable();\n",
+      replace: "      this.#requireMovable();\n      this.requestEpoch ??= epoch;\n",
+    },
+    foundBy: "cancellation is final",
+    seedsMax: 200,
+  },
+  {
+    name: "takeover-is-never-marked-as-finished",
+    mode: "move",
+    file: "cluster/raft/takeover.ts",
+    find: "    endTakeover(disk, dataDir);\n    onDurable?.();\n",
+    replace: "",
+    also: {
+      find: "if (hasStartedTakeover) endTakeover(disk, dataDir);",
+      replace: "if (hasStartedTakeover) return formation;",
+    },
+    foundBy: "one history",
+    seedsMax: 100,
+  },
+  {
+    name: "takeover-deletes-the-previous-data",
+    mode: "move",
+    file: "cluster/raft/takeover.ts",
+    find: "    endTakeover(disk, dataDir);\n    onDurable?.();\n",
+    replace: "",
+    also: {
+      find: "  setAsideTakeoverCopy(disk, dataDir, clock.wallMs());\n  const copy",
+      replace: "  const copy",
+    },
+    foundBy: "data directory",
+    seedsMax: 100,
+  },
+  {
+    name: "rewrite-ignores-later-entries",
+    mode: "disaster",
+    file: "kubernetes/log/log-rewrite.ts",
+    find: "    const survey = await surveyLog(store);\n",
+    replace:
+      "    const survey = { ...(await surveyLog(store)), masters: [], leasePosition: 0 };\n" +
+      "    for (const slot of survey.slots.values()) if (slot.position > after) slot.position = 0;\n",
+    also: { find: "    await follower.readDespiteDamage();\n", replace: "" },
+    foundBy: "one history",
+    seedsMax: 200,
+  },
+  {
+    name: "copy-starts-below-the-lease",
+    mode: "disaster",
+    file: "kubernetes/log/log-fences.ts",
+    find: "one > base), ...reportedBy(survey)];",
+    replace: "one > base)];",
+    foundBy: "liveness",
+    seedsMax: 200,
+  },
+];
+
+export const moveMutants: readonly Mutant[] = bugs.map((bug) => ({ ...bug, pitfall: 0 }));
