@@ -58,6 +58,7 @@ const verbs = {
   package: { build: true, command: (args) => [at("dist/tooling/packaging/main.js"), ...args] },
   check: { build: false, command: (args) => [at("test/gates/check.mjs"), ...args] },
   sim: testProgram("sim", { build: false }),
+  search: testProgram("search", { build: false }),
   bench: testProgram("bench", { build: true }),
   conformance: testProgram("conformance", { build: false }),
   linearizability: testProgram("linearizability", { build: false }),

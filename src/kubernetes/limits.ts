@@ -126,6 +126,11 @@ export const stopRequestsMs = 500;
  * version.
  */
 export const rewriteGapCount = 1_000_000_000;
+/**
+ * A rewritten log skips this many epochs, because data nodes reject an epoch below that of a lost
+ * leader. Raft masters would take a jump of a million for a revival (cluster/limits.ts).
+ */
+export const rewriteEpochGapCount = 1000;
 /** Delay before a member repeats a failed start. */
 export const joinRetryMs = 1000;
 

@@ -69,6 +69,11 @@ export function isSourceClosed(move: BackendMove | undefined): boolean {
   return move?.phase === "closed" || move?.phase === "cancelling" || move?.phase === "finished";
 }
 
+/** True until the move has finished or was cancelled. */
+export function isPending(move: BackendMove | undefined): move is BackendMove {
+  return move?.phase === "copying" || move?.phase === "closed" || move?.phase === "cancelling";
+}
+
 /** The last move away from `source`, or undefined if there was none since the cluster arrived. */
 export function moveFrom(state: MoveFields, source: Home): BackendMove | undefined {
   const to = otherHome(source);
@@ -162,4 +167,11 @@ function withMove(move: BackendMove): MoveFields {
 /** Fields of a state that runs on `home` and is not moving, as after a revival or a restore. */
 export function settledAt(home: Home): Required<MoveFields> {
   return { ...homeField(home), backendMove: undefined };
+}
+
+/** Fields of the state with which a Raft leader fences the log on the API to cancel `move`. */
+export function fencedFields(move: BackendMove): MoveFields {
+  return move.id === unrecordedMoveId
+    ? settledAt("raft")
+    : withMove({ ...move, phase: "cancelled" });
 }

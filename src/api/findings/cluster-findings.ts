@@ -48,7 +48,11 @@ function redShardsFinding(redShardsCount: number): Finding {
   };
 }
 
-function clusterMovedFinding(movedTo: string, { pendingMove }: ClusterFacts): Finding {
+const lostRaftAdvice =
+  "Only if no Raft master serves the cluster or can serve it again, stop them all and run " +
+  "`quidditch-admin cluster rewrite --accept-data-loss`";
+
+function clusterMovedFinding(movedTo: string, { pendingMove, home }: ClusterFacts): Finding {
   const finding = {
     kind: "cluster_moved",
     subjects: [],
@@ -57,7 +61,7 @@ function clusterMovedFinding(movedTo: string, { pendingMove }: ClusterFacts): Fi
   } as const;
   if (pendingMove === undefined) {
     const text = `These masters no longer serve the cluster: ${movedTo}`;
-    return { ...finding, text, advice: "", commands: [] };
+    return { ...finding, text, advice: home === "raft" ? lostRaftAdvice : "", commands: [] };
   }
   const text = "These masters accept no changes, because the cluster is moving to the other mode";
   const { blockedBecause } = pendingMove;

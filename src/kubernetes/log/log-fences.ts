@@ -70,6 +70,15 @@ export function planNewLog(survey: LogSurvey, gapCount: number): NewLogPlan {
   return { claim: fenceAt(first), fences: [...positions].sort((a, b) => b - a).map(fenceAt) };
 }
 
+/**
+ * True if the planned writes have fenced all ends. A write that creates an object also succeeds if
+ * another master created that object first, and a user has deleted it since.
+ */
+export function isFenced(survey: LogSurvey, { claim, fences }: NewLogPlan): boolean {
+  const planned = new Set([claim, ...fences].map(({ position }) => position));
+  return endsOf(survey).every((end) => planned.has(end));
+}
+
 function endsOf(survey: LogSurvey): number[] {
   const { position: inSnapshot = 0, base = 0 } = survey.snapshot ?? {};
   // Positions up to `base` belong to earlier logs, which were fenced before this snapshot was saved.

@@ -9,7 +9,8 @@ import type { Logger } from "../../base/log.js";
 import { MasterError } from "../../base/errors.js";
 import type { LogAdmin, RepairOptions, RewrittenLog } from "../../cluster/member.js";
 import type { Machine, MachineState } from "../../cluster/machine/machine.js";
-import { rewriteGapCount } from "../limits.js";
+import { settledAt } from "../../state/backend-move.js";
+import { rewriteEpochGapCount, rewriteGapCount } from "../limits.js";
 import { withClusterFields } from "./edited-state.js";
 import { planNewLog } from "./log-fences.js";
 import type { LogFollower } from "./log-follower.js";
@@ -53,7 +54,7 @@ export class LogRewriter implements LogAdmin {
     const plan = planNewLog(survey, rewriteGapCount);
     const base = plan.claim.position - 1;
     const restored = { position: base, base, state: withGap(state, base - after) };
-    await writeFences(store.ring, plan, encodeBatch([emptyEntry]));
+    await writeFences(store, plan, encodeBatch([emptyEntry]));
     await store.snapshots.save(restored);
     // The follower may already have found the snapshot.
     if (base > follower.position) follower.restore(restored);
@@ -73,12 +74,15 @@ export class LogRewriter implements LogAdmin {
   }
 }
 
+/** The new log is open for changes, even if the old one was closed by a move. */
 function withGap(state: MachineState, gapCount: number): MachineState {
   const { cluster, leader, logIndex } = state;
-  const epoch = leader.epoch === 0 ? 0 : leader.epoch + gapCount;
+  const version = cluster.version + gapCount;
+  const epoch = leader.epoch + rewriteEpochGapCount;
+  const isNamed = cluster.clusterUuid !== "";
   return {
-    ...withClusterFields(state, { version: cluster.version + gapCount }),
-    leader: { ...leader, epoch },
+    ...withClusterFields(state, { version, ...(isNamed && settledAt("kubernetes")) }),
+    leader: leader.epoch === 0 ? leader : { ...leader, epoch, home: "kubernetes" },
     logIndex: logIndex + gapCount,
   };
 }

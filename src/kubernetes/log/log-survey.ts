@@ -3,7 +3,13 @@ import { MasterError } from "../../base/errors.js";
 import { decodeEnvelope } from "../../cluster/machine/log-entry.js";
 import { takeoverLeader } from "../../cluster/machine/machine.js";
 import { markerTextLengthMax, masterSilentMs } from "../limits.js";
-import type { LogSurvey, Marker, NewLogPlan, SurveyedSlot } from "./log-fences.js";
+import {
+  isFenced,
+  type LogSurvey,
+  type Marker,
+  type NewLogPlan,
+  type SurveyedSlot,
+} from "./log-fences.js";
 import { checksumOf, decodeBatch, type LogRing } from "./log-ring.js";
 import type { MasterList } from "./master-list.js";
 import type { Snapshots } from "./snapshots.js";
@@ -49,14 +55,15 @@ export async function surveyLog(store: LogStore): Promise<LogSurvey> {
  * @throws MasterError `version_conflict` if another process has written since the survey;
  *   `no_leader` if a write was rejected or its outcome is unknown. A new attempt needs a new survey.
  */
-export async function writeFences(ring: LogRing, plan: NewLogPlan, data: string): Promise<void> {
+export async function writeFences(store: LogStore, plan: NewLogPlan, data: string): Promise<void> {
   for (const { position, over } of [plan.claim, ...plan.fences]) {
-    const answer = await ring.put(position, data, over);
+    const answer = await store.ring.put(position, data, over);
     if (answer.kind === "taken") throw logBusy();
     if (answer.kind !== "written") {
       throw new MasterError("no_leader", `the log cannot be written: ${answer.why}`);
     }
   }
+  if (!isFenced(await surveyLog(store), plan)) throw logBusy();
 }
 
 export function logBusy(): MasterError {

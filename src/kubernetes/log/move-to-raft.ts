@@ -22,6 +22,7 @@ import type { MachineState } from "../../cluster/machine/machine.js";
 import type { ControlPlane } from "../../cluster/control-plane.js";
 import { moveCheckMs, takeoverMs } from "../limits.js";
 import { idFieldOf, type MoveProposer, proposeStep, requireNotCancelled } from "./move-requests.js";
+import { isLedInRaft } from "./rewrite-rules.js";
 
 export interface MoveToRaftDeps {
   readonly controlPlane: Pick<ControlPlane, "propose" | "read" | "nowMs">;
@@ -96,10 +97,8 @@ export class MoveToRaft implements MoveAdmin {
     return cluster.clusterUuid === "" ? undefined : moveFrom(cluster, "kubernetes");
   }
 
-  /** True after a takeover, and while this log is only a copy of a cluster in Raft mode. */
   get #isLedInRaft(): boolean {
-    const { leader } = this.#state;
-    return leader.epoch > 0 && homeOf(leader) === "raft";
+    return isLedInRaft(this.#state.leader);
   }
 
   #progressOf(moveId: number): MoveView {

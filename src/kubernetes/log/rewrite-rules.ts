@@ -20,13 +20,11 @@ const lossCommand = "`quidditch-admin cluster rewrite --accept-data-loss`";
 
 export function rewriteProblem(self: Rewriter, survey: LogSurvey): Rejection | undefined {
   const { leader, position } = self;
-  if (!self.isDamaged && isReadableUpTo(position, survey)) {
+  if (isLedInRaft(leader)) {
+    if (!self.acceptsDataLoss) return rejection("wrong_state", ledInRaftText(leader.nodeId));
+  } else if (!self.isDamaged && isReadableUpTo(position, survey)) {
     const text =
       "the log is intact: there is nothing to rewrite. Restart masters that report damage";
-    return rejection("wrong_state", text);
-  }
-  if (leader.epoch > 0 && homeOf(leader) === "raft") {
-    const text = `master ${leader.nodeId} leads the cluster in Raft mode, so this log is not used`;
     return rejection("wrong_state", text);
   }
   const ahead = masterBeyond(survey, position);
@@ -38,6 +36,19 @@ export function rewriteProblem(self: Rewriter, survey: LogSurvey): Rejection | u
   }
   const loss = self.acceptsDataLoss ? undefined : lossText(self, survey);
   return loss === undefined ? undefined : rejection("wrong_state", loss);
+}
+
+/** True after a takeover, and while the log is only a copy of a cluster in Raft mode. */
+export function isLedInRaft(leader: Pick<EpochLeader, "epoch" | "home">): boolean {
+  return leader.epoch > 0 && homeOf(leader) === "raft";
+}
+
+function ledInRaftText(nodeId: string): string {
+  return (
+    `master ${nodeId} leads the cluster in Raft mode, so this log is not used. Only if no Raft ` +
+    "master serves the cluster or can serve it again, stop them all and continue from this log " +
+    `with ${lossCommand}`
+  );
 }
 
 /** True if a new master would find every position up to `position`. */

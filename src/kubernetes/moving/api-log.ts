@@ -193,7 +193,7 @@ export class ApiLog {
     const claim = encodeBatch([this.encodeMarker(state, state.leader)]);
     // Masters of release 0.5 accept a snapshot only with a higher index than their own.
     const copied = { ...state, logIndex: Math.max(state.logIndex, found.logIndex + 1) };
-    await writeFences(this.ring, plan, claim);
+    await writeFences(this.#store, plan, claim);
     const { position } = plan.claim;
     for (;;) {
       try {

@@ -7,7 +7,13 @@ import type { Clock } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
 import type { Logger } from "../../base/log.js";
 import { pause } from "../../host/pause.js";
-import { moveFrom, type MoveEvent, settledAt, unrecordedMoveId } from "../../state/backend-move.js";
+import {
+  fencedFields,
+  isPending,
+  moveFrom,
+  type MoveEvent,
+  unrecordedMoveId,
+} from "../../state/backend-move.js";
 import type { BackendMove } from "../../state/backend-move-record.js";
 import {
   copyIntervalMs,
@@ -45,7 +51,7 @@ export class MoveRunner {
   #log: ApiLog | undefined;
   #isRunning = false;
   #isStopped = false;
-  #progressText = "";
+  #progress: { readonly moveId: number | undefined; readonly text: string } | undefined;
   #blockedMove: BackendMove | undefined;
   /**
    * Phase of a move that release 0.5 began, which its members cannot record. A cancellation becomes
@@ -58,7 +64,7 @@ export class MoveRunner {
   }
 
   get progressText(): string {
-    return this.#progressText;
+    return this.#progress?.moveId === this.move?.id ? (this.#progress?.text ?? "") : "";
   }
 
   /** The last move away from Raft, if any. */
@@ -75,8 +81,9 @@ export class MoveRunner {
   }
 
   cancelUnrecorded(acceptsDataLoss: boolean): void {
-    if (this.move?.phase !== "finished")
-      this.#unrecorded = { phase: "cancelling", acceptsDataLoss };
+    const { phase, acceptsDataLoss: hasAccepted = false } = this.#unrecorded ?? {};
+    if (phase === "finished") return;
+    this.#unrecorded = { phase: "cancelling", acceptsDataLoss: acceptsDataLoss || hasAccepted };
   }
 
   /** @throws MasterError `wrong_state` if the location of the log is not configured. */
@@ -148,9 +155,7 @@ export class MoveRunner {
         return this.#awaitLeader(found.position, attempt);
       case "fence": {
         this.#report("cancelling the move");
-        const backendMove =
-          move.id === unrecordedMoveId ? undefined : ({ ...move, phase: "cancelled" } as const);
-        const reopened = withClusterFields(side.state(), { ...settledAt("raft"), backendMove });
+        const reopened = withClusterFields(side.state(), fencedFields(move));
         await log.begin(found, reopened, isCurrent);
         return this.#reopen(attempt);
       }
@@ -260,18 +265,14 @@ export class MoveRunner {
   }
 
   #report(text: string): void {
-    if (this.#progressText !== text) this.#deps.logger.info({ event: "moving" }, text);
-    this.#progressText = text;
+    if (this.progressText !== text) this.#deps.logger.info({ event: "moving" }, text);
+    this.#progress = { moveId: this.move?.id, text };
   }
 
   #warn(code: MasterError["code"], text: string): void {
-    if (this.#progressText !== text) this.#deps.logger.warn({ event: "move-waits", code }, text);
-    this.#progressText = text;
+    if (this.progressText !== text) this.#deps.logger.warn({ event: "move-waits", code }, text);
+    this.#progress = { moveId: this.move?.id, text };
   }
-}
-
-export function isPending(move: BackendMove | undefined): move is BackendMove {
-  return move?.phase === "copying" || move?.phase === "closed" || move?.phase === "cancelling";
 }
 
 function isSamePhase(one: BackendMove | undefined, other: BackendMove | undefined): boolean {

@@ -9,8 +9,7 @@
  *     copying     other data, or damaged            refuse
  *     closed      lacks the entry that closed Raft  handOver: copy the final state
  *     closed      complete                          awaitLeader
- *     cancelling  not fenced                        fence: start a log in which no master may lead
- *     cancelling  fenced                            reopen Raft
+ *     cancelling  not led in Kubernetes mode        fence it with a log of an open Raft, then reopen
  *     either      led in Kubernetes mode            finish
  *     either      damaged, or lacks this move       blocked, until an operator accepts data loss
  *
@@ -85,10 +84,12 @@ function copyStep(log: ApiLogSummary, unread: Unread): MoveStep {
 
 function closedStep(raft: MovingCluster, { cluster }: ApiLogSummary, unread: Unread): MoveStep {
   // The version of a closed cluster is above that of each copy from before it was closed.
-  const isFinal = cluster.version === raft.version && unread.claimedMoveId === undefined;
-  if (isFinal && homeOf(cluster) === "raft") return { kind: "reopen" };
-  if (raft.move.phase === "cancelling") return { kind: "fence" };
-  return { kind: isFinal ? "awaitLeader" : "handOver" };
+  const isFinal = cluster.version === raft.version;
+  // For a move that release 0.5 began, the fence is the only record of its cancellation. Each leader
+  // writes its own fence, because an earlier leader may still be handing over.
+  const isCancelled = isFinal && homeOf(cluster) === "raft";
+  if (isCancelled || raft.move.phase === "cancelling") return { kind: "fence" };
+  return { kind: isFinal && unread.claimedMoveId === undefined ? "awaitLeader" : "handOver" };
 }
 
 /** The part of the log after the position at which the reader stopped. */
@@ -97,10 +98,10 @@ interface Unread {
   readonly claimedMoveId: number | undefined;
   /**
    * Position of that claim, or else the last position that was read. The writer of a claim has
-   * checked that everything before it may be replaced.
+   * checked that the log may be replaced up to the end that it found, one pass of the ring lower.
    */
   readonly explainedPosition: number;
-  /** True if an entry or a snapshot exists after `explainedPosition`. */
+  /** True if there is an entry or a snapshot that neither the reader nor that writer has checked. */
   readonly hasObjects: boolean;
   /** True if the log may have had entries that the reader does not know. */
   readonly isIncomplete: boolean;
@@ -109,16 +110,23 @@ interface Unread {
 export function unreadOf({ position, isDamaged, survey }: ApiLogSummary): Unread {
   let claimedMoveId: number | undefined;
   let explainedPosition = position;
-  let highest = survey.snapshot?.position ?? 0;
-  for (const slot of survey.slots.values()) {
-    highest = Math.max(highest, slot.position);
-    if (slot.marker?.kind !== "move" || slot.position <= explainedPosition) continue;
-    claimedMoveId = slot.marker.moveId;
-    explainedPosition = slot.position;
+  for (const { marker, position: at } of survey.slots.values()) {
+    if (marker?.kind !== "move" || at <= explainedPosition) continue;
+    claimedMoveId = marker.moveId;
+    explainedPosition = at;
   }
-  const hasObjects = highest > explainedPosition;
-  const isReported = Math.max(...reportedBy(survey)) > explainedPosition;
-  const isIncomplete = hasObjects || isReported || (isDamaged && claimedMoveId === undefined);
+  const hasClaim = claimedMoveId !== undefined;
+  const checkedPosition = hasClaim
+    ? Math.max(position, explainedPosition - 1 - survey.ringSize)
+    : position;
+  const isUnchecked = (at: number): boolean =>
+    at > explainedPosition || (at > checkedPosition && at < explainedPosition - 1);
+  const entries = [...survey.slots.values()].filter(({ marker }) => marker?.kind !== "move");
+  const hasObjects = [survey.snapshot?.position ?? 0, ...entries.map((slot) => slot.position)].some(
+    isUnchecked,
+  );
+  const isIncomplete =
+    hasObjects || reportedBy(survey).some(isUnchecked) || (isDamaged && !hasClaim);
   return { claimedMoveId, explainedPosition, hasObjects, isIncomplete };
 }
 

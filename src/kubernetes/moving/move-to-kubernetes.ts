@@ -4,7 +4,12 @@
  */
 import type { TimerHandle } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
-import { isSourceClosed, type MoveEvent, unrecordedMoveId } from "../../state/backend-move.js";
+import {
+  isPending,
+  isSourceClosed,
+  type MoveEvent,
+  unrecordedMoveId,
+} from "../../state/backend-move.js";
 import type { BackendMove } from "../../state/backend-move-record.js";
 import { type Home, homeOf } from "../../state/model.js";
 import { isEnabled, upgradeNeeded } from "../../state/versions.js";
@@ -18,7 +23,7 @@ import type {
 } from "../../cluster/member.js";
 import { cancelCheckMs, cancelWaitMs, moveCheckMs } from "../limits.js";
 import { idFieldOf, proposeStep, requireNotCancelled } from "../log/move-requests.js";
-import { isPending, MoveRunner, type MoveRunnerDeps } from "./move-runner.js";
+import { MoveRunner, type MoveRunnerDeps } from "./move-runner.js";
 
 const onRaftView: MoveView = { home: "raft", isDone: true, text: "the cluster is on Raft masters" };
 

@@ -60,6 +60,7 @@ class Takeover {
   /** False until the log was read to its end. Earlier entries can describe earlier moves. */
   #isAtEnd = false;
   #restoresCount = 0;
+  #hasSentEntry = false;
   /** Resolves when the local copy is open. Undefined while there is none for this snapshot. */
   #opening: Promise<void> | undefined;
   /** The last value of `#opening` that has resolved. */
@@ -124,8 +125,10 @@ class Takeover {
   }
 
   #nextStep(): TakeoverStep {
-    const isKnown = this.#isAtEnd && this.#follower.damage === undefined;
-    return isKnown ? nextTakeoverStep(this.#machine.state, this.#self.memberId) : "wait";
+    const step = nextTakeoverStep(this.#machine.state, this.#self.memberId);
+    // The entry of this process has closed the log for good, so later damage does not matter.
+    if (step === "resume" && this.#hasSentEntry) return step;
+    return this.#isAtEnd && this.#follower.damage === undefined ? step : "wait";
   }
 
   #readToEnd(): void {
@@ -195,6 +198,7 @@ class Takeover {
       electedAtMs: state.timeMs,
     });
     const data = encodeBatch([entry]);
+    this.#hasSentEntry = true;
     const answer = await log.ring.put(position, data, over, previous);
     if (answer.kind === "written") {
       this.#follower.onWritten({ position, data, resourceVersion: answer.resourceVersion }, [

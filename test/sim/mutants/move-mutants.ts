@@ -40,8 +40,8 @@ const bugs: readonly Omit<Mutant, "pitfall">[] = [
     name: "timed-out-reopening-counts-as-failed",
     mode: "move",
     file: "kubernetes/moving/move-steps.ts",
-    find: '=== "raft") return { kind: "reopen" };',
-    replace: '=== "raft") return { kind: "handOver" };',
+    find: "  if (isCancelled || raft",
+    replace: '  if (isCancelled) return { kind: "handOver" };\n  if (raft',
     seedsMax: 200,
   },
   {

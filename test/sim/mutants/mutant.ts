@@ -33,10 +33,13 @@ export interface Mutant extends Substitution {
   readonly seedsMax: number;
 }
 
+/** The part of a mutant that changes the source. */
+export type Mutation = Pick<Mutant, "name" | "file" | "find" | "replace" | "also">;
+
 const sourceRoot = new URL("../../../src/", import.meta.url);
 
 /** The file's source with the bug, or what is wrong with the mutant. */
-export function mutate(mutant: Mutant, source: string): { source: string } | { problem: string } {
+export function mutate(mutant: Mutation, source: string): { source: string } | { problem: string } {
   let mutated = source;
   for (const { find, replace } of [mutant, ...(mutant.also === undefined ? [] : [mutant.also])]) {
     const parts = mutated.split(find);
@@ -50,12 +53,12 @@ export function mutate(mutant: Mutant, source: string): { source: string } | { p
 }
 
 /** The present source of the file that a mutant changes. */
-export function sourceOf(mutant: Mutant): string {
+export function sourceOf(mutant: Mutation): string {
   return readFileSync(fileURLToPath(new URL(mutant.file, sourceRoot)), "utf8");
 }
 
 /** Applies a mutant to everything that this process loads from now on. */
-export function applyMutant(mutant: Mutant): void {
+export function applyMutant(mutant: Mutation): void {
   const url = new URL(mutant.file, sourceRoot).href;
   const mutated = mutate(mutant, sourceOf(mutant));
   if ("problem" in mutated) throw new Error(mutated.problem);
