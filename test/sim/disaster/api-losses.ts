@@ -64,12 +64,18 @@ export class ApiLosses {
     this.#checkRegularly();
   }
 
-  /** Call this before a command that announces the loss of what `master` has not applied. */
-  announce(command: string, master: SiteMaster): void {
+  /**
+   * Call this before a command that announces the loss of what `master` has not applied. Call the
+   * returned function if the command is rejected.
+   */
+  announce(command: string, master: SiteMaster): () => void {
     const state = master.member?.controlPlane.local().state;
-    if (state === undefined) return;
-    if (state.clusterUuid !== this.#site.clusterUuid) this.#mayStartEmpty = true;
-    else this.#announced.push({ command, side: master.side, state });
+    const announcement = state && { command, side: master.side, state };
+    if (state?.clusterUuid !== this.#site.clusterUuid) this.#mayStartEmpty = true;
+    else if (announcement !== undefined) this.#announced.push(announcement);
+    return () => {
+      this.#announced = this.#announced.filter((one) => one !== announcement);
+    };
   }
 
   /** Call this directly after each deletion and restore. */

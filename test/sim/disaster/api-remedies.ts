@@ -55,7 +55,8 @@ export class ApiRemedies {
         },
       ),
       remedy("discard the log", /kubectl delete quidditchlogs,quidditchsnapshots/, (master) => {
-        if (this.#serves(master)) this.#discardLog();
+        const isLost = master.side === "kubernetes" && pods.every((one) => positionOf(one) === 0);
+        if (isLost || this.#serves(master)) this.#discardLog();
       }),
     ];
   }
@@ -65,6 +66,7 @@ export class ApiRemedies {
     const log = pod?.member?.log;
     if (pod === undefined || log === undefined) return;
     site.triggers.fire("rewrite", pod);
+    const withdraw = acceptsDataLoss ? this.#losses.announce("cluster rewrite", pod) : undefined;
     const end = (outcome: string, text: string): void => {
       site.coverage.count(`rewrite ${outcome}`);
       site.note(
@@ -76,7 +78,8 @@ export class ApiRemedies {
       onDone: (answer) => {
         end("done", JSON.stringify(answer));
       },
-      onFailed: ({ message }) => {
+      onFailed: ({ code, message }) => {
+        if (code === "wrong_state") withdraw?.();
         end("rejected", message);
       },
       onLost: () => {
@@ -90,15 +93,15 @@ export class ApiRemedies {
     const site = this.#site;
     if (pod?.member === undefined) return;
     if (site.pods.some((other) => positionOf(other) > positionOf(pod))) return;
-    const { version } = pod.member.controlPlane.local().state;
+    const { state: own, leader } = pod.member.controlPlane.local();
     const hasRaftCluster = site.machines.some((machine) => {
       if (isWaiting(machine) || !site.mayServe(machine)) return false;
+      if (leader.movedTo !== undefined) return true;
       const state = machine.member?.running?.machine.state.cluster;
-      return state === undefined || homeOf(state) === "raft" || state.version > version;
+      return state === undefined || homeOf(state) === "raft" || state.version > own.version;
     });
     if (hasRaftCluster) return;
     for (const machine of site.machines) if (isWaiting(machine)) machine.vacate();
-    this.#losses.announce("cluster rewrite", pod);
     this.rewrite(pod, true);
   }
 

@@ -94,7 +94,7 @@ const bugs: readonly Omit<Mutant, "pitfall">[] = [
       find: "if (hasStartedTakeover) endTakeover(disk, dataDir);",
       replace: "if (hasStartedTakeover) return formation;",
     },
-    foundBy: "one history",
+    foundBy: "equal entries",
     seedsMax: 100,
   },
   {

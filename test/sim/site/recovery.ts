@@ -5,6 +5,7 @@
 import { clusterFindings } from "../../../src/api/findings/cluster-findings.js";
 import { masterFindings } from "../../../src/api/findings/master-findings.js";
 import type { ClusterFacts } from "../../../src/api/findings/facts.js";
+import { homeOf } from "../../../src/state/model.js";
 import type { SiteMaster } from "./site-master.js";
 import type { Site } from "./site.js";
 
@@ -150,10 +151,15 @@ export class Recovery {
 /** Advice and commands that `status` shows on a side that a move has closed. */
 function movedAdvice({ member, moveAdmin }: SiteMaster): string | undefined {
   const { state, leader } = member?.controlPlane.local() ?? {};
-  if (state === undefined || leader?.movedTo === undefined || moveAdmin?.isMoving !== true)
-    return undefined;
-  const pendingMove = { blockedBecause: moveAdmin.blockedBecause };
-  const facts: Partial<ClusterFacts> = { state, movedTo: leader.movedTo, pendingMove };
+  if (state === undefined || leader?.movedTo === undefined) return undefined;
+  const facts: Partial<ClusterFacts> = {
+    state,
+    home: homeOf(state),
+    movedTo: leader.movedTo,
+    ...(moveAdmin?.isMoving === true && {
+      pendingMove: { blockedBecause: moveAdmin.blockedBecause },
+    }),
+  };
   // With `movedTo`, the findings depend on no other fact.
   const findings = clusterFindings(facts as ClusterFacts);
   return findings.flatMap(({ advice, commands }) => [advice, ...commands]).join("; ");
