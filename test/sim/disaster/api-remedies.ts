@@ -44,7 +44,8 @@ export class ApiRemedies {
           this.#cancelWithLoss(master);
         },
       ),
-      remedy("restart damaged masters", /Restart masters that report damage/, () => {
+      remedy("restart damaged masters", /Restart masters that report damage/, ({ member }) => {
+        if (member?.waitsBecause !== undefined) return;
         for (const pod of pods) if (pod.member?.waitsBecause !== undefined) restart(pod);
       }),
       remedy(
