@@ -3,7 +3,8 @@ import { assertDefined } from "../../../src/base/assert.js";
 import { exitCode } from "../../../src/base/errors.js";
 import type { Random } from "../../../src/base/random.js";
 import type { Backup } from "../../support/kubernetes/model-server.js";
-import { between, chance, exponential, pick, wholeBetween } from "../seeded.js";
+import { moveTo } from "../move/moves.js";
+import { between, chance, exponential, pick, streamOf, wholeBetween } from "../seeded.js";
 import { drawBurst } from "../site/aimed-faults.js";
 import type { SiteConfig } from "../site/config.js";
 import {
@@ -14,6 +15,7 @@ import {
   type Part,
   type Step,
 } from "../site/part.js";
+import type { Recovery } from "../site/recovery.js";
 import type { Site } from "../site/site.js";
 import { ApiLosses } from "./api-losses.js";
 import { ApiRemedies } from "./api-remedies.js";
@@ -41,6 +43,7 @@ export const apiDisasters: Part = {
     ...destructions.map((kind) => `disaster: ${kind}`),
     ...["log-deleted", "log-went-back", "log-lost", "log-rewritten"].map((one) => `log: ${one}`),
     "log rolled back",
+    "moved to a lost log",
     "rewrite rejected",
     "remedy: cluster rewrite",
     "loss allowed: cluster rewrite",
@@ -54,13 +57,17 @@ function draw(random: Random, { stormMs }: SiteConfig): Omit<Step, "no">[] {
   const steps: Omit<Step, "no">[] = [];
   for (let left = pick(random, [0, 1, 1, 1, 2, 3]); left > 0; left -= 1) {
     const atMs = between(random, 3000, stormMs);
-    const kind = pick(random, destructions);
+    const kind = pick(random, [...destructions, "deleteLogObjectUnseen"]);
     steps.push(drawStep(random, "backUpEtcd", Math.max(0, atMs - exponential(random, 6000)), 0));
     if (chance(random, 0.25)) {
       const event = pick(random, ["raftWrite", "podWrite", "closed"] as const);
       steps.push(...drawBurst(random, atMs, { event, count: 1 }, [kind]));
     } else steps.push(drawStep(random, kind, atMs, between(random, 0, 2000)));
     steps.push(drawStep(random, "writeEverywhere", atMs + exponential(random, 300), 0));
+    if (kind === "deleteLogObjectUnseen") {
+      steps.push(drawStep(random, "writeEverywhere", atMs + 100, 0));
+      steps.push(drawStep(random, "rewriteEverywhere", atMs + between(random, 100, 900), 0));
+    }
     for (let count = random.below(4); count > 0; count -= 1) {
       const delayMs = exponential(random, pick(random, [500, 4000]));
       const command = pick(random, ["rewrite", "rewrite", "rewriteEverywhere", "followAdvice"]);
@@ -115,7 +122,22 @@ class ApiDisasters {
         code === exitCode.dataRefused &&
         (side === "kubernetes" || message.includes("snapshot")),
       remedies: this.#remedies.all(),
+      finish: (recovery) => this.#moveToLostLog(recovery),
     };
+  }
+
+  /** After a restore on Raft, an operator moves back to a namespace that still has its Lease. */
+  async #moveToLostLog(recovery: Recovery): Promise<void> {
+    const site = this.#site;
+    const leader = site.raftLeader();
+    const isSettled = site.clients.side === "raft" && leader?.moveAdmin?.isMoving === false;
+    if (!isSettled || !chance(streamOf(site.seed, "lost log"), 0.4)) return;
+    site.world.after(0, () => {
+      this.#remedies.discardLog();
+    });
+    await site.pass(1);
+    await moveTo("kubernetes", site, recovery);
+    site.coverage.count("moved to a lost log");
   }
 
   #destroy(kind: (typeof destructions)[number], step: Step): void {

@@ -57,7 +57,7 @@ export class ApiRemedies {
       ),
       remedy("discard the log", /kubectl delete quidditchlogs,quidditchsnapshots/, (master) => {
         const isLost = master.side === "kubernetes" && pods.every((one) => positionOf(one) === 0);
-        if (isLost || this.#serves(master)) this.#discardLog();
+        if (isLost || this.#serves(master)) this.discardLog();
       }),
     ];
   }
@@ -132,7 +132,7 @@ export class ApiRemedies {
     );
   }
 
-  #discardLog(): void {
+  discardLog(): void {
     const site = this.#site;
     for (const pod of site.pods) pod.kill();
     const stored = new StoredObjects(site.server);

@@ -1,5 +1,6 @@
 /** The part that moves the cluster in both directions. */
 import { exitCode } from "../../../src/base/errors.js";
+import type { Home } from "../../../src/state/model.js";
 import { isEnabled } from "../../../src/state/versions.js";
 import { chance, streamOf } from "../seeded.js";
 import {
@@ -40,7 +41,7 @@ export const moves: Part = {
 };
 
 function open(site: Site): ActivePart {
-  const operator = new Operator(site);
+  const operator = Operator.of(site);
   const machineOf = (master: SiteMaster): Site["machines"][number] | undefined =>
     site.machines.find((one) => one === master);
   return {
@@ -155,8 +156,14 @@ async function finish(site: Site, operator: Operator, recovery: Recovery): Promi
   if (!chance(streamOf(site.seed, "last move"), 0.4)) return;
   // A later copy could hide that the stored log lacks writes.
   if (site.clients.side === "kubernetes") await recovery.restartAll();
-  const from = site.clients.side;
-  const to = otherSide(from);
+  await moveTo(otherSide(site.clients.side), site, recovery);
+  site.coverage.count("moved after the faults");
+}
+
+/** Starts the masters of that side, and repeats the request until they accept writes. */
+export async function moveTo(to: Home, site: Site, recovery: Recovery): Promise<void> {
+  const operator = Operator.of(site);
+  const from = otherSide(to);
   let isOpen = false;
   const attempt = (): void => {
     const master = operator.contactOf(from);
@@ -168,5 +175,4 @@ async function finish(site: Site, operator: Operator, recovery: Recovery): Promi
     });
   };
   await recovery.untilWritten(`a new move to ${to} finishes`, ({ side }) => side === to, attempt);
-  site.coverage.count("moved after the faults");
 }

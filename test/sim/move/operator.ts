@@ -17,11 +17,20 @@ export function otherSide(side: Home): Home {
   return side === "raft" ? "kubernetes" : "raft";
 }
 
+const operators = new WeakMap<Site, Operator>();
+
 export class Operator {
   readonly checker: MoveChecker;
   readonly #site: Site;
 
-  constructor(site: Site) {
+  /** All parts share one operator, because its checker must see every command. */
+  static of(site: Site): Operator {
+    const operator = operators.get(site) ?? new Operator(site);
+    operators.set(site, operator);
+    return operator;
+  }
+
+  private constructor(site: Site) {
     this.#site = site;
     this.checker = new MoveChecker(site);
   }
