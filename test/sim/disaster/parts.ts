@@ -29,11 +29,21 @@ function drawRaftConfig(seed: number): SiteConfig {
 }
 
 const apiMode = modeOf("disaster", apiParts);
+/** Without moves during the faults, each disaster strikes the log that is in use. */
+const stayingMode = modeOf("disaster", [
+  basicFaults,
+  aimedFaults,
+  upgrades,
+  apiDisasters,
+  { ...moves, draw: () => [] },
+]);
 const raftMode = modeOf("disaster", raftParts, drawRaftConfig);
 
 function modeFor(seed: number): SimMode {
   const startsOnRaft = drawSiteConfig(seed).startsOn === "raft";
-  return startsOnRaft && chance(streamOf(seed, "disaster side"), 0.7) ? raftMode : apiMode;
+  const random = streamOf(seed, "disaster side");
+  if (startsOnRaft) return chance(random, 0.7) ? raftMode : apiMode;
+  return chance(random, 0.45) ? stayingMode : apiMode;
 }
 
 export const disasterMode: SimMode = {

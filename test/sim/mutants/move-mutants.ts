@@ -11,7 +11,7 @@ const bugs: readonly Omit<Mutant, "pitfall">[] = [
       "        const next = this.#nextStep();\n" +
       '        const step = sinceMs !== undefined && next === "takenByOther" ? "take" : next;\n',
     foundBy: "one history",
-    seedsMax: 100,
+    seedsMax: 200,
   },
   {
     name: "damaged-member-takes-over-again",
@@ -19,7 +19,7 @@ const bugs: readonly Omit<Mutant, "pitfall">[] = [
     file: "cluster/raft/raft-member.ts",
     find: "takeOver !== undefined && this.#identity.replaces === undefined",
     replace: "takeOver !== undefined",
-    seedsMax: 100,
+    seedsMax: 200,
   },
   {
     name: "move-continues-during-a-cancellation",
@@ -34,7 +34,7 @@ const bugs: readonly Omit<Mutant, "pitfall">[] = [
       find: "{ clusterUuid, version, move }",
       replace: '{ clusterUuid, version, move: arguments[0] ? { ...move, phase: "closed" } : move }',
     },
-    seedsMax: 200,
+    seedsMax: 400,
   },
   {
     name: "timed-out-reopening-counts-as-failed",
@@ -42,7 +42,7 @@ const bugs: readonly Omit<Mutant, "pitfall">[] = [
     file: "kubernetes/moving/move-steps.ts",
     find: "  if (isCancelled || raft",
     replace: '  if (isCancelled) return { kind: "handOver" };\n  if (raft',
-    seedsMax: 200,
+    seedsMax: 400,
   },
   {
     name: "claim-without-a-snapshot-is-overwritten",
@@ -54,7 +54,7 @@ const bugs: readonly Omit<Mutant, "pitfall">[] = [
       "  const isOpen = isClaim && slotFor(survey, highest - 1)?.position !== highest - 1 &&\n" +
       "    (survey.snapshot?.position ?? 0) < highest - 1;\n" +
       "  const first = highest + (isOpen ? 0 : 1) + ",
-    seedsMax: 400,
+    seedsMax: 600,
   },
   {
     name: "new-leader-ignores-a-requested-move",
@@ -67,7 +67,7 @@ const bugs: readonly Omit<Mutant, "pitfall">[] = [
       replace: "      this.#requireMovable();\n      this.wasRequested = true;\n",
     },
     foundBy: "liveness",
-    seedsMax: 100,
+    seedsMax: 200,
   },
   {
     name: "old-leader-repeats-a-cancelled-move",
@@ -82,7 +82,7 @@ const bugs: readonly Omit<Mutant, "pitfall">[] = [
       replace: "      this.#requireMovable();\n      this.requestEpoch ??= epoch;\n",
     },
     foundBy: "cancellation is final",
-    seedsMax: 200,
+    seedsMax: 400,
   },
   {
     name: "takeover-is-never-marked-as-finished",
@@ -95,7 +95,7 @@ const bugs: readonly Omit<Mutant, "pitfall">[] = [
       replace: "if (hasStartedTakeover) return formation;",
     },
     foundBy: "equal entries",
-    seedsMax: 100,
+    seedsMax: 200,
   },
   {
     name: "takeover-deletes-the-previous-data",
@@ -108,7 +108,7 @@ const bugs: readonly Omit<Mutant, "pitfall">[] = [
       replace: "  const copy",
     },
     foundBy: "data directory",
-    seedsMax: 100,
+    seedsMax: 200,
   },
   {
     name: "rewrite-ignores-later-entries",
@@ -116,11 +116,14 @@ const bugs: readonly Omit<Mutant, "pitfall">[] = [
     file: "kubernetes/log/log-rewrite.ts",
     find: "    const survey = await surveyLog(store);\n",
     replace:
-      "    const survey = { ...(await surveyLog(store)), masters: [], leasePosition: 0 };\n" +
-      "    for (const slot of survey.slots.values()) if (slot.position > after) slot.position = 0;\n",
+      "    const survey = await surveyLog(store);\n" +
+      "    if (!acceptsDataLoss) {\n" +
+      "      Object.assign(survey, { masters: [], leasePosition: 0 });\n" +
+      "      for (const slot of survey.slots.values()) if (slot.position > after) slot.position = 0;\n" +
+      "    }\n",
     also: { find: "    await follower.readDespiteDamage();\n", replace: "" },
     foundBy: "one history",
-    seedsMax: 200,
+    seedsMax: 400,
   },
   {
     name: "copy-starts-below-the-lease",
@@ -129,7 +132,7 @@ const bugs: readonly Omit<Mutant, "pitfall">[] = [
     find: "one > base), ...reportedBy(survey)];",
     replace: "one > base)];",
     foundBy: "liveness",
-    seedsMax: 200,
+    seedsMax: 400,
   },
 ];
 
