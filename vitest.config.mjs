@@ -66,6 +66,8 @@ const slow = [
   "test/unit/devnode/simulated-mass-loss.test.ts",
   "test/unit/kubernetes/moving/failures.test.ts",
   "test/unit/kubernetes/moving/moving.test.ts",
+  "test/unit/kubernetes/moving/one-takeover.test.ts",
+  "test/unit/kubernetes/moving/one-writer.test.ts",
   "test/unit/linearizability/checker.test.ts",
   "test/unit/net/peers/grpc-transport.test.ts",
   "test/unit/net/peers/plain/connections.test.ts",

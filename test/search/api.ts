@@ -106,15 +106,16 @@ export function startingLog(
   first: { readonly entry: Entry; readonly writer: number },
   machine: View["machine"],
 ): Request[] {
+  const checksum = -plan.claim.position;
   const puts = [plan.claim, ...plan.fences].map(
     ({ position, over }) =>
-      ({ kind: "put", slot: slotOf(position, first.entry, first.writer), over }) as const,
+      ({ kind: "put", slot: slotOf(position, first.entry, first.writer, checksum), over }) as const,
   );
   const base = plan.claim.position - 1;
   return [
     ...puts,
     { kind: "verify", plan },
-    { kind: "snapshot", view: { position: base, base, checksum: undefined, machine } },
+    { kind: "snapshot", view: { position: base, base, checksum, machine } },
   ];
 }
 

@@ -62,7 +62,7 @@ export const searchMutants: readonly SearchMutant[] = [
       "  const highest = top;\n",
     also: { find: "endsOf(survey).every((end) => planned.has(end))", replace: "true" },
     scenario: "to-kubernetes",
-    violation: twoSides,
+    violation: lostWrite,
   },
   {
     name: "closed-raft-copies-into-an-emptied-log",

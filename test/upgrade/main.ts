@@ -4,6 +4,7 @@
  * member. Each mixed cluster loses its leader, so that both builds elect each other's members.
  * `--from all` does so for every release of which data directories are kept. `--data-nodes`
  * replaces the data nodes of a cluster instead, while clients write documents to new indices.
+ * `--moving` upgrades clusters that are in the middle of a move between Raft and Kubernetes.
  */
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
@@ -13,11 +14,12 @@ import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 
 import { builtProgram } from "./build.js";
+import { upgradeMoves } from "./moving.js";
 import { rollNodes } from "./node-rolling.js";
 import { rollThrough, type RollingOptions } from "./rolling.js";
 
 const usage =
-  "usage: npm run upgrade -- --from COMMIT|FOLDER|all [--data-nodes] [--steady SECONDS]";
+  "usage: npm run upgrade -- --from COMMIT|FOLDER|all [--data-nodes | --moving] [--steady SECONDS]";
 const fixtures = fileURLToPath(new URL("../fixtures", import.meta.url));
 const usageExitCode = 64;
 const steadySecondsMax = 3600;
@@ -111,12 +113,14 @@ function read(args: readonly string[]): Options | undefined {
       options: {
         from: { type: "string" },
         "data-nodes": { type: "boolean", default: false },
+        moving: { type: "boolean", default: false },
         steady: { type: "string", default: "3" },
       },
     });
     const steadySeconds = Number(values.steady);
     const isValid = steadySeconds > 0 && steadySeconds <= steadySecondsMax;
-    const roll = values["data-nodes"] ? rollNodes : rollThrough;
+    const rolling = values["data-nodes"] ? rollNodes : rollThrough;
+    const roll = values.moving ? upgradeMoves : rolling;
     return values.from && isValid ? { from: values.from, steadySeconds, roll } : undefined;
   } catch (thrown) {
     console.error(String(thrown));

@@ -259,9 +259,22 @@ export class KubernetesControlPlane implements ControlPlane {
     const view = { ...this.local(), stale: !isNewest };
     if (view.leader.movedTo !== undefined) throw movedError(view.leader.movedTo);
     if (isNewest) return view;
+    throw this.#unconfirmedError();
+  }
+
+  /**
+   * Waits until this member has applied all earlier entries, even if the cluster has moved away.
+   *
+   * @throws MasterError `no_leader`.
+   */
+  async catchUp(options: CallOptions): Promise<void> {
+    if (!(await this.#confirmNewest(options))) throw this.#unconfirmedError();
+  }
+
+  #unconfirmedError(): MasterError {
     const { damage, trouble } = this.follower;
     const why = damage?.text ?? trouble ?? "it did not respond in time";
-    throw new MasterError("no_leader", `cannot confirm that this state is the newest: ${why}`);
+    return new MasterError("no_leader", `cannot confirm that this state is the newest: ${why}`);
   }
 
   local(): ReadView {

@@ -32,6 +32,7 @@ import {
   stopRequestsMs,
 } from "../limits.js";
 import { readLeasePosition } from "./leader-election.js";
+import { unusableAtStartText } from "./log-damage.js";
 import { LogRewriter } from "./log-rewrite.js";
 import { MasterList } from "./master-list.js";
 import { MoveToRaft } from "./move-to-raft.js";
@@ -209,7 +210,8 @@ export class KubernetesMember implements ClusterMember {
       } catch (thrown) {
         if (!(thrown instanceof MasterError)) throw thrown;
         const { code, message } = thrown;
-        if (code === "corrupt") throw new FatalError(exitCode.dataRefused, message);
+        if (code === "corrupt")
+          throw new FatalError(exitCode.dataRefused, unusableAtStartText(message));
         if (this.#waitReason === undefined) {
           this.#deps.logger.warn({ event: "kubernetes-api-unusable", code }, message);
         }

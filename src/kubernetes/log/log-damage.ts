@@ -45,7 +45,8 @@ export const damage = {
     event: "log-taken-over",
     text:
       `master ${nodeId} (${grpcAddress}) in Raft mode is copying its cluster to this log: this ` +
-      "master will follow the log when the copy is complete",
+      "master will follow the log when the copy is complete. If no move is running, the snapshot of " +
+      "that copy was deleted: run `quidditch-admin cluster rewrite`",
   }),
   unreadable: (position: number): Damage => {
     const what = `position ${String(position)} of the log cannot be read`;
@@ -67,3 +68,12 @@ export const damage = {
       "and start them again",
   }),
 } as const;
+
+/** Exit message of a master that cannot read the first snapshot, and so has no state to keep. */
+export function unusableAtStartText(why: string): string {
+  return (
+    `${why}. If another master still runs, it writes a new snapshot within a minute: start this ` +
+    "master again. Otherwise, discard the log with `kubectl delete quidditchlogs,quidditchsnapshots " +
+    "--all`, and restore a backup on Raft masters"
+  );
+}

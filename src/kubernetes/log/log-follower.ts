@@ -15,7 +15,7 @@ import {
   type MachineState,
   takeoverLeader,
 } from "../../cluster/machine/machine.js";
-import { damage, type Damage } from "./log-damage.js";
+import { damage, type Damage, unusableAtStartText } from "./log-damage.js";
 import { checksumOf, decodeBatch, type LogRing, type Slot, type WriteResult } from "./log-ring.js";
 import {
   idleReadMs,
@@ -137,6 +137,10 @@ export class LogFollower {
    */
   get trouble(): string | undefined {
     return this.#missingSinceMs === undefined ? this.#trouble?.text : missingText;
+  }
+
+  get isMissingSnapshot(): boolean {
+    return this.#missingSinceMs !== undefined;
   }
 
   /** Like {@link trouble}, but only if it has lasted for 3 s. */
@@ -557,7 +561,7 @@ export class LogFollower {
     if (code === "no_leader") this.#noteTrouble(message);
     else if (code !== "corrupt") this.#deps.onFatal(thrown);
     else if (this.#position > 0) this.#fail(damage.unusable(message));
-    else this.#deps.onFatal(new FatalError(exitCode.dataRefused, message));
+    else this.#deps.onFatal(new FatalError(exitCode.dataRefused, unusableAtStartText(message)));
   };
 
   #noteTrouble(text: string): void {

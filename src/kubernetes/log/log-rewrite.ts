@@ -38,26 +38,25 @@ export class LogRewriter implements LogAdmin {
     const { origin = "unknown", acceptsDataLoss = false } = options;
     const { store, machine, follower, logger } = this.#deps;
     await this.#readWhatRemains();
-    const { position: after, damage } = follower;
+    const { position: after, damage, isMissingSnapshot } = follower;
     const { state } = machine;
     // Of two masters that rewrite at the same time, at least one finds the position of the other.
     await store.masters.renew();
     const survey = await surveyLog(store);
     const { cluster, leader } = state;
     const checksumAt = (at: number): number | undefined => follower.checksumAt(at);
-    const isDamaged = damage !== undefined;
+    const isDamaged = damage !== undefined || isMissingSnapshot;
     const self = { cluster, leader, position: after, isDamaged, checksumAt, acceptsDataLoss };
     const problem = rewriteProblem(self, survey);
     if (problem !== undefined)
       throw new MasterError(problem.code, problem.message, problem.details);
     if (follower.position !== after) throw logBusy();
     const plan = planNewLog(survey, rewriteGapCount);
-    const base = plan.claim.position - 1;
-    const restored = { position: base, base, state: withGap(state, base - after) };
-    await writeFences(store, plan, encodeBatch([emptyEntry]));
+    const place = await writeFences(store, plan, encodeBatch([emptyEntry]));
+    const restored = { ...place, state: withGap(state, place.base - after) };
     await store.snapshots.save(restored);
     // The follower may already have found the snapshot.
-    if (base > follower.position) follower.restore(restored);
+    if (place.base > follower.position) follower.restore(restored);
     const { position } = follower;
     const { version } = machine.state.cluster;
     logger.warn({ event: "log-rewritten", origin, position, version }, "rewrote the log");

@@ -12,7 +12,7 @@ import {
 } from "./log-fences.js";
 import { checksumOf, decodeBatch, type LogRing } from "./log-ring.js";
 import type { MasterList } from "./master-list.js";
-import type { Snapshots } from "./snapshots.js";
+import type { Restored, Snapshots } from "./snapshots.js";
 
 export interface LogStore {
   readonly ring: LogRing;
@@ -50,20 +50,28 @@ export async function surveyLog(store: LogStore): Promise<LogSurvey> {
 }
 
 /**
- * Writes `data` as the claim and as all fences. The caller may then save the snapshot.
+ * Writes `data` as the claim and as all fences. Returns the place of the snapshot, which the
+ * caller may then save. Its checksum links the claim to that snapshot, and to no other position.
  *
  * @throws MasterError `version_conflict` if another process has written since the survey;
  *   `no_leader` if a write was rejected or its outcome is unknown. A new attempt needs a new survey.
  */
-export async function writeFences(store: LogStore, plan: NewLogPlan, data: string): Promise<void> {
+export async function writeFences(
+  store: LogStore,
+  plan: NewLogPlan,
+  data: string,
+): Promise<Omit<Restored, "state">> {
+  const checksum = checksumOf(data);
   for (const { position, over } of [plan.claim, ...plan.fences]) {
-    const answer = await store.ring.put(position, data, over);
+    const answer = await store.ring.put(position, data, over, checksum);
     if (answer.kind === "taken") throw logBusy();
     if (answer.kind !== "written") {
       throw new MasterError("no_leader", `the log cannot be written: ${answer.why}`);
     }
   }
   if (!isFenced(await surveyLog(store), plan)) throw logBusy();
+  const base = plan.claim.position - 1;
+  return { position: base, base, checksum };
 }
 
 export function logBusy(): MasterError {

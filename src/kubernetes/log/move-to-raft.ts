@@ -19,13 +19,13 @@ import { homeOf, type Home } from "../../state/model.js";
 import { isEnabled } from "../../state/versions.js";
 import type { AdministerOptions, MoveAdmin, MoveOptions, MoveView } from "../../cluster/member.js";
 import type { MachineState } from "../../cluster/machine/machine.js";
-import type { ControlPlane } from "../../cluster/control-plane.js";
-import { moveCheckMs, takeoverMs } from "../limits.js";
+import { moveCheckMs, moveProposeMs, takeoverMs } from "../limits.js";
+import type { KubernetesControlPlane } from "./kubernetes-control-plane.js";
 import { idFieldOf, type MoveProposer, proposeStep, requireNotCancelled } from "./move-requests.js";
 import { isLedInRaft } from "./rewrite-rules.js";
 
 export interface MoveToRaftDeps {
-  readonly controlPlane: Pick<ControlPlane, "propose" | "read" | "nowMs">;
+  readonly controlPlane: Pick<KubernetesControlPlane, "propose" | "catchUp" | "nowMs">;
   readonly machine: { readonly state: MachineState };
   readonly clock: Clock;
   readonly logger: Logger;
@@ -61,6 +61,7 @@ export class MoveToRaft implements MoveAdmin {
   }
 
   async move(to: Home, { moveId, ...options }: MoveOptions): Promise<MoveView> {
+    await this.#catchUp(options);
     if (to === "kubernetes") {
       if (this.#home === "kubernetes") return this.#view();
       throw new MasterError("wrong_state", movedAwayText);
@@ -72,14 +73,23 @@ export class MoveToRaft implements MoveAdmin {
   }
 
   async cancel(options: AdministerOptions): Promise<MoveView> {
+    await this.#catchUp(options);
     if (this.#isLedInRaft) throw new MasterError("wrong_state", this.#ledInRaftText());
     if (this.#move?.id === unrecordedMoveId) {
       await proposeStep(this.#proposer, { kind: "cluster.move", to: "kubernetes" }, options);
     } else if (isEnabled(this.#state.cluster, "moveRecord")) {
       // This is also written without a known move, because it must follow any request that timed out.
       await this.#propose({ step: "cancel" }, options);
-    } else await this.#deps.controlPlane.read("linearizable", options);
+    }
     return onKubernetesView;
+  }
+
+  #catchUp({ deadlineMs = Infinity, ...options }: AdministerOptions): Promise<void> {
+    const { controlPlane, clock } = this.#deps;
+    return controlPlane.catchUp({
+      ...options,
+      deadlineMs: Math.min(deadlineMs, clock.monotonicMs() + moveProposeMs),
+    });
   }
 
   get #state(): MachineState {
@@ -102,8 +112,6 @@ export class MoveToRaft implements MoveAdmin {
   }
 
   #progressOf(moveId: number): MoveView {
-    // Another master accepted the request, and this one has not applied it yet.
-    if (this.#state.cluster.version < moveId) return { ...waitingView, moveId };
     if (!this.#isLedInRaft) requireNotCancelled(moveId, this.#move);
     return this.#view();
   }

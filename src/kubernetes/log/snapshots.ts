@@ -112,6 +112,27 @@ export class Snapshots {
     return named && { position: named.position, base: headOf(named).base ?? 0 };
   }
 
+  /** Position of the newest snapshot, or 0 if there is none or one of its chunks was deleted. */
+  async wholePosition(): Promise<number> {
+    for (;;) {
+      const named = (await this.#readPointer())?.named;
+      if (named === undefined) return 0;
+      if (await this.#hasAllChunks(named)) return named.position;
+      if ((await this.newest())?.position === named.position) return 0;
+    }
+  }
+
+  async #hasAllChunks(named: Pointer): Promise<boolean> {
+    const options = { timeoutMs: this.#timeoutMs, metadataOf: "object" } as const;
+    for (let chunk = 0; chunk < named.chunks; chunk += 1) {
+      const path = `${this.#path}/${this.#chunkName(named, chunk)}`;
+      const answer = await this.#deps.kube.call("GET", path, options);
+      if (answer.status === 404) return false;
+      if (answer.status !== 200) throw failure(answer);
+    }
+    return true;
+  }
+
   /**
    * Reads the newest snapshot if it is newer than `afterPosition`.
    *
@@ -183,7 +204,9 @@ export class Snapshots {
   async #updatePointer(named: Pointer): Promise<Pointer> {
     for (;;) {
       const before = await this.#readPointer();
-      if (before !== undefined && before.named.position >= named.position) return before.named;
+      if (before !== undefined && before.named.position > named.position) return before.named;
+      const isSame = before?.named.position === named.position;
+      if (isSame && (await this.#hasAllChunks(before.named))) return before.named;
       const metadata = {
         name: this.#cluster,
         ...(before !== undefined && { resourceVersion: before.resourceVersion }),
@@ -365,7 +388,7 @@ function tooLarge(length: number): MasterError {
 }
 
 interface SnapshotKeeperDeps {
-  readonly snapshots: Pick<Snapshots, "newest" | "save">;
+  readonly snapshots: Pick<Snapshots, "wholePosition" | "save">;
   readonly machine: Machine;
   readonly ringSize: number;
   readonly place: () => Omit<Restored, "state">;
@@ -452,9 +475,9 @@ export class SnapshotKeeper {
   }
 
   async #replaceDeleted(): Promise<void> {
-    const newest = await this.#deps.snapshots.newest();
-    if (!this.#isMissing && (newest?.position ?? 0) >= this.#floor) return;
-    this.#floor = Math.min(this.#floor, newest?.position ?? 0);
+    const position = await this.#deps.snapshots.wholePosition();
+    if (!this.#isMissing && position >= this.#floor) return;
+    this.#floor = Math.min(this.#floor, position);
     this.#isMissing = true;
     await this.#save();
   }
@@ -500,9 +523,9 @@ export class SnapshotKeeper {
   }
 
   async #noteNewest(): Promise<void> {
-    const newest = await this.#deps.snapshots.newest();
-    if (newest === undefined || newest.position <= this.#floor) return;
-    this.#floor = newest.position;
+    const position = await this.#deps.snapshots.wholePosition();
+    if (position <= this.#floor) return;
+    this.#floor = position;
     this.#isMissing = false;
     this.#logBytes = 0;
   }

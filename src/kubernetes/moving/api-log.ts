@@ -11,7 +11,7 @@ import { RetryAfterApi } from "../client/retry-after.js";
 import type { KubeApi } from "../client/types.js";
 import { readLeasePosition } from "../log/leader-election.js";
 import { planNewLog } from "../log/log-fences.js";
-import { checksumOf, encodeBatch, LogRing } from "../log/log-ring.js";
+import { encodeBatch, LogRing } from "../log/log-ring.js";
 import { type LogStore, surveyLog, writeFences } from "../log/log-survey.js";
 import {
   logReadTimeoutMs,
@@ -193,12 +193,12 @@ export class ApiLog {
     const claim = encodeBatch([this.encodeMarker(state, state.leader)]);
     // Masters of release 0.5 accept a snapshot only with a higher index than their own.
     const copied = { ...state, logIndex: Math.max(state.logIndex, found.logIndex + 1) };
-    await writeFences(this.#store, plan, claim);
+    const place = await writeFences(this.#store, plan, claim);
     const { position } = plan.claim;
     for (;;) {
       try {
-        await this.snapshots.save({ position: position - 1, base: position - 1, state: copied });
-        return new LogCopy(this.ring, clock, { position, checksum: checksumOf(claim) });
+        await this.snapshots.save({ ...place, state: copied });
+        return new LogCopy(this.ring, clock, { position, checksum: place.checksum });
       } catch (thrown) {
         const { code, message } = MasterError.from(thrown);
         if (code !== "no_leader" || !shouldRetry()) throw thrown;
@@ -232,7 +232,8 @@ export class ApiLog {
   }
 }
 
-function isEmpty(cluster: ClusterState): boolean {
+/** True if users have stored nothing in the cluster. */
+export function isEmpty(cluster: ClusterState): boolean {
   const { indices, nodes, tombstones, intents, tokens, templates, settings } = cluster;
   const records = [indices, nodes, tombstones, intents, tokens, templates];
   return records.every(({ size }) => size === 0) && Object.keys(settings).length === 0;

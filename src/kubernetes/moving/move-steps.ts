@@ -119,12 +119,13 @@ export function unreadOf({ position, isDamaged, survey }: ApiLogSummary): Unread
   const checkedPosition = hasClaim
     ? Math.max(position, explainedPosition - 1 - survey.ringSize)
     : position;
+  // The snapshot of the claim, and its readers, are at the position before the claim.
   const isUnchecked = (at: number): boolean =>
-    at > explainedPosition || (at > checkedPosition && at < explainedPosition - 1);
-  const entries = [...survey.slots.values()].filter(({ marker }) => marker?.kind !== "move");
-  const hasObjects = [survey.snapshot?.position ?? 0, ...entries.map((slot) => slot.position)].some(
-    isUnchecked,
+    at > checkedPosition && at !== explainedPosition && at !== explainedPosition - 1;
+  const hasEntries = [...survey.slots.values()].some(
+    (slot) => slot.marker?.kind !== "move" && slot.position > checkedPosition,
   );
+  const hasObjects = hasEntries || isUnchecked(survey.snapshot?.position ?? 0);
   const isIncomplete =
     hasObjects || reportedBy(survey).some(isUnchecked) || (isDamaged && !hasClaim);
   return { claimedMoveId, explainedPosition, hasObjects, isIncomplete };

@@ -9,6 +9,7 @@ import type {
   BackupAdmin,
   SelfCheckFigures,
   LogAdmin,
+  MoveAdmin,
   MemberAdmin,
   UpgradeAdmin,
 } from "../../../src/cluster/member.js";
@@ -219,6 +220,7 @@ export class GrpcHarness {
       memberAdmin?: MemberAdmin | undefined;
       upgradeAdmin?: UpgradeAdmin;
       logAdmin?: LogAdmin | undefined;
+      moveAdmin?: MoveAdmin | undefined;
       backups?: BackupAdmin;
       security?: ConnectionSecurity | undefined;
       localSocket?: string;
@@ -240,6 +242,7 @@ export class GrpcHarness {
       ...(memberAdmin === undefined ? {} : { memberAdmin }),
       ...(upgradeAdmin === undefined ? {} : { upgradeAdmin }),
       logAdmin,
+      ...(options.moveAdmin && { moveAdmin: options.moveAdmin }),
       ...(options.backups === undefined ? {} : { backups: options.backups }),
       ...(options.admission === undefined ? {} : { admission: options.admission }),
       ...(options.logLevels && { logLevels: options.logLevels }),

@@ -38,11 +38,14 @@ export class RejectingProxy {
     return proxy;
   }
 
+  get url(): string {
+    const { port } = this.#server.address() as AddressInfo;
+    return `http://127.0.0.1:${String(port)}`;
+  }
+
   /** Opens a connection for one master. */
   connect(clock: Clock): KubeClient {
-    const { port } = this.#server.address() as AddressInfo;
-    const server = `http://127.0.0.1:${String(port)}`;
-    return new KubeClient({ server, caFile: "", tokenFile: "" }, clock);
+    return new KubeClient({ server: this.url, caFile: "", tokenFile: "" }, clock);
   }
 
   close(): void {

@@ -2,7 +2,7 @@
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 
 import { FatalError, MasterError } from "../../../src/base/errors.js";
-import type { LogAdmin } from "../../../src/cluster/member.js";
+import type { LogAdmin, MoveAdmin, MoveView } from "../../../src/cluster/member.js";
 import { JumpingClock } from "../../support/cli/jumping-clock.js";
 import { runAdmin } from "../../support/cli/run-admin.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
@@ -18,8 +18,8 @@ beforeEach(() => {
   terminal = new RecordedTerminal();
 });
 
-async function run(line: string, logAdmin?: LogAdmin): Promise<void> {
-  const harness = new GrpcHarness({ memberAdmin: admin, logAdmin });
+async function run(line: string, logAdmin?: LogAdmin, moveAdmin?: MoveAdmin): Promise<void> {
+  const harness = new GrpcHarness({ memberAdmin: admin, logAdmin, moveAdmin });
   await harness.start();
   onTestFinished(() => harness.stop());
   const endpoint = `127.0.0.1:${String(harness.port)}`;
@@ -76,6 +76,17 @@ describe("cluster rewrite", () => {
     expect(terminal.stdout).toEqual([`${text}; the other masters follow it`]);
   });
 
+  it("accepts data loss only with the flag", async () => {
+    const accepted: (boolean | undefined)[] = [];
+    const rewriteLog: LogAdmin["rewriteLog"] = ({ acceptsDataLoss }) => {
+      accepted.push(acceptsDataLoss);
+      return Promise.resolve({ position: 1, version: 1 });
+    };
+    await run("cluster rewrite", { rewriteLog });
+    await run("cluster rewrite --accept-data-loss", { rewriteLog });
+    expect(accepted).toEqual([false, true]);
+  });
+
   it("is refused with the master's own reason", async () => {
     const whole: LogAdmin = {
       rewriteLog: () => Promise.reject(new MasterError("wrong_state", "the log is whole")),
@@ -85,5 +96,39 @@ describe("cluster rewrite", () => {
 
   it("is refused by masters that have disks", async () => {
     expect(await refusalOf("cluster rewrite")).toContain("`quidditch-admin cluster revive`");
+  });
+});
+
+describe("cluster move", () => {
+  /** Records each call, and finishes at the third one. */
+  function recording(calls: unknown[]): MoveAdmin {
+    const respond = (call: unknown): Promise<MoveView> =>
+      Promise.resolve({ home: "raft", isDone: calls.push(call) === 3, text: "text", moveId: 7 });
+    return {
+      isMoving: false,
+      move: (_, { moveId }) => respond(moveId),
+      cancel: ({ acceptsDataLoss }) => respond(acceptsDataLoss),
+    };
+  }
+
+  it("names its move in each repeat, so that a repeat cannot start another move", async () => {
+    const calls: unknown[] = [];
+    await run("cluster move --to kubernetes", undefined, recording(calls));
+    expect(calls).toEqual([undefined, 7, 7]);
+  });
+
+  it.each([
+    ["--cancel", false],
+    ["--cancel --accept-data-loss", true],
+  ])("repeats %s until it is confirmed", async (flags, acceptsDataLoss) => {
+    const calls: unknown[] = [];
+    await run(`cluster move ${flags}`, undefined, recording(calls));
+    expect(calls).toEqual([acceptsDataLoss, acceptsDataLoss, acceptsDataLoss]);
+  });
+
+  it("rejects --accept-data-loss without --cancel", async () => {
+    await expect(run("cluster move --to raft --accept-data-loss")).rejects.toThrow(
+      "needs --cancel",
+    );
   });
 });

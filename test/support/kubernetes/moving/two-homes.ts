@@ -9,7 +9,8 @@ import { ApiLog } from "../../../../src/kubernetes/moving/api-log.js";
 import { takeOver } from "../../../../src/kubernetes/moving/takeover.js";
 import { MoveToKubernetes } from "../../../../src/kubernetes/moving/move-to-kubernetes.js";
 import { raftSideOf } from "../../../../src/kubernetes/moving/raft-side.js";
-import type { KubeApi } from "../../../../src/kubernetes/client/types.js";
+import { pause } from "../../../../src/host/pause.js";
+import type { KubeApi, KubeMethod } from "../../../../src/kubernetes/client/types.js";
 import type { Command } from "../../../../src/state/commands.js";
 import type { Home } from "../../../../src/state/model.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
@@ -25,6 +26,11 @@ import type { ArrivalCrash } from "./arrival-crash.js";
 import { Writer } from "./writer.js";
 
 const ringSize = 512;
+
+export type Interference = (
+  method: KubeMethod,
+  path: string,
+) => Promise<unknown> | "fail" | undefined;
 
 /** The move commands of one Raft master. `move` lets time pass until its request is committed. */
 export interface HarnessMove extends Pick<MoveToKubernetes, "cancel" | "close"> {
@@ -44,6 +50,8 @@ export class TwoHomes implements KubernetesWorld {
    * again a second later, and the next one is not asked about.
    */
   diesBefore: ((at: number) => boolean) | undefined;
+  /** Can delay a request of a Raft master, or fail it. A delayed request arrives after its timeout. */
+  interfere: Interference | undefined;
   /** Settles when the one that died runs again. */
   revived: Promise<void> = Promise.resolve();
   readonly #random: Random = createRandom(7);
@@ -112,8 +120,13 @@ export class TwoHomes implements KubernetesWorld {
     const client = around(new ModelClient({ server, clock, random: this.#random }));
     const kube: KubeApi = {
       call: (method, path, options) => {
-        if (method === "GET" || !this.#mustDie(at)) return client.call(method, path, options);
-        return new Promise(() => undefined);
+        if (method !== "GET" && this.#mustDie(at)) return new Promise(() => undefined);
+        const obstacle = this.interfere?.(method, path);
+        if (obstacle === undefined) return client.call(method, path, options);
+        const failure = new MasterError("no_leader", "the API did not respond");
+        if (obstacle === "fail") return Promise.reject(failure);
+        const timeout = pause(clock, options.timeoutMs).then(() => Promise.reject(failure));
+        return Promise.race([obstacle.then(() => client.call(method, path, options)), timeout]);
       },
       watch: (path, from, sink) => client.watch(path, from, sink),
       close: () => {

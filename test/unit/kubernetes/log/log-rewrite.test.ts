@@ -178,6 +178,24 @@ describe("a snapshot that was deleted", () => {
     expect(masters.plane(lagging).local().state.indices.size).toBe(25);
   });
 
+  it("is written again by the leader if only a chunk was deleted", async () => {
+    const masters = await start(8);
+    for (let no = 0; no < 25; no += 1) await create(masters, 0, `i-${String(no)}`);
+    const path = "/apis/quidditch.io/v1/namespaces/default/quidditchsnapshots";
+    // The second round replaces a snapshot of the same position.
+    for (let round = 0; round < 2; round += 1) {
+      const names = (masters.world.server.answer("GET", path).body.items ?? []).map(
+        ({ metadata }) => metadata?.name ?? "",
+      );
+      for (const name of names.filter((one) => one !== masters.name))
+        masters.world.server.answer("DELETE", `${path}/${name}`);
+      await masters.world.pass(32_000);
+    }
+    for (const at of masters.places) masters.kill(at);
+    await masters.restart(0);
+    expect(masters.plane(await masters.leader([0])).local().state.indices.size).toBe(25);
+  });
+
   it("is missed for good when nobody can write it", async () => {
     const masters = await start(8);
     for (let no = 0; no < 25; no += 1) await create(masters, 0, `i-${String(no)}`);
@@ -186,6 +204,7 @@ describe("a snapshot that was deleted", () => {
     await masters.restart(0);
     await masters.world.pass(60_000);
     expect(masters.member(0).waitsBecause).toMatch(/does not exist yet/);
+    await expect(rewrite(masters, 0)).rejects.toThrow("--accept-data-loss");
     await masters.world.pass(70_000);
     expect(masters.member(0).waitsBecause).toMatch(/snapshot .* was deleted/);
   });

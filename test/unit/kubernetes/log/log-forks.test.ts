@@ -1,0 +1,174 @@
+/** Deleted objects, a restored etcd and rewrites never let two masters continue different logs. */
+import { afterEach, describe, expect, it } from "vitest";
+
+import { KubernetesCluster } from "../../../support/kubernetes/kubernetes-cluster.js";
+import { deleteObjects, outcomeOf } from "../../../support/kubernetes/moving/move-scenes.js";
+import { ModelWorld } from "../../../support/kubernetes/worlds.js";
+import { indexCreate } from "../../../support/state/commands.js";
+
+const logs = "/apis/quidditch.io/v1/namespaces/default/quidditchlogs";
+let masters: KubernetesCluster<ModelWorld>;
+
+afterEach(async () => {
+  await masters.close();
+});
+
+/** Returns the leader and the other master. */
+async function start(): Promise<readonly [number, number]> {
+  masters = await KubernetesCluster.start(new ModelWorld(), { size: 2, ringSize: 64 });
+  const leader = await masters.leader();
+  expect(await write(leader, "first")).toBe(true);
+  await masters.agreement();
+  return [leader, 1 - leader];
+}
+
+function write(at: number, name: string): Promise<boolean> {
+  const proposing = masters
+    .plane(at)
+    .propose(indexCreate(name), { origin: "test", budgetMs: 4000 });
+  return masters.settle(
+    proposing.then(
+      ({ result }) => result.ok,
+      () => false,
+    ),
+  );
+}
+
+function rewrite(at: number, acceptsDataLoss = false): Promise<string> {
+  return masters.settle(
+    outcomeOf(masters.member(at).log.rewriteLog({ deadlineMs: undefined, acceptsDataLoss })),
+  );
+}
+
+/** Deletes the object of a position while the watch of one master reports nothing. */
+function deleteUnseenBy(at: number, position: number): void {
+  const client = masters.world.clients[at];
+  client?.silenceWatches();
+  masters.world.server.answer(
+    "DELETE",
+    `${logs}/${masters.name}-${String(position).padStart(4, "0")}`,
+  );
+  client?.reset("the connection was reset");
+}
+
+function untilDamaged(at: number): Promise<void> {
+  return masters.world.until(
+    "it reports damage",
+    () => masters.member(at).waitsBecause?.includes("rewrite") === true,
+  );
+}
+
+/** Restarts all masters, and returns the indices that they find. */
+async function storedIndices(): Promise<readonly string[]> {
+  for (const at of masters.places) if (masters.isRunning(at)) await masters.stop(at);
+  for (const at of masters.places) await masters.restart(at);
+  return masters
+    .plane(await masters.leader())
+    .local()
+    .state.indices.sortedKeys();
+}
+
+describe("a rewrite while the leader has not noticed the damage", () => {
+  it("keeps the writes that the leader has acknowledged since", async () => {
+    const [leader, other] = await start();
+    deleteUnseenBy(leader, 1);
+    await untilDamaged(other);
+    expect(await write(leader, "precious")).toBe(true);
+    expect(await rewrite(other)).toBe("done");
+    await masters.agreement();
+    expect([await write(leader, "a"), await write(other, "b")]).toEqual([true, true]);
+    expect(await storedIndices()).toEqual(["a", "b", "first", "precious"]);
+  });
+
+  it("is rejected on a master that cannot read them, and works on the leader", async () => {
+    const [leader, other] = await start();
+    deleteUnseenBy(leader, 1);
+    await untilDamaged(other);
+    await write(leader, "precious");
+    await write(leader, "later");
+    deleteUnseenBy(leader, masters.status(other).position + 1);
+    expect(await rewrite(other)).toMatch(/use a master with a newer state|use that one/);
+    expect(await rewrite(leader)).toBe("done");
+    expect(await storedIndices()).toEqual(["first", "later", "precious"]);
+  });
+});
+
+describe("a rewrite that would lose a recorded position", () => {
+  it("needs the consent of the operator, and then continues with higher epochs", async () => {
+    const [leader, other] = await start();
+    masters.cut(other);
+    await write(leader, "lost");
+    await masters.world.pass(1500);
+    const { epoch } = masters.status(leader);
+    await masters.stop(leader);
+    deleteObjects(masters.world.server, "quidditchlogs");
+    masters.world.clients[other]?.reset("the connection was reset");
+    masters.heal();
+    await untilDamaged(other);
+    expect(await rewrite(other)).toContain("cluster rewrite --accept-data-loss");
+    expect(await rewrite(other, true)).toBe("done");
+    expect(masters.status(other).epoch).toBeGreaterThan(epoch + 100);
+    expect(await storedIndices()).toEqual(["first"]);
+  });
+});
+
+describe("a log that has lost its end", () => {
+  it("is not continued by a master that starts right after a restore of etcd", async () => {
+    const [leader, other] = await start();
+    const { server } = masters.world;
+    await masters.stop(other);
+    const backup = server.backup();
+    await write(leader, "precious");
+    server.stop();
+    server.restore(backup);
+    server.start();
+    await masters.restart(other);
+    expect(await write(other, "fork")).toBe(false);
+    expect(await rewrite(leader)).toBe("done");
+    expect(await storedIndices()).toEqual(["first", "precious"]);
+  });
+
+  it("is not continued by a master that was cut off", async () => {
+    const [leader, other] = await start();
+    masters.cut(other);
+    await write(leader, "precious");
+    await masters.world.pass(1500);
+    deleteUnseenBy(other, masters.status(leader).position);
+    masters.heal();
+    expect(await write(other, "fork")).toBe(false);
+    expect(await rewrite(leader)).toBe("done");
+    expect(await storedIndices()).toEqual(["first", "precious"]);
+  });
+
+  it("stops a master whose position others have written again", async () => {
+    const [leader, other] = await start();
+    const { server } = masters.world;
+    await masters.stop(other);
+    const backup = server.backup();
+    await write(leader, "one");
+    masters.pause(leader);
+    server.stop();
+    server.restore(backup);
+    server.start();
+    await masters.restart(other);
+    await masters.leader([other]);
+    await write(other, "two");
+    masters.resume(leader);
+    await untilDamaged(leader);
+    expect(await write(leader, "three")).toBe(false);
+    expect(await rewrite(leader)).not.toBe("done");
+    expect(masters.plane(leader).local().state.indices.sortedKeys()).toEqual(["first", "one"]);
+  });
+});
+
+describe("a deleted Lease", () => {
+  it("is created again at once, and the leader stays", async () => {
+    const [leader] = await start();
+    const path = `/apis/coordination.k8s.io/v1/namespaces/default/leases/${masters.name}`;
+    masters.pause(1 - leader);
+    masters.world.server.answer("DELETE", path);
+    await masters.world.pass(1500);
+    expect(masters.world.server.answer("GET", path).status).toBe(200);
+    expect(masters.status(leader).isLeader).toBe(true);
+  });
+});

@@ -1,0 +1,21 @@
+/** A move replaces a cluster on the Kubernetes API only if nothing is stored in it. */
+import { expect, it } from "vitest";
+
+import { PersistentMap } from "../../../../src/base/persistent-map.js";
+import { isEmpty } from "../../../../src/kubernetes/moving/api-log.js";
+import { initialState } from "../../../../src/state/model.js";
+
+const state = initialState();
+// `moves` is only the history of copies that no longer exist.
+const kinds = Object.entries(state).flatMap(([key, value]) =>
+  value instanceof PersistentMap && key !== "moves" ? [key] : [],
+);
+
+it("counts a new cluster as empty, and one with a setting as used", () => {
+  expect([isEmpty(state), isEmpty({ ...state, settings: { a: "1" } })]).toEqual([true, false]);
+  expect(kinds).toContain("tombstones");
+});
+
+it.each(kinds)("counts a cluster that has only %s as used", (kind) => {
+  expect(isEmpty({ ...state, [kind]: PersistentMap.from([["key", {}]]) })).toBe(false);
+});

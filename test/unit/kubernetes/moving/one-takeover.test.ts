@@ -1,0 +1,165 @@
+/** A cluster on the Kubernetes API is taken over at most once, and a takeover deletes no data. */
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+
+import { markTakeover, readIdentity } from "../../../../src/storage/data-directory.js";
+import { createDisk } from "../../../../src/storage/disk.js";
+import { featureVersionMax } from "../../../../src/state/versions.js";
+import { noDeadline, outcomeOf } from "../../../support/kubernetes/moving/move-scenes.js";
+import { TwoHomes } from "../../../support/kubernetes/moving/two-homes.js";
+import { indexCreate } from "../../../support/state/commands.js";
+
+const [first, second, third] = [4, 5, 6];
+let homes: TwoHomes;
+
+beforeEach(async () => {
+  homes = await TwoHomes.start();
+  const init = { clusterUuid: "own", clusterName: "c", featureVersion: featureVersionMax };
+  await homes.change(homes.kubernetes.plane(await homes.kubernetes.leader()), {
+    kind: "cluster.init",
+    ...init,
+  });
+});
+
+afterEach(async () => {
+  await homes.close();
+});
+
+async function startWaiting(at: number): Promise<void> {
+  let why = "";
+  await homes.startArriving(at, (text) => {
+    why = text;
+  });
+  await homes.until("it follows the log", () => why.includes("at position"));
+}
+
+async function requestMove(at = 0): Promise<void> {
+  await homes.raft.settle(homes.kubernetes.member(at).move.move("raft", noDeadline));
+}
+
+async function moveTo(at: number): Promise<void> {
+  await startWaiting(at);
+  await requestMove();
+  await homes.change(homes.raft.plane(await homes.raft.leader([at])), indexCreate("precious"));
+}
+
+/** Starts a master with --from-kubernetes, and returns the error with which it exits. */
+async function failedStart(at: number): Promise<string> {
+  const outcome = await homes.raft.settle(
+    outcomeOf(homes.startArriving(at).then(() => homes.raft.joined(at))),
+  );
+  if (homes.raft.running().includes(at)) await homes.raft.stop(at);
+  return outcome;
+}
+
+describe("a second master with --from-kubernetes", () => {
+  // The log is read in batches of growing size, which must also end between the two entries.
+  it.each([0, 1, 2, 3, 4])("exits after %i more entries, and can then join", async (count) => {
+    for (let n = 0; n < count; n += 1)
+      await homes.change(homes.kubernetes.plane(0), indexCreate(`i-${String(n)}`));
+    await moveTo(first);
+    expect(await failedStart(second)).toMatch(/m5 .* has taken over the cluster.*--join/);
+    await homes.raft.restart(second, { join: true, peers: [homes.raft.addressOf(first)] });
+    expect(homes.raft.knows(second)?.joining).toBe(true);
+  });
+
+  it("exits if both wait, and keeps its copy aside", async () => {
+    await startWaiting(first);
+    await startWaiting(second);
+    await requestMove();
+    const joins = Promise.all([first, second].map((at) => outcomeOf(homes.raft.joined(at))));
+    const outcomes = await homes.raft.settle(joins);
+    expect(outcomes.filter((outcome) => outcome === "done")).toHaveLength(1);
+    const { directory, setAside } = homes.raft.paths(outcomes[0] === "done" ? second : first);
+    expect(readIdentity(createDisk(), directory)?.arrives).toBeUndefined();
+    expect(readdirSync(setAside)).toEqual([expect.stringContaining("unfinished-takeover")]);
+  });
+});
+
+describe("a master that has taken over and keeps the flag", () => {
+  it("rejoins after damage", async () => {
+    await moveTo(first);
+    const admin = homes.raft.admin(first);
+    for (const at of [second, third]) {
+      await homes.raft.restart(at, { join: true, peers: [homes.raft.addressOf(first)] });
+      const add = {
+        kind: "add",
+        peerAddress: homes.raft.addressOf(at),
+        suffrage: "voter",
+      } as const;
+      await homes.raft.settle(admin.administer(add, { budgetMs: 5000 }));
+    }
+    await homes.until("all three vote", () => homes.raft.status(first).votersCount === 3);
+    await homes.pass(500);
+    await homes.raft.stop(first);
+    const { boots } = homes.raft.paths(first);
+    writeFileSync(boots, readFileSync(boots).reverse());
+    await homes.change(
+      homes.raft.plane(await homes.raft.leader([second, third])),
+      indexCreate("meanwhile"),
+    );
+    await homes.startArriving(first);
+    await homes.raft.settle(homes.raft.joined(first));
+    await homes.until("it has caught up", () =>
+      homes.raft.plane(first).local().state.indices.has("meanwhile"),
+    );
+  });
+
+  it("changes nothing if its formation file is lost", async () => {
+    await moveTo(first);
+    await homes.raft.stop(first);
+    const { formation, wal } = homes.raft.paths(first);
+    const segments = readdirSync(wal);
+    rmSync(formation);
+    expect(await failedStart(first)).toMatch(/formation file .* is missing.*nothing was changed/);
+    expect(readdirSync(wal)).toEqual(segments);
+  });
+
+  it("sets its log aside if release 0.5 left the mark of the takeover and the formation is lost", async () => {
+    await moveTo(first);
+    await homes.raft.stop(first);
+    const { directory, formation, setAside } = homes.raft.paths(first);
+    markTakeover(createDisk(), directory, true);
+    rmSync(formation);
+    expect(await failedStart(first)).toContain("has already taken over the cluster");
+    expect(readdirSync(setAside).map((name) => existsSync(join(setAside, name, "wal")))).toEqual([
+      true,
+    ]);
+  });
+
+  it("does not serve again from a copy of its disk from before the takeover", async () => {
+    await startWaiting(first);
+    const { directory } = homes.raft.paths(first);
+    cpSync(directory, `${directory}-copy`, { recursive: true });
+    await requestMove();
+    await homes.change(homes.raft.plane(await homes.raft.leader([first])), indexCreate("precious"));
+    await homes.pass(200);
+    await homes.raft.stop(first);
+    homes.raft.wipe(first);
+    cpSync(`${directory}-copy`, directory, { recursive: true });
+    expect(await failedStart(first)).toContain("has already taken over the cluster");
+  });
+});
+
+describe("a move to Raft without a master that takes over", () => {
+  it("is cancelled through a master that has just started", async () => {
+    const { kubernetes } = homes;
+    await homes.change(kubernetes.plane(0), { kind: "cluster.move", to: "raft" });
+    kubernetes.kill(1);
+    await kubernetes.restart(1);
+    const view = await homes.raft.settle(kubernetes.member(1).move.cancel(noDeadline));
+    expect(view).toMatchObject({ home: "kubernetes", isDone: true });
+    await homes.change(kubernetes.plane(1), indexCreate("after"));
+  });
+
+  it("expires even if all masters restart", async () => {
+    const { kubernetes } = homes;
+    await requestMove();
+    for (const at of kubernetes.places) kubernetes.kill(at);
+    for (const at of kubernetes.places) await kubernetes.restart(at);
+    await homes.pass(12_000);
+    await homes.change(kubernetes.plane(await kubernetes.leader()), indexCreate("after"));
+    await expect(requestMove(1)).rejects.toThrow("no Raft master has taken over");
+  });
+});

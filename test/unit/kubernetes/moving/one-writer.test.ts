@@ -1,0 +1,281 @@
+/** Exactly one side accepts writes after a move to Kubernetes, whatever arrives late. */
+import { afterEach, describe, expect, it } from "vitest";
+
+import { pause } from "../../../../src/host/pause.js";
+import { raftSideOf } from "../../../../src/kubernetes/moving/raft-side.js";
+import type { Command } from "../../../../src/state/commands.js";
+import {
+  acknowledges,
+  closeWithoutLeader,
+  deleteObjects,
+  isClosed,
+  leaderMove,
+  noDeadline,
+  outcomeOf,
+  transferLeadership,
+  writingSides,
+} from "../../../support/kubernetes/moving/move-scenes.js";
+import { TwoHomes } from "../../../support/kubernetes/moving/two-homes.js";
+import { indexCreate, tokenSet } from "../../../support/state/commands.js";
+
+let homes: TwoHomes;
+
+afterEach(async () => {
+  await homes.close();
+});
+
+function gate(): { readonly opened: Promise<void>; readonly open: () => void } {
+  let open = (): void => undefined;
+  const opened = new Promise<void>((resolve) => {
+    open = resolve;
+  });
+  return { opened, open };
+}
+
+const isLogWrite = (method: string, path: string): boolean =>
+  method !== "GET" && path.includes("/quidditchlogs");
+
+async function stopPods(): Promise<void> {
+  for (const at of homes.kubernetes.places) await homes.kubernetes.stop(at);
+}
+
+async function startPods(): Promise<void> {
+  for (const at of homes.kubernetes.places) await homes.kubernetes.restart(at);
+}
+
+describe("a cancellation after Raft is closed", () => {
+  it("is confirmed twice if it is sent twice while the API is slow", async () => {
+    homes = await TwoHomes.start();
+    await closeWithoutLeader(homes);
+    homes.interfere = (method, path) =>
+      method === "POST" && path.endsWith("/quidditchsnapshots")
+        ? pause(homes.clock, 3000)
+        : undefined;
+    const move = await leaderMove(homes);
+    const both = Promise.all([move.cancel(noDeadline), move.cancel(noDeadline)]);
+    expect(await homes.raft.settle(both)).toMatchObject([{ isDone: true }, { isDone: true }]);
+    expect(await writingSides(homes)).toEqual(["raft"]);
+  });
+
+  it.each([0, 1, 2, 3])(
+    "leaves one side if the followers stall for 7 s at write %i",
+    async (nth) => {
+      homes = await TwoHomes.start();
+      await closeWithoutLeader(homes);
+      const followers = homes.raft.others(homes.leading());
+      const stall = (): void => {
+        for (const at of followers) homes.raft.pause(at);
+      };
+      let writesCount = 0;
+      homes.interfere = (method) => {
+        if (method !== "GET" && (writesCount += 1) === nth) stall();
+        return undefined;
+      };
+      if (nth === 0) stall();
+      const cancelling = outcomeOf((await leaderMove(homes)).cancel(noDeadline));
+      await homes.pass(7000);
+      for (const at of followers) homes.raft.resume(at);
+      await homes.raft.settle(cancelling);
+      // The first stall precedes the entry of the cancellation, which may therefore be lost.
+      expect(await writingSides(homes)).toEqual(nth === 0 ? [expect.any(String)] : ["raft"]);
+    },
+  );
+
+  it("is completed by the next leader", async () => {
+    homes = await TwoHomes.start();
+    await closeWithoutLeader(homes);
+    homes.interfere = () => "fail";
+    const deadlineMs = homes.clock.monotonicMs() + 1000;
+    const view = await homes.raft.settle((await leaderMove(homes)).cancel({ deadlineMs }));
+    expect(view.isDone).toBe(false);
+    await transferLeadership(homes);
+    homes.interfere = undefined;
+    await homes.raft.leader();
+    expect(await writingSides(homes)).toEqual(["raft"]);
+  });
+});
+
+describe("a cancellation before Raft is closed", () => {
+  it("makes a late closing entry and a late poll fail", async () => {
+    homes = await TwoHomes.start();
+    await stopPods();
+    const move = await leaderMove(homes);
+    const { moveId = 0 } = await move.move("kubernetes");
+    await homes.pass(500);
+    await homes.raft.settle(move.cancel(noDeadline));
+    const close: Command = { kind: "cluster.moveStep", event: { step: "close", id: moveId } };
+    await expect(homes.change(await homes.raftPlane(), close)).rejects.toThrow(
+      "the move has changed",
+    );
+    await startPods();
+    await transferLeadership(homes);
+    await homes.pass(6000);
+    await expect((await leaderMove(homes)).move("kubernetes", moveId)).rejects.toThrow(
+      "was cancelled",
+    );
+    expect(await writingSides(homes)).toEqual(["raft"]);
+  });
+});
+
+describe("a requested move", () => {
+  it("continues after a new leader and a restart of all masters", async () => {
+    homes = await TwoHomes.start();
+    await stopPods();
+    await (await leaderMove(homes)).move("kubernetes");
+    await transferLeadership(homes);
+    for (const at of homes.raft.members) await homes.raft.stop(at);
+    for (const at of homes.raft.members) {
+      await homes.raft.restart(at);
+      homes.openMove(at);
+    }
+    await startPods();
+    await homes.until("Raft is closed", () => isClosed(homes));
+    expect(await writingSides(homes)).toEqual(["kubernetes"]);
+  });
+
+  it("loses no write if the snapshot of one leader and the claim of the next are late", async () => {
+    homes = await TwoHomes.start();
+    const [pointer, claim] = [gate(), gate()];
+    const leader = homes.raft.plane(homes.leading());
+    homes.interfere = (method, path) =>
+      isLogWrite(method, path) && leader.leader().movedTo ? "fail" : undefined;
+    await (await leaderMove(homes)).move("kubernetes");
+    await homes.until("Raft is closed", () => isClosed(homes));
+    await transferLeadership(homes);
+    await homes.pass(1500);
+    const held: string[] = [];
+    const hold = (name: string, { opened }: typeof claim): Promise<void> => {
+      held.push(name);
+      return opened;
+    };
+    homes.interfere = (method, path) =>
+      method === "PUT" && path.includes("/quidditchsnapshots/")
+        ? hold("pointer", pointer)
+        : undefined;
+    await homes.until("the snapshot is on its way", () => held.includes("pointer"));
+    homes.interfere = (method, path) => {
+      if (held.includes("claim")) return "fail";
+      return isLogWrite(method, path) ? hold("claim", claim) : undefined;
+    };
+    await transferLeadership(homes);
+    await homes.until("the claim is on its way", () => held.includes("claim"));
+    pointer.open();
+    await homes.pass(6000);
+    await homes.change(
+      homes.kubernetes.plane(await homes.kubernetes.leader()),
+      indexCreate("early"),
+    );
+    claim.open();
+    expect(await writingSides(homes)).toEqual(["kubernetes"]);
+    await stopPods();
+    await startPods();
+    const { state } = homes.kubernetes.plane(await homes.kubernetes.leader()).local();
+    expect(state.indices.sortedKeys()).toEqual(["early", "on-kubernetes"]);
+  });
+
+  it("starts beyond the position in a Lease whose log was deleted", async () => {
+    homes = await TwoHomes.start();
+    const plane = homes.kubernetes.plane(await homes.kubernetes.leader());
+    // The copy of a move into an empty log would start at 513.
+    for (let n = 0; n < 520; n += 1) await homes.change(plane, indexCreate(`old-${String(n)}`));
+    await homes.pass(1500);
+    await stopPods();
+    deleteObjects(homes.server, "quidditchlogs", "quidditchsnapshots");
+    await (await leaderMove(homes)).move("kubernetes");
+    await startPods();
+    await homes.until("Raft is closed", () => isClosed(homes));
+    expect(await writingSides(homes)).toEqual(["kubernetes"]);
+  });
+
+  const template = {
+    kind: "template.set",
+    template: "component",
+    name: "t",
+    body: '{"template":{}}',
+    mustBeNew: false,
+  } as const;
+
+  it.each<[string, readonly Command[]]>([
+    ["a token", [tokenSet("ci", "a")]],
+    ["a template", [template]],
+  ])("does not replace a cluster that has only %s", async (_, commands) => {
+    homes = await TwoHomes.start();
+    const plane = homes.kubernetes.plane(await homes.kubernetes.leader());
+    const init = {
+      kind: "cluster.init",
+      clusterUuid: "other",
+      clusterName: "o",
+      featureVersion: 11,
+    } as const;
+    for (const command of [init, ...commands]) await homes.change(plane, command);
+    await expect(homes.moveOut()).rejects.toThrow("newer or other data (cluster other");
+    expect(await writingSides(homes)).toEqual(["raft", "kubernetes"]);
+  });
+});
+
+describe("closed Raft masters whose log on the API was deleted", () => {
+  it("do not copy their old state after the move has finished", async () => {
+    homes = await TwoHomes.start();
+    await homes.moveOut();
+    await stopPods();
+    deleteObjects(homes.server, "quidditchlogs", "quidditchsnapshots");
+    await transferLeadership(homes);
+    await homes.pass(3000);
+    expect((await homes.raft.settle(homes.openLog(0).read())).survey.slots.size).toBe(0);
+  });
+
+  it("wait for an operator if they do not know whether it has finished", async () => {
+    homes = await TwoHomes.start();
+    await closeWithoutLeader(homes);
+    deleteObjects(homes.server, "quidditchlogs", "quidditchsnapshots");
+    await transferLeadership(homes);
+    const move = await leaderMove(homes);
+    const outcome = await homes.raft.settle(outcomeOf(move.cancel(noDeadline)));
+    expect(outcome).toContain("cluster move --cancel --accept-data-loss");
+    expect(await acknowledges(homes, homes.raft.plane(0), "early")).toBe(false);
+    await homes.raft.settle(move.cancel({ ...noDeadline, acceptsDataLoss: true }));
+    expect(await writingSides(homes)).toEqual(["raft"]);
+  });
+});
+
+describe("a cluster with feature version 10", () => {
+  /** Copies the state and closes Raft, as release 0.5 does. The closing entry is not copied. */
+  async function beginOldMove(): Promise<void> {
+    homes = await TwoHomes.start(10);
+    await stopPods();
+    const log = homes.openLog(0);
+    const state = raftSideOf(homes.raft.member(homes.leading())).state();
+    await homes.raft.settle(log.read().then((found) => log.begin(found, state)));
+    await homes.change(await homes.raftPlane(), { kind: "cluster.move", to: "kubernetes" });
+  }
+
+  it("rejects a new move, and names the command that enables it", async () => {
+    homes = await TwoHomes.start(10);
+    await expect(homes.moveOut()).rejects.toThrow(/needs feature version 11.*upgrade finish/);
+  });
+
+  it("finishes a move that release 0.5 began", async () => {
+    await beginOldMove();
+    await startPods();
+    await homes.moveOut();
+    expect(await writingSides(homes)).toEqual(["kubernetes"]);
+  });
+
+  it("cancels such a move, even if the leader changes between the fence and the reopening", async () => {
+    await beginOldMove();
+    await homes.pass(1500);
+    const leader = homes.leading();
+    homes.interfere = (method, path) => {
+      if (method === "PUT" && path.includes("/quidditchsnapshots/")) {
+        homes.interfere = undefined;
+        homes.raft.isolate(leader);
+      }
+      return undefined;
+    };
+    await homes.raft.settle(outcomeOf((await leaderMove(homes)).cancel(noDeadline)));
+    await homes.raft.leader(homes.raft.others(leader));
+    homes.raft.network.heal();
+    await startPods();
+    expect(await writingSides(homes)).toEqual(["raft"]);
+  });
+});

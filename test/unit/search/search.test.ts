@@ -1,0 +1,39 @@
+/** The search with small bounds. `npm run search` uses the full ones. */
+import { describe, expect, it } from "vitest";
+
+import { explore } from "../../search/explore.js";
+import { searchMutants } from "../../search/mutants.js";
+import { startOf } from "../../search/scenarios.js";
+import { mutate, sourceOf } from "../../sim/mutants/mutant.js";
+
+describe("the search", () => {
+  it("reaches both outcomes of a cancellation, and finds no violation", () => {
+    const budget = { writes: 1, requests: 1, cancels: 1, timeouts: 1 };
+    const { violation, stepNames } = explore(
+      startOf({ name: "", start: "raft", podsCount: 1, takersCount: 0, budget }),
+    );
+    expect(violation).toBeUndefined();
+    const expected = [
+      "r: commits reopen",
+      "r: commits finish",
+      "r: decides: handOver",
+      "k: sends a write",
+    ];
+    expect([...stepNames]).toEqual(expect.arrayContaining(expected));
+  });
+
+  it("reports a cluster that no master can continue", () => {
+    const start = startOf({
+      name: "",
+      start: "unrecorded",
+      podsCount: 0,
+      takersCount: 0,
+      budget: {},
+    });
+    expect(explore(start).violation?.text).toBe("no side ever accepts writes");
+  });
+
+  it.each(searchMutants)("can insert the bug $name", (mutant) => {
+    expect(mutate(mutant, sourceOf(mutant))).not.toHaveProperty("problem");
+  });
+});
