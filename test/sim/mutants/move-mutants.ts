@@ -114,13 +114,10 @@ const bugs: readonly Omit<Mutant, "pitfall">[] = [
     name: "rewrite-ignores-later-entries",
     mode: "disaster",
     file: "kubernetes/log/log-rewrite.ts",
-    find: "    const survey = await surveyLog(store);\n",
+    find: "rewriteProblem(self, survey);",
     replace:
-      "    const survey = await surveyLog(store);\n" +
-      "    if (!acceptsDataLoss) {\n" +
-      "      Object.assign(survey, { masters: [], leasePosition: 0 });\n" +
-      "      for (const slot of survey.slots.values()) if (slot.position > after) slot.position = 0;\n" +
-      "    }\n",
+      "rewriteProblem(self, { ...survey, masters: [], leasePosition: 0,\n" +
+      "      slots: new Map([...survey.slots].filter(([, slot]) => slot.position <= after)) });",
     also: { find: "    await follower.readDespiteDamage();\n", replace: "" },
     foundBy: "one history",
     seedsMax: 400,
