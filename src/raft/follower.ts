@@ -100,6 +100,10 @@ function onAppend(core: Core, message: AppendMessage): void {
 function rejectAppend(core: Core, message: AppendMessage): void {
   const { log } = core;
   assert(message.prevLogIndex >= log.commit, "committed positions are never refused");
+  // Every leader has all committed entries, unless a voter has lost data.
+  if (message.prevLogIndex === log.commit && message.prevLogTerm !== log.termAt(log.commit)) {
+    emit(core, "committed-conflict", { commit: log.commit, leaderTerm: message.prevLogTerm });
+  }
   const from = Math.min(message.prevLogIndex, log.lastLogIndex);
   const hint = log.findConflictByTerm(from, message.prevLogTerm);
   assert(hint.logIndex <= message.prevLogIndex, "a hint is not after the rejected position");

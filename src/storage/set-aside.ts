@@ -202,6 +202,8 @@ const suspicionReasons = [
   "boot-regress",
   /** The leader has an acknowledgement of entries that the log does not contain. */
   "entries-lost",
+  /** The leader lacks an entry that is committed in this log. */
+  "log-diverged",
   /** The cluster was revived or restored from other data. */
   "superseded",
   /** After the same entries, the state of most voters differs from that of this member. */

@@ -384,7 +384,7 @@ export function ownFindings({
 }
 
 function oldMasterFinding({ nodeId, address, rejoins }: OldMaster): Finding {
-  const text = `Rejected the old master ${nodeId} at ${address}, whose data is from before the cluster was revived or restored`;
+  const text = `Rejected the old master ${nodeId} at ${address}, whose data is from before the cluster was revived, restored or moved`;
   const shared = { kind: "old_master", text, subjects: [], commands: ["member list"] };
   if (rejoins) {
     const advice = "Keep it running: it moves its data to set-aside/ and rejoins automatically";

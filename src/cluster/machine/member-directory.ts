@@ -91,7 +91,7 @@ export function foundingDirectory(founders: readonly PeerAddress[]): Directory {
  * Directory of a cluster that restarts from the data of one member. That member has a new ID and is
  * the only voter. The others keep their IDs and become learners, and the former voters among them
  * get their votes back once they have caught up. A member is removed instead if a learner was
- * replacing it, or if it has the address of `self`.
+ * replacing it, or if it has the name or the address of `self`.
  */
 export function revivedDirectory(
   former: Directory,
@@ -101,6 +101,7 @@ export function revivedDirectory(
   const stays = (one: MemberRecord): boolean =>
     one.memberId !== formerId &&
     !former.members.some((other) => other.replaces === one.memberId) &&
+    one.nodeId !== nodeId &&
     one.address !== address;
   const others = former.members.filter(stays).map((one) => ({
     ...one,

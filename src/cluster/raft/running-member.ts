@@ -365,6 +365,13 @@ function createSelfCheck(
   });
 }
 
+const contradictionTexts = {
+  "entries-lost":
+    "the leader has an acknowledgement from this member for entries that its log lacks",
+  "log-diverged":
+    "the leader lacks an entry that is committed here, so the disk of another member was reset",
+} as const;
+
 function memberEvents(
   { deps, onLeaderChange, onMembersChanged, onSuspicion }: RunningParts,
   receivers: {
@@ -398,10 +405,8 @@ function memberEvents(
       receiver.onOffered(message);
     },
     onMembersChanged,
-    onEntriesLost: () => {
-      const detail =
-        "the leader has an acknowledgement from this member for entries that its log lacks";
-      onSuspicion({ reason: "entries-lost", detail });
+    onLogContradicted: (reason) => {
+      onSuspicion({ reason, detail: contradictionTexts[reason] });
     },
     onFatal: deps.onFatal,
   };

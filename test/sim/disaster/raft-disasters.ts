@@ -126,6 +126,7 @@ class RaftDisasters {
   #expects({ code, message }: Exit): boolean {
     if (!this.#site.isDiskDamaged) return false;
     if (code === exitCode.dataRefused) return true;
+    if (code === exitCode.config) return message.includes("belong to different clusters");
     if (code === exitCode.temporary && message.includes("is not trusted")) return true;
     return code === exitCode.bug && this.#copies.isAnyAffected;
   }
@@ -294,15 +295,23 @@ class RaftDisasters {
     });
   }
 
-  /** Adds the leader to the peers of the other masters, which may know only lost addresses. */
+  /**
+   * Adds the leader to the peers of the other masters, which may know only lost addresses. Empties
+   * a master that has founded another cluster on a wiped disk.
+   */
   #introduceLeader(): void {
     const leader = this.#operator.leader();
     if (leader === undefined) return;
+    const { peerAddress } = leader;
     for (const machine of this.#operator.installed) {
-      if (this.#isMember(machine) || machine.options.peers.includes(leader.peerAddress)) continue;
-      machine.reconfigure({ peers: [...machine.options.peers, leader.peerAddress] });
-      if (!machine.isUp) continue;
+      const clusterUuid = machine.member?.clusterUuid ?? "";
+      if (clusterUuid !== "" && clusterUuid !== this.#site.clusterUuid) {
+        machine.install({ join: true, peers: [peerAddress] });
+      }
+      const peers = machine.transport?.handlers.describe().peers;
+      if (peers === undefined || peers.includes(peerAddress) || this.#isMember(machine)) continue;
       machine.kill();
+      machine.reconfigure({ peers: [...peers, peerAddress] });
       machine.start();
     }
   }

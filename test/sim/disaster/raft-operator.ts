@@ -192,7 +192,7 @@ export class RaftOperator {
       {
         name: "empty the data directory",
         advice:
-          /with an empty one|empty data directory|start it with --join|start this member with --join/,
+          /different clusters|with an empty one|empty data directory|start it with --join|start this member with --join/,
         run: (master) => {
           this.#reinstall(master);
         },

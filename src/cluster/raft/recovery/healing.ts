@@ -217,7 +217,7 @@ function ownAddress(
 
 function supersededError({ nodeId, memberId }: WaitingMember, leader: string): FatalError {
   const text =
-    `the cluster was revived or restored from a backup, and its leader at ${leader} has no place ` +
+    `the cluster was revived, moved or restored from a backup, and its leader at ${leader} has no place ` +
     `for the data of ${nodeId} (id ${String(memberId)}). Nothing was deleted. To add this master ` +
     "again, move the contents of its data directory to another folder, and start it with --join. " +
     "If it does not join automatically, run `quidditch-admin member add`";

@@ -166,9 +166,12 @@ export class IncarnationWatch {
 }
 
 export function supersededSuspicion(newer: Introduction): Suspicion {
+  // Without a record, the jump of the term can also come from a rewrite in Kubernetes mode.
+  const cause =
+    newer.incarnationId === 0 ? "revived, restored or moved" : "revived or restored from a backup";
   const detail =
-    `the cluster was revived or restored from a backup, and continues with ${newer.nodeId} at ` +
-    `${newer.address} in term ${String(highestTermOf(newer))}`;
+    `the cluster was ${cause}, and continues with ${newer.nodeId} at ${newer.address} ` +
+    `in term ${String(highestTermOf(newer))}`;
   return { reason: "superseded", detail, newer };
 }
 

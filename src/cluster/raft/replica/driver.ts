@@ -70,8 +70,11 @@ export interface DriverEvents {
   onSnapshotOffered(message: SnapshotMessage): void;
   /** This member is about to send a vote or pre-vote for another member. */
   onVoteGranted(): void;
-  /** The leader has an acknowledgement from this member for entries that its log lacks. */
-  onEntriesLost(): void;
+  /**
+   * The log contradicts the leader: it lacks entries that this member has acknowledged
+   * (`entries-lost`), or it has a committed entry that the leader lacks (`log-diverged`).
+   */
+  onLogContradicted(reason: LogContradiction): void;
   onFatal(error: unknown): void;
 }
 
@@ -108,6 +111,8 @@ interface PendingBatch {
   /** End of the log after this batch, if the batch changes it. */
   readonly logEnd: LogEnd | undefined;
 }
+
+export type LogContradiction = "entries-lost" | "log-diverged";
 
 export type LogEnd = Pick<Entry, "logIndex" | "term">;
 
@@ -382,7 +387,8 @@ export class Driver {
     const { events, logger, machine, writeTimer } = this.#deps;
     for (const { event, fields } of ready.events) {
       logger.debug({ event: `raft-${event}`, ...fields }, "consensus event");
-      if (event === "impossible-commit") events.onEntriesLost();
+      if (event === "impossible-commit") events.onLogContradicted("entries-lost");
+      if (event === "committed-conflict") events.onLogContradicted("log-diverged");
     }
     if (this.#isStopped) return;
     if (ready.softState !== undefined) {

@@ -31,7 +31,13 @@ import type { WatchHub } from "../../machine/watch-hub.js";
 import { type LeaderView, type ReadView, unknownLeader } from "../../control-plane.js";
 import type { MemberPosition } from "../member-options.js";
 import type { DiskWatch } from "./disk-watch.js";
-import { Driver, type DriverEvents, type DriverLog, type LogEnd } from "./driver.js";
+import {
+  Driver,
+  type DriverEvents,
+  type DriverLog,
+  type LogContradiction,
+  type LogEnd,
+} from "./driver.js";
 import { type OnWriteStage, WriteTimer } from "./write-timer.js";
 import { LeaderRoute, type MemberIdentity, type Proposals, type RouteDeps } from "./proposals.js";
 import type { Reads } from "./reads.js";
@@ -55,7 +61,7 @@ export interface ReplicaEvents {
   onSnapshotOffered(message: SnapshotMessage): void;
   /** Called once the log has durably recorded a membership change. */
   onMembersChanged(directory: Directory): void;
-  onEntriesLost(): void;
+  onLogContradicted(reason: LogContradiction): void;
   onFatal(error: unknown): void;
 }
 
@@ -309,8 +315,8 @@ export class Replica implements DriverEvents {
     this.#lastGrantMs = this.#deps.clock.monotonicMs();
   }
 
-  onEntriesLost(): void {
-    this.#deps.events.onEntriesLost();
+  onLogContradicted(reason: LogContradiction): void {
+    this.#deps.events.onLogContradicted(reason);
   }
 
   onFatal(error: unknown): void {

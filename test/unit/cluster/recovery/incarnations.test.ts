@@ -138,6 +138,21 @@ describe("an old majority that runs during a revival", { timeout: 60_000 }, () =
   });
 });
 
+describe("a revival during the replacement of its member", { timeout: 60_000 }, () => {
+  it("drops the learner that has the same name", async () => {
+    members = await MemberCluster.formed({ size: 1 });
+    await write(members, 0, "first");
+    await members.startJoining(1, { nodeId: "m1" });
+    const route = { memberId: members.idOf(0), peerAddress: members.addressOf(1) };
+    await members.settle(
+      members.admin(0).administer({ kind: "replace", ...route }, { budgetMs: 8000 }),
+    );
+    for (const at of [1, 0]) await members.stop(at);
+    await revive(0);
+    expect(members.knows(0)?.members).toMatchObject([{ address: members.addressOf(0) }]);
+  });
+});
+
 describe("a survivor of a revival", { timeout: 60_000 }, () => {
   it("is superseded even if it was added and has received no entry", async () => {
     members = await MemberCluster.formed({ size: 1 });

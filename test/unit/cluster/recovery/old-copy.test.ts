@@ -120,6 +120,17 @@ describe("a follower", { timeout: 60_000 }, () => {
     expect(indexNamesAt(members, b)).toEqual(["first", "precious", "second"]);
   });
 
+  it("stops if a leader lacks an entry that is committed here", async () => {
+    const { members, b, c } = await formed();
+    const { term, commitLogIndex: commit } = members.status(b);
+    const route = { from: members.idOf(c), to: members.idOf(b), term: term + 1 };
+    const previous = { prevLogIndex: commit, prevLogTerm: term + 1 };
+    const append: Message = { kind: "append", ...route, ...previous, entries: [], commit };
+    members.transport(b).handlers.onMessages([append]);
+    await members.until("it stops", () => members.fatal.length > 0);
+    expect(members.takeFatal()).toMatchObject([{ details: { reason: "log-diverged" } }]);
+  });
+
   it("stops if the leader knows of acknowledged entries that its log lacks", async () => {
     const { members, a, b } = await formed();
     const { term, lastLogIndex } = members.status(b);

@@ -71,7 +71,7 @@ function loopOf(node: RaftNode): Loop {
     onReadState: ignore,
     onSnapshotOffered: ignore,
     onVoteGranted: ignore,
-    onEntriesLost: ignore,
+    onLogContradicted: ignore,
     onFatal: (error) => fatal.push(error),
     onMembershipDurable: (logIndex) => {
       expect(machine.state.logIndex).toBeGreaterThanOrEqual(logIndex);
