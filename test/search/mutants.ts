@@ -58,9 +58,9 @@ export const searchMutants: readonly SearchMutant[] = [
     replace:
       "  const top = Math.max(...ends);\n" +
       "  const isOpen = slotFor(survey, top)?.marker && (survey.snapshot?.position ?? 0) < top - 1;\n" +
-      "  if (isOpen) return { claim: { position: top + ringSize, over: slotFor(survey, top).resourceVersion }, fences: [] };\n" +
+      "  if (isOpen) return { end: top, claim: { position: top + ringSize, over: slotFor(survey, top).resourceVersion }, fences: [] };\n" +
       "  const highest = top;\n",
-    also: { find: "endsOf(survey).every((end) => planned.has(end))", replace: "true" },
+    also: { find: "!hasGrown && endsOf(survey).every((one) => planned.has(one))", replace: "true" },
     scenario: "to-kubernetes",
     violation: lostWrite,
   },

@@ -50,6 +50,8 @@ export interface Fence {
 }
 
 export interface NewLogPlan {
+  /** Highest end of the old log. */
+  readonly end: number;
   readonly claim: Fence;
   /** Fences of the lower ends. Their positions are below the claim, so the new log reuses them. */
   readonly fences: readonly Fence[];
@@ -67,16 +69,24 @@ export function planNewLog(survey: LogSurvey, gapCount: number): NewLogPlan {
   });
   const positions = new Set(ends.map((end) => first - ((highest - end) % ringSize)));
   positions.delete(first);
-  return { claim: fenceAt(first), fences: [...positions].sort((a, b) => b - a).map(fenceAt) };
+  return {
+    end: highest,
+    claim: fenceAt(first),
+    fences: [...positions].sort((a, b) => b - a).map(fenceAt),
+  };
 }
 
 /**
  * True if the planned writes have fenced all ends. A write that creates an object also succeeds if
  * another master created that object first, and a user has deleted it since.
  */
-export function isFenced(survey: LogSurvey, { claim, fences }: NewLogPlan): boolean {
+export function isFenced(survey: LogSurvey, { end, claim, fences }: NewLogPlan): boolean {
   const planned = new Set([claim, ...fences].map(({ position }) => position));
-  return endsOf(survey).every((end) => planned.has(end));
+  const written = [...survey.slots.values()].map(({ position }) => position);
+  const hasGrown = [...written, ...reportedBy(survey)].some(
+    (one) => one > end && !planned.has(one),
+  );
+  return !hasGrown && endsOf(survey).every((one) => planned.has(one));
 }
 
 function endsOf(survey: LogSurvey): number[] {

@@ -76,7 +76,27 @@ it("continues after a claim without a snapshot, instead of overwriting it", () =
     masters: [],
   };
   expect(planNewLog(survey, ringSize)).toEqual({
+    end: 11,
     claim: { position: 20, over: undefined },
     fences: [],
   });
+});
+
+it.each([3, 4, 9, 10])("is not fenced if the old log has grown to position %i", (length) => {
+  const survey = {
+    ringSize,
+    slots: holding([1, 2]),
+    snapshot: undefined,
+    leasePosition: 0,
+    masters: [],
+  };
+  const plan = planNewLog(survey, ringSize);
+  // The claim takes the object of position 3, which was written and then deleted.
+  const written = Array.from({ length }, (_, at) => at + 1);
+  const after = {
+    ...survey,
+    leasePosition: length,
+    slots: holding([...written, plan.claim.position]),
+  };
+  expect(isFenced(after, plan)).toBe(false);
 });
