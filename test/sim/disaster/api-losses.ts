@@ -183,7 +183,7 @@ export class ApiLosses {
     const site = this.#site;
     const clusterUuid = site.podLeader()?.member?.controlPlane.local().state.clusterUuid ?? "";
     if (!this.#mayStartEmpty || clusterUuid === "") return;
-    if (clusterUuid === site.clusterUuid || site.clients.side !== "kubernetes") return;
+    if (clusterUuid === site.clusterUuid || site.machines.some((one) => site.mayServe(one))) return;
     this.#mayStartEmpty = false;
     site.allowLoss("all entries were lost", undefined);
     site.entries.forgetApiLog();
