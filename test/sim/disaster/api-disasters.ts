@@ -112,7 +112,7 @@ class ApiDisasters {
         site.isApiDamaged = true;
         site.coverage.count(`disaster: ${kind}`);
         this.#destroy(kind, step);
-        this.#losses.onDestroyed();
+        this.#losses.onDestroyed(kind.startsWith("restoreEtcd"));
       });
     }
     return {

@@ -79,12 +79,13 @@ export class ApiLosses {
   }
 
   /** Call this directly after each deletion and restore. */
-  onDestroyed(): void {
+  onDestroyed(isRestore = false): void {
     const site = this.#site;
     const stored = new StoredObjects(site.server);
     const reach = stored.reachFrom(0);
     if (reach >= this.#endPosition) return;
-    const hasTrace = stored.highestPosition() > reach;
+    // A gap in a restored log was there before the backup, so it says nothing about later entries.
+    const hasTrace = stored.highestPosition() > (isRestore ? this.#endPosition - 1 : reach);
     // A master that trusts its watch has no reason to search for a trace before it writes.
     for (const pod of site.pods) {
       const position = pod.member?.status()?.position ?? 0;

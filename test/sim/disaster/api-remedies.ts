@@ -139,6 +139,8 @@ export class ApiRemedies {
     const objects = [...stored.of("quidditchlogs"), ...stored.of("quidditchsnapshots")];
     site.isApiDamaged = true;
     for (const { path } of objects) site.server.answer("DELETE", path);
+    // No master and no object has these entries any more.
+    site.entries.forgetApiLog();
     this.#losses.onDestroyed();
     for (const pod of site.pods) pod.start();
   }
