@@ -77,8 +77,7 @@ async function callMove(
 ): Promise<MoveClusterResponse__Output> {
   const client = new MasterClient(endpoints, clock, connection.security);
   const leftMs = Math.max(1, endMs - clock.monotonicMs());
-  // `--cancel` gets all the remaining time, because the master responds when Raft is open again.
-  const budgetMs = "to" in request ? Math.min(followCallMsMax, leftMs) : leftMs;
+  const budgetMs = Math.min(followCallMsMax, leftMs);
   try {
     // `read` sends any idempotent call, even one that changes the cluster.
     return await client.read("MoveCluster", request, budgetMs);

@@ -9,6 +9,7 @@
  *     raft        copying     close    closed
  *     raft        copying     cancel   cancelled
  *     raft        copying     refuse   refused: the log on the API cannot be replaced
+ *     raft        refused     dismiss  (none): the operator has received the reason
  *     raft        closed      cancel   cancelling: the leader must fence the log on the API
  *     raft        cancelling  reopen   cancelled
  *     kubernetes  (none)      request  closed
@@ -31,6 +32,7 @@ export type MoveEvent =
   | { readonly step: "reopen"; readonly id: number }
   | { readonly step: "expire"; readonly id: number }
   | { readonly step: "finish"; readonly id: number }
+  | { readonly step: "dismiss"; readonly id: number }
   | { readonly step: "refuse"; readonly id: number; readonly reason: string };
 
 export type MoveFields = Pick<ClusterState, "home" | "backendMove">;
@@ -106,6 +108,8 @@ export function afterMoveEvent(
       return withMove({ id, to, atMs, phase: "cancelled", reason: expiredText });
     case "refuse":
       return withMove({ id, to, atMs, phase: "refused", reason: event.reason });
+    case "dismiss":
+      return settledAt(otherHome(to));
     case "finish":
       return withMove({ id, to, atMs, phase: "finished" });
   }
@@ -116,6 +120,7 @@ type NamedStep = Extract<MoveEvent, { readonly id: number }>["step"];
 const phasesBefore: Readonly<Record<NamedStep, readonly BackendMove["phase"][]>> = {
   close: ["copying"],
   refuse: ["copying"],
+  dismiss: ["refused"],
   reopen: ["cancelling"],
   expire: ["closed"],
   finish: ["closed", "cancelling"],
@@ -141,8 +146,7 @@ function afterCancel(
   { side, nowMs: atMs }: MoveContext,
 ): MoveFields {
   const move = moveFrom(state, side);
-  if (move === undefined || move.phase === "cancelled" || move.phase === "finished") return state;
-  if (move.phase === "refused") return { ...homeField(side), backendMove: undefined };
+  if (!isPending(move)) return state;
   const { id, to } = move;
   // A takeover would have been appended to the same log, so this entry proves that there was none.
   if (move.phase === "copying" || side === "kubernetes") {

@@ -52,7 +52,7 @@ const lostRaftAdvice =
   "Only if no Raft master serves the cluster or can serve it again, stop them all and run " +
   "`quidditch-admin cluster rewrite --accept-data-loss`";
 
-function clusterMovedFinding(movedTo: string, { pendingMove, home }: ClusterFacts): Finding {
+function clusterMovedFinding(movedTo: string, { pendingMove, home, state }: ClusterFacts): Finding {
   const finding = {
     kind: "cluster_moved",
     subjects: [],
@@ -63,13 +63,16 @@ function clusterMovedFinding(movedTo: string, { pendingMove, home }: ClusterFact
     const text = `These masters no longer serve the cluster: ${movedTo}`;
     return { ...finding, text, advice: home === "raft" ? lostRaftAdvice : "", commands: [] };
   }
-  const text = "These masters accept no changes, because the cluster is moving to the other mode";
+  const text = "These masters accept no changes, because a move to the other mode has not ended";
   const { blockedBecause } = pendingMove;
   if (blockedBecause !== undefined) {
     const commands = ["cluster move --cancel --accept-data-loss"];
     return { ...finding, text, advice: `The move cannot continue: ${blockedBecause}`, commands };
   }
-  const advice = "Start the masters of the new mode, or cancel the move";
+  const advice =
+    state.backendMove?.phase === "cancelling"
+      ? "The move is being cancelled, which needs the Kubernetes API. This command shows the progress"
+      : "Start the masters of the new mode, or cancel the move";
   return { ...finding, text, advice, commands: ["cluster move --cancel"] };
 }
 

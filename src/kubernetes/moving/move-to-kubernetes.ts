@@ -59,26 +59,36 @@ export class MoveToKubernetes implements MoveAdmin {
     return this.#runner.isBlocked ? this.#runner.progressText : undefined;
   }
 
-  async move(to: Home, { moveId, ...options }: MoveOptions): Promise<MoveView> {
+  async move(to: Home, options: MoveOptions): Promise<MoveView> {
     const last = this.#runner.move;
     if (to === "raft") {
       if (!this.isMoving && !isSourceClosed(last)) return onRaftView;
       throw new MasterError("wrong_state", movedAwayText);
     }
-    const epoch = this.#requireLeadership();
-    if (moveId !== undefined) requireNotCancelled(moveId, last);
-    else if (last?.phase === "refused") {
-      // The reason is reported once, so that the operator can repeat the request after a repair.
-      await this.#propose({ step: "cancel" }, { ...options, epoch });
-      requireNotCancelled(last.id, last);
-    } else if (!this.isMoving && !isSourceClosed(last)) {
-      this.#requireMovable();
-      await this.#propose({ step: "request" }, { ...options, epoch });
-    }
+    await this.#startUnlessKnown(last, options);
     this.#runner.wake();
     const { move } = this.#runner;
     if (move?.phase === "cancelled") requireNotCancelled(move.id, move);
+    if (move?.phase === "cancelling") throw new MasterError("wrong_state", cancellingText);
     return this.#progressOf(move);
+  }
+
+  async #startUnlessKnown(
+    last: BackendMove | undefined,
+    { moveId, ...options }: MoveOptions,
+  ): Promise<void> {
+    const epoch = this.#requireLeadership();
+    if (last?.phase === "refused" && (moveId ?? last.id) === last.id) {
+      // The reason is reported once, so that the operator can repeat the request after a repair.
+      await this.#propose({ step: "dismiss", id: last.id }, { ...options, epoch }).catch(
+        unlessDismissed,
+      );
+      requireNotCancelled(last.id, last);
+    } else if (moveId !== undefined) requireNotCancelled(moveId, last);
+    else if (!this.isMoving && !isSourceClosed(last)) {
+      this.#requireMovable();
+      await this.#propose({ step: "request" }, { ...options, epoch });
+    }
   }
 
   async cancel({ acceptsDataLoss = false, ...options }: RepairOptions): Promise<MoveView> {
@@ -142,11 +152,18 @@ export class MoveToKubernetes implements MoveAdmin {
   }
 }
 
+/** Another client may have received the same reason first. */
+function unlessDismissed(thrown: unknown): void {
+  if (MasterError.from(thrown).code !== "version_conflict") throw thrown;
+}
+
 function notLeader(): MasterError {
   return new MasterError("not_leader", "only the leader can move the cluster");
 }
 
 const finishedText = "the cluster is led by masters in Kubernetes mode";
+const cancellingText =
+  "the move is being cancelled. To wait for the result: `quidditch-admin cluster move --cancel`";
 const movedAwayText =
   "the cluster is moving to the Kubernetes API or has moved: cancel the move with --cancel, or use " +
   "the masters in Kubernetes mode";

@@ -65,6 +65,7 @@ const moveEvent = union<MoveEvent, "step">("step", {
   reopen: object({ step: oneOf("reopen"), id: natural }),
   expire: object({ step: oneOf("expire"), id: natural }),
   finish: object({ step: oneOf("finish"), id: natural }),
+  dismiss: object({ step: oneOf("dismiss"), id: natural }),
   refuse: object({ step: oneOf("refuse"), id: natural, reason: string }),
 });
 

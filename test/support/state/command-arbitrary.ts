@@ -119,7 +119,7 @@ export const commandArbitraries: {
     event: fc.oneof(
       fc.record({ step: is("request") }),
       fc.record({ step: is("cancel"), acceptsDataLoss: fc.boolean() }),
-      ...(["close", "reopen", "expire", "finish"] as const).map((step) =>
+      ...(["close", "reopen", "expire", "finish", "dismiss"] as const).map((step) =>
         fc.record({ step: is(step), id: count }),
       ),
       fc.record({ step: is("refuse"), id: count, reason: fc.string() }),

@@ -399,6 +399,28 @@ const rows: readonly Row[] = [
     finds: ["critical cluster_moved"],
     says: ["ask the masters in Kubernetes"],
   },
+  {
+    name: "a move that has closed these masters, with the command that cancels it",
+    facts: () => ({ movedTo: "moved", pendingMove: { blockedBecause: undefined } }),
+    finds: ["critical cluster_moved"],
+    says: ["Start the masters of the new mode", '"cluster move --cancel"'],
+  },
+  {
+    name: "a cancellation that waits for the Kubernetes API",
+    facts: () => {
+      const backendMove = { id: 1, to: "kubernetes", phase: "cancelling", atMs: 0 } as const;
+      const state = { ...controlPlane.state, backendMove };
+      return { state, movedTo: "moved", pendingMove: { blockedBecause: undefined } };
+    },
+    finds: ["critical cluster_moved"],
+    says: ["The move is being cancelled"],
+  },
+  {
+    name: "a move that needs an operator, with the reason",
+    facts: () => ({ movedTo: "moved", pendingMove: { blockedBecause: "objects were deleted" } }),
+    finds: ["critical cluster_moved"],
+    says: ["objects were deleted", "cluster move --cancel --accept-data-loss"],
+  },
 ];
 
 describe("the findings about a cluster", () => {

@@ -88,6 +88,7 @@ describe("a cancellation after Raft is closed", () => {
     const deadlineMs = homes.clock.monotonicMs() + 1000;
     const view = await homes.raft.settle((await leaderMove(homes)).cancel({ deadlineMs }));
     expect(view.isDone).toBe(false);
+    await expect((await leaderMove(homes)).move("kubernetes")).rejects.toThrow("being cancelled");
     await transferLeadership(homes);
     homes.interfere = undefined;
     await homes.raft.leader();
@@ -211,6 +212,30 @@ describe("a requested move", () => {
     await expect(homes.moveOut()).rejects.toThrow("newer or other data (cluster other");
     expect(await writingSides(homes)).toEqual(["raft", "kubernetes"]);
   });
+});
+
+describe("a refused move", () => {
+  it.each([true, false])(
+    "reports its reason once, and works after a repair (by ID: %s)",
+    async (hasId) => {
+      homes = await TwoHomes.start();
+      await homes.change(
+        homes.kubernetes.plane(await homes.kubernetes.leader()),
+        indexCreate("other"),
+      );
+      const move = await leaderMove(homes);
+      const { moveId } = await move.move("kubernetes");
+      await homes.pass(1000);
+      await expect(move.move("kubernetes", hasId ? moveId : undefined)).rejects.toThrow(
+        "other data",
+      );
+      await stopPods();
+      deleteObjects(homes.server, "quidditchlogs", "quidditchsnapshots");
+      await startPods();
+      await homes.moveOut();
+      expect(await writingSides(homes)).toEqual(["kubernetes"]);
+    },
+  );
 });
 
 describe("closed Raft masters whose log on the API was deleted", () => {
