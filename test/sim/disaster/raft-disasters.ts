@@ -20,7 +20,7 @@ import { addressesAt, type RaftMachine } from "../site/raft-machine.js";
 import type { Recovery } from "../site/recovery.js";
 import type { Site } from "../site/site.js";
 import { type CopyPosition, OldCopies } from "./raft-copies.js";
-import { copyOf, incarnationOn, paths } from "./raft-disks.js";
+import { copyOf, incarnationOn, isRevivalPrepared, paths } from "./raft-disks.js";
 import { drawRaftEpisodes } from "./raft-episodes.js";
 import { Incarnations } from "./raft-incarnations.js";
 import { RaftOperator } from "./raft-operator.js";
@@ -246,9 +246,7 @@ class RaftDisasters {
     // No master can report that no data is left, or that an old copy was not detected.
     const check = (): void => {
       const hasData = this.#operator.installed.some(
-        ({ disk, member }) =>
-          incarnationOn(disk, clusterUuid) !== undefined ||
-          (disk.stat(paths.setAside) !== undefined && member !== undefined),
+        ({ disk }) => incarnationOn(disk, clusterUuid) !== undefined || isRevivalPrepared(disk),
       );
       const isAffected = this.#copies.affects(this.#incarnations.newest.id);
       const mustRestart = !hasData || isAffected;

@@ -38,13 +38,16 @@ export function memberIdOn(disk: MemoryDisk): number | undefined {
   return unlessDamaged(() => readIdentity(disk, dataDir)?.memberId);
 }
 
+export function isRevivalPrepared(disk: MemoryDisk): boolean {
+  return unlessDamaged(() => readIdentity(disk, dataDir)?.revives) !== undefined;
+}
+
 /** Returns undefined if the disk has no member of this cluster, or its revival has not begun. */
 export function incarnationOn(disk: MemoryDisk, clusterUuid: string): IncarnationKey | undefined {
   return unlessDamaged(() => {
     const formation = readFormation(disk, dataDir);
     if (formation?.clusterUuid !== clusterUuid) return undefined;
-    const isPrepared = readIdentity(disk, dataDir)?.revives !== undefined;
-    return isPrepared ? undefined : (formation.incarnation ?? original);
+    return isRevivalPrepared(disk) ? undefined : (formation.incarnation ?? original);
   });
 }
 

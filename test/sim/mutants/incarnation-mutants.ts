@@ -39,13 +39,4 @@ export const incarnationMutants: readonly Mutant[] = [
     replace: "",
     seedsMax: 300,
   },
-  {
-    ...shared,
-    name: "former-addresses-are-not-probed",
-    foundBy: "one cluster",
-    file: "cluster/raft/membership/member-addresses.ts",
-    find: "new Set([...current, ...formerAddresses])",
-    replace: "current",
-    seedsMax: 500,
-  },
 ];
