@@ -129,7 +129,10 @@ export const clusterCommands: readonly Command[] = [
     group: "cluster",
     name: "rewrite",
     flags: ["accept-data-loss"],
-    flagTexts: { "accept-data-loss": "continue if the log had changes that no running master has" },
+    flagTexts: {
+      "accept-data-loss": "continue if the log had changes that no running master has",
+      timeout: "maximum time for the command (5m)",
+    },
     summary: "Repair the cluster log in the Kubernetes API",
     details: [
       "In Kubernetes mode, the masters store their log as objects in the Kubernetes API. Use this",

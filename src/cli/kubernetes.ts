@@ -8,7 +8,12 @@ import { exitCode, FatalError, refusedExit } from "../base/errors.js";
 import { pause } from "../host/pause.js";
 import type { MoveClusterResponse__Output } from "../net/protocol/gen/quidditch/master/MoveClusterResponse.js";
 import { changeCall, say, show, type CommandContext } from "./context.js";
-import { followCallMsMax, followIntervalMs, followTimeoutDefaultMs } from "./limits.js";
+import {
+  followCallMsMax,
+  followIntervalMs,
+  followTimeoutDefaultMs,
+  rewriteTimeoutDefaultMs,
+} from "./limits.js";
 import { MasterClient } from "./master-client.js";
 
 /** Time for which `cluster move` retries its first call, because an election may be running. */
@@ -88,8 +93,12 @@ async function callMove(
 
 export async function rewriteLog(
   request: { readonly accept_data_loss?: true },
-  context: CommandContext,
+  given: CommandContext,
 ): Promise<void> {
+  const context = {
+    ...given,
+    endMs: given.endMs ?? given.clock.monotonicMs() + rewriteTimeoutDefaultMs,
+  };
   // A damaged log leaves no leader, so this uses `changeNow`, which does not search for one. If the
   // outcome is unknown, the user is advised to run the command `status`.
   const response = await context.client.changeNow(

@@ -112,7 +112,8 @@ export async function revive(
 
 const movedText =
   "the cluster has moved to Kubernetes, which has newer data. A revived master accepts no changes " +
-  "unless the move is cancelled (`quidditch-admin cluster move --cancel`)";
+  "unless the move is cancelled. If the Kubernetes side is lost, that needs " +
+  "`quidditch-admin cluster move --cancel --accept-data-loss`";
 
 /** Describes how much data can be recovered, by reading it as the member will at its next start. */
 async function describe(

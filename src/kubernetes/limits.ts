@@ -165,7 +165,7 @@ export const copyIntervalMs = 250;
 /** Interval at which the Raft leader checks whether a master in Kubernetes mode has taken over. */
 export const startCheckMs = 100;
 /** Interval at which the Raft leader reads the whole log again while it waits for other masters. */
-export const logRereadMs = 10_000;
+export const logRereadMs = 30_000;
 /**
  * A move closes the Raft log for writes only after a round of copying with at most this many
  * entries. This keeps the remainder small: clients cannot write until it is copied.

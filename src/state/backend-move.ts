@@ -11,6 +11,7 @@
  *     raft        copying     refuse   refused: the log on the API cannot be replaced
  *     raft        refused     dismiss  (none): the operator has received the reason
  *     raft        closed      cancel   cancelling: the leader must fence the log on the API
+ *     raft        finished    cancel   cancelling, only if the operator accepts data loss
  *     raft        cancelling  reopen   cancelled
  *     kubernetes  (none)      request  closed
  *     kubernetes  closed      cancel   cancelled
@@ -71,8 +72,10 @@ export function isSourceClosed(move: BackendMove | undefined): boolean {
   return move?.phase === "closed" || move?.phase === "cancelling" || move?.phase === "finished";
 }
 
+type PendingMove = BackendMove & { readonly phase: "copying" | "closed" | "cancelling" };
+
 /** True until the move has finished or was cancelled. */
-export function isPending(move: BackendMove | undefined): move is BackendMove {
+export function isPending(move: BackendMove | undefined): move is PendingMove {
   return move?.phase === "copying" || move?.phase === "closed" || move?.phase === "cancelling";
 }
 
@@ -146,7 +149,10 @@ function afterCancel(
   { side, nowMs: atMs }: MoveContext,
 ): MoveFields {
   const move = moveFrom(state, side);
-  if (!isPending(move)) return state;
+  if (move === undefined) return state;
+  // If the Kubernetes side is lost, the disks of the Raft masters have the only copy.
+  const returnsToRaft = move.phase === "finished" && side === "raft" && acceptsDataLoss;
+  if (!isPending(move) && !returnsToRaft) return state;
   const { id, to } = move;
   // A takeover would have been appended to the same log, so this entry proves that there was none.
   if (move.phase === "copying" || side === "kubernetes") {

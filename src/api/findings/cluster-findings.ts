@@ -48,9 +48,15 @@ function redShardsFinding(redShardsCount: number): Finding {
   };
 }
 
-const lostRaftAdvice =
-  "Only if no Raft master serves the cluster or can serve it again, stop them all and run " +
-  "`quidditch-admin cluster rewrite --accept-data-loss`";
+/** The last resort, by the backend to which the cluster has moved. */
+const lostSideAdvice = {
+  raft:
+    "Only if no Raft master serves the cluster or can serve it again, stop them all and run " +
+    "`quidditch-admin cluster rewrite --accept-data-loss`",
+  kubernetes:
+    "Only if those masters and their log are lost, and no other masters serve the cluster, run " +
+    "`quidditch-admin cluster move --cancel --accept-data-loss`",
+} as const;
 
 function clusterMovedFinding(movedTo: string, { pendingMove, home, state }: ClusterFacts): Finding {
   const finding = {
@@ -61,12 +67,14 @@ function clusterMovedFinding(movedTo: string, { pendingMove, home, state }: Clus
   } as const;
   if (pendingMove === undefined) {
     const text = `These masters no longer serve the cluster: ${movedTo}`;
-    return { ...finding, text, advice: home === "raft" ? lostRaftAdvice : "", commands: [] };
+    return { ...finding, text, advice: lostSideAdvice[home], commands: [] };
   }
   const text = "These masters accept no changes, because a move to the other mode has not ended";
   const { blockedBecause } = pendingMove;
   if (blockedBecause !== undefined) {
-    const commands = ["cluster move --cancel --accept-data-loss"];
+    const commands = [
+      home === "raft" ? "cluster rewrite" : "cluster move --cancel --accept-data-loss",
+    ];
     return { ...finding, text, advice: `The move cannot continue: ${blockedBecause}`, commands };
   }
   const advice =

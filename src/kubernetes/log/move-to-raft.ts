@@ -25,7 +25,7 @@ import { idFieldOf, type MoveProposer, proposeStep, requireNotCancelled } from "
 import { isLedInRaft } from "./rewrite-rules.js";
 
 export interface MoveToRaftDeps {
-  readonly controlPlane: Pick<KubernetesControlPlane, "propose" | "catchUp" | "nowMs">;
+  readonly controlPlane: Pick<KubernetesControlPlane, "propose" | "catchUp" | "nowMs" | "follower">;
   readonly machine: { readonly state: MachineState };
   readonly clock: Clock;
   readonly logger: Logger;
@@ -60,6 +60,10 @@ export class MoveToRaft implements MoveAdmin {
     return !this.#isLedInRaft && isSourceClosed(this.#move);
   }
 
+  get blockedBecause(): string | undefined {
+    return this.#deps.controlPlane.follower.damage?.text;
+  }
+
   async move(to: Home, { moveId, ...options }: MoveOptions): Promise<MoveView> {
     await this.#catchUp(options);
     if (to === "kubernetes") {
@@ -74,7 +78,11 @@ export class MoveToRaft implements MoveAdmin {
 
   async cancel(options: AdministerOptions): Promise<MoveView> {
     await this.#catchUp(options);
-    if (this.#isLedInRaft) throw new MasterError("wrong_state", this.#ledInRaftText());
+    if (this.#isLedInRaft) {
+      const isArriving =
+        this.#state.cluster.backendMove?.to === "kubernetes" || this.#home === "kubernetes";
+      throw new MasterError("wrong_state", isArriving ? cancelOnRaftText : this.#ledInRaftText());
+    }
     if (this.#move?.id === unrecordedMoveId) {
       await proposeStep(this.#proposer, { kind: "cluster.move", to: "kubernetes" }, options);
     } else if (isEnabled(this.#state.cluster, "moveRecord")) {
@@ -84,7 +92,9 @@ export class MoveToRaft implements MoveAdmin {
     return onKubernetesView;
   }
 
-  #catchUp({ deadlineMs = Infinity, ...options }: AdministerOptions): Promise<void> {
+  async #catchUp({ deadlineMs = Infinity, ...options }: AdministerOptions): Promise<void> {
+    const { blockedBecause } = this;
+    if (blockedBecause !== undefined) throw new MasterError("wrong_state", blockedBecause);
     const { controlPlane, clock } = this.#deps;
     return controlPlane.catchUp({
       ...options,
@@ -132,7 +142,7 @@ export class MoveToRaft implements MoveAdmin {
     const { controlPlane, logger } = this.#deps;
     const move = this.#move;
     if (move === undefined || move.id === unrecordedMoveId || !this.isMoving) return;
-    if (controlPlane.nowMs() < move.atMs + takeoverMs) return;
+    if (controlPlane.nowMs() < move.atMs + takeoverMs || this.blockedBecause !== undefined) return;
     this.#propose({ step: "expire", id: move.id }, { origin: "move", deadlineMs: undefined }).then(
       () => {
         logger.warn({ event: "move-taken-back" }, this.#move?.reason ?? "cancelled the move");
@@ -164,5 +174,7 @@ const waitingView: MoveView = {
   isDone: false,
   text: "waiting for the master that was started with --from-kubernetes",
 };
+const cancelOnRaftText =
+  "this log is a copy of a cluster in Raft mode: to cancel its move, use one of the Raft masters";
 const movedAwayText =
   "the cluster is moving to Raft or has moved: cancel the move with --cancel, or use the Raft masters";

@@ -61,17 +61,17 @@ export class LogCopy {
   }
 
   /**
-   * True if the last written position still exists, and no other process has continued the log.
+   * True if the first and the last written position still exist, and no other process has
+   * continued the log.
    *
    * @throws MasterError `no_leader`.
    */
-  async isLast(): Promise<boolean> {
+  async isIntact(): Promise<boolean> {
     const position = this.#position;
-    const [last, next] = await Promise.all([
-      this.#ring.get(position),
-      this.#ring.get(position + 1),
-    ]);
-    return last?.position === position && (next?.position ?? 0) <= position;
+    const positions = [this.first, position, position + 1];
+    const [first, last, next] = await Promise.all(positions.map((one) => this.#ring.get(one)));
+    const exist = first?.position === this.first && last?.position === position;
+    return exist && (next?.position ?? 0) <= position;
   }
 
   /** Reads the object first, because an earlier write without a response may have taken effect. */

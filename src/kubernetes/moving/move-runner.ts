@@ -15,6 +15,7 @@ import {
   unrecordedMoveId,
 } from "../../state/backend-move.js";
 import type { BackendMove } from "../../state/backend-move-record.js";
+import { Backoff } from "../client/retry-after.js";
 import {
   copyIntervalMs,
   logRereadMs,
@@ -48,6 +49,7 @@ interface Attempt {
 
 export class MoveRunner {
   readonly #deps: MoveRunnerDeps;
+  readonly #backoff = new Backoff({ minMs: startCheckMs, maxMs: logRereadMs });
   #log: ApiLog | undefined;
   #isRunning = false;
   #isStopped = false;
@@ -82,7 +84,7 @@ export class MoveRunner {
 
   cancelUnrecorded(acceptsDataLoss: boolean): void {
     const { phase, acceptsDataLoss: hasAccepted = false } = this.#unrecorded ?? {};
-    if (phase === "finished") return;
+    if (phase === "finished" && !acceptsDataLoss) return;
     this.#unrecorded = { phase: "cancelling", acceptsDataLoss: acceptsDataLoss || hasAccepted };
   }
 
@@ -123,7 +125,19 @@ export class MoveRunner {
       const { clusterUuid, version } = side.state().cluster;
       const step = nextMoveStep({ clusterUuid, version, move }, found);
       this.#blockedMove = step.kind === "blocked" ? move : undefined;
-      await this.#perform(step, { log, found, move, epoch });
+      await this.#attempt(step, { log, found, move, epoch });
+    }
+  }
+
+  /** Waits longer after each failure, because the next read lists all objects of the log. */
+  async #attempt(step: MoveStep, attempt: Attempt): Promise<void> {
+    try {
+      await this.#perform(step, attempt);
+      this.#backoff.reset();
+    } catch (thrown) {
+      if (!(thrown instanceof MasterError)) throw thrown;
+      this.#warn(thrown.code, thrown.message);
+      await this.#waitUntil(isNever, attempt, this.#backoff.nextMs());
     }
   }
 
@@ -171,7 +185,7 @@ export class MoveRunner {
         return this.#commit({ step: "refuse", id: move.id, reason: step.why }, epoch);
       case "blocked":
         this.#warn("wrong_state", step.why);
-        return this.#waitUntil(() => Promise.resolve(false), attempt);
+        return this.#waitUntil(isNever, attempt);
     }
   }
 
@@ -223,7 +237,7 @@ export class MoveRunner {
       if (hasReader) continue;
       this.#report("the state is copied; waiting for masters in Kubernetes mode: start them now");
       await pause(this.#deps.clock, copyIntervalMs);
-      if (!(await copy.isLast())) return false;
+      if (!(await copy.isIntact())) return false;
     }
     return false;
   }
@@ -237,9 +251,13 @@ export class MoveRunner {
   }
 
   /** Also returns if the phase or the leader changes, and when the log must be read again. */
-  async #waitUntil(isReady: () => Promise<boolean>, attempt: Attempt): Promise<void> {
+  async #waitUntil(
+    isReady: () => Promise<boolean>,
+    attempt: Attempt,
+    waitMs = logRereadMs,
+  ): Promise<void> {
     const { clock } = this.#deps;
-    const endMs = clock.monotonicMs() + logRereadMs;
+    const endMs = clock.monotonicMs() + waitMs;
     do await pause(clock, startCheckMs);
     while (this.#isCurrent(attempt) && clock.monotonicMs() < endMs && !(await isReady()));
   }
@@ -273,6 +291,10 @@ export class MoveRunner {
     if (this.progressText !== text) this.#deps.logger.warn({ event: "move-waits", code }, text);
     this.#progress = { moveId: this.move?.id, text };
   }
+}
+
+function isNever(): Promise<boolean> {
+  return Promise.resolve(false);
 }
 
 function isSamePhase(one: BackendMove | undefined, other: BackendMove | undefined): boolean {

@@ -52,7 +52,11 @@ export class MoveToKubernetes implements MoveAdmin {
   }
 
   get isMoving(): boolean {
-    return isPending(this.#runner.move);
+    const { move } = this.#runner;
+    // Only the leader knows whether a move that release 0.5 began has finished.
+    return (
+      isPending(move) && (move.id !== unrecordedMoveId || this.#deps.side.epoch() !== undefined)
+    );
   }
 
   get blockedBecause(): string | undefined {
@@ -168,4 +172,6 @@ const movedAwayText =
   "the cluster is moving to the Kubernetes API or has moved: cancel the move with --cancel, or use " +
   "the masters in Kubernetes mode";
 const alreadyMovedText =
-  "the cluster is already led by masters in Kubernetes mode: use those to move it (`--to raft`)";
+  "the cluster is already led by masters in Kubernetes mode: use those to move it (`--to raft`). " +
+  "Only if they and their log are lost, and no other masters serve the cluster, return to the state " +
+  "from before the move with `quidditch-admin cluster move --cancel --accept-data-loss`";

@@ -417,7 +417,11 @@ const rows: readonly Row[] = [
   },
   {
     name: "a move that needs an operator, with the reason",
-    facts: () => ({ movedTo: "moved", pendingMove: { blockedBecause: "objects were deleted" } }),
+    facts: () => ({
+      home: "kubernetes",
+      movedTo: "moved",
+      pendingMove: { blockedBecause: "objects were deleted" },
+    }),
     finds: ["critical cluster_moved"],
     says: ["objects were deleted", "cluster move --cancel --accept-data-loss"],
   },

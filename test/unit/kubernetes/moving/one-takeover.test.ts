@@ -6,7 +6,11 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { markTakeover, readIdentity } from "../../../../src/storage/data-directory.js";
 import { createDisk } from "../../../../src/storage/disk.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
-import { noDeadline, outcomeOf } from "../../../support/kubernetes/moving/move-scenes.js";
+import {
+  deleteObjects,
+  noDeadline,
+  outcomeOf,
+} from "../../../support/kubernetes/moving/move-scenes.js";
 import { TwoHomes } from "../../../support/kubernetes/moving/two-homes.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
@@ -151,6 +155,19 @@ describe("a move to Raft without a master that takes over", () => {
     const view = await homes.raft.settle(kubernetes.member(1).move.cancel(noDeadline));
     expect(view).toMatchObject({ home: "kubernetes", isDone: true });
     await homes.change(kubernetes.plane(1), indexCreate("after"));
+  });
+
+  it("reports a deleted log instead of a cancellation that cannot work", async () => {
+    await requestMove();
+    deleteObjects(homes.server, "quidditchlogs");
+    await homes.pass(12_000);
+    const { move } = homes.kubernetes.member(0);
+    expect(move.blockedBecause).toContain("cluster rewrite");
+    await expect(move.cancel(noDeadline)).rejects.toMatchObject({
+      code: "wrong_state",
+      message: move.blockedBecause,
+    });
+    expect(homes.kubernetes.events.map(({ event }) => event)).not.toContain("move-waits");
   });
 
   it("expires even if all masters restart", async () => {

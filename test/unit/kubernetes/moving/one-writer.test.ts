@@ -174,6 +174,20 @@ describe("a requested move", () => {
     expect(state.indices.sortedKeys()).toEqual(["early", "on-kubernetes"]);
   });
 
+  it("is refused, instead of waiting forever, if the first object of the copy is deleted", async () => {
+    homes = await TwoHomes.start();
+    await stopPods();
+    await (await leaderMove(homes)).move("kubernetes");
+    await homes.pass(500);
+    await homes.change(await homes.raftPlane(), indexCreate("logs"));
+    await homes.pass(500);
+    const { snapshot } = (await homes.raft.settle(homes.openLog(0).read())).survey;
+    const place = String(((snapshot?.base ?? 0) + 1) % 512).padStart(4, "0");
+    const path = `/apis/quidditch.io/v1/namespaces/default/quidditchlogs/${homes.kubernetes.name}-${place}`;
+    expect(homes.server.answer("DELETE", path).status).toBe(200);
+    await expect(homes.moveOut()).rejects.toThrow("is damaged");
+  });
+
   it("starts beyond the position in a Lease whose log was deleted", async () => {
     homes = await TwoHomes.start();
     const plane = homes.kubernetes.plane(await homes.kubernetes.leader());
@@ -247,6 +261,21 @@ describe("closed Raft masters whose log on the API was deleted", () => {
     await transferLeadership(homes);
     await homes.pass(3000);
     expect((await homes.raft.settle(homes.openLog(0).read())).survey.slots.size).toBe(0);
+  });
+
+  it("serve their old state again only if the log is lost and an operator accepts that", async () => {
+    homes = await TwoHomes.start();
+    await homes.moveOut();
+    const move = await leaderMove(homes);
+    const cancel = (acceptsDataLoss: boolean): Promise<string> =>
+      homes.raft.settle(outcomeOf(move.cancel({ ...noDeadline, acceptsDataLoss })));
+    expect(await cancel(true)).toContain("already led by masters in Kubernetes mode");
+    await stopPods();
+    deleteObjects(homes.server, "quidditchlogs", "quidditchsnapshots");
+    expect(await cancel(false)).toContain("--cancel --accept-data-loss");
+    expect(await cancel(true)).toBe("done");
+    await startPods();
+    expect(await writingSides(homes)).toEqual(["raft"]);
   });
 
   it("wait for an operator if they do not know whether it has finished", async () => {
