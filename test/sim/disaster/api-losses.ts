@@ -38,6 +38,8 @@ export class ApiLosses {
   readonly #site: Site;
   /** Highest position that was stored since the last allowed loss. */
   #endPosition = 0;
+  /** Positions of late writes that were stored behind a gap. */
+  readonly #strays = new Set<number>();
   #rollback: Rollback | undefined;
   #announced: Announcement[] = [];
   #mayStartEmpty = false;
@@ -49,6 +51,9 @@ export class ApiLosses {
       if (path.endsWith("/quidditchlogs")) {
         const { position } = object.spec as { readonly position: number };
         this.#endPosition = Math.max(this.#endPosition, position);
+        const isStray = site.isApiDamaged && new StoredObjects(site.server).reachFrom(0) < position;
+        if (isStray) this.#strays.add(position);
+        else this.#strays.delete(position);
       }
       if (isFirstSnapshot(object.spec)) this.#onNewLog();
       this.#releaseIfRecorded();
@@ -84,8 +89,12 @@ export class ApiLosses {
     const stored = new StoredObjects(site.server);
     const reach = stored.reachFrom(0);
     if (reach >= this.#endPosition) return;
+    const written = stored
+      .of("quidditchlogs")
+      .filter(({ position }) => !this.#strays.has(position));
+    const highest = Math.max(stored.recordedPosition(), written.at(-1)?.position ?? 0);
     // A gap in a restored log was there before the backup, so it says nothing about later entries.
-    const hasTrace = stored.highestPosition() > (isRestore ? this.#endPosition - 1 : reach);
+    const hasTrace = highest > (isRestore ? this.#endPosition - 1 : reach);
     // A master that trusts its watch has no reason to search for a trace before it writes.
     for (const pod of site.pods) {
       const position = pod.member?.status()?.position ?? 0;
