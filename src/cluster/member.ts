@@ -26,6 +26,14 @@ export function isPlaceholderId(memberId: number): boolean {
 /** Reason for replacing a member that starts with an empty disk under its old name and address. */
 export const emptyDiskReason = "empty-disk";
 
+/**
+ * True if a master has taken a new identity for this reason (storage/set-aside.ts) to rejoin a
+ * revived or restored cluster.
+ */
+export function followsRestart(reason: string): boolean {
+  return ["revival", "restore", "superseded"].includes(reason);
+}
+
 export interface MemberView {
   readonly memberId: number;
   readonly nodeId: string;

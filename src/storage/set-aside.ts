@@ -43,11 +43,6 @@ export const revivalReason = "revival";
 /** Reason for a new identity: the member restarts a cluster from a backup. */
 export const restoreReason = "restore";
 
-/** True if a master has taken a new identity to rejoin a revived or restored cluster. */
-export function followsRestart(reason: string): boolean {
-  return reason === revivalReason || reason === restoreReason || reason === "superseded";
-}
-
 /** Reason for a new identity: the member leaves an empty cluster that it founded alone. */
 const foundedAloneReason = "founded-alone";
 

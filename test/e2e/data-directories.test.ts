@@ -56,14 +56,14 @@ describe("a data directory", () => {
     await cluster.close();
   });
 
-  const isReplaced = /found a file instead of a directory, or the reverse: restore the data/;
+  const isReplaced = /found a file instead of a directory, or the reverse: replace this member/;
   it.each([
     [
       "whose log is gone",
       () => {
         rmSync(paths.wal, { recursive: true });
       },
-      /wal is missing.*restore a copy/,
+      /wal is missing.*replace this member/,
     ],
     [
       "whose log is a file",
@@ -98,7 +98,7 @@ describe("a data directory", () => {
       () => {
         rmSync(paths.snapshots, { recursive: true });
       },
-      /no snapshot reaches that far: there is no snapshot in .*\/snapshots; restore the data directory/,
+      /no snapshot reaches that far: there is no snapshot in .*\/snapshots; replace this member/,
     ],
     [
       "whose snapshots were cut",
@@ -107,7 +107,7 @@ describe("a data directory", () => {
           truncateSync(join(paths.snapshots, name), 1000);
         }
       },
-      /\.snap is damaged at byte \d+: the file ends inside.*restore the data directory/,
+      /\.snap is damaged at byte \d+: the file ends inside.*replace this member/,
     ],
     [
       "with another member's log",

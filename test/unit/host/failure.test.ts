@@ -33,7 +33,7 @@ describe("a failure that ends the process", () => {
     const { code: exit, message } = failureOf(systemError(code));
     expect(exit).toBe(exitCode.dataRefused);
     expect(message).toContain(`${code}: as the system says it`);
-    expect(message).toContain("restore the data from a copy");
+    expect(message).toContain("replace this member");
   });
 
   it.each([

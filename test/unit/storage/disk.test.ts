@@ -37,7 +37,7 @@ describe("a failed write", () => {
     ["ENOSPC", exitCode.temporary, /free space/],
     ["EMFILE", exitCode.temporary, /restart/],
     ["EACCES", exitCode.config, /chown/],
-    ["ENOTDIR", exitCode.dataRefused, /restore the data/],
+    ["ENOTDIR", exitCode.dataRefused, /replace this member/],
   ])("with %s ends the process with %d and words", (code, exit, message) => {
     const thrown = Object.assign(new Error(`${code}: no`), { code });
     const failure = { exit, message: expect.stringMatching(message) as string };

@@ -28,7 +28,7 @@ import {
   recordOf,
 } from "../../machine/member-directory.js";
 import { isEnabled, upgradeNeeded } from "../../../state/versions.js";
-import { followsRestart } from "../../../storage/set-aside.js";
+import { followsRestart } from "../../member.js";
 import { clusterMembersMax } from "../../limits.js";
 
 export type Plan =

@@ -11,10 +11,10 @@ import type { Logger } from "../../../base/log.js";
 import { sortedStrings } from "../../../base/sorted.js";
 import type { MemberId } from "../../../raft/types.js";
 import type { PreviousIdentity } from "../../../storage/data-directory.js";
-import { followsRestart, type Suspicion } from "../../../storage/set-aside.js";
+import type { Suspicion } from "../../../storage/set-aside.js";
 import type { ProbeAnswer, Transport } from "../../../net/peers/types.js";
 import { healingProbeIntervalMs, healingReminderMs } from "../../limits.js";
-import { isPlaceholderId } from "../../member.js";
+import { followsRestart, isPlaceholderId } from "../../member.js";
 import { requestAdmission } from "./admission.js";
 import type { IncarnationWatch } from "./incarnation-watch.js";
 import {
