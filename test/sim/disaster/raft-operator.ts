@@ -4,7 +4,9 @@ import type { Random } from "../../../src/base/random.js";
 import { openBackup } from "../../../src/cluster/backup/backup-reader.js";
 import { restoreInto } from "../../../src/cluster/backup/restoration.js";
 import type { MachineState } from "../../../src/cluster/machine/machine.js";
+import type { MemberRecord } from "../../../src/cluster/machine/member-directory.js";
 import type { MemberOperation } from "../../../src/cluster/member.js";
+import { noMember } from "../../../src/raft/types.js";
 import {
   finishIdentityReplacement,
   planRevival,
@@ -238,11 +240,10 @@ export class RaftOperator {
     }
     const [, nodeId] = /member replace (\S+)/.exec(message) ?? [];
     const members = leader.member?.running?.replica.directory.members ?? [];
-    const memberId = members.findLast((one) => one.nodeId === nodeId)?.memberId;
-    const operation: MemberOperation =
-      memberId === undefined
-        ? { kind: "add", peerAddress, suffrage: "voter" }
-        : { kind: "replace", memberId, peerAddress };
+    const operation = operationFor(
+      members.filter((one) => one.nodeId === nodeId),
+      peerAddress,
+    );
     this.#site.call(leader, budgetMs, {
       send: ({ admin }, options) => admin.administer(operation, options),
       onFailed: (error) => {
@@ -275,4 +276,15 @@ export class RaftOperator {
   get #nowMs(): number {
     return epochWallMs + Math.floor(this.#site.world.nowMs);
   }
+}
+
+/** `member replace` rejects a member that has a replacement already: "remove it first". */
+function operationFor(namesakes: readonly MemberRecord[], peerAddress: string): MemberOperation {
+  const replacement = namesakes.find(({ replaces }) => replaces !== noMember);
+  if (namesakes.length > 1 && replacement !== undefined) {
+    return { kind: "remove", memberId: replacement.memberId };
+  }
+  const [old] = namesakes;
+  if (old === undefined) return { kind: "add", peerAddress, suffrage: "voter" };
+  return { kind: "replace", memberId: old.memberId, peerAddress };
 }
