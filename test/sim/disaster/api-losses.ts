@@ -69,6 +69,11 @@ export class ApiLosses {
     this.#checkRegularly();
   }
 
+  /** True if a new master could not read the log to its end. */
+  get isLogLost(): boolean {
+    return new StoredObjects(this.#site.server).reachFrom(0) < this.#endPosition;
+  }
+
   /**
    * Call this before a command that announces the loss of what `master` has not applied. Call the
    * returned function if the command is rejected.

@@ -113,12 +113,16 @@ export class ApiRemedies {
     const { moveAdmin } = master;
     if (machine === undefined || moveAdmin === undefined || !site.belongsToCluster(master)) return;
     if (site.reachable("kubernetes").some((pod) => versionOf(pod) > versionOf(master))) return;
+    if (!moveAdmin.isMoving && !this.#losses.isLogLost) return;
     const others = site.machines.filter((one) => !one.isUnused && one.lineage !== machine.lineage);
     if (others.some((one) => one.lineage !== undefined && !site.isObsolete(one))) return;
     for (const other of others) if (isWaiting(other)) other.vacate();
-    this.#losses.announce("cluster move --cancel", master);
+    const withdraw = this.#losses.announce("cluster move --cancel", master);
     site.call(master, budgetMs, {
       send: (_, options) => moveAdmin.cancel({ ...options, acceptsDataLoss: true }),
+      onFailed: ({ code }) => {
+        if (code === "wrong_state") withdraw();
+      },
     });
   }
 

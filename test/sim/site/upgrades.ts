@@ -70,9 +70,32 @@ function open(site: Site): ActivePart {
         finishUpgrade(masters[Math.abs(who) % Math.max(1, masters.length)]);
       }),
     },
-    remedies: [{ name: "upgrade finish", advice: /upgrade finish/, run: finishUpgrade }],
+    remedies: [
+      { name: "upgrade finish", advice: /upgrade finish/, run: finishUpgrade },
+      {
+        name: "member remove",
+        advice: /remove lost ones/,
+        run: (master) => {
+          removeLostMember(site, master);
+        },
+      },
+    ],
     onCalm: () => {
       upgrade(Infinity);
     },
   };
+}
+
+/** Removes one member whose machine the operator has retired or reused. */
+function removeLostMember(site: Site, master: SiteMaster): void {
+  const lost = master.member?.admin.known()?.members.find(({ memberId, nodeId }) => {
+    const machine = site.machines.find(({ name }) => name === nodeId);
+    const runningId = machine?.transport?.options.memberId ?? memberId;
+    return machine?.isUnused === true || runningId !== memberId;
+  });
+  if (lost === undefined) return;
+  const operation = { kind: "remove", memberId: lost.memberId } as const;
+  site.call(master, budgetMs, {
+    send: ({ admin }, options) => admin.administer(operation, options),
+  });
 }
