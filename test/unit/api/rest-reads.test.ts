@@ -151,6 +151,12 @@ describe("the state", () => {
       wait_for_timed_out: true,
     });
   });
+
+  it("accepts the versions of a revived cluster, which have 16 digits", async () => {
+    const path =
+      "/_cluster/state/version?wait_for_metadata_version=1798295925794421&wait_for_timeout=0";
+    expect((await ask(path)).json).toMatchObject({ wait_for_timed_out: true });
+  });
 });
 
 describe("the health of a pattern", () => {

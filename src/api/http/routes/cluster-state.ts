@@ -167,7 +167,7 @@ const nodeMetrics: readonly StateMetric[] = ["nodes", "master_node", "cluster_ma
 
 function awaitedVersion({ wait_for_metadata_version: given }: Query): number | undefined {
   if (given === undefined) return undefined;
-  const version = /^[-+]?\d{1,15}$/.test(given) ? Number(given) : undefined;
+  const version = /^[-+]?\d{1,16}$/.test(given) ? Number(given) : undefined;
   if (version !== undefined && version >= 1) return version;
   const text = `[wait_for_metadata_version] must be a positive integer, not [${given}]`;
   const cause = { type: "number_format_exception", reason: `[${given}] is not a number` };
