@@ -6,7 +6,7 @@
 import { constants } from "node:fs";
 import { cp, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 
 import { exitCode, FatalError, type ExitCode, refusedExit } from "../base/errors.js";
 import type { Logger } from "../base/log.js";
@@ -104,11 +104,16 @@ export async function revive(
     const plan = { ...offlineData, newMemberId: newId(), nowMs: nowMs() };
     const oldDataPath = planRevival(disk, directory, plan);
     terminal.out(`Moved the old data to ${oldDataPath}. Start this member, then the others.`);
+    if (basename(dirname(directory)) === "set-aside") terminal.out(setAsideText);
     return exitCode.clean;
   } finally {
     await lock.release();
   }
 }
+
+const setAsideText =
+  "A master never starts from data in set-aside/. First move this folder out of the data directory, " +
+  "and set data_dir to its new path.";
 
 const movedText =
   "the cluster has moved to Kubernetes, which has newer data. A revived master accepts no changes " +

@@ -63,7 +63,7 @@ const expiredText =
   "no Raft master has taken over the cluster, so it stays on the Kubernetes API: start the first " +
   "one with --from-kubernetes, wait until it follows the log, and repeat this command";
 
-export function otherHome(home: Home): Home {
+function otherHome(home: Home): Home {
   return home === "raft" ? "kubernetes" : "raft";
 }
 

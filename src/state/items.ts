@@ -411,7 +411,8 @@ function addRecord<T>(
  * starts. For any other shard, the parser returns undefined, and the caller uses `shardCodec`.
  */
 
-const natural = "(0|[1-9]\\d{0,14})";
+/** Matches only safe integers. A revived cluster has versions of 16 digits. */
+const natural = "(0|[1-9]\\d{0,14}|[1-8]\\d{15})";
 const name = '"([^"\\\\\\x00-\\x1f]*)"';
 const copy =
   `\\{"slot":${natural},"role":"(primary|replica)","state":"STARTED",` +

@@ -9,7 +9,7 @@
  *     copying     other data, or damaged            refuse
  *     closed      lacks the entry that closed Raft  handOver: copy the final state
  *     closed      complete                          awaitLeader
- *     cancelling  not led in Kubernetes mode        fence it with a log of an open Raft, then reopen
+ *     cancelling  not led in Kubernetes mode        fence: start a log of an open Raft; reopen
  *     either      led in Kubernetes mode            finish
  *     either      damaged, or lacks this move       blocked, until an operator accepts data loss
  *

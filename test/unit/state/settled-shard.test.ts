@@ -35,7 +35,9 @@ describe("parseSettledShard", () => {
       started(2, "primary", "b"),
       started(4, "replica", "ü"),
     ]);
+    const revived = { ...one, version: 1_798_295_925_794_421 };
     expect(readAgain(one)).toEqual(one);
+    expect(readAgain(revived)).toEqual(revived);
     expect(readAgain(three)).toEqual(three);
   });
 

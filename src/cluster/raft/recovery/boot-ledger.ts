@@ -191,13 +191,19 @@ export class BootLedger {
       try {
         await replaceSmallFile(this.#disk, this.#path, bootsKind, value);
       } catch (thrown) {
-        if (!isRequired && isDiskFullError(thrown)) continue;
+        if (!isRequired && isShortage(thrown)) continue;
         const text = `${this.#path} cannot be written: check the disk and its free space, then restart`;
         this.#onError(new FatalError(exitCode.temporary, text, { file: this.#path }, thrown));
         return;
       }
     }
   }
+}
+
+/** True if space or file descriptors have run out. The next save has all positions again. */
+function isShortage(thrown: unknown): boolean {
+  const code = thrown instanceof FatalError ? thrown.details["code"] : undefined;
+  return isDiskFullError(thrown) || code === "EMFILE" || code === "ENFILE";
 }
 
 function isOldCopy(boot: PeerBoot, known: KnownBoot): boolean {

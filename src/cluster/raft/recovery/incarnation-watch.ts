@@ -89,7 +89,15 @@ export class IncarnationWatch {
     this.learn(master);
     const self = this.#deps.self();
     if (self?.clusterUuid !== master.clusterUuid) return undefined;
+    // A member probes its own address too, and a probe can be older than its last snapshot.
+    if (master.memberId === self.memberId && master.address === self.address) return undefined;
     if (isOlderLineage(master, self)) this.#remember(master);
+    else if (
+      highestTermOf(master) > 0 &&
+      this.#sightings.get(master.memberId)?.master.address === master.address
+    ) {
+      this.#sightings.delete(master.memberId);
+    }
     const newest = this.newer ?? self;
     return isOlderLineage(master, newest) ? newest : undefined;
   }

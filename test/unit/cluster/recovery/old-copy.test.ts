@@ -71,21 +71,25 @@ describe("the recorded position of a peer", () => {
     );
   });
 
-  it("is written later, and a full disk does not end the process", async () => {
-    const disk = new MemoryDisk();
-    const clock = new ManualClock();
-    const errors: unknown[] = [];
-    await openLedger(disk, clock).close();
-    const ledger = openLedger(disk, clock, errors);
-    const before = disk.mutations;
-    ledger.onMessages([acknowledged]);
-    expect(disk.mutations).toBe(before);
-    disk.capacityBytes = 0;
-    clock.advance(positionsSaveDelayMs);
-    await ledger.close();
-    expect(disk.mutations).toBeGreaterThan(before);
-    expect(errors).toEqual([]);
-  });
+  it.each(["ENOSPC", "EMFILE"])(
+    "is written later, and %s does not end the process",
+    async (code) => {
+      const disk = new MemoryDisk();
+      const clock = new ManualClock();
+      const errors: unknown[] = [];
+      await openLedger(disk, clock).close();
+      const ledger = openLedger(disk, clock, errors);
+      const before = disk.mutations;
+      ledger.onMessages([acknowledged]);
+      expect(disk.mutations).toBe(before);
+      if (code === "ENOSPC") disk.capacityBytes = 0;
+      else disk.failure = { mutation: before, code };
+      clock.advance(positionsSaveDelayMs);
+      await ledger.close();
+      expect(disk.mutations).toBeGreaterThan(before);
+      expect(errors).toEqual([]);
+    },
+  );
 });
 
 describe("a follower", { timeout: 60_000 }, () => {
