@@ -55,6 +55,7 @@ export const rewriteSnapshotWaitMs = 120_000;
 export const positionsFetchedMax = 16;
 /** Objects of the log in one page of a list. Even the largest ones fit into `answerBytesMax`. */
 export const listedObjectsCount = 100;
+export const listedNamesCount = 2000;
 /** A longer batch is no claim or fence (log/log-fences.ts), so a survey need not decode it. */
 export const markerTextLengthMax = 2048;
 /**

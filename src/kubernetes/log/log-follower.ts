@@ -77,6 +77,9 @@ export class LogFollower {
   #position = 0;
   /** Position that an intact log reaches, according to the Lease and the newest snapshot. */
   #recordedPosition = 0;
+  #hasSearchedBeyondEnd = false;
+  /** Position of the first object after the end at which this master started, or 0. */
+  #foundPosition = 0;
   #base = 0;
   /**
    * True if the object of the last applied position was checked for damage since the last failed
@@ -163,7 +166,8 @@ export class LogFollower {
   /** Target of the next write, or undefined if the log must be read first. */
   nextPlace(): NextPlace | undefined {
     if (!this.#isEndChecked || !this.#isNextKnown()) return undefined;
-    if (this.#position < this.#recordedPosition || this.#damage !== undefined) return undefined;
+    if (!this.#hasSearchedBeyondEnd || this.#damage !== undefined) return undefined;
+    if (this.#position < this.#recordedPosition) return undefined;
     const position = this.#position + 1;
     const over = this.#versions.get(this.#deps.ring.placeOf(position));
     return { position, over, previous: this.checksum };
@@ -372,8 +376,9 @@ export class LogFollower {
         if (!this.#isEndChecked) await this.#checkEnd();
         else if (readCount > 0 ? await this.#readAndApply(readCount) : await this.#isNextFree()) {
           this.#readBackoff.reset();
-          if (this.#position >= this.#recordedPosition) return;
-          await this.#bridgeGap();
+          if (this.#position < this.#recordedPosition) await this.#bridgeGap();
+          else if (!this.#hasSearchedBeyondEnd) await this.#searchBeyondEnd();
+          else return;
           readCount = 0;
         } else readCount = this.#isNextKnown() ? Math.min(countMax, readCount * 2 + 1) : countMax;
       } catch (thrown) {
@@ -398,7 +403,7 @@ export class LogFollower {
     if (snapshot !== undefined && snapshot.base > position) await this.findSnapshot();
     if (this.#base > position) return;
     if (isInLog) this.#checkApplied(position, slot);
-    this.#recordedPosition = Math.max(inLease, snapshot?.position ?? 0);
+    this.#recordedPosition = Math.max(inLease, snapshot?.position ?? 0, this.#foundPosition);
     this.#isEndChecked = true;
   }
 
@@ -419,6 +424,16 @@ export class LogFollower {
     const isChanged = applied !== undefined && data !== "" && checksumOf(data) !== applied;
     if (isChanged) this.#fail(damage.differs(position));
     this.#versions.set(ring.placeOf(position), resourceVersion);
+  }
+
+  /** A missing object at the end may have been deleted before this master started. */
+  async #searchBeyondEnd(): Promise<void> {
+    const { ring } = this.#deps;
+    const next = this.#position + 1;
+    const later = this.#versions.has(ring.placeOf(next)) ? undefined : await ring.firstAfter(next);
+    this.#foundPosition = later?.position ?? 0;
+    this.#recordedPosition = Math.max(this.#recordedPosition, this.#foundPosition);
+    this.#hasSearchedBeyondEnd = true;
   }
 
   /** Loads a snapshot or reports damage, because the log ends before a recorded position. */

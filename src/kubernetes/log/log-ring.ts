@@ -19,6 +19,7 @@ import {
   averageTextLengthMax,
   emptiedTextLengthMin,
   emptyingPauseMs,
+  listedNamesCount,
   listedObjectsCount,
   objectTextLengthMax,
   unpackedBytesMax,
@@ -105,15 +106,34 @@ export class LogRing {
     return answer.body.metadata?.resourceVersion ?? "";
   }
 
+  /** Reads the first object that exists after the one for `position`, in the order of the ring. */
+  async firstAfter(position: number): Promise<Slot | undefined> {
+    const start = this.placeOf(position);
+    let nearest = this.size;
+    for await (const { metadata } of this.#objects(true)) {
+      const place = Number(metadata?.name?.slice(-placeDigits));
+      if (place !== start) nearest = Math.min(nearest, (place - start + this.size) % this.size);
+    }
+    return nearest === this.size ? undefined : this.get(position + nearest);
+  }
+
   /** Yields all objects as they were at one moment, in no particular order. */
   async *list(): AsyncGenerator<Slot, void> {
+    for await (const object of this.#objects(false)) yield slotOf(object);
+  }
+
+  async *#objects(metaOnly: boolean): AsyncGenerator<KubeBody, void> {
+    const limit = metaOnly ? listedNamesCount : listedObjectsCount;
+    // A page can have many large objects.
+    const options = {
+      timeoutMs: 5 * this.#timeoutMs,
+      ...(metaOnly && { metadataOf: "list" as const }),
+    };
     for (let next = ""; ;) {
-      const query = `limit=${String(listedObjectsCount)}&continue=${encodeURIComponent(next)}`;
-      // A page can have many large objects.
-      const options = { timeoutMs: 5 * this.#timeoutMs };
+      const query = `limit=${String(limit)}&continue=${encodeURIComponent(next)}`;
       const answer = await this.#kube.call("GET", `${this.#path}?${query}`, options);
       if (answer.status !== 200) throw failure(answer);
-      for (const object of answer.body.items ?? []) if (this.#isOurs(object)) yield slotOf(object);
+      yield* (answer.body.items ?? []).filter((object) => this.#isOurs(object));
       next = answer.body.metadata?.continue ?? "";
       if (next === "") return;
     }

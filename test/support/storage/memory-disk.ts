@@ -28,7 +28,7 @@ export type DiskCall =
 /** An ordered failure: the n-th changing call fails once, and what it was to sync is lost. */
 export interface DiskFailure {
   readonly mutation: number;
-  readonly code: "EIO" | "ENOSPC";
+  readonly code: "EIO" | "ENOSPC" | "EMFILE";
 }
 
 /**

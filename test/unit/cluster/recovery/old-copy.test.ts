@@ -71,7 +71,7 @@ describe("the recorded position of a peer", () => {
     );
   });
 
-  it.each(["ENOSPC", "EMFILE"])(
+  it.each(["ENOSPC", "EMFILE"] as const)(
     "is written later, and %s does not end the process",
     async (code) => {
       const disk = new MemoryDisk();
@@ -83,7 +83,7 @@ describe("the recorded position of a peer", () => {
       ledger.onMessages([acknowledged]);
       expect(disk.mutations).toBe(before);
       if (code === "ENOSPC") disk.capacityBytes = 0;
-      else disk.failure = { mutation: before, code };
+      else disk.failure = { mutation: before + 1, code };
       clock.advance(positionsSaveDelayMs);
       await ledger.close();
       expect(disk.mutations).toBeGreaterThan(before);

@@ -161,6 +161,25 @@ describe("a log that has lost its end", () => {
   });
 });
 
+describe("a log with a gap", () => {
+  it.each([1, 3])(
+    "is not continued after %i deleted objects, even without a Lease",
+    async (count) => {
+      const [leader] = await start();
+      for (const name of ["a", "b", "c", "d"]) await write(leader, name);
+      for (const at of masters.places) masters.kill(at);
+      for (let n = 0; n < count; n += 1) deleteUnseenBy(0, 2 + n);
+      masters.world.server.answer(
+        "DELETE",
+        `/apis/coordination.k8s.io/v1/namespaces/default/leases/${masters.name}`,
+      );
+      await masters.restart(0);
+      expect(await write(0, "fork")).toBe(false);
+      expect(masters.member(0).waitsBecause).toContain("the log ends at position 1");
+    },
+  );
+});
+
 describe("a deleted Lease", () => {
   it("is created again at once, and the leader stays", async () => {
     const [leader] = await start();
