@@ -465,12 +465,8 @@ function refuseNewcomer(
     );
   }
   const sameAddress = others.find((member) => isSame(member.address, address));
-  if (sameAddress !== undefined) {
-    return refuse(
-      "invalid_argument",
-      `${sameAddress.nodeId} already has the address ${address}: replace that member`,
-    );
-  }
+  if (sameAddress !== undefined)
+    return refuse("invalid_argument", addressTakenText(sameAddress, address, old));
   const local = others.find((member) => isLoopback(member.address) && !isLoopback(address));
   if (local !== undefined) {
     const where = `${local.nodeId} is recorded at ${local.address}, which ${nodeId} cannot reach`;
@@ -566,4 +562,17 @@ export function isVoteUnneeded(
 ): boolean {
   const voteOf = (voter: MemberId): false | undefined => (refusers.has(voter) ? false : undefined);
   return staying.length > 0 && voteResult(staying, [], voteOf) === "lost";
+}
+
+/** One master cannot replace both the member with its name and the member with its address. */
+function addressTakenText(
+  { nodeId }: MemberRecord,
+  address: string,
+  old: MemberRecord | undefined,
+): string {
+  const remedy =
+    old === undefined
+      ? "replace that member"
+      : `remove that member first (\`quidditch-admin member remove ${nodeId}\`)`;
+  return `${nodeId} already has the address ${address}: ${remedy}`;
 }

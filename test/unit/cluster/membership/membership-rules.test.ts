@@ -166,6 +166,12 @@ describe("a newcomer", () => {
     expect(labelOf(nine.directory, 3)).toBe("m3");
   });
 
+  it("with the name of one member and the address of another gets advice that works", () => {
+    const request = { kind: "replace", memberId: 3, peerAddress: "h2:1" } as const;
+    const plan = planReplace(three, newcomer(4, { nodeId: "m3" }), request);
+    expect(refusal(plan)).toContain("`quidditch-admin member remove m2`");
+  });
+
   it("replaces nobody who is not there, or is being replaced already", () => {
     const nobody = planReplace(three, newcomer(5), { ...replaceThird, memberId: 9 });
     expect(refusal(nobody)).toBe("node_not_found: there is no member 9");
