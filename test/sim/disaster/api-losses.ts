@@ -184,6 +184,9 @@ export class ApiLosses {
       for (const machine of site.machines)
         if (isWaiting(machine) && machine.hasWrittenLog) machine.vacate();
     }
+    // A master whose takeover entry was lost takes over the restored log.
+    const isTakingOver = site.machines.some((one) => isWaiting(one) && one.hasWrittenLog);
+    if (isTakingOver) site.allowLoss("etcd restored while no master ran", undefined);
     if (site.machines.some((one) => site.mayServe(one))) return;
     site.allowLoss("etcd restored while no master ran", undefined);
     site.entries.forgetApiLog();

@@ -162,8 +162,13 @@ class RaftDisasters {
     if (kind === "removeFile") disk.vanish(file);
     else disk.damage(file, (bytes) => withFlippedBit(bytes, random));
     const undo = this.#changeDisk(machine, disk);
-    // Without this mark, the disk is back at the time before its data was distrusted.
-    if (file === paths.suspect && kind === "removeFile") this.#copies.onReset(machine, undefined);
+    // Without one of these files, the disk is back at the time before that file was created.
+    const newestSegment = files
+      .filter((path) => path.endsWith(".wal"))
+      .sort()
+      .at(-1);
+    if ([paths.suspect, newestSegment].includes(file) && kind === "removeFile")
+      this.#copies.onReset(machine, undefined);
     return undo;
   }
 

@@ -26,7 +26,7 @@ function oldCopy(random: Random, stormMs: number): Steps {
   const steps = [drawStep(random, "copyDisk", copyMs, 0), reset];
   if (chance(random, 0.5)) {
     const downMs = between(random, 200, 2000);
-    steps.push(drawStep(random, "raft.kill", resetMs - downMs, downMs));
+    steps.push(drawStep(random, "raft.kill", Math.max(0, resetMs - downMs), downMs));
     steps.push({ ...drawStep(random, "raft.kill", resetMs, between(random, 1000, 6000)), who: -1 });
   }
   return steps;

@@ -30,8 +30,8 @@ export class Incarnations {
   /** By the member ID that the command has created. */
   readonly #announced = new Map<number, Restart>();
   readonly #begun = new Map<number, Restart | undefined>([[original.id, undefined]]);
-  /** Processes of older incarnations that have had contact with a newer one. */
-  readonly #contacted = new WeakSet<Lane>();
+  /** For each process, the incarnation in which it has had contact with a newer one. */
+  readonly #contacted = new WeakMap<Lane, number>();
   #lastChosen = { atMs: -Infinity, term: 0 };
   #hadWrongClock = false;
   #isOver = false;
@@ -111,7 +111,8 @@ export class Incarnations {
 
   #isExempt(master: SiteMaster): boolean {
     if (this.isAffected(master)) return true;
-    return this.isOld(master) && !(master.lane !== undefined && this.#contacted.has(master.lane));
+    const contactedIn = master.lane && this.#contacted.get(master.lane);
+    return this.isOld(master) && contactedIn !== this.#observe(master)?.id;
   }
 
   #onContact(receiver: SimTransport, sender: SimTransport): void {
@@ -121,7 +122,7 @@ export class Incarnations {
     });
     if (own === undefined || other === undefined || !isBefore(own, other)) return;
     if (!this.#contacted.has(receiver.lane)) this.#site.coverage.count("old master contacted");
-    this.#contacted.add(receiver.lane);
+    this.#contacted.set(receiver.lane, own.id);
   }
 
   /** Returns the incarnation of a master that runs Raft, and notices a new one. */

@@ -161,7 +161,10 @@ export class RaftOperator {
   removeLostMembers(): void {
     const leader = this.leader();
     const [memberId] = this.lostMembers();
-    if (leader === undefined || memberId === undefined) return;
+    if (leader !== undefined && memberId !== undefined) this.#remove(leader, memberId);
+  }
+
+  #remove(leader: RaftMachine, memberId: number): void {
     this.#site.call(leader, budgetMs, {
       send: ({ admin }, options) => admin.administer({ kind: "remove", memberId }, options),
     });
@@ -248,6 +251,9 @@ export class RaftOperator {
       send: ({ admin }, options) => admin.administer(operation, options),
       onFailed: (error) => {
         this.#site.note(`member ${operation.kind} for ${master.name}: ${error.message}`);
+        const [, obstacle] = /member remove (\S+)`/.exec(error.message) ?? [];
+        const memberId = members.find((one) => one.nodeId === obstacle)?.memberId;
+        if (memberId !== undefined) this.#remove(leader, memberId);
       },
     });
   }
