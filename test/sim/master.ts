@@ -77,8 +77,6 @@ export interface MasterDeps {
   readonly dialDataNode: (place: number, lane: Lane, address: string) => DataNodeClient;
   readonly routes: Routes;
   readonly wasRemoved: (memberId: MemberId) => boolean;
-  /** True if members run, but none has applied the entry that enables spares. */
-  readonly areAllOutdated: () => boolean;
   /** A process of this place ran. */
   readonly onTouched: (place: number) => void;
   readonly onEnded: (place: number) => void;
@@ -598,7 +596,7 @@ export class SimMaster {
   }
 
   #onUnplannedExit(process: Process, code: number, thrown: unknown): void {
-    const { findings, coverage } = this.#deps;
+    const { findings } = this.#deps;
     const reaction = this.judgeExit({ code, message: MasterError.from(thrown).message });
     if (reaction !== undefined) {
       this.#isOff ||= reaction === "stay down";
@@ -606,16 +604,8 @@ export class SimMaster {
       return;
     }
     const text = thrown instanceof Error ? (thrown.stack ?? thrown.message) : String(thrown);
-    if (this.#isRejectedBeforeSpares(code, text))
-      coverage.count("empty disk rejected before spares");
-    else findings.add("process died", `m${String(this.place)}: ${text}`);
+    findings.add("process died", `m${String(this.place)}: ${text}`);
     this.#end(process, "kill");
-  }
-
-  /** Members reject an empty disk until spares are enabled. An operator restarts it. */
-  #isRejectedBeforeSpares(code: number, text: string): boolean {
-    const isRejected = code === exitCode.dataRefused && text.includes("data directory is empty");
-    return isRejected && this.#erasedId !== undefined && this.#deps.areAllOutdated();
   }
 
   /** What ended by itself is started again. */

@@ -6,7 +6,6 @@
 import { clusterMembersMax } from "../../src/cluster/limits.js";
 import type { MemberOptions } from "../../src/cluster/raft/member-options.js";
 import type { Random } from "../../src/base/random.js";
-import { isEnabled } from "../../src/state/versions.js";
 import { CalmRequests } from "./calm-requests.js";
 import { ClientChecker } from "./client-checker.js";
 import { Clients } from "./clients.js";
@@ -593,7 +592,6 @@ class Simulation {
           if (this.#touched.at(-1) !== touched) this.#touched.push(touched);
         },
         wasRemoved: (memberId: number) => this.#reference.wasRemoved(memberId),
-        areAllOutdated: () => this.#areAllOutdated(),
         onEnded: (ended: number) => {
           this.#members.onEnded(ended);
           this.#intents.onEnded(ended);
@@ -602,13 +600,6 @@ class Simulation {
       };
       return new SimMaster(place, this.#memberOptions(place), deps, conditions);
     });
-  }
-
-  #areAllOutdated(): boolean {
-    const states = this.#masters.flatMap((one) =>
-      one.standing() === undefined ? [] : (one.member?.controlPlane.local().state ?? []),
-    );
-    return states.length > 0 && !states.some((state) => isEnabled(state, "spares"));
   }
 
   #zoneOf(place: number): string | undefined {

@@ -7,6 +7,7 @@ import type {
   ProbeAnswer,
   Transport,
 } from "../../net/peers/types.js";
+import type { ClusterState } from "../../state/model.js";
 import { featureVersionMax } from "../../state/versions.js";
 import { currentMembers } from "../machine/member-directory.js";
 import type { MemberOptions, OpenDeps } from "./member-options.js";
@@ -143,9 +144,17 @@ function describeMember(host: PeerHost): ProbeAnswer {
     wantedClusterUuid: options.clusterUuid,
     featureVersion: featureVersionOf(options),
     zone: options.zone,
-    takesEmptyDisks: replica !== undefined && takesEmptyDisks(replica.local(true).state),
+    takesEmptyDisks:
+      replica !== undefined && takesEmptyDisks(knownState(replica.local(true).state, formation)),
     leavesIfInvited: host.leavesIfInvited(),
     lineage: host.introduction(),
     probedBy: formation === undefined ? existing.known?.clusterUuid : undefined,
   };
+}
+
+/** After a power failure, a member may not know yet that the first entry of its cluster is committed. */
+function knownState(state: ClusterState, formation: FormationRecord | undefined): ClusterState {
+  return state.clusterUuid === ""
+    ? { ...state, featureVersion: formation?.featureVersion ?? 1 }
+    : state;
 }

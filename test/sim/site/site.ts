@@ -114,7 +114,6 @@ export class Site implements SiteContext {
       checker: this.entries,
       dialDataNode: (from, lane, address) => this.nodes.dial(from, lane, address),
       wasRemoved: (memberId) => this.#removedIds.has(memberId),
-      areAllOutdated: () => false,
       onTouched: (place) => this.#touched.add(place),
       onEnded: (place) => {
         this.#onEnded(place);

@@ -1,0 +1,19 @@
+/** A master with an empty disk waits for its old place, even if no member has applied any entry. */
+import { expect, it, onTestFinished } from "vitest";
+
+import { MemberCluster } from "../../../support/cluster/member-cluster.js";
+
+it.each([
+  [11, true],
+  [8, false],
+])(
+  "offers the place by the feature version of the founders: %i",
+  async (featureVersion, isOffered) => {
+    const members = MemberCluster.prepared({ size: 3 });
+    onTestFinished(() => members.close());
+    for (const at of members.members) await members.restart(at, { featureVersion });
+    const leader = await members.leader();
+    expect(members.plane(leader).local().state.clusterUuid).toBe("");
+    expect(members.knows(leader)?.takesEmptyDisks).toBe(isOffered);
+  },
+);
