@@ -208,10 +208,11 @@ export class ApiLog {
     }
   }
 
-  /** True if a master in Kubernetes mode follows the log, at least up to `position`. */
-  async isFollowedUpTo(position: number): Promise<boolean> {
+  /** `following` if a master in Kubernetes mode follows the log, at least up to `position`. */
+  async readersOf(position: number): Promise<"following" | "damaged" | "none"> {
     const all = await this.#masters.refresh();
-    return all.some((one) => !one.isDamaged && one.position >= position);
+    if (all.some((one) => !one.isDamaged && one.position >= position)) return "following";
+    return all.some(({ isDamaged }) => isDamaged) ? "damaged" : "none";
   }
 
   /** Encodes a claim or a takeover: the first entry of a Raft leader in this log. */

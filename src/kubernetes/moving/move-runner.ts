@@ -226,6 +226,8 @@ export class MoveRunner {
   async #copyUntilReady(copy: LogCopy, recording: Recording, attempt: Attempt): Promise<boolean> {
     const { log } = attempt;
     const isCurrent = (): boolean => this.#isCurrent(attempt);
+    const { clock } = this.#deps;
+    const rereadMs = clock.monotonicMs() + logRereadMs;
     let hasReader = false;
     while (isCurrent()) {
       const entries = recording.take();
@@ -233,10 +235,14 @@ export class MoveRunner {
       if (hasReader && entries.length <= tailEntriesMax) return isCurrent();
       // Stop before the copy wraps around the ring. The next attempt starts a new copy.
       if (copy.length > log.ring.size / 2) return false;
-      hasReader ||= await log.isFollowedUpTo(copy.first);
       if (hasReader) continue;
+      const readers = await log.readersOf(copy.first);
+      hasReader = readers === "following";
+      if (hasReader) continue;
+      // The damage may be in this copy, which only a read of the whole log shows.
+      if (readers === "damaged" && clock.monotonicMs() >= rereadMs) return false;
       this.#report("the state is copied; waiting for masters in Kubernetes mode: start them now");
-      await pause(this.#deps.clock, copyIntervalMs);
+      await pause(clock, copyIntervalMs);
       if (!(await copy.isIntact())) return false;
     }
     return false;

@@ -80,7 +80,9 @@ export class OldCopies {
     this.#onUndetected(sender);
   }
 
-  #onUndetected({ handlers, place }: SimTransport): void {
+  #onUndetected({ handlers, place, options }: SimTransport): void {
+    // From now on, the copy can pass the positions that members out of its reach have recorded.
+    this.#witnesses.get(options.memberId)?.clear();
     const incarnationId = handlers.describeData().lineage?.incarnationId ?? 0;
     if (this.#affected.has(incarnationId)) return;
     this.#affected.add(incarnationId);

@@ -174,19 +174,25 @@ describe("a requested move", () => {
     expect(state.indices.sortedKeys()).toEqual(["early", "on-kubernetes"]);
   });
 
-  it("is refused, instead of waiting forever, if the first object of the copy is deleted", async () => {
-    homes = await TwoHomes.start();
-    await stopPods();
-    await (await leaderMove(homes)).move("kubernetes");
-    await homes.pass(500);
-    await homes.change(await homes.raftPlane(), indexCreate("logs"));
-    await homes.pass(500);
-    const { snapshot } = (await homes.raft.settle(homes.openLog(0).read())).survey;
-    const place = String(((snapshot?.base ?? 0) + 1) % 512).padStart(4, "0");
-    const path = `/apis/quidditch.io/v1/namespaces/default/quidditchlogs/${homes.kubernetes.name}-${place}`;
-    expect(homes.server.answer("DELETE", path).status).toBe(200);
-    await expect(homes.moveOut()).rejects.toThrow("is damaged");
-  });
+  it.each([1, 2])(
+    "is refused, instead of waiting forever, if object %i of its copy is deleted",
+    async (nth) => {
+      homes = await TwoHomes.start();
+      await stopPods();
+      await (await leaderMove(homes)).move("kubernetes");
+      for (const name of ["a", "b", "c"]) {
+        await homes.pass(500);
+        await homes.change(await homes.raftPlane(), indexCreate(name));
+      }
+      await homes.pass(500);
+      const { snapshot } = (await homes.raft.settle(homes.openLog(0).read())).survey;
+      const place = String(((snapshot?.base ?? 0) + nth) % 512).padStart(4, "0");
+      const path = `/apis/quidditch.io/v1/namespaces/default/quidditchlogs/${homes.kubernetes.name}-${place}`;
+      expect(homes.server.answer("DELETE", path).status).toBe(200);
+      await startPods();
+      await expect(homes.moveOut()).rejects.toThrow("is damaged");
+    },
+  );
 
   it("starts beyond the position in a Lease whose log was deleted", async () => {
     homes = await TwoHomes.start();
