@@ -1,4 +1,4 @@
-/** What must hold in every state of the search. */
+/** The conditions that hold in every state of the search. */
 import { mayWrite } from "../../src/cluster/machine/machine.js";
 import { homeOf } from "../../src/state/model.js";
 import { read } from "./api.js";

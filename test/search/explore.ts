@@ -86,7 +86,7 @@ class StateGraph {
   readonly #ids = new Map<string, number>();
   readonly #parents: number[] = [];
   readonly #names: string[] = [];
-  /** For each state, the states from which the masters reach it in one step of their own. */
+  /** For each state, the states from which the masters reach it in one automatic step. */
   readonly #predecessors: number[][] = [];
   readonly #settled: number[] = [];
   readonly #interned = new Map<string, string>();

@@ -1,7 +1,7 @@
 /**
  * The states of the search. Raft is a register with a queue of uncommitted entries. The Kubernetes
  * API is a small ring, a snapshot and the recorded positions. The model only delivers requests and
- * entries: every decision is made by a pure function of the product.
+ * entries: pure functions of the product make every decision.
  */
 import type { EpochLeader } from "../../src/cluster/machine/machine.js";
 import type { Fence, NewLogPlan } from "../../src/kubernetes/log/log-fences.js";
