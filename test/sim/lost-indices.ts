@@ -47,10 +47,12 @@ export class LostIndices {
   readonly #left = new Map<string, LeftCopy[]>();
   readonly #shardsCount: number;
   #isAdopted = false;
+  #masterAddresses: readonly string[];
 
   constructor(seed: number, world: World, deps: LostDeps) {
     this.#deps = deps;
     this.#world = world;
+    this.#masterAddresses = deps.masterAddresses;
     this.#random = streamOf(seed, "lost indices");
     this.#lane = new Lane(world, {
       random: streamOf(seed, "operator of lost indices"),
@@ -86,6 +88,11 @@ export class LostIndices {
       };
       this.#act().then(again, again);
     });
+  }
+
+  /** Sends all further requests to these masters. A request to a spare machine only times out. */
+  askOnly(masterAddresses: readonly string[]): void {
+    this.#masterAddresses = masterAddresses;
   }
 
   /** Taken over whole, and nothing of it is left elsewhere. */
@@ -130,7 +137,8 @@ export class LostIndices {
   }
 
   async #ask(method: "AdoptIndex" | "DiscardIndex", request: object): Promise<void> {
-    const { routes, coverage, masterAddresses } = this.#deps;
+    const { routes, coverage } = this.#deps;
+    const masterAddresses = this.#masterAddresses;
     const to = masterAddresses[this.#random.below(masterAddresses.length)] ?? "";
     const limits = { deadlineMs, signal: new AbortController().signal };
     try {

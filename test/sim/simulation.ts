@@ -329,6 +329,8 @@ class Simulation {
     await this.#until("a quorum agrees", () => this.#agrees(core.filter((one) => this.#isIn(one))));
     const tidied = (): boolean => this.#intents.areGone(this.#leader(core));
     await this.#until("nothing is wanted of any node", tidied);
+    const serving = core.filter((one) => this.#isIn(one));
+    this.#lost.askOnly(serving.map(({ place }) => `${hostOf(place)}:9301`));
     await this.#until("what was lost is taken over", () => this.#lost.isSettled);
     // A wish that was under way may still come true, and is taken back then.
     const allStarted = (): boolean => tidied() && this.#isAllocated();

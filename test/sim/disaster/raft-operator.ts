@@ -203,6 +203,14 @@ export class RaftOperator {
         },
       },
       {
+        name: "correct peers",
+        advice: /correct peers/,
+        run: (master) => {
+          this.updatePeers();
+          master.start();
+        },
+      },
+      {
         name: "remove old data from set-aside/",
         advice: /remove old data that you do not need/,
         run: ({ place }) => {
@@ -251,7 +259,10 @@ export class RaftOperator {
       send: ({ admin }, options) => admin.administer(operation, options),
       onFailed: (error) => {
         this.#site.note(`member ${operation.kind} for ${master.name}: ${error.message}`);
-        const [, obstacle] = /member remove (\S+)`/.exec(error.message) ?? [];
+        const [, obstacle] =
+          /member remove (\S+)`/.exec(error.message) ??
+          /(\S+) already replaces/.exec(error.message) ??
+          [];
         const memberId = members.find((one) => one.nodeId === obstacle)?.memberId;
         if (memberId !== undefined) this.#remove(leader, memberId);
       },

@@ -13,6 +13,7 @@ import { growCluster } from "./operator.js";
 
 const paths = dataPaths(dataDir);
 const withoutFormationMs = 1500;
+const budgetMs = 5000;
 
 export const damagedFiles: Part = {
   name: "damaged files",
@@ -69,9 +70,21 @@ async function flipBit(site: Site, first: RaftMachine, recovery: Recovery): Prom
   await recovery.until(
     `${first.name} rejoins`,
     () => votersOf().includes(first.standing()?.memberId ?? 0),
-    () => undefined,
+    () => {
+      addIfAdvised(site, first);
+    },
   );
   site.coverage.count("first master rejoined after damage");
+}
+
+/** A `member replace` or `member remove` from before the damage can remove the old identity. */
+function addIfAdvised(site: Site, { member, peerAddress }: RaftMachine): void {
+  const leader = site.raftLeader();
+  if (leader === undefined || member?.waitsBecause?.includes("member add") !== true) return;
+  const operation = { kind: "add", peerAddress, suffrage: "voter" } as const;
+  site.call(leader, budgetMs, {
+    send: ({ admin }, options) => admin.administer(operation, options),
+  });
 }
 
 /** The operator follows advice to set --from-kubernetes, and later finds the file again. */

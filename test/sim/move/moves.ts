@@ -50,7 +50,10 @@ function open(site: Site): ActivePart {
       const machine = machineOf(master);
       const isSecond = machine !== undefined && isWaiting(machine) && message.includes("--join");
       if (isSecond) site.coverage.count("second takeover rejected");
-      return isSecond && code === exitCode.dataRefused;
+      // A closed master of the previous release can reach the cluster of a later takeover.
+      const isOutdated =
+        machine !== undefined && site.isObsolete(machine) && message.includes("feature versions");
+      return (isSecond || isOutdated) && code === exitCode.dataRefused;
     },
     remedies: [
       {
