@@ -12,6 +12,15 @@ export async function write(members: MemberCluster, at: number, name: string): P
   expect(result.ok).toBe(true);
 }
 
+/** Names the cluster at feature version 1, at which its members reject an empty disk. */
+export async function nameWithoutSpares(members: MemberCluster): Promise<void> {
+  const { clusterUuid = "" } = members.member(0);
+  const command = { kind: "cluster.init", clusterName: "test", clusterUuid } as const;
+  const { result } = await members.settle(members.plane(0).propose(command, caller));
+  expect(result.ok).toBe(true);
+  await members.agreement();
+}
+
 /** Ids of the voters as the member knows them. */
 export function votersAt(members: MemberCluster, at: number): readonly number[] {
   const known = members.transport(at).handlers.describe().members;

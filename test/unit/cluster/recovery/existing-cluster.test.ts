@@ -5,6 +5,7 @@ import { FatalError } from "../../../../src/base/errors.js";
 import type { OpenDeps } from "../../../../src/cluster/raft/member-options.js";
 import { createDisk } from "../../../../src/storage/disk.js";
 import { planRevival, readOfflineMemberData } from "../../../../src/storage/set-aside.js";
+import { nameWithoutSpares } from "../../../support/cluster/at-a-member.js";
 import { damageTail } from "../../../support/cluster/damage.js";
 import { MemberCluster } from "../../../support/cluster/member-cluster.js";
 
@@ -22,6 +23,7 @@ afterEach(async () => {
 async function fiveVoters(): Promise<MemberCluster> {
   cluster = await MemberCluster.formed({ size: 3 });
   const members = cluster;
+  await nameWithoutSpares(members);
   for (const at of [3, 4]) {
     await members.startJoining(at);
     const peerAddress = members.addressOf(at);
@@ -125,6 +127,7 @@ describe("a master with an empty disk and without peers", () => {
   it("founds no cluster if it belonged to one", async () => {
     cluster = await MemberCluster.formed({ size: 3 });
     const members = cluster;
+    await nameWithoutSpares(members);
     await members.stop(2);
     members.wipe(2);
     await members.restart(2, { peers: [] });

@@ -36,7 +36,7 @@ import { openLog } from "../../../../src/storage/wal/recovery.js";
 import type { ProbeAnswer } from "../../../../src/net/peers/types.js";
 import { RecordedTerminal } from "../../../support/cli/recorded-terminal.js";
 import { damageTail, endedInAnotherBoot, flip, logEnd } from "../../../support/cluster/damage.js";
-import { votersAt, write } from "../../../support/cluster/at-a-member.js";
+import { nameWithoutSpares, votersAt, write } from "../../../support/cluster/at-a-member.js";
 import { MemberCluster, type ClusterOptions } from "../../../support/cluster/member-cluster.js";
 import { silentLogger } from "../../../support/cluster/silent-logger.js";
 import { ManualClock } from "../../../support/api/manual-clock.js";
@@ -370,7 +370,7 @@ describe("a member that is to begin again", { timeout }, () => {
 
   it.each(["that", "no"])("is not left out by new machines told of %s cluster", async (named) => {
     const members = await formed();
-    await members.agreement();
+    await nameWithoutSpares(members);
     const clusterUuid = named === "that" ? members.member(0).clusterUuid : undefined;
     for (const at of members.members) await members.stop(at);
     for (const at of [1, 2]) members.wipe(at);
