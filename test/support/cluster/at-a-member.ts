@@ -14,7 +14,7 @@ export async function write(members: MemberCluster, at: number, name: string): P
 
 /** Names the cluster at feature version 1, at which its members reject an empty disk. */
 export async function nameWithoutSpares(members: MemberCluster): Promise<void> {
-  const { clusterUuid = "" } = members.member(0);
+  const { clusterUuid } = members.member(0);
   const command = { kind: "cluster.init", clusterName: "test", clusterUuid } as const;
   const { result } = await members.settle(members.plane(0).propose(command, caller));
   expect(result.ok).toBe(true);
