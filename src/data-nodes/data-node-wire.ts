@@ -162,12 +162,13 @@ const wireSources = {
 
 function createFields(
   order: CreateOrder,
-): Pick<CreateShardRequest, "is_primary" | "settings" | "source" | "primary" | "accept_data_loss"> {
+): Omit<CreateShardRequest, "index_name" | "shard_id" | "order"> {
   return {
     is_primary: order.primary,
     settings: order.settings,
     source: wireSources[order.source],
     accept_data_loss: order.acceptDataLoss,
+    shard_version: order.shardVersion,
     primary: order.from === undefined ? null : wirePeer(order.from),
   };
 }

@@ -112,7 +112,7 @@ export interface CreateOrder extends OrderBase {
   readonly settings: Readonly<Record<string, string>>;
   /** The primary to copy from. Set if the source is `peer`. */
   readonly from: Peer | undefined;
-  /** Version of the shard record for which the order was created. It is not sent to the node. */
+  /** Version of the shard record for which the order was created. */
   readonly shardVersion: number;
 }
 

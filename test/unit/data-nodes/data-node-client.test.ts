@@ -116,6 +116,7 @@ describe("the data-node client", () => {
         process_uuid: "p1",
       },
       source: "RECOVERY_SOURCE_PEER",
+      shard_version: order.shardVersion,
       primary: { node_id: "n2", address: "10.0.0.2:9303", allocation_id: "other", in_sync: true },
     });
     client.close();

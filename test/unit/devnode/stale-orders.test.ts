@@ -239,3 +239,34 @@ describe("a copy that is filled again", () => {
     expect(await back.get("d1")).toBe("one");
   });
 });
+
+describe("an order to create a copy that another copy has replaced", () => {
+  const lateOrders = {
+    empty: () => ({ ...createEmpty("b1"), accept_data_loss: true }),
+    peer: () => createReplica("b1", node),
+    stale: () => createStale("b1"),
+  };
+
+  async function nodeWithSecondCopy(): Promise<NodeClient> {
+    const other = harness.client(await harness.node("n2"));
+    await other.create({ ...createReplica("b1", node), shard_version: 5 });
+    await other.create({ ...createReplica("b2", node), shard_version: 8 });
+    return other;
+  }
+
+  it.each(Object.entries(lateOrders))("is rejected with the source %s", async (_, late) => {
+    const other = await nodeWithSecondCopy();
+    await expect(other.create({ ...late(), shard_version: 6 })).rejects.toMatchObject({
+      code: status.ABORTED,
+    });
+    expect(await other.shard()).toMatchObject({ allocation_id: "b2" });
+  });
+
+  it("is not confused with the order of a new leader that has a lower or no version", async () => {
+    const other = await nodeWithSecondCopy();
+    await other.create({ ...createReplica("b3", node, { epoch: 2 }), shard_version: 6 });
+    await other.create(createReplica("b4", node, { epoch: 3 }));
+    await other.create(createReplica("b5", node, { epoch: 3 }));
+    expect(await other.shard()).toMatchObject({ allocation_id: "b5" });
+  });
+});

@@ -3,6 +3,7 @@
 import type { ShardOrder as _quidditch_data_ShardOrder, ShardOrder__Output as _quidditch_data_ShardOrder__Output } from '../../quidditch/data/ShardOrder.js';
 import type { RecoverySource as _quidditch_data_RecoverySource, RecoverySource__Output as _quidditch_data_RecoverySource__Output } from '../../quidditch/data/RecoverySource.js';
 import type { PeerCopy as _quidditch_data_PeerCopy, PeerCopy__Output as _quidditch_data_PeerCopy__Output } from '../../quidditch/data/PeerCopy.js';
+import type { Long } from '@grpc/proto-loader';
 
 export interface CreateShardRequest {
   'index_name'?: (string);
@@ -13,6 +14,8 @@ export interface CreateShardRequest {
   'source'?: (_quidditch_data_RecoverySource);
   'primary'?: (_quidditch_data_PeerCopy | null);
   'accept_data_loss'?: (boolean);
+  'shard_version'?: (number | string | Long);
+  '_shard_version'?: "shard_version";
 }
 
 export interface CreateShardRequest__Output {
@@ -24,4 +27,6 @@ export interface CreateShardRequest__Output {
   'source': (_quidditch_data_RecoverySource__Output);
   'primary': (_quidditch_data_PeerCopy__Output | null);
   'accept_data_loss': (boolean);
+  'shard_version'?: (number);
+  '_shard_version'?: "shard_version";
 }
