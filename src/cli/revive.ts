@@ -66,6 +66,13 @@ export async function revive(
 ): Promise<ExitCode> {
   const { disk, terminal, newId, nowMs } = deps;
   const directory = resolve(command.path);
+  if (disk.stat(directory) === undefined) {
+    terminal.err(
+      `quidditch-admin: the directory ${directory} does not exist. Correct the path: it must be ` +
+        "the data_dir of a stopped master",
+    );
+    return refusedExit;
+  }
   const owner = deps.otherOwner(directory);
   if (owner !== undefined) {
     // The directory belongs to another user. Even without --accept-data-loss, this command would

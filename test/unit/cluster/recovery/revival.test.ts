@@ -1,5 +1,5 @@
 /** Clusters that lost most of their voters' data begin again from what one member has. */
-import { readdirSync, rmSync, statSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 
@@ -109,6 +109,26 @@ async function allVoteAgain(members: MemberCluster, those = members.members): Pr
 }
 
 const timeout = 60_000;
+
+describe("a revival of a path without data", () => {
+  it("says that the directory does not exist, and does not create it", async () => {
+    cluster = MemberCluster.prepared({ size: 1 });
+    const { directory } = cluster.paths(0);
+    expect(await revive(cluster, 0)).toEqual({
+      code: 1,
+      said: `quidditch-admin: the directory ${directory} does not exist. Correct the path: it must be the data_dir of a stopped master`,
+    });
+    expect(existsSync(directory)).toBe(false);
+  });
+
+  it("mentions Kubernetes mode if the directory exists", async () => {
+    cluster = MemberCluster.prepared({ size: 1 });
+    mkdirSync(cluster.paths(0).directory);
+    const { code, said } = await revive(cluster, 0);
+    expect(code).toBe(1);
+    expect(said).toMatch(/is not the data directory of a member; .* Kubernetes mode/);
+  });
+});
 
 describe("a cluster of which most logs have a suspect tail", { timeout }, () => {
   it("begins again from the most complete one, and the others come back by themselves", async () => {
