@@ -163,6 +163,8 @@ export class DaemonTls {
       },
       () => files.material,
     );
+    const onPlain = isRequired ? undefined : (): void => undefined;
+    const quietOptions = { expected, trustsHostNames: false, clock, onPlain };
     // A TLS client without a certificate is refused on the Raft port. On the other ports, it has no
     // role unless it sends a token (mode `required`), or it has the roles of plain-text callers
     // (mode `optional`).
@@ -177,6 +179,7 @@ export class DaemonTls {
     this.#securityByPort.set(listener, {
       credentials: dialer.credentials,
       connect: (address) => dialer.connect(address),
+      quiet: new Dialer(quietOptions, () => files.material),
       gate: (serve) => {
         const tlsGate = new TlsGate(gate, files, { ...this.#deps, serve });
         if (isRaft) this.#raftGate = tlsGate;

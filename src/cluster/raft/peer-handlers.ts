@@ -63,6 +63,7 @@ type GreetingHandlers = Pick<
   | "describeData"
   | "admit"
   | "meet"
+  | "onRemovedWithoutLineage"
   | "onNewerIncarnation"
   | "onInvited"
   | "onProbedBy"
@@ -80,6 +81,11 @@ function greetingHandlers(host: PeerHost): GreetingHandlers {
       return running()?.upgrades.admits(hello) === false ? "outdated" : undefined;
     },
     meet: (sender) => incarnations.meet(sender),
+    onRemovedWithoutLineage: ({ clusterUuid, memberId, nodeId, peerAddress: address }) => {
+      // Each incarnation begins with an empty ledger, so a known peer was a member of this one.
+      if (opened.ledger?.knows(memberId) !== false) return;
+      incarnations.onRemovedStranger({ clusterUuid, memberId, nodeId, address });
+    },
     onNewerIncarnation: (master) => {
       incarnations.learn(master);
     },

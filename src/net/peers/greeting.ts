@@ -40,11 +40,13 @@ export function rejectHello(hello: PeerHello, receiver: Receiver): Refusal | und
   // Precedes the check of the IDs, because a revived master has a new ID at its old address.
   const superseded = rejectSuperseded(hello, receiver.handlers);
   if (superseded !== undefined) return superseded;
+  const isRemoved = cluster.removed.includes(hello.memberId);
+  if (isRemoved && hello.lineage === undefined) receiver.handlers.onRemovedWithoutLineage(hello);
   if (hello.to !== selfId) {
     const text = `member id mismatch: caller expects ${String(hello.to)}, here is ${String(selfId)}`;
     return { code: "wrongReceiver", text };
   }
-  if (cluster.removed.includes(hello.memberId)) {
+  if (isRemoved) {
     return { code: "removed", text: `member ${String(hello.memberId)} was removed` };
   }
   const code = rejectGuest(hello, cluster, receiver) ?? receiver.handlers.admit(hello);

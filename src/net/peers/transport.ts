@@ -16,7 +16,11 @@ import type { MemberId, Message } from "../../raft/types.js";
 import type { PeerServiceClient } from "../protocol/gen/quidditch/raft/PeerService.js";
 import { unaryCall } from "../protocol/grpc-client.js";
 import { wire } from "../protocol/load.js";
-import { credentialsOf, type ConnectionSecurity } from "../protocol/security.js";
+import {
+  credentialsOf,
+  type ConnectionSecurity,
+  type OutgoingSecurity,
+} from "../protocol/security.js";
 import { type Receiver, rejectHello, reportRefusal } from "./greeting.js";
 import {
   administerGraceMs,
@@ -172,7 +176,7 @@ export class GrpcTransport implements Transport {
   async administer(address: string, call: AdministerCall): Promise<AdministerResult> {
     const deadline = this.#clock.wallMs() + call.budgetMs + administerGraceMs;
     const request = encodeAdminister(call);
-    const answer = await this.#responseOrError(address, (client) =>
+    const answer = await responseOrError(address, this.#security, (client) =>
       unaryCall(client, wire.PeerService.service.Administer, { request, deadline }),
     );
     if (answer instanceof Error) {
@@ -184,7 +188,8 @@ export class GrpcTransport implements Transport {
   async probe(address: string, timeoutMs: number, notice: ProbeNotice = {}): Promise<ProbeAnswer> {
     const deadline = this.#clock.wallMs() + timeoutMs;
     const request = { nonce: this.#options.nonce, ...encodeNotice(notice) };
-    const answer = await this.#responseOrError(address, (client) =>
+    const quiet = notice.isFormerAddress === true ? this.#security?.quiet : undefined;
+    const answer = await responseOrError(address, quiet ?? this.#security, (client) =>
       unaryCall(client, wire.PeerService.service.Probe, { request, deadline }),
     );
     if (answer instanceof Error) {
@@ -319,19 +324,20 @@ export class GrpcTransport implements Transport {
     this.#links.delete(member);
     this.#guests.delete(member);
   }
+}
 
-  async #responseOrError<T>(
-    address: string,
-    call: (client: PeerServiceClient) => Promise<T>,
-  ): Promise<T | Error> {
-    const client = new wire.PeerService(address, credentialsOf(this.#security), peerClientOptions);
-    try {
-      return await call(client);
-    } catch (thrown) {
-      return thrown as ServiceError;
-    } finally {
-      client.close();
-    }
+async function responseOrError<T>(
+  address: string,
+  security: OutgoingSecurity | undefined,
+  call: (client: PeerServiceClient) => Promise<T>,
+): Promise<T | Error> {
+  const client = new wire.PeerService(address, credentialsOf(security), peerClientOptions);
+  try {
+    return await call(client);
+  } catch (thrown) {
+    return thrown as ServiceError;
+  } finally {
+    client.close();
   }
 }
 

@@ -145,6 +145,11 @@ export interface ProbeNotice {
   readonly sender?: Introduction | undefined;
   /** A master of a newer incarnation than that of the sender. */
   readonly newer?: Introduction | undefined;
+  /**
+   * True if only a master from before a revival or restore has used the address. Any program may
+   * use it now, so problems with TLS are not reported. This field is not sent.
+   */
+  readonly isFormerAddress?: boolean;
 }
 
 export interface Replacement {
@@ -379,6 +384,8 @@ export interface PeerHandlers {
    * sender is superseded.
    */
   meet(sender: Introduction): Introduction | undefined;
+  /** Called for the hello of a removed member whose release does not know incarnations. */
+  onRemovedWithoutLineage(hello: PeerHello): void;
   /** Called if a probe or a rejection names a master of a newer incarnation. */
   onNewerIncarnation(master: Introduction): void;
   /** Undefined if the snapshot no longer exists. */

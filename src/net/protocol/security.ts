@@ -44,7 +44,10 @@ export interface OutgoingSecurity {
  * TLS for a port that this member listens on, and for its connections to the corresponding port of
  * other members.
  */
-export interface ConnectionSecurity extends IncomingSecurity, OutgoingSecurity {}
+export interface ConnectionSecurity extends IncomingSecurity, OutgoingSecurity {
+  /** Makes the same checks as this object, but without log lines and findings. */
+  readonly quiet?: OutgoingSecurity;
+}
 
 export function credentialsOf(security: OutgoingSecurity | undefined): ChannelCredentials {
   return security?.credentials ?? credentials.createInsecure();

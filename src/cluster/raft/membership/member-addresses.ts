@@ -99,7 +99,8 @@ export class MemberFinder {
 
   async #probe(searched: string, addresses: readonly string[] | undefined): Promise<void> {
     const { clusterUuid, probe } = this.#deps;
-    const notice = addresses === undefined ? {} : { cluster: { clusterUuid, addresses } };
+    const notice =
+      addresses === undefined ? { isFormerAddress: true } : { cluster: { clusterUuid, addresses } };
     const found = (await probe.probe(searched, notice)) ?? [];
     if (this.#isClosed) return;
     const ofThisCluster = found.filter(

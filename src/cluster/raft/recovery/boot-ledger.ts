@@ -127,6 +127,11 @@ export class BootLedger {
     return true;
   }
 
+  /** True if a start of the peer was admitted since this data directory got its identity. */
+  knows(memberId: MemberId): boolean {
+    return this.#peers.has(memberId);
+  }
+
   /** Remembers the acknowledgements and votes among the messages of an admitted peer. */
   onMessages(messages: readonly Message[]): void {
     for (const message of messages) {

@@ -12,6 +12,7 @@ import type {
   DurablePosition,
   FormationRecord,
   Introduction,
+  Lineage,
   ProbeAnswer,
   ProbeNotice,
   Transport,
@@ -100,6 +101,15 @@ export class IncarnationWatch {
     }
     const newest = this.newer ?? self;
     return isOlderLineage(master, newest) ? newest : undefined;
+  }
+
+  /**
+   * Call it for a removed master of an older release that this member has never admitted. It exits
+   * when its hello is rejected, often before a probe has reached it.
+   */
+  onRemovedStranger(master: Omit<Introduction, keyof Lineage>): void {
+    if ((this.#deps.self()?.incarnationId ?? 0) === 0) return;
+    this.#remember({ ...master, ...lineageOf(undefined, 0) });
   }
 
   /** Like `Transport.probe`, but fails if a superseded master responds. */

@@ -124,6 +124,7 @@ function handlersOf(memberId: number, { received, lost, refused, reports }: Told
     onProbedBy: () => undefined,
     describeData: () => ({}),
     meet: () => undefined,
+    onRemovedWithoutLineage: () => undefined,
     onNewerIncarnation: () => undefined,
     openSnapshot: (id) => (id.logIndex === 9 ? snapshotBytes() : undefined),
     onUnreachable: () => undefined,

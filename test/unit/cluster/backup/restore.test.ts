@@ -28,6 +28,7 @@ import { acquireProcessLock } from "../../../../src/storage/process-lock.js";
 import { RecordedTerminal } from "../../../support/cli/recorded-terminal.js";
 import { untilAllVote, votersAt, write } from "../../../support/cluster/at-a-member.js";
 import { MemberCluster } from "../../../support/cluster/member-cluster.js";
+import { greetAsOlderRelease } from "../../../support/cluster/older-release.js";
 import { KubernetesCluster } from "../../../support/kubernetes/kubernetes-cluster.js";
 import { ModelWorld } from "../../../support/kubernetes/worlds.js";
 import { ManualClock } from "../../../support/api/manual-clock.js";
@@ -228,6 +229,18 @@ describe("a restored cluster", { timeout }, () => {
     );
     expect(reported.filter(({ rejoins }) => rejoins)).toEqual([]);
     await write(members, 5, "third");
+  });
+
+  it("reports a master of release 0.5 that exits before a probe has reached it", async () => {
+    const members = await formed(3);
+    const old = { memberId: members.idOf(1), nodeId: "m2", address: members.addressOf(1) };
+    await backUp(members, 0);
+    for (const at of members.members) await members.stop(at);
+    await restoreElsewhere(members);
+    expect(greetAsOlderRelease(members, 5, old)).toBe("removed");
+    expect(members.status(5).care.oldMasters).toEqual([
+      { nodeId: "m2", address: old.address, rejoins: false },
+    ]);
   });
 
   it("is superseded by a second restore of the same backup, with other versions", async () => {

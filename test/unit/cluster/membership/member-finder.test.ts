@@ -50,3 +50,38 @@ it("continues at the address of a removed member, although this one has responde
   const [own, connected, removed] = ["master-1:9300", "master-2:9300", "master-3:9300"];
   expect(probed).toEqual([own, connected, removed, removed, removed]);
 });
+
+it("keeps probing a former address, and marks it unless it is still in use", () => {
+  const clock = new ManualClock();
+  const probed: unknown[] = [];
+  const finder = new MemberFinder({
+    selfId: 1,
+    clusterUuid: "c",
+    peers: ["listed:9300"],
+    formerAddresses: ["listed:9300", "member:9300", "former:9300"],
+    known: () => ({
+      members: [{ memberId: 2, nodeId: "m2", address: "member:9300" }],
+      removed: [],
+    }),
+    transport: { connectedAt: () => undefined, onFound: () => undefined },
+    probe: {
+      probe: (address, notice) => {
+        probed.push([address, notice?.isFormerAddress === true]);
+        return Promise.resolve([]);
+      },
+    },
+    clock,
+    onFatal: (error) => {
+      throw error;
+    },
+  });
+  finder.start();
+  for (let round = 0; round < 2; round += 1) clock.advance(memberSearchIntervalMs);
+  finder.close();
+  const round = [
+    ["listed:9300", false],
+    ["member:9300", false],
+    ["former:9300", true],
+  ];
+  expect(probed).toEqual([...round, ...round]);
+});

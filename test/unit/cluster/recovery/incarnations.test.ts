@@ -2,10 +2,13 @@
 import { readdirSync } from "node:fs";
 import { afterEach, describe, expect, it } from "vitest";
 
+import { assertDefined } from "../../../../src/base/assert.js";
+import type { PeerAddress } from "../../../../src/net/peers/types.js";
 import { createDisk } from "../../../../src/storage/disk.js";
 import { planRevival, readOfflineMemberData } from "../../../../src/storage/set-aside.js";
 import { indexNamesAt, untilAllVote, write } from "../../../support/cluster/at-a-member.js";
 import { MemberCluster } from "../../../support/cluster/member-cluster.js";
+import { greetAsOlderRelease } from "../../../support/cluster/older-release.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 let members: MemberCluster;
@@ -180,5 +183,55 @@ describe("a survivor of a revival", { timeout: 60_000 }, () => {
     expect(members.knows(0)?.members).toContainEqual(
       expect.objectContaining({ nodeId: "m2", address: peerAddress }),
     );
+  });
+});
+
+describe("a removed master of release 0.5", { timeout: 60_000 }, () => {
+  async function remove({ memberId }: PeerAddress, at: number): Promise<void> {
+    await members.settle(
+      members.admin(at).administer({ kind: "remove", memberId }, { budgetMs: 8000 }),
+    );
+  }
+
+  async function reviveWithLearner(): Promise<PeerAddress> {
+    await formAndStop();
+    await revive(0);
+    const learner = members.knows(0)?.members.find(({ nodeId }) => nodeId === "m2");
+    return assertDefined(learner, "a revival keeps the other masters as learners");
+  }
+
+  it("is reported if it has never connected since the revival", async () => {
+    const old = await reviveWithLearner();
+    await remove(old, 0);
+    expect(greetAsOlderRelease(members, 0, old)).toBe("removed");
+    expect(members.status(0).care.oldMasters).toEqual([
+      { nodeId: "m2", address: old.address, rejoins: false },
+    ]);
+  });
+
+  it("is not reported if it was a member of the revived cluster", async () => {
+    const old = await reviveWithLearner();
+    expect(greetAsOlderRelease(members, 0, old)).toBeUndefined();
+    await remove(old, 0);
+    expect(greetAsOlderRelease(members, 0, old)).toBe("removed");
+    expect(members.status(0).care.oldMasters).toEqual([]);
+  });
+
+  it("is not reported by a cluster that was never revived", async () => {
+    members = await MemberCluster.formed({ size: 3 });
+    const old = { memberId: members.idOf(2), nodeId: "m3", address: members.addressOf(2) };
+    await members.stop(2);
+    await remove(old, await members.leader([0, 1]));
+    await members.agreement([0, 1]);
+    await members.startJoining(3);
+    const addition = {
+      kind: "add",
+      peerAddress: members.addressOf(3),
+      suffrage: "learner",
+    } as const;
+    await members.settle(members.admin(0).administer(addition, { budgetMs: 8000 }));
+    await members.until("the removal is applied", () => members.knows(3)?.removed.length === 1);
+    expect(greetAsOlderRelease(members, 3, old)).toBe("removed");
+    expect(members.status(3).care.oldMasters).toEqual([]);
   });
 });

@@ -190,6 +190,32 @@ describe("members", () => {
     expect(daemons[0].distrustedPeers).toEqual([]);
   });
 
+  it.each([
+    ["required", "another CA"],
+    ["required", "no TLS"],
+    ["optional", "no TLS"],
+  ] as const)("in mode %s do not report a former address with %s", async (mode, other) => {
+    const strangers = new Certificates();
+    ends.push(() => {
+      strangers.remove();
+    });
+    const log = new FakeLog();
+    const tls = await daemon(mode, log);
+    const deps = { clock: systemClock, log: new FakeLog() };
+    const otherTls = await strangers.daemon(other === "no TLS" ? "off" : "required", deps, "m2");
+    const formation = await members.formationOf(2);
+    const [own, former] = [members.addressOf(formation, 0), members.addressOf(formation, 1)];
+    const { transport } = await members.listen(1, own, { security: tls.of("raft") });
+    await members.listen(2, former, { security: otherTls.of("raft") });
+    const linesCount = log.lines.length;
+    const [probed] = await Promise.allSettled([
+      transport.probe(former, 5_000, { isFormerAddress: true }),
+    ]);
+    expect(probed.status).toBe(mode === "optional" ? "fulfilled" : "rejected");
+    expect(log.lines.slice(linesCount)).toEqual([]);
+    expect(tls.distrustedPeers).toEqual([]);
+  });
+
   it("never speak plain text to one that speaks TLS with the wrong certificate", async () => {
     const log = new FakeLog();
     const one = await certificates.daemon("optional", { clock: systemClock, log });

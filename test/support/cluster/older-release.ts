@@ -1,0 +1,23 @@
+/** Imitates a master of release 0.5, whose hello does not name its incarnation. */
+import { rejectHello } from "../../../src/net/peers/greeting.js";
+import type { PeerAddress, RefusalCode } from "../../../src/net/peers/types.js";
+import type { MemberCluster } from "./member-cluster.js";
+
+/** Sends a hello to the member at the place `at`. Returns undefined if it is accepted. */
+export function greetAsOlderRelease(
+  cluster: MemberCluster,
+  at: number,
+  { memberId, nodeId, address }: PeerAddress,
+): RefusalCode | undefined {
+  const { handlers } = cluster.transport(at);
+  const { memberId: selfId, members, removed } = handlers.describe();
+  const { clusterUuid } = cluster.member(at);
+  const hello = {
+    ...{ clusterUuid, memberId, nodeId, to: selfId },
+    ...{ peerAddress: address, grpcAddress: "", seenAddress: "" },
+    boot: { count: 2, nonces: [2, 1] },
+    featureVersion: 10,
+  };
+  const peers = { clusterUuid, members, removed };
+  return rejectHello(hello, { selfId, cluster: peers, guests: new Set(), handlers })?.code;
+}
