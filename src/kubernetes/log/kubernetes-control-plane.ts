@@ -44,6 +44,7 @@ import {
 } from "../limits.js";
 import type { Damage } from "./log-damage.js";
 import { LogFollower } from "./log-follower.js";
+import { namesNext } from "./log-reservations.js";
 import {
   type LogProposal,
   LogWriter,
@@ -157,6 +158,7 @@ export class KubernetesControlPlane implements ControlPlane {
     this.#cleaner = new RingCleaner({
       ...{ ring, clock },
       versionOf: (position) => this.follower.versionOf(position),
+      namesNext: (position) => this.#namesNext(position),
       leads: () => this.leader().isSelf,
     });
     this.#completed = new CompletedCommands(machine.commands, () => this.leader());
@@ -166,10 +168,16 @@ export class KubernetesControlPlane implements ControlPlane {
       ...{ follower: this.follower, others: this.#otherWriters },
       nowMs: () => this.nowMs(),
       isOwnEpoch: (epoch) => this.#election.isOwn(epoch),
+      namesNext: (position) => this.#namesNext(position),
       mayClaim: () => this.lease.isMine,
       awaitSpace: (position) => this.#snapshotKeeper.awaitSpace(position),
       payloadOf: (proposal) => this.#completed.payloadOf(proposal),
     });
+  }
+
+  #namesNext(position: number): boolean {
+    const log = { base: this.follower.base, cluster: this.machine.state.cluster };
+    return namesNext(position, this.store.ring.size, log);
   }
 
   #createLease(kube: KubeApi): Lease {

@@ -56,6 +56,10 @@ export const damage = {
     ...found("snapshot-unusable", why),
     isOfSnapshot: true,
   }),
+  noNext: (position: number): Damage => {
+    const what = `the object after position ${String(position)} of the log was deleted or replaced`;
+    return { ...found("log-deleted", what), isOfSnapshot: true };
+  },
   /** The log agrees with this master, but ends too early. */
   lost: (position: number, known: number): Damage => ({
     isOfSnapshot: true,

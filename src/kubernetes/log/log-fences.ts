@@ -18,7 +18,9 @@ export type Marker =
   { readonly kind: "move"; readonly moveId: number } | { readonly kind: "rewrite" };
 
 export interface SurveyedSlot {
+  /** 0 for a reserved object that was never written. */
   readonly position: number;
+  readonly uid?: string;
   readonly resourceVersion: string;
   /** Undefined if the batch was removed from the object. */
   readonly checksum: number | undefined;

@@ -16,7 +16,16 @@ import {
   takeoverLeader,
 } from "../../cluster/machine/machine.js";
 import { damage, type Damage, unusableAtStartText } from "./log-damage.js";
-import { checksumOf, decodeBatch, type LogRing, type Slot, type WriteResult } from "./log-ring.js";
+import {
+  checksumOf,
+  decodeBatch,
+  type LogRing,
+  type NextObject,
+  rejectedError,
+  type Slot,
+  type StoredSlot,
+  type WriteResult,
+} from "./log-ring.js";
 import {
   idleReadMs,
   slowRetryMs,
@@ -75,6 +84,8 @@ export class LogFollower {
   /** Checksum of each applied position that is still in the ring, by the number of its object. */
   readonly #checksums = new Map<number, number>();
   #position = 0;
+  /** The object for the next position, if the last applied position names it. */
+  #next: NextObject | undefined;
   /** Position that an intact log reaches, according to the Lease and the newest snapshot. */
   #recordedPosition = 0;
   #hasSearchedBeyondEnd = false;
@@ -130,6 +141,11 @@ export class LogFollower {
     return this.#ofLastPass(this.#checksums, position);
   }
 
+  /** UID of the object that must hold the next position, if the last applied position names it. */
+  get nextUid(): string | undefined {
+    return this.#next?.uid;
+  }
+
   get damage(): Damage | undefined {
     return this.#damage;
   }
@@ -167,10 +183,18 @@ export class LogFollower {
   nextPlace(): NextPlace | undefined {
     if (!this.#isEndChecked || !this.#isNextKnown()) return undefined;
     if (!this.#hasSearchedBeyondEnd || this.#damage !== undefined) return undefined;
-    if (this.#position < this.#recordedPosition) return undefined;
-    const position = this.#position + 1;
-    const over = this.#versions.get(this.#deps.ring.placeOf(position));
-    return { position, over, previous: this.checksum };
+    if (this.#position < this.#recordedPosition || this.#isNextWritten()) return undefined;
+    return { position: this.#position + 1, over: this.#nextVersion(), previous: this.checksum };
+  }
+
+  #nextVersion(): string | undefined {
+    const place = this.#deps.ring.placeOf(this.#position + 1);
+    return this.#next?.resourceVersion ?? this.#versions.get(place);
+  }
+
+  /** A rewrite or a move writes the first position of its log before the snapshot. */
+  #isNextWritten(): boolean {
+    return this.#base > 0 && this.#position === this.#base;
   }
 
   /**
@@ -179,8 +203,7 @@ export class LogFollower {
    */
   #isNextKnown(): boolean {
     const { ring } = this.#deps;
-    const position = this.#position + 1;
-    return position - ring.size <= this.#base || this.#versions.has(ring.placeOf(position));
+    return this.#position + 1 - ring.size <= this.#base || this.#nextVersion() !== undefined;
   }
 
   start(): void {
@@ -244,11 +267,18 @@ export class LogFollower {
     this.#isEndChecked = false;
   }
 
+  /** Records why a request of the writer has failed. */
+  onWriterFailure({ message }: MasterError): void {
+    this.#noteTrouble(message);
+  }
+
   onRejected(
     position: number,
     { kind, why }: Extract<WriteResult, { readonly why: string }>,
   ): void {
-    this.#noteTrouble(`the Kubernetes API rejected a write to the log: ${why}`);
+    this.#noteTrouble(rejectedError({ why }).message);
+    // The next read finds out whether a reserved object was deleted.
+    if (this.#next !== undefined) return;
     // A missing object counts as damage, except in the write of the log's first position: until
     // then, there is no log that could have been deleted.
     const before = Math.max(position - this.#deps.ring.size, 1);
@@ -261,6 +291,7 @@ export class LogFollower {
     machine.restart(restored.state);
     this.#position = restored.position;
     this.#base = restored.base;
+    this.#next = undefined;
     this.#versions.clear();
     this.#checksums.clear();
     const { position, checksum } = restored;
@@ -410,13 +441,16 @@ export class LogFollower {
   #checkApplied(position: number, slot: Slot | undefined): void {
     if (slot === undefined) this.#fail(damage.deleted(position));
     else if (slot.position < position) this.#fail(damage.wentBack(position, slot.position));
-    else if (slot.position === position) this.#noteApplied(slot);
+    else if (slot.position === position) {
+      this.#noteApplied(slot);
+      if (position === this.#position) this.#next ??= slot.next;
+    }
   }
 
   /** Records the `resourceVersion` of an applied position, and checks its content. */
   #noteApplied({ position, data, resourceVersion }: Slot): void {
     const { ring } = this.#deps;
-    if (position <= this.#position - ring.size) return;
+    if (position <= Math.max(0, this.#position - ring.size)) return;
     if (this.versionOf(position) === resourceVersion) return;
     // A new `resourceVersion` alone is no damage: after a change of its encryption key, Kubernetes
     // rewrites all objects with the same content.
@@ -430,24 +464,27 @@ export class LogFollower {
   async #searchBeyondEnd(): Promise<void> {
     const { ring } = this.#deps;
     const next = this.#position + 1;
-    const later = this.#versions.has(ring.placeOf(next)) ? undefined : await ring.firstAfter(next);
+    const later = this.#nextVersion() === undefined ? await ring.firstAfter(next) : undefined;
     this.#foundPosition = later?.position ?? 0;
     this.#recordedPosition = Math.max(this.#recordedPosition, this.#foundPosition);
     this.#hasSearchedBeyondEnd = true;
   }
 
-  /** Loads a snapshot or reports damage, because the log ends before a recorded position. */
+  /** Loads a snapshot or reports damage, because the object of the next position is lost. */
   async #bridgeGap(): Promise<void> {
     const position = this.#position;
     await this.findSnapshot();
-    if (this.#position === position) this.#fail(damage.lost(position, this.#recordedPosition));
+    if (this.#position !== position) return;
+    const recorded = this.#recordedPosition;
+    this.#fail(recorded > position ? damage.lost(position, recorded) : damage.noNext(position));
   }
 
   /** Returns true if nothing was written after the last applied position. */
   async #isNextFree(): Promise<boolean> {
     const { ring } = this.#deps;
+    if (this.#isNextWritten()) return false;
     const position = this.#position + 1;
-    const known = this.#versions.get(ring.placeOf(position));
+    const known = this.#nextVersion();
     const version = await ring.versionOf(position);
     this.#trouble = undefined;
     if (version === undefined) this.#checkUnwritten(position, undefined);
@@ -461,6 +498,7 @@ export class LogFollower {
   async #readAndApply(count: number): Promise<boolean> {
     const { ring } = this.#deps;
     const first = this.#position + 1;
+    const expected = { next: this.#next, isWritten: this.#isNextWritten() };
     const positions = Array.from({ length: count }, (_, at) => first + at);
     const slots = await Promise.all(positions.map((position) => ring.get(position)));
     this.#trouble = undefined;
@@ -468,6 +506,13 @@ export class LogFollower {
     for (const [at, slot] of slots.entries()) {
       const position = first + at;
       if (slot === undefined || slot.position < position) {
+        const named = at === 0 ? expected.next : slots[at - 1]?.next;
+        const isOther = named !== undefined && named.uid !== slot?.uid;
+        if (!isFree && (isOther || (at === 0 && expected.isWritten))) {
+          // Otherwise the reads ran in parallel, and this one may have preceded the reservation.
+          if (at === 0 && this.#position + 1 === first) await this.#bridgeGap();
+          return false;
+        }
         this.#checkUnwritten(position, slot);
         isFree = true;
       } else if (!isFree && this.#damage === undefined && this.#applyIfNext(slot) === "ahead") {
@@ -482,14 +527,16 @@ export class LogFollower {
    * The object of an unwritten position must still contain the position from the previous pass
    * through the ring, if the log had one: otherwise the log is damaged.
    */
-  #checkUnwritten(position: number, slot: Slot | undefined): void {
+  #checkUnwritten(position: number, slot: StoredSlot | undefined): void {
     const { ring } = this.#deps;
     const before = position - ring.size;
     if (before > this.#base && slot === undefined) this.#fail(damage.deleted(before));
     else if (before > this.#base && slot !== undefined && slot.position < before) {
       this.#fail(damage.wentBack(before, slot.position));
     } else if (slot !== undefined && position > this.#position) {
-      this.#versions.set(ring.placeOf(position), slot.resourceVersion);
+      const { uid, resourceVersion } = slot;
+      this.#versions.set(ring.placeOf(position), resourceVersion);
+      if (uid === this.#next?.uid) this.#next = { uid, resourceVersion };
     }
   }
 
@@ -551,6 +598,7 @@ export class LogFollower {
     const { machine, ring, clock } = this.#deps;
     assert(slot.position === this.#position + 1, "positions are applied in order");
     this.#position = slot.position;
+    this.#next = slot.next;
     this.#checksums.set(ring.placeOf(slot.position), checksumOf(slot.data));
     this.#versions.set(ring.placeOf(slot.position), slot.resourceVersion);
     this.#lastProgressMs = clock.monotonicMs();

@@ -38,7 +38,7 @@ export class LogRewriter implements LogAdmin {
     const { origin = "unknown", acceptsDataLoss = false } = options;
     const { store, machine, follower, logger } = this.#deps;
     await this.#readWhatRemains();
-    const { position: after, damage, isMissingSnapshot } = follower;
+    const { position: after, damage, isMissingSnapshot, nextUid } = follower;
     const { state } = machine;
     // Of two masters that rewrite at the same time, at least one finds the position of the other.
     await store.masters.renew();
@@ -46,13 +46,21 @@ export class LogRewriter implements LogAdmin {
     const { cluster, leader } = state;
     const checksumAt = (at: number): number | undefined => follower.checksumAt(at);
     const isDamaged = damage !== undefined || isMissingSnapshot;
-    const self = { cluster, leader, position: after, isDamaged, checksumAt, acceptsDataLoss };
+    const self = {
+      cluster,
+      leader,
+      position: after,
+      nextUid,
+      isDamaged,
+      checksumAt,
+      acceptsDataLoss,
+    };
     const problem = rewriteProblem(self, survey);
     if (problem !== undefined)
       throw new MasterError(problem.code, problem.message, problem.details);
     if (follower.position !== after) throw logBusy();
     const plan = planNewLog(survey, rewriteGapCount);
-    const place = await writeFences(store, plan, encodeBatch([emptyEntry]));
+    const place = await writeFences(store, plan, { data: encodeBatch([emptyEntry]), cluster });
     const restored = { ...place, state: withGap(state, place.base - after) };
     await store.snapshots.save(restored);
     // The follower may already have found the snapshot.

@@ -7,6 +7,8 @@
  *
  * Users can still delete objects or restore etcd, and then two masters can write the same position.
  * So an object names the checksum of the position before it, and a reader never combines the two.
+ * It also names the object of the next position, so that its deletion is detected
+ * (log-reservations.ts).
  */
 import { pause } from "../../host/pause.js";
 import { crc32, gunzipSync, gzipSync } from "node:zlib";
@@ -26,19 +28,37 @@ import {
 } from "../limits.js";
 import type { Clock } from "../../base/clock.js";
 
-export interface Slot {
+/** The object that must hold the next position, as it was before that position was written. */
+export interface NextObject {
+  /** Differs for an object that was deleted and created again. */
+  readonly uid: string;
+  readonly resourceVersion: string;
+}
+
+export interface SlotLinks {
+  /** {@link checksumOf} the position before. Absent if the writer did not know or record it. */
+  readonly previous?: number | undefined;
+  readonly next?: NextObject | undefined;
+}
+
+export interface Slot extends SlotLinks {
+  /** 0 for a reserved object that was never written. */
   readonly position: number;
   /**
    * A batch of entries; see {@link encodeBatch}. Empty if {@link RingCleaner} removed the batch.
    */
   readonly data: string;
   readonly resourceVersion: string;
-  /** {@link checksumOf} the position before. Absent if the writer did not know or record it. */
-  readonly previous?: number | undefined;
+}
+
+export interface StoredSlot extends Slot {
+  readonly uid: string;
+  /** Number of the object in the ring. */
+  readonly place: number;
 }
 
 export type WriteResult =
-  | { readonly kind: "written"; readonly resourceVersion: string }
+  | { readonly kind: "written"; readonly resourceVersion: string; readonly uid: string }
   /** Another write came first: the object has another `resourceVersion` now, or already exists. */
   | { readonly kind: "taken" }
   /** The object, its kind or its namespace does not exist. */
@@ -61,6 +81,9 @@ export interface RingOptions {
 
 const placeDigits = 4;
 const previousAnnotation = "quidditch.io/previous";
+const nextAnnotation = "quidditch.io/next";
+/** The schema allows no lower position. The real position 1 is small, so it is never emptied. */
+const reservedSpec = { position: 1, data: "" } as const;
 /** Messages in responses with status 500 which prove that etcd has rejected the object. */
 const etcdRefusals = /request is too large|database space exceeded/;
 
@@ -88,7 +111,7 @@ export class LogRing {
    * Reads the object for `position`, which may hold an older or newer position. Returns undefined
    * if the object does not exist.
    */
-  async get(position: number): Promise<Slot | undefined> {
+  async get(position: number): Promise<StoredSlot | undefined> {
     const answer = await this.#read(`${this.#path}/${this.#nameOf(position)}`, "object");
     if (answer.status === 404) return undefined;
     return slotOf(answer.body);
@@ -110,15 +133,15 @@ export class LogRing {
   async firstAfter(position: number): Promise<Slot | undefined> {
     const start = this.placeOf(position);
     let nearest = this.size;
-    for await (const { metadata } of this.#objects(true)) {
-      const place = Number(metadata?.name?.slice(-placeDigits));
+    for await (const object of this.#objects(true)) {
+      const place = placeIn(object);
       if (place !== start) nearest = Math.min(nearest, (place - start + this.size) % this.size);
     }
     return nearest === this.size ? undefined : this.get(position + nearest);
   }
 
   /** Yields all objects as they were at one moment, in no particular order. */
-  async *list(): AsyncGenerator<Slot, void> {
+  async *list(): AsyncGenerator<StoredSlot, void> {
     for await (const object of this.#objects(false)) yield slotOf(object);
   }
 
@@ -149,18 +172,44 @@ export class LogRing {
     position: number,
     data: string,
     over: string | undefined,
-    previous?: number,
+    links: SlotLinks = {},
   ): Promise<WriteResult> {
     assert(data.length <= objectTextLengthMax, "an object of the log fits into etcd");
-    const name = this.#nameOf(position);
+    return this.#write(this.#nameOf(position), { position, data }, over, links);
+  }
+
+  /**
+   * Creates the object for `position`, unless it exists. Returns undefined if that position or a
+   * later one was written to it.
+   *
+   * @throws MasterError `no_leader`.
+   */
+  async reserve(position: number): Promise<NextObject | undefined> {
+    const answer = await this.#write(this.#nameOf(position), reservedSpec, undefined, {});
+    if (answer.kind === "gone" || answer.kind === "refused") throw rejectedError(answer);
+    const found = answer.kind === "taken" ? await this.get(position) : { ...answer, position: 0 };
+    if (found === undefined) {
+      throw new MasterError("no_leader", "an object of the log was deleted during a write");
+    }
+    const { uid, resourceVersion } = found;
+    return found.position < position ? { uid, resourceVersion } : undefined;
+  }
+
+  async #write(
+    name: string,
+    spec: Pick<Slot, "position" | "data">,
+    over: string | undefined,
+    links: SlotLinks,
+  ): Promise<WriteResult> {
+    const annotations = annotationsOf(links);
     const metadata = {
       name,
       ...(over !== undefined && { resourceVersion: over }),
-      ...(previous !== undefined && { annotations: { [previousAnnotation]: String(previous) } }),
+      ...(Object.keys(annotations).length > 0 && { annotations }),
     };
     const object = { apiVersion: customGroup, kind: "QuidditchLog", metadata };
     const options = {
-      body: { ...object, spec: { position, data } },
+      body: { ...object, spec },
       timeoutMs: this.#timeoutMs,
     };
     const answer =
@@ -169,7 +218,8 @@ export class LogRing {
         : await this.#kube.call("PUT", `${this.#path}/${name}`, options);
     const { status, body, retryAfterMs } = answer;
     if (status === 200 || status === 201) {
-      return { kind: "written", resourceVersion: body.metadata?.resourceVersion ?? "" };
+      const { resourceVersion = "", uid = "" } = body.metadata ?? {};
+      return { kind: "written", resourceVersion, uid };
     }
     if (status === 409) return { kind: "taken" };
     const why = `${String(status)}: ${body.message ?? "no reason was given"}`;
@@ -217,11 +267,41 @@ export function failure({ status, body, retryAfterMs }: KubeResponse): MasterErr
   return new MasterError("no_leader", text, { status, retryAfterMs });
 }
 
-function slotOf({ metadata, spec }: KubeBody): Slot {
-  const { position, data } = spec as { readonly position: number; readonly data: string };
-  const slot = { position, data, resourceVersion: metadata?.resourceVersion ?? "" };
-  const previous = metadata?.annotations?.[previousAnnotation];
-  return previous === undefined ? slot : { ...slot, previous: Number(previous) };
+export function rejectedError(rejected: {
+  readonly why: string;
+  readonly retryAfterMs?: number;
+}): MasterError {
+  const { why, retryAfterMs = 0 } = rejected;
+  const text = `the Kubernetes API rejected a write to the log: ${why}`;
+  return new MasterError("no_leader", text, { retryAfterMs });
+}
+
+function slotOf(object: KubeBody): StoredSlot {
+  const { position, data } = object.spec as Pick<Slot, "position" | "data">;
+  const { resourceVersion = "", uid = "", annotations = {} } = object.metadata ?? {};
+  const isReserved = position === reservedSpec.position && data === reservedSpec.data;
+  const content = { position: isReserved ? 0 : position, data };
+  return { ...content, ...linksIn(annotations), resourceVersion, uid, place: placeIn(object) };
+}
+
+function placeIn({ metadata }: KubeBody): number {
+  return Number(metadata?.name?.slice(-placeDigits));
+}
+
+function annotationsOf({ previous, next }: SlotLinks): Record<string, string> {
+  return {
+    ...(previous !== undefined && { [previousAnnotation]: String(previous) }),
+    ...(next !== undefined && { [nextAnnotation]: `${next.uid} ${next.resourceVersion}` }),
+  };
+}
+
+function linksIn(annotations: Readonly<Record<string, string | undefined>>): SlotLinks {
+  const previous = annotations[previousAnnotation];
+  const [uid, resourceVersion = ""] = annotations[nextAnnotation]?.split(" ") ?? [];
+  return {
+    ...(previous !== undefined && { previous: Number(previous) }),
+    ...(uid !== undefined && { next: { uid, resourceVersion } }),
+  };
 }
 
 /** Identifies the batch of a position. Each entry has a random UUID, so batches never repeat. */
@@ -263,6 +343,7 @@ export function decodeBatch(text: string): readonly Uint8Array[] | undefined {
 interface RingCleanerDeps {
   readonly ring: LogRing;
   readonly versionOf: (position: number) => string | undefined;
+  readonly namesNext: (position: number) => boolean;
   readonly clock: Clock;
   readonly leads: () => boolean;
 }
@@ -296,12 +377,16 @@ export class RingCleaner {
     this.#largeTextLength += textLength;
   }
 
-  /** `floor` is the last position that a snapshot covers, so later objects stay unchanged. */
+  /**
+   * `floor` is the last position that a snapshot covers, so later objects stay unchanged. So does
+   * the object of `floor` if it may name the next object.
+   */
   async clean(floor: number): Promise<void> {
     const { ring, versionOf, clock, leads } = this.#deps;
     const textMax = averageTextLengthMax * ring.size;
     if (this.#largeTextLength <= textMax) return;
-    const covered = [...this.#large].filter(([, { position }]) => position <= floor);
+    const last = this.#deps.namesNext(floor) ? floor - 1 : floor;
+    const covered = [...this.#large].filter(([, { position }]) => position <= last);
     for (const [place, { position }] of covered.sort(byLength)) {
       if (this.#largeTextLength <= textMax / 2 || !leads()) return;
       // Undefined if the object was reused or its version is unknown.

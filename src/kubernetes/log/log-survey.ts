@@ -11,6 +11,7 @@ import {
   type SurveyedSlot,
 } from "./log-fences.js";
 import { checksumOf, decodeBatch, type LogRing } from "./log-ring.js";
+import { namesNext, type ReservingLog } from "./log-reservations.js";
 import type { MasterList } from "./master-list.js";
 import type { Restored, Snapshots } from "./snapshots.js";
 
@@ -31,10 +32,11 @@ export async function surveyLog(store: LogStore): Promise<LogSurvey> {
     store.snapshots.newest(),
   ]);
   const slots = new Map<number, SurveyedSlot>();
-  for await (const { position, resourceVersion, data } of ring.list()) {
+  for await (const { position, place, uid, resourceVersion, data } of ring.list()) {
     const checksum = data === "" ? undefined : checksumOf(data);
-    slots.set(ring.placeOf(position), {
+    slots.set(place, {
       position,
+      uid,
       resourceVersion,
       checksum,
       marker: markerOf(data),
@@ -59,18 +61,23 @@ export async function surveyLog(store: LogStore): Promise<LogSurvey> {
 export async function writeFences(
   store: LogStore,
   plan: NewLogPlan,
-  data: string,
+  { data, cluster }: { readonly data: string } & Pick<ReservingLog, "cluster">,
 ): Promise<Omit<Restored, "state">> {
+  const { ring } = store;
+  const { claim, fences } = plan;
+  const base = claim.position - 1;
   const checksum = checksumOf(data);
-  for (const { position, over } of [plan.claim, ...plan.fences]) {
-    const answer = await store.ring.put(position, data, over, checksum);
+  const isReserving = namesNext(claim.position, ring.size, { base, cluster });
+  const next = isReserving ? await ring.reserve(claim.position + 1) : undefined;
+  for (const { position, over } of [claim, ...fences]) {
+    const links = { previous: checksum, ...(position === claim.position && { next }) };
+    const answer = await ring.put(position, data, over, links);
     if (answer.kind === "taken") throw logBusy();
     if (answer.kind !== "written") {
       throw new MasterError("no_leader", `the log cannot be written: ${answer.why}`);
     }
   }
   if (!isFenced(await surveyLog(store), plan)) throw logBusy();
-  const base = plan.claim.position - 1;
   return { position: base, base, checksum };
 }
 

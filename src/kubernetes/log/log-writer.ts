@@ -45,6 +45,7 @@ import {
 } from "../limits.js";
 import type { Damage } from "./log-damage.js";
 import type { LogFollower, NextPlace } from "./log-follower.js";
+import { LogReservations } from "./log-reservations.js";
 import type { WriteLimits } from "./write-limits.js";
 
 /** "unknown" means that no response shows whether the write took effect. */
@@ -91,6 +92,8 @@ export interface WriterDeps {
   readonly limits: WriteLimits;
   readonly others: OtherWriters;
   readonly isOwnEpoch: (epoch: number) => boolean;
+  /** True if the object of a position must name the object of the next one. */
+  readonly namesNext: (position: number) => boolean;
   /** True while this member holds the Kubernetes Lease, which allows it to start an epoch. */
   readonly mayClaim: () => boolean;
   /**
@@ -106,6 +109,7 @@ const nothingChanged = { ok: true, indexUuid: "", items: [] } as const;
 
 export class LogWriter {
   readonly #deps: WriterDeps;
+  readonly #reservations: LogReservations;
   /** By sequence number, so the oldest is first. */
   readonly #waiting = new Map<number, Waiting>();
   #sequence = 0;
@@ -127,6 +131,7 @@ export class LogWriter {
 
   constructor(deps: WriterDeps) {
     this.#deps = deps;
+    this.#reservations = new LogReservations(deps.ring);
   }
 
   get figures(): WriteFigures {
@@ -185,6 +190,7 @@ export class LogWriter {
 
   onPosition(position: number): void {
     this.#decided = position;
+    this.#reservations.forgetUpTo(position + 1);
   }
 
   /** Proposals that the restored snapshot may include end with an unknown outcome. */
@@ -255,9 +261,24 @@ export class LogWriter {
     // After a failed write, wait in steps of at most `retryMs`, because another member may take
     // this position in the meantime.
     const waitMs = this.#retryWaitMs(place.position);
-    return waitMs > 0
-      ? pause(this.#deps.clock, Math.min(waitMs, retryMs))
-      : awaitSpace(place.position);
+    if (waitMs > 0) return pause(this.#deps.clock, Math.min(waitMs, retryMs));
+    return awaitSpace(place.position) ?? this.#awaitReservation(place.position);
+  }
+
+  #awaitReservation(position: number): Promise<void> | undefined {
+    const { follower, namesNext } = this.#deps;
+    if (!namesNext(position) || this.#reservations.has(position + 1)) return undefined;
+    return this.#reservations.reserve(position + 1).catch(async (thrown: unknown) => {
+      if (!(thrown instanceof MasterError)) throw thrown;
+      this.#delayRetry(position, retryAfterMsOf(thrown));
+      await follower.sync();
+      follower.onWriterFailure(thrown);
+    });
+  }
+
+  #delayRetry(position: number, retryAfterMs: number): void {
+    const untilMs = this.#deps.clock.monotonicMs() + this.#backoff.nextMs(retryAfterMs);
+    this.#failed = { position, untilMs };
   }
 
   #retryWaitMs(position: number): number {
@@ -312,7 +333,7 @@ export class LogWriter {
   }
 
   async #write(batch: readonly Waiting[], { position, over, previous }: NextPlace): Promise<void> {
-    const { ring, follower, limits, others } = this.#deps;
+    const { ring, follower, limits, others, namesNext, onFatal } = this.#deps;
     const entries = batch.map((one) => this.#encodeEntry(one));
     const data = encodeBatch(entries);
     assert(
@@ -323,14 +344,19 @@ export class LogWriter {
     for (const one of batch) one.offeredAt = position;
     limits.onBatch(data.length);
     this.#figures.writtenBytes += data.length;
-    const answer = await ring.put(position, data, over, previous).catch((thrown: unknown) => {
+    const next = this.#reservations.get(position + 1);
+    const writing = ring.put(position, data, over, { previous, next });
+    // The next write then has no request to wait for.
+    if (namesNext(position + 1)) this.#reservations.reserveAhead(position + 2).catch(onFatal);
+    const answer = await writing.catch((thrown: unknown) => {
       if (!(thrown instanceof MasterError)) throw thrown;
       return { kind: "unknown", retryAfterMs: retryAfterMsOf(thrown) } as const;
     });
     if (answer.kind === "written") {
       this.#figures.writtenCount += 1;
       this.#backoff.reset();
-      follower.onWritten({ position, data, resourceVersion: answer.resourceVersion }, entries);
+      const { resourceVersion } = answer;
+      follower.onWritten({ position, data, resourceVersion, next }, entries);
       // This member learns of its write before other members do and would also get the next
       // position, so it pauses briefly to give other active writers a chance.
       if (others.wroteWithin(yieldWindowMs)) await pause(this.#deps.clock, this.#yieldPauseMs());
@@ -347,12 +373,10 @@ export class LogWriter {
   }
 
   async #onFailure(answer: Failure, position: number): Promise<void> {
-    const { follower, clock } = this.#deps;
+    const { follower } = this.#deps;
     if (answer.kind === "taken") this.#figures.takenCount += 1;
     else {
-      const retryAfterMs = answer.kind === "gone" ? 0 : answer.retryAfterMs;
-      const untilMs = clock.monotonicMs() + this.#backoff.nextMs(retryAfterMs);
-      this.#failed = { position, untilMs };
+      this.#delayRetry(position, answer.kind === "gone" ? 0 : answer.retryAfterMs);
       if (answer.kind === "unknown") {
         this.#figures.unknownCount += 1;
         follower.onUnknownResult();

@@ -9,6 +9,8 @@ export interface Rewriter {
   readonly leader: Pick<EpochLeader, "epoch" | "home" | "nodeId">;
   /** Last applied position, from before the survey. */
   readonly position: number;
+  /** UID of the object that must hold the next position, if known. */
+  readonly nextUid?: string | undefined;
   /** True if the master has found the log damaged. */
   readonly isDamaged: boolean;
   /** Checksum of the batch that the master applied at a position, if known. */
@@ -59,10 +61,17 @@ function isReadableUpTo(position: number, survey: LogSurvey): boolean {
   return true;
 }
 
-function lossText(
-  { cluster, position, checksumAt }: Rewriter,
-  survey: LogSurvey,
-): string | undefined {
+/** True if the log reaches this master's position, but the object after it was deleted. */
+function isNextLost({ position, nextUid }: Rewriter, survey: LogSurvey): boolean {
+  const next = slotFor(survey, position + 1);
+  if ((next?.position ?? 0) > position) return false;
+  if (position > 0 && survey.snapshot?.base === position) return true;
+  const isInLog = slotFor(survey, position)?.position === position;
+  return isInLog && nextUid !== undefined && next?.uid !== nextUid;
+}
+
+function lossText(self: Rewriter, survey: LogSurvey): string | undefined {
+  const { cluster, position, checksumAt } = self;
   if (cluster.clusterUuid !== "" && homeOf(cluster) === "raft") {
     return (
       "the cluster was moving to Raft, and the log no longer shows whether a Raft master took it " +
@@ -78,6 +87,12 @@ function lossText(
       `the log had reached position ${String(highest)}, but this master has applied it only up to ` +
       `${String(position)}: use a master with a newer state. If there is none, and the cluster has ` +
       `not moved to Raft, run ${lossCommand}`
+    );
+  }
+  if (isNextLost(self, survey)) {
+    return (
+      `the object after position ${String(position)} was deleted, and may have had changes that this ` +
+      `master lacks: use a master with a newer state. If there is none, run ${lossCommand}`
     );
   }
   const other = slots.find(({ position: at, checksum }) => {

@@ -189,16 +189,17 @@ export class ApiLog {
     shouldRetry = (): boolean => false,
   ): Promise<LogCopy> {
     const { clock, logger } = this.#deps;
+    const { cluster } = state;
     const plan = planNewLog(found.survey, this.ring.size);
     const claim = encodeBatch([this.encodeMarker(state, state.leader)]);
     // Masters of release 0.5 accept a snapshot only with a higher index than their own.
     const copied = { ...state, logIndex: Math.max(state.logIndex, found.logIndex + 1) };
-    const place = await writeFences(this.#store, plan, claim);
+    const place = await writeFences(this.#store, plan, { data: claim, cluster });
     const { position } = plan.claim;
     for (;;) {
       try {
         await this.snapshots.save({ ...place, state: copied });
-        return new LogCopy(this.ring, clock, { position, checksum: place.checksum });
+        return new LogCopy(this.ring, clock, { ...place, position, cluster });
       } catch (thrown) {
         const { code, message } = MasterError.from(thrown);
         if (code !== "no_leader" || !shouldRetry()) throw thrown;

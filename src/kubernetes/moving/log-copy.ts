@@ -4,6 +4,7 @@ import { MasterError } from "../../base/errors.js";
 import { pause } from "../../host/pause.js";
 import { Backoff } from "../client/retry-after.js";
 import { batchBytesMax, batchEntriesMax, logRetryMaxMs, logRetryMs } from "../limits.js";
+import { namesNext, type ReservingLog } from "../log/log-reservations.js";
 import { checksumOf, encodeBatch, type LogRing } from "../log/log-ring.js";
 
 export class LogCopy {
@@ -12,16 +13,18 @@ export class LogCopy {
   readonly #clock: Clock;
   readonly #backoff = new Backoff({ minMs: logRetryMs, maxMs: logRetryMaxMs });
   #position: number;
+  readonly #log: ReservingLog;
   #checksum: number | undefined;
 
   /** Continues after `last`, which this master has written. */
   constructor(
     ring: LogRing,
     clock: Clock,
-    last: { readonly position: number; readonly checksum: number | undefined },
+    last: ReservingLog & { readonly position: number; readonly checksum?: number | undefined },
   ) {
     this.first = last.position;
     this.#checksum = last.checksum;
+    this.#log = last;
     this.#ring = ring;
     this.#clock = clock;
     this.#position = last.position;
@@ -78,11 +81,16 @@ export class LogCopy {
   async #put(data: string): Promise<"written" | "taken" | "unknown"> {
     const position = this.#position + 1;
     try {
-      const slot = await this.#ring.get(position);
+      const ring = this.#ring;
+      const [slot, next] = await Promise.all([
+        ring.get(position),
+        namesNext(position, ring.size, this.#log) ? ring.reserve(position + 1) : undefined,
+      ]);
       if (slot !== undefined && slot.position >= position) {
         return slot.data === data ? "written" : "taken";
       }
-      const answer = await this.#ring.put(position, data, slot?.resourceVersion, this.#checksum);
+      const links = { previous: this.#checksum, next };
+      const answer = await ring.put(position, data, slot?.resourceVersion, links);
       return answer.kind === "written" ? "written" : "unknown";
     } catch (thrown) {
       if (thrown instanceof MasterError) return "unknown";

@@ -11,6 +11,7 @@ import { exitCode, FatalError, MasterError } from "../../base/errors.js";
 import type { OpenDeps, TakenOver } from "../../cluster/raft/member-options.js";
 import type { PeerAddress } from "../../net/peers/types.js";
 import { Backoff } from "../client/retry-after.js";
+import { namesNext } from "../log/log-reservations.js";
 import { encodeBatch } from "../log/log-ring.js";
 import type { LogFollower, NextPlace } from "../log/log-follower.js";
 import { Machine, type EpochLeader } from "../../cluster/machine/machine.js";
@@ -198,12 +199,14 @@ class Takeover {
       electedAtMs: state.timeMs,
     });
     const data = encodeBatch([entry]);
+    const { base } = this.#follower;
+    const isReserving = namesNext(position, log.ring.size, { base, cluster: state.cluster });
+    const next = isReserving ? await log.ring.reserve(position + 1) : undefined;
     this.#hasSentEntry = true;
-    const answer = await log.ring.put(position, data, over, previous);
+    const answer = await log.ring.put(position, data, over, { previous, next });
     if (answer.kind === "written") {
-      this.#follower.onWritten({ position, data, resourceVersion: answer.resourceVersion }, [
-        entry,
-      ]);
+      const { resourceVersion } = answer;
+      this.#follower.onWritten({ position, data, resourceVersion, next }, [entry]);
       return;
     }
     if (answer.kind !== "taken") {
@@ -218,7 +221,7 @@ class Takeover {
     const { log, clock, signal, newUuid, onFatal } = this.#deps;
     const { commands, state } = this.#machine;
     const { backendMove } = state.cluster;
-    const { position, checksum } = this.#follower;
+    const { position, base, checksum } = this.#follower;
     return () => {
       if (backendMove === undefined) return;
       const event = { step: "finish", id: backendMove.id } as const;
@@ -233,7 +236,7 @@ class Takeover {
       });
       const endMs = clock.monotonicMs() + takeoverConfirmMs;
       const shouldRetry = (): boolean => !signal.aborted && clock.monotonicMs() < endMs;
-      new LogCopy(log.ring, clock, { position, checksum })
+      new LogCopy(log.ring, clock, { position, base, checksum, cluster: state.cluster })
         .write([entry], shouldRetry)
         .catch(onFatal);
     };

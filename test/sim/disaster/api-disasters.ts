@@ -15,15 +15,18 @@ import {
   type Part,
   type Step,
 } from "../site/part.js";
+import type { Pod } from "../site/pod.js";
 import type { Recovery } from "../site/recovery.js";
 import type { Site } from "../site/site.js";
 import { ApiLosses } from "./api-losses.js";
-import { ApiRemedies } from "./api-remedies.js";
+import { ApiRemedies, positionOf } from "./api-remedies.js";
 import { type Plural, type StoredName, StoredObjects } from "./stored-objects.js";
 
 const destructions = [
   "deleteLogObject",
   "deleteLogObjectUnseen",
+  "deleteLogEnd",
+  "deleteLogEndOffline",
   "deleteLog",
   "deleteLogAndSnapshots",
   "deleteSnapshotObject",
@@ -59,7 +62,7 @@ function draw(random: Random, { stormMs }: SiteConfig): Omit<Step, "no">[] {
     const atMs = between(random, 3000, stormMs);
     const kind = pick(random, [...destructions, "deleteLogObjectUnseen"]);
     steps.push(drawStep(random, "backUpEtcd", Math.max(0, atMs - exponential(random, 6000)), 0));
-    if (chance(random, 0.25)) {
+    if (chance(random, kind.startsWith("deleteLogEnd") ? 0.7 : 0.25)) {
       const event = pick(random, ["raftWrite", "podWrite", "closed"] as const);
       steps.push(...drawBurst(random, atMs, { event, count: 1 }, [kind]));
     } else steps.push(drawStep(random, kind, atMs, between(random, 0, 2000)));
@@ -150,7 +153,8 @@ class ApiDisasters {
       return objects.slice(at, at + 1);
     };
     if (kind === "deleteLogObjectUnseen") site.podLeader()?.client?.silenceWatches();
-    if (kind === "restoreEtcdOffline") for (const pod of site.pods) pod.kill();
+    if (kind === "deleteLogEnd") this.#lagging()?.client?.silenceWatches();
+    if (kind.endsWith("Offline")) for (const pod of site.pods) pod.kill();
     if (kind === "restoreEtcd" || kind === "restoreEtcdOffline") {
       this.#restore(step);
       return;
@@ -158,6 +162,8 @@ class ApiDisasters {
     const victims = {
       deleteLogObject: one("quidditchlogs"),
       deleteLogObjectUnseen: one("quidditchlogs"),
+      deleteLogEnd: all("quidditchlogs").slice(-1),
+      deleteLogEndOffline: all("quidditchlogs").slice(-1),
       deleteLog: all("quidditchlogs"),
       deleteLogAndSnapshots: all("quidditchlogs", "quidditchsnapshots"),
       deleteSnapshotObject: one("quidditchsnapshots"),
@@ -169,6 +175,16 @@ class ApiDisasters {
     );
     site.server.throttledCount = 0;
     for (const { path } of victims) site.server.answer("DELETE", path);
+    if (kind === "deleteLogEndOffline") {
+      site.world.after(step.lastsMs, () => {
+        for (const pod of site.pods) pod.start();
+      });
+    }
+  }
+
+  /** The master that has applied the fewest positions. */
+  #lagging(): Pod | undefined {
+    return this.#site.pods.toSorted((a, b) => positionOf(a) - positionOf(b))[0];
   }
 
   /** The API server is down during a restore. Half of the restores raise the revision of etcd. */

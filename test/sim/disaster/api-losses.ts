@@ -13,7 +13,7 @@ import { isWaiting } from "../move/operator.js";
 import type { Pod } from "../site/pod.js";
 import type { SiteMaster } from "../site/site-master.js";
 import type { Site } from "../site/site.js";
-import { isFirstSnapshot, StoredObjects } from "./stored-objects.js";
+import { isFirstSnapshot, isReserved, StoredObjects } from "./stored-objects.js";
 
 /** A rewrite raises the version by much more than this, and a run writes much less. */
 const versionGapMin = 1_000_000;
@@ -48,7 +48,7 @@ export class ApiLosses {
     this.#site = site;
     site.server.onStored = ({ path, type, object }) => {
       if (type === "DELETED") return;
-      if (path.endsWith("/quidditchlogs")) {
+      if (path.endsWith("/quidditchlogs") && !isReserved(object.spec)) {
         const { position } = object.spec as { readonly position: number };
         this.#endPosition = Math.max(this.#endPosition, position);
         const isStray = site.isApiDamaged && new StoredObjects(site.server).reachFrom(0) < position;
@@ -99,11 +99,13 @@ export class ApiLosses {
       .filter(({ position }) => !this.#strays.has(position));
     const highest = Math.max(stored.recordedPosition(), written.at(-1)?.position ?? 0);
     // A gap in a restored log was there before the backup, so it says nothing about later entries.
-    const hasTrace = highest > (isRestore ? this.#endPosition - 1 : reach);
+    const showsGapTo = (from: number): boolean => !isRestore && stored.showsGapTo(from);
+    const hasTrace = showsGapTo(0) || highest > (isRestore ? this.#endPosition - 1 : reach);
     // A master that trusts its watch has no reason to search for a trace before it writes.
     for (const pod of site.pods) {
       const position = pod.member?.status()?.position ?? 0;
-      if (pod.isUp && stored.reachFrom(position) < this.#endPosition) this.#restart(pod);
+      const lags = pod.isUp && stored.reachFrom(position) < this.#endPosition;
+      if (lags && !showsGapTo(position)) this.#restart(pod);
     }
     if (!hasTrace) this.#beginRollback(reach);
   }
@@ -136,10 +138,13 @@ export class ApiLosses {
 
   /** The positions of a new log are lower than before if etcd has lost the old ones. */
   #onNewLog(): void {
-    if (this.#rollback === undefined) return;
-    this.#endPosition = new StoredObjects(this.#site.server).highestPosition();
-    this.#site.entries.forgetApiLog();
-    this.#release();
+    const { server, entries, isApiDamaged } = this.#site;
+    if (!isApiDamaged) return;
+    const highest = new StoredObjects(server).highestPosition();
+    if (this.#rollback === undefined && highest >= this.#endPosition) return;
+    this.#endPosition = highest;
+    entries.forgetApiLog();
+    if (this.#rollback !== undefined) this.#release();
   }
 
   #releaseIfRecorded(): void {

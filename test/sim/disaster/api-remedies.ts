@@ -159,7 +159,7 @@ function restart(pod: Pod | undefined): void {
   pod?.start();
 }
 
-function positionOf({ member }: Pod): number {
+export function positionOf({ member }: Pod): number {
   return member?.status()?.position ?? 0;
 }
 

@@ -9,6 +9,8 @@ export interface StoredName {
   readonly name: string;
   /** Log position that the object holds or reports. */
   readonly position: number;
+  /** True for a log object that names the object of the next position. */
+  readonly namesNext: boolean;
 }
 
 interface Content {
@@ -31,8 +33,10 @@ export class StoredObjects {
     const all = [...(objects?.values() ?? [])].map(({ metadata, spec, status }) => {
       const content = { ...(spec as Content), ...(status as Content | undefined) };
       const { name, annotations } = metadata;
-      const position = content.position ?? Number(annotations?.["quidditch.io/position"] ?? 0);
-      return { ...content, path: `${path}/${name}`, name, position };
+      const stored = content.position ?? Number(annotations?.["quidditch.io/position"] ?? 0);
+      const position = isReserved(content) ? 0 : stored;
+      const namesNext = annotations?.["quidditch.io/next"] !== undefined;
+      return { ...content, path: `${path}/${name}`, name, position, namesNext };
     });
     return all.sort((a, b) => a.position - b.position);
   }
@@ -44,6 +48,14 @@ export class StoredObjects {
     let position = Math.max(from, this.#snapshotPosition());
     while (positions.has(position + 1)) position += 1;
     return position;
+  }
+
+  /** True if the objects prove to a master at `from` that it cannot read the log to its end. */
+  showsGapTo(from: number): boolean {
+    const reach = this.reachFrom(from);
+    const startsLog = (one: StoredName): boolean => one.position === reach && isFirstSnapshot(one);
+    if (this.of("quidditchsnapshots").some(startsLog)) return true;
+    return this.of("quidditchlogs").some((one) => one.position === reach && one.namesNext);
   }
 
   /** Highest position that the Lease or the snapshot records. */
@@ -68,6 +80,12 @@ export class StoredObjects {
     const prefix = `sim-${String(position)}-${writer}-`;
     return all.filter(({ name }) => name.startsWith(prefix)).length === chunks ? position : 0;
   }
+}
+
+/** True for the content of a log object that was created ahead, and is not written yet. */
+export function isReserved(spec: unknown): boolean {
+  const { position, data } = spec as Content;
+  return position === 1 && data === "";
 }
 
 /** True for the content of the snapshot with which a copy or a rewritten log starts. */

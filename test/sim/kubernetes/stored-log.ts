@@ -54,7 +54,8 @@ export class StoredLog {
     this.#findings.expect(type !== "DELETED", "log order", () => {
       return `position ${String(position)} was deleted`;
     });
-    if (data === "") this.#empty(position);
+    if (type === "ADDED" && data === "") this.#coverage.count("object reserved");
+    else if (data === "") this.#empty(position);
     else this.#append(position, data);
   }
 

@@ -57,6 +57,14 @@ const bugs: readonly Omit<Mutant, "pitfall">[] = [
     seedsMax: 600,
   },
   {
+    name: "deleted-end-of-the-log-is-written-again",
+    mode: "disaster",
+    file: "kubernetes/log/log-ring.ts",
+    find: "    ...(uid !== undefined && { next: { uid, resourceVersion } }),\n",
+    replace: "",
+    seedsMax: 600,
+  },
+  {
     name: "new-leader-ignores-a-requested-move",
     mode: "move",
     file: "kubernetes/moving/move-to-kubernetes.ts",

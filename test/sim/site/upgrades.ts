@@ -1,6 +1,6 @@
 /** The part that founds a cluster with an older feature version, and raises it later. */
 import type { Random } from "../../../src/base/random.js";
-import { featureVersionMax } from "../../../src/state/versions.js";
+import { featureVersionMax, featureVersions } from "../../../src/state/versions.js";
 import { between, exponential } from "../seeded.js";
 import type { SiteConfig } from "./config.js";
 import { type ActivePart, drawStep, once, type Part, type Step } from "./part.js";
@@ -36,7 +36,7 @@ function open(site: Site): ActivePart {
   /** Places whose process supports only the older version. */
   const outdated = new Set<number>();
   let isPending = startsOld(site.seed);
-  if (isPending) site.featureVersion = featureVersionMax - 1;
+  if (isPending) site.featureVersion = featureVersions.moveRecord - 1;
   site.onEnded.push((place) => outdated.delete(place));
   const upgrade = (count: number): void => {
     if (isPending) {

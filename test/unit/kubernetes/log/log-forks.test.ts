@@ -1,12 +1,15 @@
 /** Deleted objects, a restored etcd and rewrites never let two masters continue different logs. */
 import { afterEach, describe, expect, it } from "vitest";
 
+import { featureVersionMax, featureVersions } from "../../../../src/state/versions.js";
 import { KubernetesCluster } from "../../../support/kubernetes/kubernetes-cluster.js";
 import { deleteObjects, outcomeOf } from "../../../support/kubernetes/moving/move-scenes.js";
 import { ModelWorld } from "../../../support/kubernetes/worlds.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 const logs = "/apis/quidditch.io/v1/namespaces/default/quidditchlogs";
+const leases = "/apis/coordination.k8s.io/v1/namespaces/default/leases";
+const ringSize = 64;
 let masters: KubernetesCluster<ModelWorld>;
 
 afterEach(async () => {
@@ -14,9 +17,18 @@ afterEach(async () => {
 });
 
 /** Returns the leader and the other master. */
-async function start(): Promise<readonly [number, number]> {
-  masters = await KubernetesCluster.start(new ModelWorld(), { size: 2, ringSize: 64 });
+async function start(
+  featureVersion: number = featureVersionMax,
+): Promise<readonly [number, number]> {
+  masters = await KubernetesCluster.start(new ModelWorld(), { size: 2, ringSize });
   const leader = await masters.leader();
+  const init = {
+    kind: "cluster.init",
+    clusterUuid: "u",
+    clusterName: "c",
+    featureVersion,
+  } as const;
+  await masters.settle(masters.plane(leader).propose(init, { origin: "test", budgetMs: 4000 }));
   expect(await write(leader, "first")).toBe(true);
   await masters.agreement();
   return [leader, 1 - leader];
@@ -40,15 +52,23 @@ function rewrite(at: number, acceptsDataLoss = false): Promise<string> {
   );
 }
 
+function nameOf(position: number): string {
+  return `${masters.name}-${String(position % ringSize).padStart(4, "0")}`;
+}
+
 /** Deletes the object of a position while the watch of one master reports nothing. */
 function deleteUnseenBy(at: number, position: number): void {
   const client = masters.world.clients[at];
   client?.silenceWatches();
-  masters.world.server.answer(
-    "DELETE",
-    `${logs}/${masters.name}-${String(position).padStart(4, "0")}`,
-  );
+  masters.world.server.answer("DELETE", `${logs}/${nameOf(position)}`);
   client?.reset("the connection was reset");
+}
+
+function reserve(position: number): void {
+  const metadata = { name: nameOf(position) };
+  const object = { apiVersion: "quidditch.io/v1", kind: "QuidditchLog", metadata };
+  const body = { ...object, spec: { position: 1, data: "" } };
+  expect(masters.world.server.answer("POST", logs, JSON.stringify(body)).status).toBe(201);
 }
 
 function untilDamaged(at: number): Promise<void> {
@@ -56,6 +76,13 @@ function untilDamaged(at: number): Promise<void> {
     "it reports damage",
     () => masters.member(at).waitsBecause?.includes("rewrite") === true,
   );
+}
+
+async function rewriteAfterDamage(at: number): Promise<void> {
+  masters.world.server.answer("DELETE", `${logs}/${nameOf(1)}`);
+  await untilDamaged(at);
+  expect(await rewrite(at)).toBe("done");
+  await masters.agreement();
 }
 
 /** Restarts all masters, and returns the indices that they find. */
@@ -161,6 +188,78 @@ describe("a log that has lost its end", () => {
   });
 });
 
+describe.each([
+  { when: "in a new cluster", prepare: () => Promise.resolve() },
+  { when: "directly after a rewrite", prepare: rewriteAfterDamage },
+])("the newest object of the log, deleted $when before its position is recorded", ({ prepare }) => {
+  /** Returns the position of an acknowledged write that only the leader has applied. */
+  async function writeAndDelete(leader: number): Promise<number> {
+    await prepare(leader);
+    masters.cut(1 - leader);
+    expect(await write(leader, "precious")).toBe(true);
+    const { position } = masters.status(leader);
+    masters.pause(leader);
+    deleteUnseenBy(1 - leader, position);
+    masters.heal();
+    return position;
+  }
+
+  it("is not written again by a master that lags", async () => {
+    const [leader, other] = await start();
+    await writeAndDelete(leader);
+    expect(await write(other, "fork")).toBe(false);
+    masters.resume(leader);
+    await untilDamaged(leader);
+    expect(await rewrite(leader)).toBe("done");
+    expect(await storedIndices()).toEqual(["first", "precious"]);
+  });
+
+  it.each([
+    ["is missing", false],
+    ["was reserved again by a late request", true],
+  ])("stops a new master if it %s, until the operator accepts the loss", async (_, isLate) => {
+    const [leader, other] = await start();
+    const position = await writeAndDelete(leader);
+    for (const at of masters.places) masters.kill(at);
+    if (isLate) reserve(position);
+    await masters.restart(other);
+    expect(await write(other, "fork")).toBe(false);
+    expect(masters.member(other).waitsBecause).toContain(
+      `the object after position ${String(position - 1)} of the log was deleted or replaced`,
+    );
+    expect(await rewrite(other)).toContain("cluster rewrite --accept-data-loss");
+    expect(await rewrite(other, true)).toBe("done");
+    expect(await storedIndices()).toEqual(["first"]);
+  });
+});
+
+describe("objects for unwritten positions", () => {
+  it.each([
+    [featureVersions.reservedObjects - 1, 0],
+    [featureVersions.reservedObjects, 2],
+  ])("at feature version %i: %i exist", async (featureVersion, count) => {
+    const [leader] = await start(featureVersion);
+    await masters.world.pass(100);
+    const { items = [] } = masters.world.server.answer("GET", logs).body;
+    expect(items.length - masters.status(leader).position).toBe(count);
+  });
+});
+
+describe("a rewritten log", () => {
+  it("is not continued if its first object was deleted", async () => {
+    const [leader] = await start();
+    await rewriteAfterDamage(leader);
+    const base = masters.status(leader).position - 1;
+    for (const at of masters.places) masters.kill(at);
+    deleteObjects(masters.world.server, "quidditchlogs", "quidditchmasters");
+    masters.world.server.answer("DELETE", `${leases}/${masters.name}`);
+    await masters.restart(leader);
+    expect(await write(leader, "fork")).toBe(false);
+    expect(masters.member(leader).waitsBecause).toContain(`after position ${String(base)} `);
+    expect(await rewrite(leader)).toContain("cluster rewrite --accept-data-loss");
+  });
+});
+
 describe("a log with a gap", () => {
   it.each([1, 3])(
     "is not continued after %i deleted objects, even without a Lease",
@@ -169,10 +268,7 @@ describe("a log with a gap", () => {
       for (const name of ["a", "b", "c", "d"]) await write(leader, name);
       for (const at of masters.places) masters.kill(at);
       for (let n = 0; n < count; n += 1) deleteUnseenBy(0, 2 + n);
-      masters.world.server.answer(
-        "DELETE",
-        `/apis/coordination.k8s.io/v1/namespaces/default/leases/${masters.name}`,
-      );
+      masters.world.server.answer("DELETE", `${leases}/${masters.name}`);
       await masters.restart(0);
       expect(await write(0, "fork")).toBe(false);
       expect(masters.member(0).waitsBecause).toContain("the log ends at position 1");
@@ -183,7 +279,7 @@ describe("a log with a gap", () => {
 describe("a deleted Lease", () => {
   it("is created again at once, and the leader stays", async () => {
     const [leader] = await start();
-    const path = `/apis/coordination.k8s.io/v1/namespaces/default/leases/${masters.name}`;
+    const path = `${leases}/${masters.name}`;
     masters.pause(1 - leader);
     masters.world.server.answer("DELETE", path);
     await masters.world.pass(1500);

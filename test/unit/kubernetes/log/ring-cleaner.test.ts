@@ -75,7 +75,13 @@ describe("an object that the server refuses to empty", () => {
     };
     const ring = { size: 1, placeOf: () => 0, put } as unknown as LogRing;
     const versionOf = (): string => "7";
-    const cleaner = new RingCleaner({ ring, versionOf, clock, leads: () => true });
+    const cleaner = new RingCleaner({
+      ring,
+      versionOf,
+      clock,
+      namesNext: () => false,
+      leads: () => true,
+    });
     cleaner.onPosition(1, 2 * averageTextLengthMax);
     for (let snapshot = 0; snapshot < 3; snapshot += 1) {
       const done = cleaner.clean(1);
