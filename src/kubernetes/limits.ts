@@ -60,11 +60,11 @@ export const listedNamesCount = 2000;
 export const markerTextLengthMax = 2048;
 /**
  * Time that running masters get to record their position in the Lease after objects were deleted or
- * etcd was restored. A starting master waits this long, or until the Lease is renewed.
+ * etcd was restored. A master waits this long at its start and after an outage.
  */
 export const leaseWitnessMs = 2000;
-/** Interval at which a starting master reads the Lease during that time. */
-export const leaseWitnessCheckMs = 250;
+/** Shortest time without a response of the API server in which etcd can be restored. */
+export const outageMs = 3000;
 
 /** The log is busy if other masters write this many batches within `busyMs`. */
 export const busyBatchesCount = 8;

@@ -7,7 +7,6 @@
 import type { Clock } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
 import type { Logger } from "../../base/log.js";
-import { pause } from "../../host/pause.js";
 import type { Random } from "../../base/random.js";
 import { RetryAfterApi } from "../client/retry-after.js";
 import type { KubeApi } from "../client/types.js";
@@ -34,14 +33,7 @@ import type {
 } from "../../cluster/control-plane.js";
 import { encodeBatch, LogRing, RingCleaner } from "./log-ring.js";
 import { LeaderElection, Lease, type LeaseTimes, readLeasePosition } from "./leader-election.js";
-import {
-  batchBytesMax,
-  commandBytesMax,
-  leaseWitnessCheckMs,
-  leaseWitnessMs,
-  objectTextLengthMax,
-  waitingReadsMax,
-} from "../limits.js";
+import { batchBytesMax, commandBytesMax, objectTextLengthMax, waitingReadsMax } from "../limits.js";
 import type { Damage } from "./log-damage.js";
 import { LogFollower } from "./log-follower.js";
 import { namesNext } from "./log-reservations.js";
@@ -53,6 +45,7 @@ import {
   stoppingError,
   type WriterIdentity,
 } from "./log-writer.js";
+import { OutageWatch } from "./outage-watch.js";
 import { ServerTime } from "./server-time.js";
 import { type Restored, SnapshotKeeper, Snapshots } from "./snapshots.js";
 import { WriteLimits } from "./write-limits.js";
@@ -114,7 +107,8 @@ export class KubernetesControlPlane implements ControlPlane {
     const { machine } = this;
     const { self } = options;
     const serverTime = new ServerTime(clock);
-    const kube = new RetryAfterApi(serverTime.following(deps.kube), clock);
+    const outages = new OutageWatch(clock);
+    const kube = new RetryAfterApi(outages.following(serverTime.following(deps.kube)), clock);
     this.kube = kube;
     const limits = new WriteLimits(clock);
     const ring = new LogRing(kube, options);
@@ -132,8 +126,9 @@ export class KubernetesControlPlane implements ControlPlane {
     this.#hub = new WatchHub(machine.state.cluster);
     this.#time = new ClusterTime(serverTime, machine);
     const leasePosition = (): Promise<number> => readLeasePosition(kube, options);
+    const witnessedAtMs = (): number => outages.witnessedAtMs;
     this.follower = new LogFollower(
-      { machine, ring, snapshots, leasePosition, clock, onFatal },
+      { machine, ring, snapshots, leasePosition, witnessedAtMs, clock, onFatal },
       this.#sink(),
     );
     this.lease = this.#createLease(kube);
@@ -203,7 +198,6 @@ export class KubernetesControlPlane implements ControlPlane {
 
   /** Reads the log to its end and joins the election. Also resolves if the log is damaged. */
   async start(): Promise<void> {
-    await this.#awaitRunningMasters();
     await this.follower.findSnapshot();
     this.follower.start();
     await this.follower.sync();
@@ -213,21 +207,6 @@ export class KubernetesControlPlane implements ControlPlane {
     this.writer.open();
     this.#election.announce();
     this.lease.start();
-  }
-
-  /**
-   * Waits until another master has written the Lease, or had the time to do so. After a restore of
-   * etcd or a deletion, only the position that it records there shows that entries are missing.
-   */
-  async #awaitRunningMasters(): Promise<void> {
-    const { clock } = this.#deps;
-    await this.lease.read();
-    const { version } = this.lease;
-    const endMs = clock.monotonicMs() + leaseWitnessMs;
-    while (this.lease.version === version && clock.monotonicMs() < endMs && !this.#isStopped) {
-      await pause(clock, leaseWitnessCheckMs);
-      await this.lease.read();
-    }
   }
 
   /** Rejects all waiting and new proposals and linearizable reads, and ends all watches. */

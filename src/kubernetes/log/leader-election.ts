@@ -240,11 +240,6 @@ export class Lease {
     else throw failure(answer);
   }
 
-  /** `resourceVersion` of the Lease at the last read, or empty if there is no Lease. */
-  get version(): string {
-    return this.#version;
-  }
-
   /**
    * Records the position of this member, unless the Lease has a higher one. The holder stays.
    *

@@ -28,6 +28,7 @@ import {
 } from "./log-ring.js";
 import {
   idleReadMs,
+  leaseWitnessMs,
   slowRetryMs,
   positionsFetchedMax,
   retryMs,
@@ -51,6 +52,8 @@ export interface FollowerDeps {
   readonly snapshots: Pick<Snapshots, "load" | "newest">;
   /** Reads the highest position that a master has recorded in the Lease, or 0. */
   readonly leasePosition: () => Promise<number>;
+  /** Monotonic time before which that position may be too low (outage-watch.ts). */
+  readonly witnessedAtMs?: () => number;
   /** Time to wait for a missing snapshot. Defaults to `rewriteSnapshotWaitMs`. */
   readonly snapshotWaitMs?: number;
   readonly clock: Clock;
@@ -97,6 +100,8 @@ export class LogFollower {
    * request, end of a watch, or restored snapshot.
    */
   #isEndChecked = false;
+  /** Monotonic time at which the last such check began. */
+  #checkedAtMs = Number.NEGATIVE_INFINITY;
   #damage: Damage | undefined;
   #trouble: { readonly text: string; readonly sinceMs: number } | undefined;
   /** Position of the last snapshot that was unusable, or 0. */
@@ -182,9 +187,14 @@ export class LogFollower {
   /** Target of the next write, or undefined if the log must be read first. */
   nextPlace(): NextPlace | undefined {
     if (!this.#isEndChecked || !this.#isNextKnown()) return undefined;
+    if (!this.#isWitnessed()) return undefined;
     if (!this.#hasSearchedBeyondEnd || this.#damage !== undefined) return undefined;
     if (this.#position < this.#recordedPosition || this.#isNextWritten()) return undefined;
     return { position: this.#position + 1, over: this.#nextVersion(), previous: this.checksum };
+  }
+
+  #isWitnessed(): boolean {
+    return this.#checkedAtMs >= (this.#deps.witnessedAtMs?.() ?? Number.NEGATIVE_INFINITY);
   }
 
   #nextVersion(): string | undefined {
@@ -409,7 +419,8 @@ export class LogFollower {
           this.#readBackoff.reset();
           if (this.#position < this.#recordedPosition) await this.#bridgeGap();
           else if (!this.#hasSearchedBeyondEnd) await this.#searchBeyondEnd();
-          else return;
+          else if (this.#isWitnessed()) return;
+          else await this.#awaitWitnesses();
           readCount = 0;
         } else readCount = this.#isNextKnown() ? Math.min(countMax, readCount * 2 + 1) : countMax;
       } catch (thrown) {
@@ -426,6 +437,7 @@ export class LogFollower {
   async #checkEnd(): Promise<void> {
     const { ring, snapshots, leasePosition } = this.#deps;
     const position = this.#position;
+    const startMs = this.#deps.clock.monotonicMs();
     const isInLog = position > this.#base;
     const slot = isInLog ? await ring.get(position) : undefined;
     const inLease = await leasePosition();
@@ -436,6 +448,16 @@ export class LogFollower {
     if (isInLog) this.#checkApplied(position, slot);
     this.#recordedPosition = Math.max(inLease, snapshot?.position ?? 0, this.#foundPosition);
     this.#isEndChecked = true;
+    this.#checkedAtMs = startMs;
+  }
+
+  /** Checks the end at least once before the wait, because this master may be the witness. */
+  async #awaitWitnesses(): Promise<void> {
+    const { clock, witnessedAtMs } = this.#deps;
+    const endMs = witnessedAtMs?.() ?? 0;
+    const isChecked = this.#checkedAtMs >= endMs - leaseWitnessMs;
+    if (isChecked) await pause(clock, Math.max(0, endMs - clock.monotonicMs()));
+    this.#isEndChecked = false;
   }
 
   #checkApplied(position: number, slot: Slot | undefined): void {

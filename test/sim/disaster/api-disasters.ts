@@ -2,6 +2,7 @@
 import { assertDefined } from "../../../src/base/assert.js";
 import { exitCode } from "../../../src/base/errors.js";
 import type { Random } from "../../../src/base/random.js";
+import { outageMs } from "../../../src/kubernetes/limits.js";
 import type { Backup } from "../../support/kubernetes/model-server.js";
 import { moveTo } from "../move/moves.js";
 import { between, chance, exponential, pick, streamOf, wholeBetween } from "../seeded.js";
@@ -15,11 +16,11 @@ import {
   type Part,
   type Step,
 } from "../site/part.js";
-import type { Pod } from "../site/pod.js";
+import { type Pod, positionOf } from "../site/pod.js";
 import type { Recovery } from "../site/recovery.js";
 import type { Site } from "../site/site.js";
 import { ApiLosses } from "./api-losses.js";
-import { ApiRemedies, positionOf } from "./api-remedies.js";
+import { ApiRemedies } from "./api-remedies.js";
 import { type Plural, type StoredName, StoredObjects } from "./stored-objects.js";
 
 const destructions = [
@@ -46,6 +47,7 @@ export const apiDisasters: Part = {
     ...destructions.map((kind) => `disaster: ${kind}`),
     ...["log-deleted", "log-went-back", "log-lost", "log-rewritten"].map((one) => `log: ${one}`),
     "log rolled back",
+    "lagging master during a restore",
     "moved to a lost log",
     "rewrite rejected",
     "remedy: cluster rewrite",
@@ -80,7 +82,22 @@ function draw(random: Random, { stormMs }: SiteConfig): Omit<Step, "no">[] {
     const event = pick(random, ["rewrite", "podWrite"] as const);
     steps.push(...drawBurst(random, atMs, { event, count: wholeBetween(random, 1, 3) }, kinds));
   }
+  if (chance(random, 0.15))
+    steps.push(...drawRestoreBehindCut(random, between(random, 6000, stormMs)));
   return steps;
+}
+
+/** One master misses the entries that the restore removes, and gets writes directly after it. */
+function drawRestoreBehindCut(random: Random, atMs: number): Omit<Step, "no">[] {
+  const backupMs = atMs - between(random, 500, 2000);
+  const downMs = between(random, 1.2, 2) * outageMs;
+  return [
+    drawStep(random, "pod.cutOff", backupMs, atMs - backupMs + 1000),
+    drawStep(random, "backUpEtcd", backupMs + 1, 0),
+    drawStep(random, "writeEverywhere", backupMs + 100, 0),
+    { ...drawStep(random, "restoreEtcd", atMs, downMs), who: 0 },
+    drawStep(random, "writeEverywhere", atMs + downMs + between(random, -200, 200), 0),
+  ];
 }
 
 class ApiDisasters {
@@ -115,7 +132,7 @@ class ApiDisasters {
         site.isApiDamaged = true;
         site.coverage.count(`disaster: ${kind}`);
         this.#destroy(kind, step);
-        this.#losses.onDestroyed(kind.startsWith("restoreEtcd"));
+        this.#losses.onDestroyed(kind.startsWith("restoreEtcd") ? step.lastsMs : undefined);
       });
     }
     return {

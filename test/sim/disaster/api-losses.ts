@@ -4,13 +4,14 @@
  * A command with --accept-data-loss may lose the entries that its master has not applied.
  *
  * A rollback removes the end of the log without a trace, so only a master that has applied the lost
- * entries (a witness) can detect it. Then the witnesses alone keep running until one of them has
- * written to the API. If no witness remains before that, the exception of the guarantees applies:
- * etcd was restored while no master ran.
+ * entries (a witness) can detect it. Other masters wait for a witness to record its position. If
+ * none does so in time, the witnesses alone keep running. If no witness remains before that record,
+ * the exception of the guarantees applies: etcd was restored while no master ran.
  */
+import { leaseWitnessMs, outageMs } from "../../../src/kubernetes/limits.js";
 import type { ClusterState, Home } from "../../../src/state/model.js";
 import { isWaiting } from "../move/operator.js";
-import type { Pod } from "../site/pod.js";
+import { type Pod, positionOf } from "../site/pod.js";
 import type { SiteMaster } from "../site/site-master.js";
 import type { Site } from "../site/site.js";
 import { isFirstSnapshot, isReserved, StoredObjects } from "./stored-objects.js";
@@ -19,12 +20,16 @@ import { isFirstSnapshot, isReserved, StoredObjects } from "./stored-objects.js"
 const versionGapMin = 1_000_000;
 const takeoverMs = 20_000;
 const checkMs = 250;
+/** Shorter than the wait of a master, even with a fast clock. */
+const witnessMs = 0.8 * leaseWitnessMs;
 
 interface Rollback {
   /** End of the log before the rollback. */
   readonly lostPosition: number;
   readonly atMs: number;
   readonly witnesses: Set<SiteMaster>;
+  /** True once the witnesses have missed the time for which other masters wait. */
+  isOverdue: boolean;
 }
 
 interface Announcement {
@@ -65,7 +70,10 @@ export class ApiLosses {
       const master = site.masters.find((one) => one.place === place);
       if (master !== undefined) this.#rollback?.witnesses.delete(master);
     });
-    site.mayStart = (master) => this.#rollback === undefined || !this.#readsLog(master);
+    site.mayStart = (master) => {
+      if (this.#rollback === undefined || !this.#readsLog(master)) return true;
+      return master.side === "kubernetes" && !this.#rollback.isOverdue;
+    };
     this.#checkRegularly();
   }
 
@@ -88,9 +96,10 @@ export class ApiLosses {
     };
   }
 
-  /** Call this directly after each deletion and restore. */
-  onDestroyed(isRestore = false): void {
+  /** Call this directly after each deletion, and after each restore with the API's downtime. */
+  onDestroyed(downMs?: number): void {
     const site = this.#site;
+    const isRestore = downMs !== undefined;
     const stored = new StoredObjects(site.server);
     const reach = stored.reachFrom(0);
     if (reach >= this.#endPosition) return;
@@ -101,27 +110,42 @@ export class ApiLosses {
     // A gap in a restored log was there before the backup, so it says nothing about later entries.
     const showsGapTo = (from: number): boolean => !isRestore && stored.showsGapTo(from);
     const hasTrace = showsGapTo(0) || highest > (isRestore ? this.#endPosition - 1 : reach);
-    // A master that trusts its watch has no reason to search for a trace before it writes.
-    for (const pod of site.pods) {
-      const position = pod.member?.status()?.position ?? 0;
-      const lags = pod.isUp && stored.reachFrom(position) < this.#endPosition;
-      if (lags && !showsGapTo(position)) this.#restart(pod);
+    const lags = (pod: Pod): boolean => stored.reachFrom(positionOf(pod)) < this.#endPosition;
+    const running = site.pods.filter(({ isUp }) => isUp);
+    const witnesses = new Set(running.filter((pod) => !lags(pod)));
+    // Without a gap or an outage, a master has no reason to search for a trace before it writes.
+    const isOutage = (downMs ?? 0) > 1.1 * outageMs;
+    for (const pod of running.filter(lags)) {
+      if (isOutage) site.coverage.count("lagging master during a restore");
+      else if (!showsGapTo(positionOf(pod))) this.#restart(pod);
     }
-    if (!hasTrace) this.#beginRollback(reach);
+    if (!hasTrace) this.#beginRollback(reach, witnesses, downMs);
   }
 
-  #beginRollback(reach: number): void {
+  #beginRollback(reach: number, witnesses: Set<SiteMaster>, downMs = 0): void {
     const site = this.#site;
     site.note(`the log is rolled back from ${String(this.#endPosition)} to ${String(reach)}`);
     site.coverage.count("log rolled back");
-    const witnesses = new Set(site.pods.filter(({ isUp }) => isUp));
-    this.#rollback = { lostPosition: this.#endPosition, atMs: site.world.nowMs, witnesses };
+    const atMs = site.world.nowMs;
+    const isOverdue = this.#rollback?.isOverdue ?? false;
+    const rollback = { lostPosition: this.#endPosition, atMs, witnesses, isOverdue };
+    this.#rollback = rollback;
+    site.world.after(downMs + witnessMs, () => {
+      this.#onOverdue();
+    });
     for (const machine of site.machines) {
       if (isWaiting(machine) && !machine.hasWrittenLog) machine.kill();
       // These masters would still accept a cancellation of their move.
       const isUnaware = machine.moveAdmin?.isMoving !== false;
       if (site.isObsolete(machine) && isUnaware) machine.vacate();
     }
+  }
+
+  #onOverdue(): void {
+    const rollback = this.#rollback;
+    if (rollback === undefined) return;
+    rollback.isOverdue = true;
+    for (const pod of this.#site.pods) if (!rollback.witnesses.has(pod)) pod.kill();
   }
 
   #restart(pod: Pod): void {

@@ -4,7 +4,7 @@
  */
 import { homeOf } from "../../../src/state/model.js";
 import { isWaiting } from "../move/operator.js";
-import type { Pod } from "../site/pod.js";
+import { type Pod, positionOf } from "../site/pod.js";
 import type { Remedy } from "../site/recovery.js";
 import type { SiteMaster } from "../site/site-master.js";
 import type { Site } from "../site/site.js";
@@ -157,10 +157,6 @@ function remedy(name: string, advice: RegExp, run: Remedy["run"]): Remedy {
 function restart(pod: Pod | undefined): void {
   pod?.kill();
   pod?.start();
-}
-
-export function positionOf({ member }: Pod): number {
-  return member?.status()?.position ?? 0;
 }
 
 function versionOf({ member }: SiteMaster): number {

@@ -65,6 +65,14 @@ const bugs: readonly Omit<Mutant, "pitfall">[] = [
     seedsMax: 600,
   },
   {
+    name: "master-continues-at-once-after-an-outage",
+    mode: "disaster",
+    file: "kubernetes/log/outage-watch.ts",
+    find: "nowMs - this.#contactMs > outageMs ?",
+    replace: "this.#contactMs === -Infinity ?",
+    seedsMax: 600,
+  },
+  {
     name: "new-leader-ignores-a-requested-move",
     mode: "move",
     file: "kubernetes/moving/move-to-kubernetes.ts",

@@ -78,3 +78,8 @@ export class Pod extends KubernetesMaster implements SiteMaster {
     });
   }
 }
+
+/** Last applied position, or 0 if the master does not run. */
+export function positionOf({ member }: Pod): number {
+  return member?.status()?.position ?? 0;
+}

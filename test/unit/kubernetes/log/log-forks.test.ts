@@ -155,6 +155,31 @@ describe("a log that has lost its end", () => {
     expect(await storedIndices()).toEqual(["first", "precious"]);
   });
 
+  it.each(["cut off", "paused"])(
+    "is not continued by a master that was %s since before the backup of etcd",
+    async (fault) => {
+      const [leader, other] = await start();
+      const { server } = masters.world;
+      masters.cut(other);
+      if (fault === "paused") masters.pause(other);
+      const backup = server.backup();
+      await write(leader, "precious");
+      server.stop();
+      await masters.world.pass(4000);
+      masters.pause(leader);
+      server.restore(backup);
+      server.start();
+      masters.heal();
+      if (fault === "paused") masters.resume(other);
+      masters.world.clock.after(1000, () => {
+        masters.resume(leader);
+      });
+      expect(await write(other, "fork")).toBe(false);
+      expect(await rewrite(leader)).toBe("done");
+      expect(await storedIndices()).toEqual(["first", "precious"]);
+    },
+  );
+
   it("is not continued by a master that was cut off", async () => {
     const [leader, other] = await start();
     masters.cut(other);
