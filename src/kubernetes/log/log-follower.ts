@@ -35,6 +35,7 @@ import {
   rewriteSnapshotWaitMs,
   troubleMs,
 } from "../limits.js";
+import { LogWatch } from "./log-watch.js";
 import type { Restored, Snapshots } from "./snapshots.js";
 
 /** {@link LogFollower} calls these methods synchronously. */
@@ -82,6 +83,7 @@ const missingText = "the log continues after a snapshot that does not exist yet"
 export class LogFollower {
   readonly #deps: FollowerDeps;
   readonly #sink: FollowerSink;
+  readonly #watch: LogWatch;
   /** Known `resourceVersion` of each object, by its number in the ring. */
   readonly #versions = new Map<number, string>();
   /** Checksum of each applied position that is still in the ring, by the number of its object. */
@@ -112,16 +114,28 @@ export class LogFollower {
   #timer: TimerHandle | undefined;
   #lastProgressMs = 0;
   #lastPollMs = 0;
-  #isWatching = false;
-  readonly #watchBackoff = new Backoff({ minMs: retryMs, maxMs: slowRetryMs });
   readonly #readBackoff = new Backoff({ minMs: retryMs, maxMs: slowRetryMs });
-  #stopWatch: () => void = () => undefined;
   #syncing: Promise<void> | undefined;
   #nextSync: Promise<void> | undefined;
 
   constructor(deps: FollowerDeps, sink: FollowerSink) {
     this.#deps = deps;
     this.#sink = sink;
+    this.#watch = new LogWatch(deps.ring, deps.clock, {
+      onSlot: (slot) => {
+        this.#onSlot(slot);
+      },
+      onDeleted: (position) => {
+        if (position > this.#base) this.#fail(damage.deleted(position));
+      },
+      onOpened: () => {
+        this.#syncSoon();
+      },
+      onEnded: () => {
+        this.#isEndChecked = false;
+      },
+      onFailure: this.#onFailure,
+    });
   }
 
   get position(): number {
@@ -217,14 +231,14 @@ export class LogFollower {
   }
 
   start(): void {
-    this.#scheduleWatch();
+    this.#watch.start();
     this.#syncRegularly();
   }
 
   stop(): void {
     this.#isStopped = true;
     this.#timer?.cancel();
-    this.#stopWatch();
+    this.#watch.stop();
   }
 
   /**
@@ -313,44 +327,6 @@ export class LogFollower {
     this.#sink.onRestored(restored);
   }
 
-  #scheduleWatch(delayMs = 0, from?: string): void {
-    this.#deps.clock.after(delayMs, () => {
-      if (this.#isStopped) return;
-      this.#openWatch(from).catch((thrown: unknown) => {
-        this.#onFailure(thrown);
-        this.#scheduleWatch(this.#watchBackoff.nextMs(retryAfterMsOf(thrown)));
-      });
-    });
-  }
-
-  async #openWatch(known: string | undefined): Promise<void> {
-    const { ring, clock } = this.#deps;
-    const from = known ?? (await ring.now());
-    if (this.#isStopped) return;
-    const openedMs = clock.monotonicMs();
-    this.#isWatching = true;
-    this.#stopWatch = ring.watch(from, {
-      onSlot: (slot) => {
-        this.#watchBackoff.reset();
-        this.#onSlot(slot);
-      },
-      onDeleted: (position) => {
-        if (position > this.#base) this.#fail(damage.deleted(position));
-      },
-      onEnd: (why, retryAfterMs) => {
-        this.#isEndChecked = false;
-        this.#isWatching = false;
-        if (clock.monotonicMs() - openedMs > idleReadMs) this.#watchBackoff.reset();
-        // Resume from the same `resourceVersion` only after a 429. Otherwise, the server may no
-        // longer have it.
-        const next = why === 429 ? from : undefined;
-        this.#scheduleWatch(this.#watchBackoff.nextMs(retryAfterMs), next);
-      },
-    });
-    // A watch from the current version does not report earlier writes, so read those from the log.
-    if (known === undefined) this.#syncSoon();
-  }
-
   #onSlot(slot: Slot): void {
     if (this.#damage !== undefined) return;
     try {
@@ -367,7 +343,7 @@ export class LogFollower {
   #syncRegularly(): void {
     const { clock } = this.#deps;
     this.#timer = clock.after(slowRetryMs, () => {
-      const isPolling = !this.#isWatching && this.#damage === undefined;
+      const isPolling = !this.#watch.isOpen && this.#damage === undefined;
       const nowMs = clock.monotonicMs();
       const idleMs = nowMs - Math.max(this.#lastProgressMs, this.#lastPollMs);
       if (idleMs >= (isPolling ? slowRetryMs : idleReadMs)) {
@@ -520,7 +496,7 @@ export class LogFollower {
   async #readAndApply(count: number): Promise<boolean> {
     const { ring } = this.#deps;
     const first = this.#position + 1;
-    const expected = { next: this.#next, isWritten: this.#isNextWritten() };
+    const last = { next: this.#next, isNextWritten: this.#isNextWritten() };
     const positions = Array.from({ length: count }, (_, at) => first + at);
     const slots = await Promise.all(positions.map((position) => ring.get(position)));
     this.#trouble = undefined;
@@ -528,9 +504,7 @@ export class LogFollower {
     for (const [at, slot] of slots.entries()) {
       const position = first + at;
       if (slot === undefined || slot.position < position) {
-        const named = at === 0 ? expected.next : slots[at - 1]?.next;
-        const isOther = named !== undefined && named.uid !== slot?.uid;
-        if (!isFree && (isOther || (at === 0 && expected.isWritten))) {
+        if (!isFree && !mayBeFree(slot, slots[at - 1] ?? last)) {
           // Otherwise the reads ran in parallel, and this one may have preceded the reservation.
           if (at === 0 && this.#position + 1 === first) await this.#bridgeGap();
           return false;
@@ -666,4 +640,12 @@ export class LogFollower {
       if (this.#isStopped || this.#position !== position) return;
     }
   }
+}
+
+/** False if the position before `slot` proves that the object was deleted or replaced. */
+function mayBeFree(
+  slot: StoredSlot | undefined,
+  before: Pick<Slot, "next"> & { readonly isNextWritten?: boolean },
+): boolean {
+  return before.isNextWritten !== true && (before.next?.uid ?? slot?.uid) === slot?.uid;
 }
