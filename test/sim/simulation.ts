@@ -25,6 +25,7 @@ import type { Outcome } from "./mode.js";
 import { SimNetwork } from "./network.js";
 import { drawPlan, without, type Plan } from "./plan.js";
 import { MemberChanges } from "./member-changes.js";
+import { addressesAt, memberOptionsAt } from "./member-options.js";
 import { RaftChecker } from "./raft-checker.js";
 import { NodeIntents } from "./node-intents.js";
 import { Reference } from "./reference.js";
@@ -140,7 +141,7 @@ class Simulation {
     // Those that come later, too: they may be the only ones left.
     const masterAddresses = Array.from(
       { length: placesCountOf(config) },
-      (_, at) => `${hostOf(at)}:9301`,
+      (_, at) => addressesAt(at).grpcAddress,
     );
     this.#nodes = new DataNodes(
       { all: config.dataNodesCount, go: config.goNodesCount },
@@ -330,7 +331,7 @@ class Simulation {
     const tidied = (): boolean => this.#intents.areGone(this.#leader(core));
     await this.#until("nothing is wanted of any node", tidied);
     const serving = core.filter((one) => this.#isIn(one));
-    this.#lost.askOnly(serving.map(({ place }) => `${hostOf(place)}:9301`));
+    this.#lost.askOnly(serving.map(({ place }) => addressesAt(place).grpcAddress));
     await this.#until("what was lost is taken over", () => this.#lost.isSettled);
     // A wish that was under way may still come true, and is taken back then.
     const allStarted = (): boolean => tidied() && this.#isAllocated();
@@ -609,27 +610,14 @@ class Simulation {
   }
 
   #memberOptions(place: number): MemberOptions {
-    const { mastersCount, tickMs, electionTimeoutTicks, appendEntriesCountMax } = this.#config;
-    const { walSegmentBytes, snapshot, replacement } = this.#config;
+    const { mastersCount, replacement } = this.#config;
     const zone = this.#zoneOf(place);
-    const peers = Array.from({ length: mastersCount }, (_, at) => `${hostOf(at)}:9300`);
     return {
-      nodeId: `m${String(place)}`,
+      ...memberOptionsAt(place, this.#config),
       join: place >= mastersCount,
       joinsAsSpare: place >= mastersCount && place < mastersCount + (replacement?.sparesCount ?? 0),
       ...(zone !== undefined && { zone }),
-      dataDir: "/var/lib/quidditch/master",
-      listenAddress: `${hostOf(place)}:9300`,
-      peerAddress: `${hostOf(place)}:9300`,
-      grpcAddress: `${hostOf(place)}:9301`,
-      peers,
-      clusterUuid: undefined,
-      tickMs,
-      electionTimeoutTicks,
-      appendEntriesCountMax,
-      walSegmentBytes,
-      snapshot,
-      diskLowBytes: 2 * walSegmentBytes,
+      peers: Array.from({ length: mastersCount }, (_, at) => addressesAt(at).peerAddress),
     };
   }
 }
@@ -640,8 +628,4 @@ function placesCountOf({ mastersCount, unusedCount, replacement }: SwarmConfig):
 
 function placesOf(masters: readonly SimMaster[]): number[] {
   return masters.map(({ place }) => place);
-}
-
-function hostOf(place: number): string {
-  return `10.0.0.${String(place + 1)}`;
 }

@@ -16,7 +16,8 @@ import {
   type Step,
   type Undo,
 } from "../site/part.js";
-import { addressesAt, type RaftMachine } from "../site/raft-machine.js";
+import { addressesAt } from "../member-options.js";
+import type { RaftMachine } from "../site/raft-machine.js";
 import type { Recovery } from "../site/recovery.js";
 import type { Site } from "../site/site.js";
 import { type CopyPosition, OldCopies } from "./raft-copies.js";

@@ -19,7 +19,7 @@ import { readSmallFile } from "../../../src/storage/small-file.js";
 import { silentLogger } from "../../support/cluster/silent-logger.js";
 import type { MemoryDisk } from "../../support/storage/memory-disk.js";
 import { memoryKeyValue } from "../../support/storage/memory-key-value.js";
-import { dataDir } from "../site/raft-machine.js";
+import { dataDir } from "../member-options.js";
 
 export const paths: DataPaths = dataPaths(dataDir);
 

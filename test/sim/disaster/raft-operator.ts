@@ -15,7 +15,8 @@ import {
 import { MemoryDisk } from "../../support/storage/memory-disk.js";
 import { epochWallMs } from "../lane.js";
 import { streamOf } from "../seeded.js";
-import { dataDir, type RaftMachine } from "../site/raft-machine.js";
+import { dataDir } from "../member-options.js";
+import type { RaftMachine } from "../site/raft-machine.js";
 import type { Remedy } from "../site/recovery.js";
 import type { SiteMaster } from "../site/site-master.js";
 import type { Site } from "../site/site.js";

@@ -14,12 +14,13 @@ import type { ModelClient } from "../../support/kubernetes/model-client.js";
 import { MemoryDisk } from "../../support/storage/memory-disk.js";
 import { connect } from "../kubernetes/connect.js";
 import { type Exit, type ProcessParts, SimMaster } from "../master.js";
+import { dataDir, memberOptionsAt } from "../member-options.js";
 import { drawText } from "../seeded.js";
 import type { SiteMaster } from "./site-master.js";
 import type { SiteContext } from "./site-context.js";
 import { watchedApi } from "./watched-api.js";
 
-export const dataDir = "/var/lib/quidditch/master";
+export { dataDir };
 
 export class RaftMachine extends SimMaster implements SiteMaster {
   readonly side = "raft";
@@ -45,7 +46,10 @@ export class RaftMachine extends SimMaster implements SiteMaster {
   constructor(place: number, site: SiteContext) {
     const { diskMinMs, diskMeanMs } = site.config;
     const disk = { latencyMinMs: diskMinMs, latencyMeanMs: diskMeanMs, extraMs: 0 };
-    super(place, optionsOf(place, site), site.masterDeps, { disk, clock: site.drawClock(place) });
+    super(place, memberOptionsAt(place, site.config), site.masterDeps, {
+      disk,
+      clock: site.drawClock(place),
+    });
     this.name = `m${String(place)}`;
     this.#site = site;
   }
@@ -192,30 +196,4 @@ export class RaftMachine extends SimMaster implements SiteMaster {
     };
     return { ...disk, background: { ...disk.background, remove } };
   }
-}
-
-/** Addresses on the host with this number. A machine starts on the host of its place. */
-export function addressesAt(
-  host: number,
-): Pick<MemberOptions, "listenAddress" | "peerAddress" | "grpcAddress"> {
-  const ip = `10.0.0.${String(host + 1)}`;
-  return { listenAddress: `${ip}:9300`, peerAddress: `${ip}:9300`, grpcAddress: `${ip}:9301` };
-}
-
-function optionsOf(place: number, { config }: SiteContext): MemberOptions {
-  const { tickMs, electionTimeoutTicks, appendEntriesCountMax, walSegmentBytes, snapshot } = config;
-  return {
-    nodeId: `m${String(place)}`,
-    ...addressesAt(place),
-    join: true,
-    dataDir,
-    peers: [],
-    clusterUuid: undefined,
-    tickMs,
-    electionTimeoutTicks,
-    appendEntriesCountMax,
-    walSegmentBytes,
-    snapshot,
-    diskLowBytes: 2 * walSegmentBytes,
-  };
 }
