@@ -7,12 +7,13 @@ import type { CallResult, DataNodeClient } from "../../src/data-nodes/data-node-
 import type { NodeAnswer } from "../../src/data-nodes/data-node.js";
 import type { StoredDocument } from "../../src/devnode/document-log.js";
 import { createNetworkDataNodeClient } from "../support/data-nodes/network-data-node-client.js";
+import type { NetworkCall } from "../support/devnode/node-network.js";
 import { GoDataNodes } from "./go-nodes.js";
 import type { Lane } from "./lane.js";
 import type { LeftCopy } from "./left-copy.js";
 import type { MasterPlace } from "./place.js";
 import type { SimNetwork } from "./network.js";
-import { ReferenceDataNode } from "./reference-nodes.js";
+import { type CallObserver, ReferenceDataNode } from "./reference-nodes.js";
 import type { Routes } from "./routes.js";
 import type { Coverage, Findings } from "./violation.js";
 import type { World } from "./world.js";
@@ -37,6 +38,8 @@ export interface DataNodesDeps {
 
 /** See the file comment. */
 export class DataNodes {
+  /** Listeners for the calls that masters send to reference nodes. */
+  readonly onSent: ((masterPlace: number, call: NetworkCall) => void)[] = [];
   readonly #deps: DataNodesDeps;
   readonly #go: GoDataNodes;
   readonly #reference: readonly ReferenceDataNode[];
@@ -111,7 +114,12 @@ export class DataNodes {
   dial(masterPlace: number, lane: Lane, address: string): DataNodeClient {
     const go = this.#go.dial(masterPlace, lane, address);
     if (go !== undefined) return go;
-    const network = this.#deps.routes.from(masterPlace, lane);
+    const routes = this.#deps.routes.from(masterPlace, lane);
+    const callNode = (call: NetworkCall): Promise<object> => {
+      for (const listener of this.onSent) listener(masterPlace, call);
+      return routes.callNode(call);
+    };
+    const network = { ...routes, callNode };
     const client = createNetworkDataNodeClient(address, { network, clock: lane.clock });
     const { coverage } = this.#deps;
     return {
@@ -126,6 +134,10 @@ export class DataNodes {
         client.close();
       },
     };
+  }
+
+  observeCalls(observer: CallObserver): void {
+    for (const node of this.#reference) node.observeCall = observer;
   }
 
   /** The reference node with this id, if it runs. */

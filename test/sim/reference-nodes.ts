@@ -31,6 +31,9 @@ export interface ReferenceNodeDeps {
   readonly masterAddresses: readonly string[];
 }
 
+/** Called when a node receives a call. Returns a listener for the response if the call succeeds. */
+export type CallObserver = (nodeId: string, call: NetworkCall) => (response: object) => void;
+
 /** A node with the machine it runs on. */
 export class ReferenceDataNode {
   readonly nodeId: string;
@@ -39,6 +42,7 @@ export class ReferenceDataNode {
   readonly node: SimulatedNode;
   /** Mean delay of orders to create replicas. */
   replicaDelayMs = 0;
+  observeCall: CallObserver | undefined;
   readonly #coverage: Coverage;
   readonly #random: Random;
   readonly #lane: Lane;
@@ -83,7 +87,10 @@ export class ReferenceDataNode {
       lane: () => (this.node.isUp ? this.#lane : undefined),
       answer: async (call) => {
         await this.#delayReplica(call);
-        return this.node.handle(call.method, call.request);
+        const onResponse = this.observeCall?.(this.nodeId, call);
+        const response = await this.node.handle(call.method, call.request);
+        onResponse?.(response);
+        return response;
       },
     });
   }

@@ -4,7 +4,7 @@ import { moves } from "../move/moves.js";
 import { aimedFaults } from "../site/aimed-faults.js";
 import { basicFaults } from "../site/basic-faults.js";
 import type { Part } from "../site/part.js";
-import { chance, streamOf, wholeBetween } from "../seeded.js";
+import { chance, pick, streamOf, wholeBetween } from "../seeded.js";
 import { drawSiteConfig, type SiteConfig } from "../site/config.js";
 import { modeOf } from "../site/simulation.js";
 import { raftDisasters } from "./raft-disasters.js";
@@ -25,7 +25,9 @@ const raftParts: readonly Part[] = [
 function drawRaftConfig(seed: number): SiteConfig {
   const random = streamOf(seed, "raft disaster config");
   const stormMs = wholeBetween(random, 25_000, 45_000);
-  return { ...drawSiteConfig(seed), stormMs, tickMs: 200, requestEveryMs: 600 };
+  const config = drawSiteConfig(seed);
+  const dataNodesCount = Math.max(config.dataNodesCount, pick(random, [0, 0, 0, 1, 2]));
+  return { ...config, stormMs, dataNodesCount, tickMs: 200, requestEveryMs: 600 };
 }
 
 const apiMode = modeOf("disaster", apiParts);

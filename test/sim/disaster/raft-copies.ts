@@ -7,13 +7,7 @@ import type { SimTransport } from "../network.js";
 import { streamOf } from "../seeded.js";
 import type { RaftMachine } from "../site/raft-machine.js";
 import type { Site } from "../site/site.js";
-import { memberIdOn, recordedPosition } from "./raft-disks.js";
-
-/** Upper bounds for the position on a copy. */
-export interface CopyPosition {
-  readonly term: number;
-  readonly lastLogIndex: number;
-}
+import { type CopyPosition, memberIdOn, recordedPosition } from "./raft-disks.js";
 
 export class OldCopies {
   /** Incarnations in which an old copy has taken part. */

@@ -20,10 +20,19 @@ import { addressesAt } from "../member-options.js";
 import type { RaftMachine } from "../site/raft-machine.js";
 import type { Recovery } from "../site/recovery.js";
 import type { Site } from "../site/site.js";
-import { type CopyPosition, OldCopies } from "./raft-copies.js";
-import { copyOf, incarnationOn, isRevivalPrepared, paths } from "./raft-disks.js";
+import { OldCopies } from "./raft-copies.js";
+import {
+  copyOf,
+  type CopyPosition,
+  incarnationOn,
+  isRevivalPrepared,
+  paths,
+  positionOn,
+} from "./raft-disks.js";
 import { drawRaftEpisodes } from "./raft-episodes.js";
+import { FencingChecker } from "./raft-fencing.js";
 import { Incarnations } from "./raft-incarnations.js";
+import { LateOrders } from "./raft-late-orders.js";
 import { RaftOperator } from "./raft-operator.js";
 
 const firstNewHost = 20;
@@ -39,6 +48,7 @@ export const raftDisasters: Part = {
     "loss allowed: no reachable member recorded a reset disk",
     "old copy with a witness",
     "old master contacted",
+    ...["order", "poll"].map((kind) => `${kind} of an old master at a fenced node`),
     "second incarnation",
     "master returned at another address",
     ...["old-master", "reborn", "stock-taken"].map((event) => `log: ${event}`),
@@ -61,6 +71,7 @@ class RaftDisasters {
   readonly #copies: OldCopies;
   readonly #incarnations: Incarnations;
   readonly #operator: RaftOperator;
+  readonly #lateOrders: LateOrders;
   readonly #diskCopies: DiskCopy[] = [];
   #nextHost = firstNewHost;
 
@@ -70,6 +81,8 @@ class RaftDisasters {
     this.#copies = new OldCopies(site);
     this.#incarnations = new Incarnations(site, this.#copies);
     this.#operator = new RaftOperator(site, this.#incarnations);
+    this.#lateOrders = new LateOrders(site);
+    new FencingChecker(site, this.#incarnations).start();
     for (const machine of site.machines) this.#connectDataNodes(machine);
   }
 
@@ -169,7 +182,7 @@ class RaftDisasters {
       .sort()
       .at(-1);
     if ([paths.suspect, newestSegment].includes(file) && kind === "removeFile")
-      this.#copies.onReset(machine, undefined);
+      this.#copies.onReset(machine, file === newestSegment ? positionOn(disk) : undefined);
     return undo;
   }
 
@@ -209,10 +222,14 @@ class RaftDisasters {
     return undo;
   }
 
-  /** The other masters are lost, or keep running behind a partition, until the undo. */
+  /**
+   * The other masters are lost, or keep running behind a partition, until the undo. The last orders
+   * to the data nodes arrive again.
+   */
   #separateFrom(machine: RaftMachine): Undo {
     const { network, world } = this.#site;
     const random = this.#random;
+    this.#lateOrders.repeatRecent();
     const others = this.#operator.installed.filter((one) => one !== machine);
     if (chance(random, 0.3)) {
       const cuts = others.flatMap(({ place }) => [

@@ -14,8 +14,10 @@ import {
   finishIdentityReplacement,
   readOfflineMemberData,
 } from "../../../src/storage/set-aside.js";
+import { verifyWal } from "../../../src/storage/inspect.js";
 import { setAsideCountMax } from "../../../src/storage/limits.js";
 import { readSmallFile } from "../../../src/storage/small-file.js";
+import { SnapshotStore } from "../../../src/storage/snapshot/snapshot-store.js";
 import { silentLogger } from "../../support/cluster/silent-logger.js";
 import type { MemoryDisk } from "../../support/storage/memory-disk.js";
 import { memoryKeyValue } from "../../support/storage/memory-key-value.js";
@@ -57,6 +59,26 @@ export function recordedPosition(disk: MemoryDisk, memberId: number): DurablePos
   const boots = unlessDamaged(() => readSmallFile(disk, paths.boots, kind)) as
     { readonly peers: readonly { memberId: number; position?: DurablePosition }[] } | undefined;
   return boots?.peers.find((peer) => peer.memberId === memberId)?.position;
+}
+
+/** Upper bounds for the position at which a member starts from a disk. */
+export interface CopyPosition {
+  readonly term: number;
+  readonly lastLogIndex: number;
+}
+
+/** Reads the log and the names of the snapshots, to which a shorter log is reset at the start. */
+export function positionOn(disk: MemoryDisk): CopyPosition {
+  const log = verifyWal(disk, paths.wal);
+  const snapshots = new SnapshotStore({
+    disk: copyOf(disk),
+    directory: paths.snapshots,
+    clusterUuid: "any",
+  }).list();
+  return {
+    term: Math.max(log?.hardState.term ?? 0, ...snapshots.map(({ term }) => term)),
+    lastLogIndex: Math.max(log?.lastLogIndex ?? 0, ...snapshots.map(({ logIndex }) => logIndex)),
+  };
 }
 
 /** Returns the state that `cluster revive` announces, or undefined if it rejects the disk. */

@@ -92,6 +92,11 @@ export class Incarnations {
     site.allowLoss("all disks of an incarnation were reset", undefined);
   }
 
+  /** Returns undefined unless the master runs Raft in the simulated cluster. */
+  of(master: SiteMaster): IncarnationKey | undefined {
+    return this.#observe(master);
+  }
+
   /** True for a master that runs Raft in an incarnation before the newest one. */
   isOld(master: SiteMaster): boolean {
     const own = this.#observe(master);

@@ -39,4 +39,13 @@ export const incarnationMutants: readonly Mutant[] = [
     replace: "",
     seedsMax: 300,
   },
+  {
+    ...shared,
+    name: "data-node-obeys-old-master",
+    foundBy: "fencing",
+    file: "devnode/fence.ts",
+    find: "if (order.epoch < epoch) {",
+    replace: "if (false) {",
+    seedsMax: 300,
+  },
 ];

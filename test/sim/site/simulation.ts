@@ -17,11 +17,14 @@ import { Site } from "./site.js";
 const nodesCheckMs = 250;
 const lostAfterSetting = "cluster.masters.replace_lost_after";
 
-const required: readonly string[] = ["raft", "kubernetes"].flatMap((side) => [
-  `write acknowledged: ${side}`,
-  `read answered: ${side}`,
-  `all masters restarted: ${side}`,
-]);
+const required: readonly string[] = [
+  ...["raft", "kubernetes"].flatMap((side) => [
+    `write acknowledged: ${side}`,
+    `read answered: ${side}`,
+    `all masters restarted: ${side}`,
+  ]),
+  "primary acts in a new term",
+];
 
 interface SitePlan {
   readonly faults: readonly Step[];

@@ -9,6 +9,12 @@ import type { SiteMaster } from "./site-master.js";
 import type { SiteContext } from "./site-context.js";
 
 const budgetMs = 3000;
+/** The simulated data nodes have no tier, so they would get no copy of an index with one. */
+const indexSettings = {
+  numberOfShards: 1,
+  numberOfReplicas: 1,
+  tiering: { defaultTier: "", tierRules: {} },
+};
 
 export interface AcknowledgedWrite {
   readonly master: SiteMaster;
@@ -41,7 +47,7 @@ export class SiteClients {
     if (kind === "get" || kind === "local") this.read(master);
     else if (kind === "create" && config.dataNodesCount > 0) {
       const name = `i${String(key % config.indicesCount)}`;
-      this.propose(master, indexCreate(name, { numberOfShards: 1, numberOfReplicas: 1 }));
+      this.propose(master, indexCreate(name, indexSettings));
     } else this.write(master);
   }
 
