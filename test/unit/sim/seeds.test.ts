@@ -29,7 +29,7 @@ describe("the simulator", () => {
     "moves the cluster in both directions in a few seeds of the mode %s",
     async (name) => {
       const seen = new Set<string>();
-      for (const seed of [1, 2, 3, 5]) {
+      for (const seed of [1, 2, 3, 5, 6, 8]) {
         const { violation, counts } = await modes[name].simulate(seed, new Set());
         expect(violation).toBeUndefined();
         for (const event of counts.keys()) seen.add(event);
@@ -39,6 +39,10 @@ describe("the simulator", () => {
     },
     60_000,
   );
+
+  it("finds nothing in seed 410126569, where a failed replica is created late", async () => {
+    expect((await modes.raft.simulate(410126569, new Set())).violation).toBeUndefined();
+  }, 60_000);
 
   it("finds nothing in seed 424, where a cancelled replica is created late", async () => {
     expect((await modes.raft.simulate(424, new Set())).violation).toBeUndefined();
