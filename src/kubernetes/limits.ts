@@ -62,9 +62,12 @@ export const markerTextLengthMax = 2048;
  * Time that running masters get to record their position in the Lease after objects were deleted or
  * etcd was restored. A master waits this long at its start and after an outage.
  */
-export const leaseWitnessMs = 2000;
-/** Shortest time without a response of the API server in which etcd can be restored. */
-export const outageMs = 3000;
+export const leaseWitnessMs = 2500;
+/**
+ * Shortest time without a response of the API server in which etcd can be restored. It is longer
+ * than the wait, so that the wait does not count as the next outage.
+ */
+export const outageMs: number = leaseWitnessMs + 500;
 
 /** The log is busy if other masters write this many batches within `busyMs`. */
 export const busyBatchesCount = 8;
@@ -90,6 +93,8 @@ export const yieldWindowMs = 250;
 export const leaseRetryMs = 1000;
 /** Time after its last renewal at which the leader stops leading. */
 export const leaseRenewMs = 7500;
+/** Timeout of a request for the Lease, as `Lease` derives it. */
+const leaseTimeoutMs = leaseRenewMs / 4;
 /** Time without a renewal after which other masters take the Lease. */
 export const leaseDurationMs = 9000;
 /** The `Retry-After` time that an API server sends while it shuts down. */
@@ -196,6 +201,10 @@ export const watchSeconds = 290;
  */
 export const watchIdleMs = 90_000;
 
+assert(
+  leaseTimeoutMs < leaseWitnessMs,
+  "a master with a lost request still records its position in time",
+);
 assert(
   leaseRenewMs + leaseRetryMs < leaseDurationMs,
   "a leader stops before others take the Lease",

@@ -36,7 +36,7 @@ import { LeaderElection, Lease, type LeaseTimes, readLeasePosition } from "./lea
 import { batchBytesMax, commandBytesMax, objectTextLengthMax, waitingReadsMax } from "../limits.js";
 import type { Damage } from "./log-damage.js";
 import { LogFollower } from "./log-follower.js";
-import { namesNext } from "./log-reservations.js";
+import { namesNext, type ReservingLog } from "./log-reservations.js";
 import {
   type LogProposal,
   LogWriter,
@@ -163,16 +163,18 @@ export class KubernetesControlPlane implements ControlPlane {
       ...{ follower: this.follower, others: this.#otherWriters },
       nowMs: () => this.nowMs(),
       isOwnEpoch: (epoch) => this.#election.isOwn(epoch),
-      namesNext: (position) => this.#namesNext(position),
+      namesNext: (position, cluster) => this.#namesNext(position, cluster),
       mayClaim: () => this.lease.isMine,
       awaitSpace: (position) => this.#snapshotKeeper.awaitSpace(position),
       payloadOf: (proposal) => this.#completed.payloadOf(proposal),
     });
   }
 
-  #namesNext(position: number): boolean {
-    const log = { base: this.follower.base, cluster: this.machine.state.cluster };
-    return namesNext(position, this.store.ring.size, log);
+  #namesNext(
+    position: number,
+    cluster: ReservingLog["cluster"] = this.machine.state.cluster,
+  ): boolean {
+    return namesNext(position, this.store.ring.size, { base: this.follower.base, cluster });
   }
 
   #createLease(kube: KubeApi): Lease {
@@ -181,7 +183,7 @@ export class KubernetesControlPlane implements ControlPlane {
     return new Lease(
       {
         ...{ kube, clock, onFatal },
-        position: () => this.follower.position,
+        position: () => this.follower.position + (this.follower.damage?.isFork === true ? 1 : 0),
         mayHold: () => this.follower.damage === undefined,
         onChecked: () => {
           this.follower.onPositionRecorded(this.lease.knownPosition);
@@ -338,6 +340,9 @@ export class KubernetesControlPlane implements ControlPlane {
       },
       onRestored: (restored) => {
         this.#onRestored(restored);
+      },
+      onReservationDeleted: () => {
+        this.writer.onReservationDeleted();
       },
       onDamage: (damage) => {
         this.#onDamage(damage);

@@ -247,10 +247,11 @@ export class Lease {
    */
   async recordPosition(): Promise<void> {
     do await this.read();
-    while (this.#deps.position() > this.#knownPosition && !(await this.#write(this.#spec)));
+    while (this.#isAhead && !(await this.#write(this.#spec)));
   }
 
   start(): void {
+    const startMs = this.#deps.clock.monotonicMs();
     this.#renewOrAcquire()
       .then(
         () => {
@@ -267,7 +268,9 @@ export class Lease {
         this.#deps.onChecked();
         // If `Retry-After` is shorter than the usual interval, the next attempt starts that early.
         const { retryMs } = this.#options.times;
-        const delayMs = retryAfterMs > 0 ? Math.min(retryAfterMs, retryMs) : retryMs;
+        // A request that timed out has used up the interval.
+        const usedMs = this.#trouble === undefined ? 0 : Math.min(this.#sinceMs(startMs), retryMs);
+        const delayMs = retryAfterMs > 0 ? Math.min(retryAfterMs, retryMs) : retryMs - usedMs;
         this.#timer = this.#deps.clock.after(delayMs, () => {
           this.start();
         });
@@ -307,6 +310,10 @@ export class Lease {
     return Math.floor(this.#options.times.renewMs / 4);
   }
 
+  get #isAhead(): boolean {
+    return !this.#isStopped && this.#deps.position() > this.#knownPosition;
+  }
+
   get #isExpired(): boolean {
     return this.#sinceMs(this.#changedMs) > this.#options.times.durationMs;
   }
@@ -323,6 +330,8 @@ export class Lease {
     const isTaken = holderIdentity !== "" && holderIdentity !== this.#options.identity;
     const isFree = !isTaken || this.#isExpired;
     if (isFree && !this.#isStopped && this.#deps.mayHold()) await this.#renew();
+    // After an outage, other masters wait only briefly for the position of this one.
+    if (this.#trouble !== undefined && this.#isAhead) await this.recordPosition();
     return undefined;
   }
 

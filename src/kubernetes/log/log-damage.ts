@@ -11,6 +11,11 @@ export interface Damage {
   readonly text: string;
   /** True if this master only lacks entries, so that any newer snapshot repairs the damage. */
   readonly isOfSnapshot?: true;
+  /**
+   * True if another entry has the position of an applied one. This master then records the next
+   * position in the Lease, because its own would not stop the masters that have the other entry.
+   */
+  readonly isFork?: true;
 }
 
 const remedy =
@@ -30,10 +35,8 @@ export const damage = {
   },
   differs: (position: number): Damage => {
     const what = `position ${String(position)} of the log differs from the applied one`;
-    return found(
-      "log-differs",
-      `${what}: etcd was restored from a backup, and other masters continued`,
-    );
+    const text = `${what}: etcd was restored from a backup, and other masters continued`;
+    return { ...found("log-differs", text), isFork: true };
   },
   noSnapshot: (position: number): Damage => {
     const what = `position ${String(position)} of the log was overwritten`;

@@ -21,6 +21,8 @@ export interface SurveyedSlot {
   /** 0 for a reserved object that was never written. */
   readonly position: number;
   readonly uid?: string;
+  /** UID of the object that must hold the next position. */
+  readonly nextUid?: string | undefined;
   readonly resourceVersion: string;
   /** Undefined if the batch was removed from the object. */
   readonly checksum: number | undefined;

@@ -44,6 +44,8 @@ export interface FollowerSink {
   /** All entries of a position were applied. `textLength` is the length of its encoded batch. */
   onPosition(textLength: number): void;
   onRestored(restored: Restored): void;
+  /** An object without a position of this log was deleted. */
+  onReservationDeleted(): void;
   onDamage(damage: Damage): void;
 }
 
@@ -91,6 +93,8 @@ export class LogFollower {
   #position = 0;
   /** The object for the next position, if the last applied position names it. */
   #next: NextObject | undefined;
+  /** Position whose successor was unwritten when the watch reported its deletion. */
+  #knownEnd: number | undefined;
   /** Position that an intact log reaches, according to the Lease and the newest snapshot. */
   #recordedPosition = 0;
   #hasSearchedBeyondEnd = false;
@@ -125,8 +129,8 @@ export class LogFollower {
       onSlot: (slot) => {
         this.#onSlot(slot);
       },
-      onDeleted: (position) => {
-        if (position > this.#base) this.#fail(damage.deleted(position));
+      onDeleted: (slot) => {
+        this.#onDeleted(slot);
       },
       onOpened: () => {
         this.#syncSoon();
@@ -163,6 +167,11 @@ export class LogFollower {
   /** UID of the object that must hold the next position, if the last applied position names it. */
   get nextUid(): string | undefined {
     return this.#next?.uid;
+  }
+
+  /** True if the object for the next position was deleted before it was written. */
+  get isAtKnownEnd(): boolean {
+    return this.#knownEnd === this.#position;
   }
 
   get damage(): Damage | undefined {
@@ -291,11 +300,6 @@ export class LogFollower {
     this.#isEndChecked = false;
   }
 
-  /** Records why a request of the writer has failed. */
-  onWriterFailure({ message }: MasterError): void {
-    this.#noteTrouble(message);
-  }
-
   onRejected(
     position: number,
     { kind, why }: Extract<WriteResult, { readonly why: string }>,
@@ -325,6 +329,15 @@ export class LogFollower {
     this.#missingSinceMs = undefined;
     this.#lastProgressMs = clock.monotonicMs();
     this.#sink.onRestored(restored);
+  }
+
+  #onDeleted({ position, place, uid }: StoredSlot): void {
+    const isNext = place === this.#deps.ring.placeOf(this.#position + 1);
+    if (isNext && position <= this.#position && (this.#next?.uid ?? uid) === uid) {
+      this.#knownEnd = this.#position;
+    }
+    if (position > this.#base) this.#fail(damage.deleted(position));
+    else this.#sink.onReservationDeleted();
   }
 
   #onSlot(slot: Slot): void {

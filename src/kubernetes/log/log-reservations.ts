@@ -57,6 +57,10 @@ export class LogReservations {
     });
   }
 
+  forgetAll(): void {
+    this.#reserved.clear();
+  }
+
   forgetUpTo(position: number): void {
     for (const one of this.#reserved.keys()) if (one <= position) this.#reserved.delete(one);
   }

@@ -38,7 +38,8 @@ export class LogRewriter implements LogAdmin {
     const { origin = "unknown", acceptsDataLoss = false } = options;
     const { store, machine, follower, logger } = this.#deps;
     await this.#readWhatRemains();
-    const { position: after, damage, isMissingSnapshot, nextUid } = follower;
+    const { position: after, damage, isMissingSnapshot } = follower;
+    const end = { base: follower.base, nextUid: follower.nextUid };
     const { state } = machine;
     // Of two masters that rewrite at the same time, at least one finds the position of the other.
     await store.masters.renew();
@@ -50,12 +51,11 @@ export class LogRewriter implements LogAdmin {
       cluster,
       leader,
       position: after,
-      nextUid,
       isDamaged,
       checksumAt,
       acceptsDataLoss,
     };
-    const problem = rewriteProblem(self, survey);
+    const problem = rewriteProblem({ ...self, ...(!follower.isAtKnownEnd && { end }) }, survey);
     if (problem !== undefined)
       throw new MasterError(problem.code, problem.message, problem.details);
     if (follower.position !== after) throw logBusy();

@@ -67,7 +67,7 @@ export type WriteResult =
 
 export interface RingSink {
   onSlot(slot: Slot): void;
-  onDeleted(position: number): void;
+  onDeleted(slot: StoredSlot): void;
   /** `why` is the HTTP status of an error, or a description. */
   onEnd(why: number | string, retryAfterMs: number): void;
 }
@@ -234,7 +234,7 @@ export class LogRing {
       onObject: (object, isDeleted) => {
         if (!this.#isOurs(object)) return;
         const slot = slotOf(object);
-        if (isDeleted) sink.onDeleted(slot.position);
+        if (isDeleted) sink.onDeleted(slot);
         else sink.onSlot(slot);
       },
       onEnd: (why, retryAfterMs = 0) => {

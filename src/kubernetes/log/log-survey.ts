@@ -32,11 +32,12 @@ export async function surveyLog(store: LogStore): Promise<LogSurvey> {
     store.snapshots.newest(),
   ]);
   const slots = new Map<number, SurveyedSlot>();
-  for await (const { position, place, uid, resourceVersion, data } of ring.list()) {
+  for await (const { position, place, uid, next, resourceVersion, data } of ring.list()) {
     const checksum = data === "" ? undefined : checksumOf(data);
     slots.set(place, {
       position,
       uid,
+      nextUid: next?.uid,
       resourceVersion,
       checksum,
       marker: markerOf(data),

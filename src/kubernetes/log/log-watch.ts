@@ -59,8 +59,8 @@ export class LogWatch {
         this.#backoff.reset();
         this.#sink.onSlot(slot);
       },
-      onDeleted: (position) => {
-        this.#sink.onDeleted(position);
+      onDeleted: (slot) => {
+        this.#sink.onDeleted(slot);
       },
       onEnd: (why, retryAfterMs) => {
         this.#isOpen = false;

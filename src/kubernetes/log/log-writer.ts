@@ -11,6 +11,7 @@
  * that time fails with `leader_lost`.
  */
 import { featureGateProblem } from "../../state/commands.js";
+import { isEnabled } from "../../state/versions.js";
 import type { WriteFigures } from "../../cluster/member.js";
 import { pause } from "../../host/pause.js";
 import { assert } from "../../base/assert.js";
@@ -29,7 +30,7 @@ import {
   moveFinishedTo,
 } from "../../cluster/machine/machine.js";
 import type { CallOptions, Proposed } from "../../cluster/control-plane.js";
-import { encodeBatch, type LogRing, type WriteResult } from "./log-ring.js";
+import { encodeBatch, type LogRing, rejectedError, type WriteResult } from "./log-ring.js";
 import {
   batchBytesMax,
   batchEntriesMax,
@@ -45,7 +46,7 @@ import {
 } from "../limits.js";
 import type { Damage } from "./log-damage.js";
 import type { LogFollower, NextPlace } from "./log-follower.js";
-import { LogReservations } from "./log-reservations.js";
+import { LogReservations, type ReservingLog } from "./log-reservations.js";
 import type { WriteLimits } from "./write-limits.js";
 
 /** "unknown" means that no response shows whether the write took effect. */
@@ -74,6 +75,14 @@ interface Waiting extends LogProposal {
   readonly settle: (outcome: Proposed | MasterError) => void;
 }
 
+interface FailedWrite {
+  readonly position: number;
+  /** Monotonic time at which the write may be tried again. */
+  readonly untilMs: number;
+  /** Reason why the write, or the reservation for it, was rejected. */
+  readonly why: string | undefined;
+}
+
 export interface WriterIdentity {
   readonly memberId: number;
   readonly nodeId: string;
@@ -93,7 +102,7 @@ export interface WriterDeps {
   readonly others: OtherWriters;
   readonly isOwnEpoch: (epoch: number) => boolean;
   /** True if the object of a position must name the object of the next one. */
-  readonly namesNext: (position: number) => boolean;
+  readonly namesNext: (position: number, cluster?: ReservingLog["cluster"]) => boolean;
   /** True while this member holds the Kubernetes Lease, which allows it to start an epoch. */
   readonly mayClaim: () => boolean;
   /**
@@ -119,8 +128,7 @@ export class LogWriter {
   #isWriting = false;
   #isStopped = false;
   readonly #backoff = new Backoff({ minMs: retryMs, maxMs: slowRetryMs });
-  /** Position of the last failed write, and the monotonic time at which it may be tried again. */
-  #failed = { position: 0, untilMs: 0 };
+  #failed: FailedWrite = { position: 0, untilMs: 0, why: undefined };
   readonly #figures = {
     writtenCount: 0,
     takenCount: 0,
@@ -191,6 +199,10 @@ export class LogWriter {
   onPosition(position: number): void {
     this.#decided = position;
     this.#reservations.forgetUpTo(position + 1);
+  }
+
+  onReservationDeleted(): void {
+    this.#reservations.forgetAll();
   }
 
   /** Proposals that the restored snapshot may include end with an unknown outcome. */
@@ -267,18 +279,31 @@ export class LogWriter {
 
   #awaitReservation(position: number): Promise<void> | undefined {
     const { follower, namesNext } = this.#deps;
-    if (!namesNext(position) || this.#reservations.has(position + 1)) return undefined;
+    if (this.#reservations.has(position + 1)) return undefined;
+    if (!namesNext(position, this.#clusterAfterWaiting())) return undefined;
     return this.#reservations.reserve(position + 1).catch(async (thrown: unknown) => {
       if (!(thrown instanceof MasterError)) throw thrown;
-      this.#delayRetry(position, retryAfterMsOf(thrown));
+      this.#delayRetry(position, retryAfterMsOf(thrown), thrown.message);
       await follower.sync();
-      follower.onWriterFailure(thrown);
     });
   }
 
-  #delayRetry(position: number, retryAfterMs: number): void {
+  /** The entry that enables reservations must already name its successor. */
+  #clusterAfterWaiting(): ReservingLog["cluster"] {
+    const { state, commands } = this.#deps.machine;
+    if (isEnabled(state.cluster, "reservedObjects")) return state.cluster;
+    for (const { kind, payload } of [...this.#waiting.values()].slice(0, batchEntriesMax)) {
+      const command = kind === "command" ? commands.decode(payload) : undefined;
+      if (command?.kind === "cluster.init" || command?.kind === "cluster.upgrade") {
+        return { featureVersion: command.featureVersion ?? 1 };
+      }
+    }
+    return state.cluster;
+  }
+
+  #delayRetry(position: number, retryAfterMs: number, why?: string): void {
     const untilMs = this.#deps.clock.monotonicMs() + this.#backoff.nextMs(retryAfterMs);
-    this.#failed = { position, untilMs };
+    this.#failed = { position, untilMs, why };
   }
 
   #retryWaitMs(position: number): number {
@@ -376,7 +401,8 @@ export class LogWriter {
     const { follower } = this.#deps;
     if (answer.kind === "taken") this.#figures.takenCount += 1;
     else {
-      this.#delayRetry(position, answer.kind === "gone" ? 0 : answer.retryAfterMs);
+      const why = answer.kind === "unknown" ? undefined : rejectedError(answer).message;
+      this.#delayRetry(position, answer.kind === "gone" ? 0 : answer.retryAfterMs, why);
       if (answer.kind === "unknown") {
         this.#figures.unknownCount += 1;
         follower.onUnknownResult();
@@ -437,7 +463,8 @@ export class LogWriter {
 
   #timeoutError(waiting: Waiting | undefined): MasterError {
     const { follower } = this.#deps;
-    const why = follower.trouble ?? "there is no leader, or the log did not respond";
+    const failure = this.#failed.position > follower.position ? this.#failed.why : undefined;
+    const why = follower.trouble ?? failure ?? "there is no leader, or the log did not respond";
     const notProposed = new MasterError("no_leader", `${why}; nothing was proposed`);
     // `waiting` is undefined if the deadline passed before the call started to wait.
     return waiting === undefined ? notProposed : this.#endedError(waiting, notProposed);

@@ -26,7 +26,7 @@ export class OutageWatch {
     return nowMs - this.#contactMs > outageMs ? nowMs + leaseWitnessMs : this.#witnessedAtMs;
   }
 
-  /** Wraps a connection. The checks of the Lease ensure a response every second. */
+  /** Wraps a connection. A pause of its requests also counts as an outage. */
   following(kube: KubeApi): KubeApi {
     return {
       call: async (method, path, options) => {

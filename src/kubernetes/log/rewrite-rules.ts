@@ -9,8 +9,11 @@ export interface Rewriter {
   readonly leader: Pick<EpochLeader, "epoch" | "home" | "nodeId">;
   /** Last applied position, from before the survey. */
   readonly position: number;
-  /** UID of the object that must hold the next position, if known. */
-  readonly nextUid?: string | undefined;
+  /**
+   * Start of the log, and UID of the object that must hold the next position. Absent if the master
+   * knows that the next position was never written.
+   */
+  readonly end?: { readonly base: number; readonly nextUid: string | undefined };
   /** True if the master has found the log damaged. */
   readonly isDamaged: boolean;
   /** Checksum of the batch that the master applied at a position, if known. */
@@ -61,13 +64,22 @@ function isReadableUpTo(position: number, survey: LogSurvey): boolean {
   return true;
 }
 
-/** True if the log reaches this master's position, but the object after it was deleted. */
-function isNextLost({ position, nextUid }: Rewriter, survey: LogSurvey): boolean {
+/** True if the object after this master's position was deleted, and may have been written. */
+function isNextLost({ position, end }: Rewriter, survey: LogSurvey): boolean {
   const next = slotFor(survey, position + 1);
-  if ((next?.position ?? 0) > position) return false;
-  if (position > 0 && survey.snapshot?.base === position) return true;
-  const isInLog = slotFor(survey, position)?.position === position;
-  return isInLog && nextUid !== undefined && next?.uid !== nextUid;
+  if (end === undefined || (next?.position ?? 0) > position) return false;
+  if (end.base === position) return position > 0 && !wasRestored(position, survey);
+  const isReused = position + 1 - survey.ringSize > end.base;
+  const isLost = end.nextUid === undefined ? isReused && !next : next?.uid !== end.nextUid;
+  return isLost && !wasRestored(position, survey);
+}
+
+/** A restore of etcd leaves a log that ends earlier, but has the object for its next position. */
+function wasRestored(position: number, survey: LogSurvey): boolean {
+  const highest = Math.max(0, ...[...survey.slots.values()].map((slot) => slot.position));
+  const next = slotFor(survey, highest + 1);
+  if (highest === 0 || highest >= position || next === undefined) return false;
+  return (slotFor(survey, highest)?.nextUid ?? next.uid) === next.uid;
 }
 
 function lossText(self: Rewriter, survey: LogSurvey): string | undefined {

@@ -12,7 +12,7 @@ import type { KubeApi } from "../client/types.js";
 import { readLeasePosition } from "../log/leader-election.js";
 import { planNewLog } from "../log/log-fences.js";
 import { encodeBatch, LogRing } from "../log/log-ring.js";
-import { type LogStore, surveyLog, writeFences } from "../log/log-survey.js";
+import { logBusy, type LogStore, surveyLog, writeFences } from "../log/log-survey.js";
 import {
   logReadTimeoutMs,
   logReadTriesMax,
@@ -22,6 +22,7 @@ import {
 } from "../limits.js";
 import { type FollowerDeps, LogFollower, type FollowerSink } from "../log/log-follower.js";
 import { MasterList, type MasterIdentity } from "../log/master-list.js";
+import { OutageWatch } from "../log/outage-watch.js";
 import { ServerTime } from "../log/server-time.js";
 import { Snapshots } from "../log/snapshots.js";
 import { WriteLimits } from "../log/write-limits.js";
@@ -61,6 +62,8 @@ export interface ApiLogDeps {
 export interface FoundLog extends ApiLogSummary {
   readonly cluster: ClusterState;
   readonly logIndex: number;
+  /** Monotonic time at which the read began. */
+  readonly startMs: number;
 }
 
 const ignore = (): void => undefined;
@@ -68,6 +71,7 @@ const ignore = (): void => undefined;
 export class ApiLog {
   readonly ring: LogRing;
   readonly snapshots: Snapshots;
+  readonly outages: OutageWatch;
   readonly #deps: ApiLogDeps;
   readonly #masters: MasterList;
   readonly #store: LogStore;
@@ -76,7 +80,8 @@ export class ApiLog {
     const { ringSize = ringObjectsCount } = place;
     const { clock, logger, soon } = deps;
     const time = new ServerTime(clock);
-    const kube = new RetryAfterApi(time.following(deps.kube), clock);
+    this.outages = new OutageWatch(clock);
+    const kube = new RetryAfterApi(this.outages.following(time.following(deps.kube)), clock);
     const limits = new WriteLimits(clock);
     const options = { ...place, ringSize, requestTimeoutMs };
     this.#deps = deps;
@@ -114,14 +119,21 @@ export class ApiLog {
   follower(
     machine: Machine,
     sink: Partial<FollowerSink> = {},
-    overrides: Partial<Pick<FollowerDeps, "onFatal" | "snapshotWaitMs">> = {},
+    overrides: Partial<Pick<FollowerDeps, "onFatal" | "snapshotWaitMs" | "witnessedAtMs">> = {},
   ): LogFollower {
     const { ring, snapshots } = this;
     const { clock, onFatal } = this.#deps;
     const { leasePosition } = this.#store;
     return new LogFollower(
       { machine, ring, snapshots, leasePosition, clock, onFatal, ...overrides },
-      { onEntry: ignore, onPosition: ignore, onRestored: ignore, onDamage: ignore, ...sink },
+      {
+        onEntry: ignore,
+        onPosition: ignore,
+        onRestored: ignore,
+        onDamage: ignore,
+        onReservationDeleted: ignore,
+        ...sink,
+      },
     );
   }
 
@@ -142,13 +154,24 @@ export class ApiLog {
     return found;
   }
 
+  /**
+   * Time until a read shows whether etcd has lost entries that running masters have applied.
+   * Undefined if `found` already shows it.
+   */
+  witnessWaitMs(found: FoundLog): number | undefined {
+    const { witnessedAtMs } = this.outages;
+    const waitMs = Math.max(0, witnessedAtMs - this.#deps.clock.monotonicMs());
+    return found.startMs >= witnessedAtMs ? undefined : waitMs;
+  }
+
   async #readOnce(): Promise<FoundLog> {
+    const startMs = this.#deps.clock.monotonicMs();
     const machine = new Machine(emptyMachineState([]), hashText);
     const { position, isDamaged } = await this.#readInto(machine);
     const survey = await surveyLog(this.#store);
     const { cluster, leader, logIndex } = machine.state;
     const holdsNothing = isEmpty(cluster);
-    return { cluster, holdsNothing, leader, logIndex, position, isDamaged, survey };
+    return { cluster, holdsNothing, leader, logIndex, position, isDamaged, survey, startMs };
   }
 
   async #readInto(machine: Machine): Promise<Pick<FoundLog, "position" | "isDamaged">> {
@@ -190,11 +213,14 @@ export class ApiLog {
   ): Promise<LogCopy> {
     const { clock, logger } = this.#deps;
     const { cluster } = state;
+    const isWitnessed = this.witnessWaitMs(found) === undefined;
     const plan = planNewLog(found.survey, this.ring.size);
     const claim = encodeBatch([this.encodeMarker(state, state.leader)]);
     // Masters of release 0.5 accept a snapshot only with a higher index than their own.
     const copied = { ...state, logIndex: Math.max(state.logIndex, found.logIndex + 1) };
     const place = await writeFences(this.#store, plan, { data: claim, cluster });
+    // Only the snapshot makes the new log usable. The old one may have been restored since the read.
+    if (isWitnessed && this.witnessWaitMs(found) !== undefined) throw logBusy();
     const { position } = plan.claim;
     for (;;) {
       try {

@@ -124,6 +124,11 @@ export class MoveRunner {
       if (!isPending(move)) return;
       const { clusterUuid, version } = side.state().cluster;
       const step = nextMoveStep({ clusterUuid, version, move }, found);
+      const waitMs = needsWitnesses(step) ? log.witnessWaitMs(found) : undefined;
+      if (waitMs !== undefined) {
+        await pause(clock, waitMs);
+        continue;
+      }
       this.#blockedMove = step.kind === "blocked" ? move : undefined;
       await this.#attempt(step, { log, found, move, epoch });
     }
@@ -297,6 +302,11 @@ export class MoveRunner {
     if (this.progressText !== text) this.#deps.logger.warn({ event: "move-waits", code }, text);
     this.#progress = { moveId: this.move?.id, text };
   }
+}
+
+/** These steps rely on the log to show that no master in Kubernetes mode has led the cluster. */
+function needsWitnesses({ kind }: MoveStep): boolean {
+  return kind === "handOver" || kind === "fence";
 }
 
 function isNever(): Promise<boolean> {

@@ -5,7 +5,7 @@
  * member that takes over, so after a restart only that member can continue. A second entry records
  * that its Raft log is durable, so that an old copy of its disk cannot continue a second time.
  */
-import type { Clock } from "../../base/clock.js";
+import type { Clock, TimerHandle } from "../../base/clock.js";
 import { pause } from "../../host/pause.js";
 import { exitCode, FatalError, MasterError } from "../../base/errors.js";
 import type { OpenDeps, TakenOver } from "../../cluster/raft/member-options.js";
@@ -17,7 +17,13 @@ import type { LogFollower, NextPlace } from "../log/log-follower.js";
 import { Machine, type EpochLeader } from "../../cluster/machine/machine.js";
 import { emptyMachineState, hashText } from "../../cluster/machine/machine-codec.js";
 import type { ApiLog } from "./api-log.js";
-import { logRetryMaxMs, logRetryMs, takeoverConfirmMs } from "../limits.js";
+import {
+  leaseRetryMs,
+  leaseWitnessMs,
+  logRetryMaxMs,
+  logRetryMs,
+  takeoverConfirmMs,
+} from "../limits.js";
 import { LogCopy } from "./log-copy.js";
 import { nextTakeoverStep, type TakeoverStep } from "./takeover-steps.js";
 
@@ -60,6 +66,9 @@ class Takeover {
   readonly #backoff = new Backoff({ minMs: logRetryMs, maxMs: logRetryMaxMs });
   /** False until the log was read to its end. Earlier entries can describe earlier moves. */
   #isAtEnd = false;
+  /** Monotonic time of the last read that found no request for a move at the end of the log. */
+  #openAtMs = Number.NEGATIVE_INFINITY;
+  #timer: TimerHandle | undefined;
   #restoresCount = 0;
   #hasSentEntry = false;
   /** Resolves when the local copy is open. Undefined while there is none for this snapshot. */
@@ -76,19 +85,50 @@ class Takeover {
   constructor(self: TakeoverMember, deps: TakeoverDeps) {
     this.#self = self;
     this.#deps = deps;
-    this.#follower = deps.log.follower(this.#machine, {
-      onPosition: this.#onChange,
-      onDamage: this.#onChange,
-      onEntry: (_, data) => {
-        if (this.#opening !== undefined) deps.copy.follow(data, this.#machine.state.leader.epoch);
+    this.#follower = deps.log.follower(
+      this.#machine,
+      {
+        onPosition: this.#onChange,
+        onDamage: this.#onChange,
+        onEntry: (_, data) => {
+          if (this.#opening !== undefined) deps.copy.follow(data, this.#machine.state.leader.epoch);
+        },
+        onRestored: ({ position }) => {
+          this.#coveredPosition = position;
+          this.#opening = undefined;
+          this.#restoresCount += 1;
+          this.#readToEnd();
+        },
       },
-      onRestored: ({ position }) => {
-        this.#coveredPosition = position;
-        this.#opening = undefined;
-        this.#restoresCount += 1;
-        this.#readToEnd();
-      },
+      { witnessedAtMs: () => this.#witnessedAtMs() },
+    );
+  }
+
+  /**
+   * After an outage, the request for the move may be from a backup of etcd. That is impossible if
+   * the log was still open after the outage, so an ordinary move does not wait.
+   */
+  #witnessedAtMs(): number {
+    const { witnessedAtMs } = this.#deps.log.outages;
+    const wasOpen = this.#isOpen() || this.#openAtMs >= witnessedAtMs - leaseWitnessMs;
+    return wasOpen ? Number.NEGATIVE_INFINITY : witnessedAtMs;
+  }
+
+  #isOpen(): boolean {
+    return nextTakeoverStep(this.#machine.state, this.#self.memberId) === "wait";
+  }
+
+  /** Without regular requests, the time between two entries would count as an outage. */
+  #keepContact(): void {
+    this.#timer = this.#deps.clock.after(leaseRetryMs, () => {
+      this.#sync().catch(this.#deps.onFatal);
+      this.#keepContact();
     });
+  }
+
+  async #sync(): Promise<void> {
+    await this.#follower.sync();
+    if (this.#isOpen()) this.#openAtMs = this.#deps.clock.monotonicMs();
   }
 
   async run(): Promise<TakenOver> {
@@ -99,6 +139,7 @@ class Takeover {
     };
     signal.addEventListener("abort", stop);
     this.#follower.start();
+    this.#keepContact();
     this.#readToEnd();
     let sinceMs: number | undefined;
     try {
@@ -121,6 +162,7 @@ class Takeover {
       }
     } finally {
       signal.removeEventListener("abort", stop);
+      this.#timer?.cancel();
       this.#follower.stop();
     }
   }
@@ -135,7 +177,7 @@ class Takeover {
   #readToEnd(): void {
     const restoresCount = this.#restoresCount;
     this.#isAtEnd = false;
-    this.#follower.sync().then(() => {
+    this.#sync().then(() => {
       this.#isAtEnd ||= this.#restoresCount === restoresCount;
       this.#wake();
     }, this.#deps.onFatal);

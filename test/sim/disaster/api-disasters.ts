@@ -67,7 +67,7 @@ function draw(random: Random, { stormMs }: SiteConfig): Omit<Step, "no">[] {
     if (chance(random, kind.startsWith("deleteLogEnd") ? 0.7 : 0.25)) {
       const event = pick(random, ["raftWrite", "podWrite", "closed"] as const);
       steps.push(...drawBurst(random, atMs, { event, count: 1 }, [kind]));
-    } else steps.push(drawStep(random, kind, atMs, between(random, 0, 2000)));
+    } else steps.push(drawStep(random, kind, atMs, between(random, 0, 2 * outageMs)));
     steps.push(drawStep(random, "writeEverywhere", atMs + exponential(random, 300), 0));
     if (kind === "deleteLogObjectUnseen") {
       steps.push(drawStep(random, "writeEverywhere", atMs + 100, 0));

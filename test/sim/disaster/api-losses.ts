@@ -10,6 +10,7 @@
  */
 import { leaseWitnessMs, outageMs } from "../../../src/kubernetes/limits.js";
 import type { ClusterState, Home } from "../../../src/state/model.js";
+import { isEnabled } from "../../../src/state/versions.js";
 import { isWaiting } from "../move/operator.js";
 import { type Pod, positionOf } from "../site/pod.js";
 import type { SiteMaster } from "../site/site-master.js";
@@ -21,7 +22,9 @@ const versionGapMin = 1_000_000;
 const takeoverMs = 20_000;
 const checkMs = 250;
 /** Shorter than the wait of a master, even with a fast clock. */
-const witnessMs = 0.8 * leaseWitnessMs;
+const witnessMs = 0.9 * leaseWitnessMs;
+/** Every master notices an outage of this length, even with a slow clock. */
+const noticedMs = 1.1 * outageMs;
 
 interface Rollback {
   /** End of the log before the rollback. */
@@ -70,10 +73,7 @@ export class ApiLosses {
       const master = site.masters.find((one) => one.place === place);
       if (master !== undefined) this.#rollback?.witnesses.delete(master);
     });
-    site.mayStart = (master) => {
-      if (this.#rollback === undefined || !this.#readsLog(master)) return true;
-      return master.side === "kubernetes" && !this.#rollback.isOverdue;
-    };
+    site.mayStart = (master) => this.#rollback?.isOverdue !== true || !this.#readsLog(master);
     this.#checkRegularly();
   }
 
@@ -108,16 +108,17 @@ export class ApiLosses {
       .filter(({ position }) => !this.#strays.has(position));
     const highest = Math.max(stored.recordedPosition(), written.at(-1)?.position ?? 0);
     // A gap in a restored log was there before the backup, so it says nothing about later entries.
-    const showsGapTo = (from: number): boolean => !isRestore && stored.showsGapTo(from);
-    const hasTrace = showsGapTo(0) || highest > (isRestore ? this.#endPosition - 1 : reach);
+    const hasTrace = isRestore
+      ? highest >= this.#endPosition
+      : highest > reach || stored.showsGap();
     const lags = (pod: Pod): boolean => stored.reachFrom(positionOf(pod)) < this.#endPosition;
     const running = site.pods.filter(({ isUp }) => isUp);
     const witnesses = new Set(running.filter((pod) => !lags(pod)));
     // Without a gap or an outage, a master has no reason to search for a trace before it writes.
-    const isOutage = (downMs ?? 0) > 1.1 * outageMs;
+    const isOutage = (downMs ?? 0) > noticedMs;
     for (const pod of running.filter(lags)) {
       if (isOutage) site.coverage.count("lagging master during a restore");
-      else if (!showsGapTo(positionOf(pod))) this.#restart(pod);
+      else if (isRestore || !knowsNextObject(pod)) this.#restart(pod);
     }
     if (!hasTrace) this.#beginRollback(reach, witnesses, downMs);
   }
@@ -133,6 +134,11 @@ export class ApiLosses {
     site.world.after(downMs + witnessMs, () => {
       this.#onOverdue();
     });
+    if (downMs <= noticedMs) this.#stopRaftReaders();
+  }
+
+  #stopRaftReaders(): void {
+    const site = this.#site;
     for (const machine of site.machines) {
       if (isWaiting(machine) && !machine.hasWrittenLog) machine.kill();
       // These masters would still accept a cancellation of their move.
@@ -146,6 +152,7 @@ export class ApiLosses {
     if (rollback === undefined) return;
     rollback.isOverdue = true;
     for (const pod of this.#site.pods) if (!rollback.witnesses.has(pod)) pod.kill();
+    this.#stopRaftReaders();
   }
 
   #restart(pod: Pod): void {
@@ -237,4 +244,8 @@ export class ApiLosses {
     site.forgetVersions();
     site.clusterUuid = clusterUuid;
   }
+}
+
+function knowsNextObject({ member }: Pod): boolean {
+  return member !== undefined && isEnabled(member.controlPlane.local().state, "reservedObjects");
 }

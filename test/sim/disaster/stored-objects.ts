@@ -50,9 +50,9 @@ export class StoredObjects {
     return position;
   }
 
-  /** True if the objects prove to a master at `from` that it cannot read the log to its end. */
-  showsGapTo(from: number): boolean {
-    const reach = this.reachFrom(from);
+  /** True if the objects prove to a new master that it cannot read the log to its end. */
+  showsGap(): boolean {
+    const reach = this.reachFrom(0);
     const startsLog = (one: StoredName): boolean => one.position === reach && isFirstSnapshot(one);
     if (this.of("quidditchsnapshots").some(startsLog)) return true;
     return this.of("quidditchlogs").some((one) => one.position === reach && one.namesNext);

@@ -74,6 +74,7 @@ describe("a snapshot that is read while the watch goes on", () => {
       {
         onEntry: () => undefined,
         onPosition: () => undefined,
+        onReservationDeleted: () => undefined,
         onRestored: ({ position }) => restored.push(position),
         onDamage: ({ text }) => fatal.push(text),
       },

@@ -1,6 +1,7 @@
 /** Deleted objects, a restored etcd and rewrites never let two masters continue different logs. */
 import { afterEach, describe, expect, it } from "vitest";
 
+import { assertDefined } from "../../../../src/base/assert.js";
 import { featureVersionMax, featureVersions } from "../../../../src/state/versions.js";
 import { KubernetesCluster } from "../../../support/kubernetes/kubernetes-cluster.js";
 import { deleteObjects, outcomeOf } from "../../../support/kubernetes/moving/move-scenes.js";
@@ -34,10 +35,8 @@ async function start(
   return [leader, 1 - leader];
 }
 
-function write(at: number, name: string): Promise<boolean> {
-  const proposing = masters
-    .plane(at)
-    .propose(indexCreate(name), { origin: "test", budgetMs: 4000 });
+function write(at: number, name: string, budgetMs = 6000): Promise<boolean> {
+  const proposing = masters.plane(at).propose(indexCreate(name), { origin: "test", budgetMs });
   return masters.settle(
     proposing.then(
       ({ result }) => result.ok,
@@ -76,6 +75,12 @@ function untilDamaged(at: number): Promise<void> {
     "it reports damage",
     () => masters.member(at).waitsBecause?.includes("rewrite") === true,
   );
+}
+
+async function upgrade(at: number): Promise<void> {
+  const command = { kind: "cluster.upgrade", featureVersion: featureVersionMax } as const;
+  await masters.settle(masters.plane(at).propose(command, { origin: "test", budgetMs: 4000 }));
+  await masters.agreement();
 }
 
 async function rewriteAfterDamage(at: number): Promise<void> {
@@ -180,6 +185,46 @@ describe("a log that has lost its end", () => {
     },
   );
 
+  it("is not continued by a new master if the only other one has lost its requests", async () => {
+    for (let downMs = 20_000; downMs < 23_000; downMs += 300) {
+      const [leader, other] = await start();
+      const { server, clients } = masters.world;
+      const { faults } = assertDefined(clients[other], "the master has a client");
+      const backup = server.backup();
+      await write(leader, "precious");
+      await masters.agreement();
+      masters.kill(leader);
+      server.restore(backup);
+      faults.requestLossRate = 1;
+      await masters.world.pass(downMs);
+      faults.requestLossRate = 0;
+      await masters.restart(leader);
+      expect([downMs, await write(leader, "fork")]).toEqual([downMs, false]);
+      await masters.close();
+    }
+  });
+
+  it("is not continued by a master whose late request fills the lost position", async () => {
+    const [leader, other] = await start();
+    const { server } = masters.world;
+    await write(other, "own");
+    await masters.world.pass(1200);
+    const backup = server.backup();
+    masters.cut(other);
+    await write(other, "late", 1000);
+    await write(leader, "precious");
+    server.stop();
+    server.restore(backup);
+    await masters.world.pass(20_000);
+    server.start();
+    masters.heal();
+    await masters.world.pass(15_000);
+    expect(await write(other, "fork")).toBe(false);
+    expect(await rewrite(other)).not.toBe("done");
+    expect(await rewrite(leader, true)).toBe("done");
+    expect(await storedIndices()).toEqual(["first", "own", "precious"]);
+  });
+
   it("is not continued by a master that was cut off", async () => {
     const [leader, other] = await start();
     masters.cut(other);
@@ -215,50 +260,88 @@ describe("a log that has lost its end", () => {
 
 describe.each([
   { when: "in a new cluster", prepare: () => Promise.resolve() },
+  {
+    when: "directly after the upgrade",
+    featureVersion: featureVersions.moveRecord,
+    prepare: upgrade,
+  },
   { when: "directly after a rewrite", prepare: rewriteAfterDamage },
-])("the newest object of the log, deleted $when before its position is recorded", ({ prepare }) => {
-  /** Returns the position of an acknowledged write that only the leader has applied. */
-  async function writeAndDelete(leader: number): Promise<number> {
-    await prepare(leader);
-    masters.cut(1 - leader);
-    expect(await write(leader, "precious")).toBe(true);
-    const { position } = masters.status(leader);
-    masters.pause(leader);
-    deleteUnseenBy(1 - leader, position);
-    masters.heal();
-    return position;
-  }
+])(
+  "the newest object of the log, deleted $when before its position is recorded",
+  ({ featureVersion, prepare }) => {
+    /** Returns the position of an acknowledged write that only the leader has applied. */
+    async function writeAndDelete(leader: number): Promise<number> {
+      await prepare(leader);
+      masters.cut(1 - leader);
+      expect(await write(leader, "precious")).toBe(true);
+      const { position } = masters.status(leader);
+      masters.pause(leader);
+      deleteUnseenBy(1 - leader, position);
+      masters.heal();
+      return position;
+    }
 
-  it("is not written again by a master that lags", async () => {
-    const [leader, other] = await start();
-    await writeAndDelete(leader);
-    expect(await write(other, "fork")).toBe(false);
-    masters.resume(leader);
+    it("is not written again by a master that lags", async () => {
+      const [leader, other] = await start(featureVersion);
+      await writeAndDelete(leader);
+      expect(await write(other, "fork")).toBe(false);
+      masters.resume(leader);
+      await untilDamaged(leader);
+      expect(await rewrite(leader)).toBe("done");
+      expect(await storedIndices()).toEqual(["first", "precious"]);
+    });
+
+    it.each([
+      ["is missing", false],
+      ["was reserved again by a late request", true],
+    ])("stops a new master if it %s, until the operator accepts the loss", async (_, isLate) => {
+      const [leader, other] = await start(featureVersion);
+      const position = await writeAndDelete(leader);
+      for (const at of masters.places) masters.kill(at);
+      if (isLate) reserve(position);
+      await masters.restart(other);
+      expect(await write(other, "fork")).toBe(false);
+      expect(masters.member(other).waitsBecause).toContain(
+        `the object after position ${String(position - 1)} of the log was deleted or replaced`,
+      );
+      expect(await rewrite(other)).toContain("cluster rewrite --accept-data-loss");
+      expect(await rewrite(other, true)).toBe("done");
+      expect(await storedIndices()).toEqual(["first"]);
+    });
+  },
+);
+
+describe("a rewrite after all objects of the log were deleted", () => {
+  it("needs no consent on a master that has watched the deletion", async () => {
+    const [leader] = await start();
+    deleteObjects(masters.world.server, "quidditchlogs");
     await untilDamaged(leader);
     expect(await rewrite(leader)).toBe("done");
-    expect(await storedIndices()).toEqual(["first", "precious"]);
   });
 
-  it.each([
-    ["is missing", false],
-    ["was reserved again by a late request", true],
-  ])("stops a new master if it %s, until the operator accepts the loss", async (_, isLate) => {
+  it("needs consent on a master that may have missed a write", async () => {
     const [leader, other] = await start();
-    const position = await writeAndDelete(leader);
-    for (const at of masters.places) masters.kill(at);
-    if (isLate) reserve(position);
-    await masters.restart(other);
-    expect(await write(other, "fork")).toBe(false);
-    expect(masters.member(other).waitsBecause).toContain(
-      `the object after position ${String(position - 1)} of the log was deleted or replaced`,
-    );
-    expect(await rewrite(other)).toContain("cluster rewrite --accept-data-loss");
-    expect(await rewrite(other, true)).toBe("done");
-    expect(await storedIndices()).toEqual(["first"]);
+    masters.cut(other);
+    expect(await write(leader, "precious")).toBe(true);
+    masters.kill(leader);
+    masters.world.clients[other]?.silenceWatches();
+    deleteObjects(masters.world.server, "quidditchlogs");
+    masters.world.clients[other]?.reset("the connection was reset");
+    masters.heal();
+    await untilDamaged(other);
+    expect(await rewrite(other)).toContain("may have had changes that this master lacks");
   });
 });
 
 describe("objects for unwritten positions", () => {
+  it("are created again if one is deleted before a position names it", async () => {
+    const [leader] = await start();
+    await masters.world.pass(100);
+    masters.world.server.answer("DELETE", `${logs}/${nameOf(masters.status(leader).position + 2)}`);
+    await masters.world.pass(100);
+    expect([await write(leader, "a"), await write(leader, "b")]).toEqual([true, true]);
+  });
+
   it.each([
     [featureVersions.reservedObjects - 1, 0],
     [featureVersions.reservedObjects, 2],
