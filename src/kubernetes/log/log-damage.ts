@@ -30,7 +30,8 @@ export const damage = {
   deleted: (position: number): Damage =>
     found("log-deleted", `the object with position ${String(position)} of the log was deleted`),
   wentBack: (position: number, actual: number): Damage => {
-    const objects = `position ${String(position)} of the log is missing, its object has position ${String(actual)}`;
+    const content = actual === 0 ? "is empty" : `has position ${String(actual)}`;
+    const objects = `position ${String(position)} of the log is missing, its object ${content}`;
     return found("log-went-back", `${objects}: etcd was restored from a backup`);
   },
   differs: (position: number): Damage => {

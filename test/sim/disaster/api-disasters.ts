@@ -83,8 +83,25 @@ function draw(random: Random, { stormMs }: SiteConfig): Omit<Step, "no">[] {
     steps.push(...drawBurst(random, atMs, { event, count: wholeBetween(random, 1, 3) }, kinds));
   }
   if (chance(random, 0.15))
+    steps.push(...drawRestoreDuringMove(random, between(random, 3000, stormMs)));
+  if (chance(random, 0.15))
     steps.push(...drawRestoreBehindCut(random, between(random, 6000, stormMs)));
   return steps;
+}
+
+/** The backup has a closed log. Masters that still act on that move meet the restored log. */
+function drawRestoreDuringMove(random: Random, atMs: number): Omit<Step, "no">[] {
+  const restoreMs = atMs + between(random, 3000, 6000);
+  const downMs = between(random, 1.2, 2) * outageMs;
+  const backMs = restoreMs + downMs;
+  return [
+    ...drawBurst(random, atMs, { event: "closed", count: 1 }, ["backUpEtcd"]),
+    drawStep(random, "move", atMs + 1, 2000),
+    drawStep(random, "cancel", atMs + between(random, 300, 2000), 0),
+    { ...drawStep(random, "restoreEtcd", restoreMs, downMs), who: 0 },
+    drawStep(random, "cancel", backMs - between(random, 0, 1000), 0),
+    drawStep(random, "startTakeover", backMs + between(random, -500, 100), 0),
+  ];
 }
 
 /** One master misses the entries that the restore removes, and gets writes directly after it. */

@@ -96,6 +96,11 @@ export class ApiLosses {
     };
   }
 
+  /** True if a command may have returned the cluster to Raft, but no answer has shown that yet. */
+  get mayHaveReopenedRaft(): boolean {
+    return this.#announced.some(({ side }) => side === "raft");
+  }
+
   /** Call this directly after each deletion, and after each restore with the API's downtime. */
   onDestroyed(downMs?: number): void {
     const site = this.#site;
@@ -135,6 +140,16 @@ export class ApiLosses {
       this.#onOverdue();
     });
     if (downMs <= noticedMs) this.#stopRaftReaders();
+    this.#removeLosers();
+  }
+
+  /** A master that has lost the race for a takeover would win it in the restored log. */
+  #removeLosers(): void {
+    const site = this.#site;
+    if (!site.machines.some((one) => one.hasTakenOver && site.mayServe(one))) return;
+    for (const one of site.machines) {
+      if (isWaiting(one) && one.hasWrittenLog && !one.hasTakenOver) one.vacate();
+    }
   }
 
   #stopRaftReaders(): void {

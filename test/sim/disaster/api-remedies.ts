@@ -102,7 +102,8 @@ export class ApiRemedies {
       return state === undefined || homeOf(state) === "raft" || state.version > own.version;
     });
     if (hasRaftCluster) return;
-    for (const machine of site.machines) if (isWaiting(machine)) machine.vacate();
+    const stopsAll = this.#losses.mayHaveReopenedRaft;
+    for (const machine of site.machines) if (stopsAll || isWaiting(machine)) machine.vacate();
     this.rewrite(pod, true);
   }
 

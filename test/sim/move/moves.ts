@@ -1,7 +1,7 @@
 /** The part that moves the cluster in both directions. */
 import { exitCode } from "../../../src/base/errors.js";
 import type { Home } from "../../../src/state/model.js";
-import { isEnabled } from "../../../src/state/versions.js";
+import { featureVersionMax, isEnabled } from "../../../src/state/versions.js";
 import { chance, streamOf } from "../seeded.js";
 import {
   type ActivePart,
@@ -51,8 +51,12 @@ function open(site: Site): ActivePart {
       const isSecond = machine !== undefined && isWaiting(machine) && message.includes("--join");
       if (isSecond) site.coverage.count("second takeover rejected");
       // A closed master of the previous release can reach the cluster of a later takeover.
+      const isOld = (machine?.options.featureVersion ?? featureVersionMax) < featureVersionMax;
       const isOutdated =
-        machine !== undefined && site.isObsolete(machine) && message.includes("feature versions");
+        machine !== undefined &&
+        isOld &&
+        site.isObsolete(machine) &&
+        message.includes("feature versions");
       return (isSecond || isOutdated) && code === exitCode.dataRefused;
     },
     remedies: [

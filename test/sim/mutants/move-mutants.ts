@@ -73,6 +73,14 @@ const bugs: readonly Omit<Mutant, "pitfall">[] = [
     seedsMax: 600,
   },
   {
+    name: "takeover-trusts-a-restored-request",
+    mode: "disaster",
+    file: "kubernetes/moving/takeover.ts",
+    find: "    return wasOpen ? Number.NEGATIVE_INFINITY : witnessedAtMs;",
+    replace: "    return Number.NEGATIVE_INFINITY;",
+    seedsMax: 600,
+  },
+  {
     name: "new-leader-ignores-a-requested-move",
     mode: "move",
     file: "kubernetes/moving/move-to-kubernetes.ts",

@@ -35,6 +35,8 @@ export class RaftMachine extends SimMaster implements SiteMaster {
   lineage: number | undefined;
   /** True once a master on this disk has sent a write to the log on the API. */
   hasWrittenLog = false;
+  /** True once a master on this disk has found its own takeover entry in that log. */
+  hasTakenOver = false;
   /** Returns more dependencies for each new member. */
   extraDeps: (parts: ProcessParts) => Partial<OpenDeps> = () => ({});
   client: ModelClient | undefined;
@@ -59,6 +61,7 @@ export class RaftMachine extends SimMaster implements SiteMaster {
     this.replaceDisk(new MemoryDisk());
     this.lineage = undefined;
     this.hasWrittenLog = false;
+    this.hasTakenOver = false;
     this.fromKubernetes = fromKubernetes;
     this.reconfigure({ join: false, joinsAsSpare: false, peers: [], ...options });
     this.#site.note(
@@ -115,6 +118,7 @@ export class RaftMachine extends SimMaster implements SiteMaster {
       const newUuid = (): string => drawText(random, 22);
       const deps = { log: this.#openLog(parts), clock: lane.clock, newUuid, onFatal, ...waiting };
       const taken = await takeOver({ ...self, grpcAddress: this.options.grpcAddress }, deps);
+      this.hasTakenOver = true;
       site.onTakenOver(self.memberId, taken.state.cluster.version);
       return taken;
     };
