@@ -225,13 +225,13 @@ class ApiDisasters {
   #restore({ who, amount, lastsMs }: Step): void {
     const { server, world, pods } = this.#site;
     const at = who < 0 ? Math.floor(amount * this.#backups.length) : -1;
-    server.stop();
+    const startServer = server.holdDown();
     server.restore(
       assertDefined(this.#backups.at(at), "a backup exists"),
       amount < 0.5 ? 0 : 1_000_000,
     );
     world.after(lastsMs, () => {
-      server.start();
+      startServer();
       for (const pod of pods) pod.start();
     });
   }

@@ -61,6 +61,7 @@ export class ModelServer {
   /** Requests that wait for etcd; undefined = it answers. */
   #stalled: (() => void)[] | undefined;
   #isDown = false;
+  #holdsCount = 0;
   /** So many watches are refused with 429. */
   #coldCount = 0;
   #version = 100;
@@ -107,8 +108,19 @@ export class ModelServer {
 
   /** It answers again, but its first watches are told to come later, as measured. */
   start(): void {
+    if (this.#holdsCount > 0) return;
     this.#isDown = false;
     this.#coldCount = coldWatchesCount;
+  }
+
+  /** Stops the server. `start` has no effect until the returned function has started it. */
+  holdDown(): () => void {
+    this.stop();
+    this.#holdsCount += 1;
+    return () => {
+      this.#holdsCount -= 1;
+      this.start();
+    };
   }
 
   /** etcd stands still: requests wait. */
