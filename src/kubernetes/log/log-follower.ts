@@ -93,8 +93,8 @@ export class LogFollower {
   #position = 0;
   /** The object for the next position, if the last applied position names it. */
   #next: NextObject | undefined;
-  /** Position whose successor was unwritten when the watch reported its deletion. */
-  #knownEnd: number | undefined;
+  /** Last content of each object whose deletion the watch has reported, by its number. */
+  readonly #deleted = new Map<number, Pick<StoredSlot, "position" | "uid">>();
   /** Position that an intact log reaches, according to the Lease and the newest snapshot. */
   #recordedPosition = 0;
   #hasSearchedBeyondEnd = false;
@@ -171,7 +171,9 @@ export class LogFollower {
 
   /** True if the object for the next position was deleted before it was written. */
   get isAtKnownEnd(): boolean {
-    return this.#knownEnd === this.#position;
+    const last = this.#deleted.get(this.#deps.ring.placeOf(this.#position + 1));
+    if (last === undefined || last.position > this.#position) return false;
+    return (this.#next?.uid ?? last.uid) === last.uid;
   }
 
   get damage(): Damage | undefined {
@@ -289,11 +291,15 @@ export class LogFollower {
   async readDespiteDamage(): Promise<void> {
     while (this.#damage !== undefined) {
       const slot = await this.#deps.ring.get(this.#position + 1);
-      if (slot?.position !== this.#position + 1 || slot.previous === undefined) return;
-      const entries = slot.previous === this.checksum ? decodeBatch(slot.data) : undefined;
-      if (entries === undefined) return;
-      this.#apply(slot, entries);
+      if (slot === undefined || !this.#applyIfProven(slot)) return;
     }
+  }
+
+  #applyIfProven(slot: Slot): boolean {
+    if (slot.position !== this.#position + 1 || slot.previous === undefined) return false;
+    const entries = slot.previous === this.checksum ? decodeBatch(slot.data) : undefined;
+    if (entries !== undefined) this.#apply(slot, entries);
+    return entries !== undefined;
   }
 
   onUnknownResult(): void {
@@ -320,6 +326,7 @@ export class LogFollower {
     this.#position = restored.position;
     this.#base = restored.base;
     this.#next = undefined;
+    this.#deleted.clear();
     this.#versions.clear();
     this.#checksums.clear();
     const { position, checksum } = restored;
@@ -332,18 +339,16 @@ export class LogFollower {
   }
 
   #onDeleted({ position, place, uid }: StoredSlot): void {
-    const isNext = place === this.#deps.ring.placeOf(this.#position + 1);
-    if (isNext && position <= this.#position && (this.#next?.uid ?? uid) === uid) {
-      this.#knownEnd = this.#position;
-    }
+    this.#deleted.set(place, { position, uid });
     if (position > this.#base) this.#fail(damage.deleted(position));
     else this.#sink.onReservationDeleted();
   }
 
   #onSlot(slot: Slot): void {
-    if (this.#damage !== undefined) return;
     try {
-      if (this.#applyIfNext(slot) === "ahead") this.#syncSoon();
+      // The object may be deleted before a rewrite can read it.
+      if (this.#damage !== undefined) this.#applyIfProven(slot);
+      else if (this.#applyIfNext(slot) === "ahead") this.#syncSoon();
     } catch (thrown) {
       this.#deps.onFatal(thrown);
     }

@@ -74,12 +74,14 @@ function isNextLost({ position, end }: Rewriter, survey: LogSurvey): boolean {
   return isLost && !wasRestored(position, survey);
 }
 
-/** A restore of etcd leaves a log that ends earlier, but has the object for its next position. */
+/** A restore of etcd leaves a log that ends earlier, but lacks no object at that end. */
 function wasRestored(position: number, survey: LogSurvey): boolean {
   const highest = Math.max(0, ...[...survey.slots.values()].map((slot) => slot.position));
   const next = slotFor(survey, highest + 1);
-  if (highest === 0 || highest >= position || next === undefined) return false;
-  return (slotFor(survey, highest)?.nextUid ?? next.uid) === next.uid;
+  if (highest === 0 || highest >= position) return false;
+  const nextUid = slotFor(survey, highest)?.nextUid;
+  if (nextUid !== undefined) return nextUid === next?.uid;
+  return next !== undefined || highest + 1 - survey.ringSize <= (survey.snapshot?.base ?? 0);
 }
 
 function lossText(self: Rewriter, survey: LogSurvey): string | undefined {
@@ -92,6 +94,17 @@ function lossText(self: Rewriter, survey: LogSurvey): string | undefined {
     );
   }
   const slots = [...survey.slots.values()].filter(({ marker }) => marker?.kind !== "rewrite");
+  const other = slots.find(({ position: at, checksum }) => {
+    const applied = checksumAt(at);
+    return checksum !== undefined && applied !== undefined && checksum !== applied;
+  });
+  if (other !== undefined) {
+    return (
+      `other masters have continued the log with other changes at position ${String(other.position)}. ` +
+      "To keep their changes, restart this master. To keep those of this master, or if the others " +
+      `have stopped too, run ${lossCommand} at the master whose changes you keep`
+    );
+  }
   const written = slots.map((slot) => slot.position);
   const highest = Math.max(survey.snapshot?.position ?? 0, ...written, ...reportedBy(survey));
   if (highest > position) {
@@ -107,13 +120,5 @@ function lossText(self: Rewriter, survey: LogSurvey): string | undefined {
       `master lacks: use a master with a newer state. If there is none, run ${lossCommand}`
     );
   }
-  const other = slots.find(({ position: at, checksum }) => {
-    const applied = checksumAt(at);
-    return checksum !== undefined && applied !== undefined && checksum !== applied;
-  });
-  if (other === undefined) return undefined;
-  return (
-    `other masters have continued the log with other changes at position ${String(other.position)}. ` +
-    `To keep their changes, restart this master. To keep those of this master, run ${lossCommand}`
-  );
+  return undefined;
 }

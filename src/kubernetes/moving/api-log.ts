@@ -3,7 +3,7 @@
  * while a cluster moves between Raft and Kubernetes. A copy is a new log, as log/log-fences.ts
  * describes. Its first entry (the claim) names the Raft leader and the move.
  */
-import type { Clock } from "../../base/clock.js";
+import type { Clock, TimerHandle } from "../../base/clock.js";
 import { pause } from "../../host/pause.js";
 import { FatalError, MasterError } from "../../base/errors.js";
 import type { Logger } from "../../base/log.js";
@@ -12,8 +12,9 @@ import type { KubeApi } from "../client/types.js";
 import { readLeasePosition } from "../log/leader-election.js";
 import { planNewLog } from "../log/log-fences.js";
 import { encodeBatch, LogRing } from "../log/log-ring.js";
-import { logBusy, type LogStore, surveyLog, writeFences } from "../log/log-survey.js";
+import { type LogStore, surveyLog, writeFences } from "../log/log-survey.js";
 import {
+  leaseRetryMs,
   logReadTimeoutMs,
   logReadTriesMax,
   logRetryMaxMs,
@@ -164,6 +165,23 @@ export class ApiLog {
     return found.startMs >= witnessedAtMs ? undefined : waitMs;
   }
 
+  /** Sends a small request every second, so that one slow response does not count as an outage. */
+  keepContact(): TimerHandle {
+    let timer: TimerHandle;
+    const schedule = (): void => {
+      timer = this.#deps.clock.after(leaseRetryMs, () => {
+        this.#store.leasePosition().catch(ignore);
+        schedule();
+      });
+    };
+    schedule();
+    return {
+      cancel: () => {
+        timer.cancel();
+      },
+    };
+  }
+
   async #readOnce(): Promise<FoundLog> {
     const startMs = this.#deps.clock.monotonicMs();
     const machine = new Machine(emptyMachineState([]), hashText);
@@ -214,18 +232,25 @@ export class ApiLog {
     const { clock, logger } = this.#deps;
     const { cluster } = state;
     const isWitnessed = this.witnessWaitMs(found) === undefined;
+    // A restore of etcd may have removed the fences, or entries that were written after the read.
+    const requireNoOutage = (): void => {
+      if (!isWitnessed || this.witnessWaitMs(found) === undefined) return;
+      throw new MasterError(
+        "no_leader",
+        "the Kubernetes API was unreachable; reading the log again",
+      );
+    };
     const plan = planNewLog(found.survey, this.ring.size);
     const claim = encodeBatch([this.encodeMarker(state, state.leader)]);
     // Masters of release 0.5 accept a snapshot only with a higher index than their own.
     const copied = { ...state, logIndex: Math.max(state.logIndex, found.logIndex + 1) };
     const place = await writeFences(this.#store, plan, { data: claim, cluster });
-    // Only the snapshot makes the new log usable. The old one may have been restored since the read.
-    if (isWitnessed && this.witnessWaitMs(found) !== undefined) throw logBusy();
     const { position } = plan.claim;
     for (;;) {
+      requireNoOutage();
       try {
         await this.snapshots.save({ ...place, state: copied });
-        return new LogCopy(this.ring, clock, { ...place, position, cluster });
+        break;
       } catch (thrown) {
         const { code, message } = MasterError.from(thrown);
         if (code !== "no_leader" || !shouldRetry()) throw thrown;
@@ -233,6 +258,8 @@ export class ApiLog {
         await pause(clock, logRetryMaxMs);
       }
     }
+    requireNoOutage();
+    return new LogCopy(this.ring, clock, { ...place, position, cluster });
   }
 
   /** `following` if a master in Kubernetes mode follows the log, at least up to `position`. */

@@ -3,7 +3,7 @@
  * while the cluster works normally. Writes pause only from the entry that closes Raft until a
  * master in Kubernetes mode has read that entry. After any error, the runner reads the log again.
  */
-import type { Clock } from "../../base/clock.js";
+import type { Clock, TimerHandle } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
 import type { Logger } from "../../base/log.js";
 import { pause } from "../../host/pause.js";
@@ -51,6 +51,7 @@ export class MoveRunner {
   readonly #deps: MoveRunnerDeps;
   readonly #backoff = new Backoff({ minMs: startCheckMs, maxMs: logRereadMs });
   #log: ApiLog | undefined;
+  #contact: TimerHandle | undefined;
   #isRunning = false;
   #isStopped = false;
   #progress: { readonly moveId: number | undefined; readonly text: string } | undefined;
@@ -96,6 +97,12 @@ export class MoveRunner {
 
   stop(): void {
     this.#isStopped = true;
+    this.#endContact();
+  }
+
+  #endContact(): void {
+    this.#contact?.cancel();
+    this.#contact = undefined;
   }
 
   /** Continues the move, if there is one and this member leads. */
@@ -109,6 +116,7 @@ export class MoveRunner {
       })
       .finally(() => {
         this.#isRunning = false;
+        this.#endContact();
       });
   }
 
@@ -118,19 +126,17 @@ export class MoveRunner {
       const epoch = side.epoch();
       if (epoch === undefined) return;
       const log = await this.#openOrRefuse(epoch);
+      this.#contact ??= log.keepContact();
       const found = await log.read();
       if (!(await side.confirm(epoch, { deadlineMs: clock.monotonicMs() + moveProposeMs }))) return;
       const { move } = this;
       if (!isPending(move)) return;
       const { clusterUuid, version } = side.state().cluster;
       const step = nextMoveStep({ clusterUuid, version, move }, found);
-      const waitMs = needsWitnesses(step) ? log.witnessWaitMs(found) : undefined;
-      if (waitMs !== undefined) {
-        await pause(clock, waitMs);
-        continue;
-      }
       this.#blockedMove = step.kind === "blocked" ? move : undefined;
-      await this.#attempt(step, { log, found, move, epoch });
+      const waitMs = needsWitnesses(step) ? log.witnessWaitMs(found) : undefined;
+      if (waitMs === undefined) await this.#attempt(step, { log, found, move, epoch });
+      else await pause(clock, waitMs);
     }
   }
 

@@ -66,7 +66,7 @@ class Takeover {
   readonly #backoff = new Backoff({ minMs: logRetryMs, maxMs: logRetryMaxMs });
   /** False until the log was read to its end. Earlier entries can describe earlier moves. */
   #isAtEnd = false;
-  /** Monotonic time of the last read that found no request for a move at the end of the log. */
+  /** Monotonic start time of the last read that found no request for a move at the end of the log. */
   #openAtMs = Number.NEGATIVE_INFINITY;
   #timer: TimerHandle | undefined;
   #restoresCount = 0;
@@ -127,8 +127,9 @@ class Takeover {
   }
 
   async #sync(): Promise<void> {
+    const startMs = this.#deps.clock.monotonicMs();
     await this.#follower.sync();
-    if (this.#isOpen()) this.#openAtMs = this.#deps.clock.monotonicMs();
+    if (this.#isOpen()) this.#openAtMs = startMs;
   }
 
   async run(): Promise<TakenOver> {
@@ -177,10 +178,14 @@ class Takeover {
   #readToEnd(): void {
     const restoresCount = this.#restoresCount;
     this.#isAtEnd = false;
-    this.#sync().then(() => {
-      this.#isAtEnd ||= this.#restoresCount === restoresCount;
-      this.#wake();
-    }, this.#deps.onFatal);
+    // The first read began before the first contact, so only the second one shows an open log.
+    this.#follower
+      .sync()
+      .then(() => this.#sync())
+      .then(() => {
+        this.#isAtEnd ||= this.#restoresCount === restoresCount;
+        this.#wake();
+      }, this.#deps.onFatal);
   }
 
   get #isCopyOpen(): boolean {

@@ -116,6 +116,7 @@ describe("a rewrite while the leader has not noticed the damage", () => {
     const [leader, other] = await start();
     deleteUnseenBy(leader, 1);
     await untilDamaged(other);
+    masters.world.clients[other]?.silenceWatches();
     await write(leader, "precious");
     await write(leader, "later");
     deleteUnseenBy(leader, masters.status(other).position + 1);
@@ -221,6 +222,7 @@ describe("a log that has lost its end", () => {
     await masters.world.pass(15_000);
     expect(await write(other, "fork")).toBe(false);
     expect(await rewrite(other)).not.toBe("done");
+    expect(await rewrite(leader)).toContain("other masters have continued the log");
     expect(await rewrite(leader, true)).toBe("done");
     expect(await storedIndices()).toEqual(["first", "own", "precious"]);
   });
@@ -319,6 +321,20 @@ describe("a rewrite after all objects of the log were deleted", () => {
     expect(await rewrite(leader)).toBe("done");
   });
 
+  it("needs no consent if a write arrives between the deletions", async () => {
+    const [leader, other] = await start();
+    const { server, clients } = masters.world;
+    clients[leader]?.silenceWatches();
+    server.answer("DELETE", `${logs}/${nameOf(1)}`);
+    await untilDamaged(other);
+    expect(await write(leader, "precious")).toBe(true);
+    masters.kill(leader);
+    deleteObjects(server, "quidditchlogs");
+    await masters.world.pass(100);
+    expect(await rewrite(other)).toBe("done");
+    expect(await storedIndices()).toEqual(["first", "precious"]);
+  });
+
   it("needs consent on a master that may have missed a write", async () => {
     const [leader, other] = await start();
     masters.cut(other);
@@ -367,6 +383,24 @@ describe("a rewritten log", () => {
     expect(await rewrite(leader)).toContain("cluster rewrite --accept-data-loss");
   });
 });
+
+describe.each([featureVersions.settingsHistory, featureVersionMax])(
+  "a rewrite after a restore of etcd at feature version %i",
+  (featureVersion) => {
+    it.each([1, ringSize + 5])("needs no consent after %i lost writes", async (count) => {
+      const [leader] = await start(featureVersion);
+      const { server } = masters.world;
+      const backup = server.backup();
+      for (let n = 0; n < count; n += 1) await write(leader, `lost-${String(n)}`);
+      server.stop();
+      server.restore(backup);
+      server.start();
+      await untilDamaged(leader);
+      expect(await rewrite(leader)).toBe("done");
+      expect(await storedIndices()).toHaveLength(count + 1);
+    });
+  },
+);
 
 describe("a log with a gap", () => {
   it.each([1, 3])(

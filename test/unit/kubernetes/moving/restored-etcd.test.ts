@@ -1,6 +1,8 @@
 /** Raft masters do not trust a restored log before the masters with its lost entries have reported. */
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
+import { pause } from "../../../../src/host/pause.js";
+import { outageMs } from "../../../../src/kubernetes/limits.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
 import type { Backup } from "../../../support/kubernetes/model-server.js";
 import {
@@ -30,20 +32,29 @@ async function writeAndRestore(backup: Backup): Promise<void> {
   homes.server.restore(backup);
 }
 
+async function foundOnKubernetes(): Promise<void> {
+  const identity = { clusterUuid: "own", clusterName: "c", featureVersion: featureVersionMax };
+  const leader = homes.kubernetes.plane(await homes.kubernetes.leader());
+  await homes.change(leader, { kind: "cluster.init", ...identity });
+}
+
+async function restoreCancelledMove(): Promise<void> {
+  const { move } = homes.kubernetes.member(0);
+  await homes.raft.settle(move.move("raft", noDeadline));
+  const backup = homes.server.backup();
+  await homes.raft.settle(move.cancel(noDeadline));
+  await writeAndRestore(backup);
+}
+
 function indicesInKubernetes(): readonly string[] {
   return homes.kubernetes.plane(0).local().state.indices.sortedKeys();
 }
 
 describe.each([10_000, 10_300, 10_600])("a restore of etcd that takes %i ms", (downMs) => {
   it("does not let a master take over a move that was cancelled after the backup", async () => {
-    const { server, kubernetes, raft } = homes;
-    const identity = { clusterUuid: "own", clusterName: "c", featureVersion: featureVersionMax };
-    const leader = kubernetes.plane(await kubernetes.leader());
-    await homes.change(leader, { kind: "cluster.init", ...identity });
-    await raft.settle(kubernetes.member(0).move.move("raft", noDeadline));
-    const backup = server.backup();
-    await raft.settle(kubernetes.member(0).move.cancel(noDeadline));
-    await writeAndRestore(backup);
+    const { server, raft } = homes;
+    await foundOnKubernetes();
+    await restoreCancelledMove();
     await homes.pass(downMs);
     server.start();
     await homes.startArriving(4);
@@ -68,5 +79,74 @@ describe.each([10_000, 10_300, 10_600])("a restore of etcd that takes %i ms", (d
     await homes.pass(40_000);
     expect(await acknowledges(homes, raft.plane(0), "fork")).toBe(false);
     expect(indicesInKubernetes()).toContain("precious");
+  });
+});
+
+describe("a waiting master that was paused during a restore of etcd", () => {
+  it("does not trust a response from before the pause", async () => {
+    const { server, kubernetes, raft } = homes;
+    await foundOnKubernetes();
+    let isPaused = false;
+    const held: (() => void)[] = [];
+    const openLog = homes.openLog.bind(homes);
+    homes.openLog = (at) =>
+      openLog(at, (api) => ({
+        call: async (...request) => {
+          const answer = await api.call(...request);
+          if (isPaused) await new Promise<void>((resolve) => held.push(resolve));
+          return answer;
+        },
+        watch: () => () => undefined,
+        close: api.close.bind(api),
+      }));
+    await homes.startArriving(4);
+    await homes.pass(8000);
+    isPaused = true;
+    await homes.until("a response waits", () => held.length > 0);
+    await restoreCancelledMove();
+    await homes.pass(10_000);
+    for (const at of kubernetes.places) kubernetes.pause(at);
+    server.start();
+    isPaused = false;
+    for (const resume of held) resume();
+    await homes.pass(1500);
+    for (const at of kubernetes.places) kubernetes.resume(at);
+    await homes.pass(8000);
+    expect(raft.member(4).running).toBeUndefined();
+  });
+});
+
+describe("a cancellation", () => {
+  it("is not confirmed if a restore of etcd removes its fence before its snapshot", async () => {
+    const { server, kubernetes, raft } = homes;
+    await closeWithoutLeader(homes);
+    await homes.pass(4000);
+    const backup = server.backup();
+    let isDown = false;
+    homes.interfere = (method, path) => {
+      isDown ||= method !== "GET" && path.includes("quidditchsnapshots");
+      return isDown ? "fail" : undefined;
+    };
+    const cancelling = outcomeOf((await leaderMove(homes)).cancel(noDeadline));
+    await homes.until("the fence is written", () => isDown);
+    server.stop();
+    server.restore(backup, 1000);
+    await homes.pass(20_000);
+    server.start();
+    kubernetes.heal();
+    await homes.pass(12_000);
+    expect(await acknowledges(homes, kubernetes.plane(0), "precious")).toBe(true);
+    homes.interfere = undefined;
+    expect(await raft.settle(cancelling)).toContain("already led by masters in Kubernetes mode");
+    expect(await acknowledges(homes, raft.plane(0), "fork")).toBe(false);
+  });
+
+  it("does not take a slow list for an outage", async () => {
+    await closeWithoutLeader(homes);
+    homes.interfere = (_, path) =>
+      path.includes("continue=") ? pause(homes.clock, outageMs + 500) : undefined;
+    const cancelling = outcomeOf((await leaderMove(homes)).cancel(noDeadline));
+    expect(await homes.raft.settle(cancelling)).toBe("done");
+    expect(await acknowledges(homes, homes.raft.plane(0), "open")).toBe(true);
   });
 });
