@@ -200,6 +200,8 @@ export class KubernetesControlPlane implements ControlPlane {
 
   /** Reads the log to its end and joins the election. Also resolves if the log is damaged. */
   async start(): Promise<void> {
+    // The first responses after the start name the leader only if the Lease is known.
+    await this.lease.read();
     await this.follower.findSnapshot();
     this.follower.start();
     await this.follower.sync();
