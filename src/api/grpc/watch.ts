@@ -7,7 +7,7 @@ import { Metadata, type ServerWritableStream } from "@grpc/grpc-js";
 import { AssertionError } from "../../base/assert.js";
 import { counted } from "../../base/counted.js";
 import { MasterError, errorTable } from "../../base/errors.js";
-import type { Subscription } from "../../cluster/control-plane.js";
+import type { ResumingSink, Subscription } from "../../cluster/control-plane.js";
 import type { PastDelta } from "../../state/changes.js";
 import type { ClusterState } from "../../state/model.js";
 import type { ClusterStateEvent } from "../../net/protocol/gen/quidditch/master/ClusterStateEvent.js";
@@ -34,6 +34,7 @@ import {
   toStatus,
 } from "./call.js";
 import { requireCount } from "./convert.js";
+import { withoutSourceVersions } from "./move-filter.js";
 import { Slicer } from "./slicer.js";
 import { eventsOf, snapshotEvents } from "./watch-events.js";
 
@@ -190,7 +191,8 @@ class Watcher {
   run(fromVersion: number): void {
     if (this.#ended) return;
     let live = false;
-    const subscription = this.#deps.controlPlane.watch(fromVersion, {
+    const { controlPlane } = this.#deps;
+    const sink: ResumingSink = {
       onDelta: (delta) => {
         this.#enqueue({ kind: "delta", delta, weightBytes: live ? weightOf(delta) : 0 });
       },
@@ -200,7 +202,10 @@ class Watcher {
       onEnd: () => {
         this.fail(new MasterError("leader_lost", "this master can no longer follow the cluster"));
       },
-    });
+    };
+    const isMoved = (): boolean => controlPlane.leader().movedTo !== undefined;
+    const filtered = withoutSourceVersions(sink, { isMoved, isNew: fromVersion === 0 });
+    const subscription = controlPlane.watch(fromVersion, filtered);
     live = true;
     if (this.#isEnded()) subscription.close();
     else this.#subscription = subscription;

@@ -71,7 +71,8 @@ export class SiteClients {
         if (history.isExempt(master)) history.excuse(mark);
         else if (!result.ok) history.onRejected(mark);
         else if (this.#check(master, controlPlane)) {
-          history.onAnswer(master, call, controlPlane.local().state, mark);
+          // A slow master may have applied more, even entries that only the source of a move has.
+          history.onAnswer(master, call, { ...controlPlane.local().state, version }, mark);
           this.#onAcknowledged({ master, sentMs, version });
         }
       },

@@ -1,0 +1,96 @@
+/** A client that watches during a move, and resumes on the destination, misses no change. */
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+
+import { withoutSourceVersions } from "../../../../src/api/grpc/move-filter.js";
+import type { ControlPlane } from "../../../../src/cluster/control-plane.js";
+import { featureVersionMax } from "../../../../src/state/versions.js";
+import {
+  closeWithoutLeader,
+  leaderMove,
+  noDeadline,
+} from "../../../support/kubernetes/moving/move-scenes.js";
+import { TwoHomes } from "../../../support/kubernetes/moving/two-homes.js";
+import { indexCreate } from "../../../support/state/commands.js";
+
+type Watched = Pick<ControlPlane, "watch" | "leader" | "local">;
+
+let homes: TwoHomes;
+
+beforeEach(async () => {
+  homes = await TwoHomes.start();
+  await homes.pass(500);
+});
+
+afterEach(async () => {
+  await homes.close();
+});
+
+class Client {
+  readonly versions: number[] = [];
+  readonly indices: string[] = [];
+
+  constructor(first: Watched) {
+    this.versions.push(first.local().state.version);
+    this.resumeOn(first);
+  }
+
+  resumeOn(plane: Watched): void {
+    const filter = { isMoved: () => plane.leader().movedTo !== undefined, isNew: false };
+    const sink = withoutSourceVersions(
+      {
+        onDelta: ({ after, changes }) => {
+          this.versions.push(after.version);
+          for (const change of changes) if (change.kind === "index") this.indices.push(change.name);
+        },
+        onSnapshot: (state) => {
+          this.versions.push(state.version);
+          this.indices.push(...state.indices.sortedKeys());
+        },
+        onEnd: () => undefined,
+      },
+      filter,
+    );
+    plane.watch(this.versions.at(-1), sink);
+  }
+}
+
+describe("a watch", () => {
+  it("gets the first change in Kubernetes mode", async () => {
+    const { raft, kubernetes } = homes;
+    const client = new Client(raft.plane(0));
+    await homes.moveOut();
+    await homes.pass(2000);
+    await homes.change(kubernetes.plane(0), indexCreate("first"));
+    client.resumeOn(kubernetes.plane(0));
+    expect(raft.plane(0).local().state.backendMove?.phase).toBe("finished");
+    expect(client.indices).toContain("first");
+  });
+
+  it("gets the first change in Raft mode", async () => {
+    const { raft, kubernetes } = homes;
+    const identity = { clusterUuid: "own", clusterName: "c", featureVersion: featureVersionMax };
+    await homes.change(kubernetes.plane(await kubernetes.leader()), {
+      kind: "cluster.init",
+      ...identity,
+    });
+    const client = new Client(kubernetes.plane(0));
+    await homes.startArriving(4);
+    await raft.settle(kubernetes.member(0).move.move("raft", noDeadline));
+    await homes.change(raft.plane(await raft.leader([4])), indexCreate("first"));
+    await homes.pass(2000);
+    client.resumeOn(raft.plane(4));
+    expect(kubernetes.plane(0).local().state.backendMove?.phase).toBe("finished");
+    expect(client.indices).toContain("first");
+  });
+
+  it("gets every version if the move is cancelled", async () => {
+    const { raft } = homes;
+    const client = new Client(raft.plane(0));
+    await closeWithoutLeader(homes);
+    await raft.settle((await leaderMove(homes)).cancel(noDeadline));
+    await homes.change(raft.plane(0), indexCreate("first"));
+    const [from = 0] = client.versions;
+    const count = raft.plane(0).local().state.version - from + 1;
+    expect(client.versions).toEqual(Array.from({ length: count }, (_, at) => from + at));
+  });
+});
