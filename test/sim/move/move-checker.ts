@@ -17,6 +17,8 @@ export interface MoveCall {
   endedMs: number;
   /** `confirmed` for a move: the cluster has not moved yet, but the move runs. */
   outcome: "unknown" | "confirmed" | "rejected";
+  /** ID of the move that the response names. */
+  moveId?: number | undefined;
 }
 
 export class MoveChecker {
@@ -48,9 +50,13 @@ export class MoveChecker {
   get isMoveDue(): boolean {
     // A takeover also proves that the cluster was on Kubernetes.
     const movedMs = Math.max(this.#kubernetesWriteMs, this.#site.lastTakeoverMs);
-    return this.#confirmed("move", "kubernetes").some(
-      (move) => move.sentMs > movedMs && !this.#mayFollow(move, "cancel", "raft"),
-    );
+    const moves = this.#confirmed("move", "kubernetes");
+    return moves.some((move) => {
+      // A repeat only reports the running move. A cancellation that timed out before it can still
+      // end that move.
+      const first = moves.find(({ moveId }) => moveId === move.moveId) ?? move;
+      return move.sentMs > movedMs && !this.#mayFollow(first, "cancel", "raft");
+    });
   }
 
   #checkWrite({ master, sentMs }: AcknowledgedWrite): void {

@@ -124,6 +124,7 @@ export class Operator {
           : moveAdmin.move(home, { ...options, moveId }),
       onDone: (view) => {
         const isConfirmed = command === "cancel" ? view.isDone : !view.isDone && view.home !== home;
+        call.moveId = view.moveId;
         end(isConfirmed ? "confirmed" : "unknown", JSON.stringify(view));
         if (!view.isDone) site.noteMessage(master, view.text);
         onEnd(!view.isDone, view.moveId);
