@@ -152,6 +152,7 @@ const bugs: readonly Omit<Mutant, "pitfall">[] = [
     file: "kubernetes/log/log-fences.ts",
     find: "one > base), ...reportedBy(survey)];",
     replace: "one > base)];",
+    also: { find: "[...written, ...reportedBy(survey)].some(", replace: "written.some(" },
     foundBy: "liveness",
     seedsMax: 400,
   },

@@ -1,9 +1,11 @@
 /** Faults for the short windows of a protocol. Other parts draw them with a trigger. */
 import type { Random } from "../../../src/base/random.js";
+import { leaseWitnessMs } from "../../../src/kubernetes/limits.js";
 import type { Home } from "../../../src/state/model.js";
 import type { RequestFault } from "../../support/kubernetes/model-client.js";
 import { between, chance, exponential, pick, streamOf } from "../seeded.js";
 import { type ActivePart, drawStep, type Effect, once, type Part, type Step } from "./part.js";
+import type { WriteKind } from "./site-context.js";
 import type { Site } from "./site.js";
 import type { TriggerEvent } from "./triggers.js";
 
@@ -41,20 +43,22 @@ function open(site: Site): ActivePart {
   let slowWriteMs = 0;
   /** Number of writes since the step `deposeWriters` began, or undefined if it is not active. */
   let deposedCount: number | undefined;
-  const faultOfLeader = (isSnapshot: boolean): RequestFault => {
+  const faultOfLeader = (kind: WriteKind): RequestFault => {
     if (deposedCount === undefined) {
       const isSlow = slowWriteMs > 0 && chance(random, 0.6);
       return isSlow ? { lateMs: between(random, 0, slowWriteMs) } : {};
     }
+    if (kind === "reservation") return {};
     deposedCount += 1;
     // The first claim is fast. Later ones arrive just before their timeout.
-    if (!isSnapshot && deposedCount > 1) return deposedCount > 2 ? { lateMs: 1900 } : {};
+    if (kind === "position" && deposedCount > 1) return deposedCount > 2 ? { lateMs: 1900 } : {};
     if (deposedCount > 3) return {};
     world.after(0, () => site.raftLeader()?.handOver());
-    return { lateMs: between(random, 1200, 2600) };
+    // The next leader waits before it writes, unless it has used the API a moment ago.
+    return { lateMs: between(random, 1200, 2600) + (chance(random, 0.8) ? leaseWitnessMs : 0) };
   };
-  site.faultOfWrite = ({ side, name }, isSnapshot) => {
-    const fault = next[side].shift() ?? (side === "raft" ? faultOfLeader(isSnapshot) : {});
+  site.faultOfWrite = ({ side, name }, kind) => {
+    const fault = next[side].shift() ?? (side === "raft" ? faultOfLeader(kind) : {});
     if (fault.lateMs !== undefined) {
       coverage.count("aimed write late");
       site.note(`a write of ${name} is ${fault.lateMs.toFixed(0)} ms late`);

@@ -10,6 +10,8 @@ import type { History } from "./history.js";
 import type { SiteMaster } from "./site-master.js";
 import type { Triggers } from "./triggers.js";
 
+export type WriteKind = "position" | "reservation" | "snapshot";
+
 /** A call to a master. Exactly one of the three callbacks follows. */
 export interface MasterCall<T> {
   readonly send: (
@@ -32,7 +34,7 @@ export interface SiteContext extends Pick<MasterDeps, "world" | "coverage" | "fi
   readonly isDiskDamaged: boolean;
   readonly isApiDamaged: boolean;
   mayStart(master: SiteMaster): boolean;
-  faultOfWrite(master: SiteMaster, isSnapshot: boolean): RequestFault;
+  faultOfWrite(master: SiteMaster, kind: WriteKind): RequestFault;
   drawClock(place: number): ClockFaults;
   note(text: string): void;
   belongsToCluster(master: SiteMaster): boolean;

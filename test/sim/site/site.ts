@@ -23,7 +23,7 @@ import { Pod } from "./pod.js";
 import { addressesAt } from "../member-options.js";
 import { RaftMachine } from "./raft-machine.js";
 import { SiteClients } from "./site-clients.js";
-import type { MasterCall, SiteContext } from "./site-context.js";
+import type { MasterCall, SiteContext, WriteKind } from "./site-context.js";
 import type { SiteMaster } from "./site-master.js";
 import { Triggers } from "./triggers.js";
 
@@ -62,7 +62,7 @@ export class Site implements SiteContext {
   lastTakeoverMs = 0;
   expectsExit: (master: SiteMaster, exit: Exit) => boolean = () => false;
   mayStart: (master: SiteMaster) => boolean = () => true;
-  faultOfWrite: (master: SiteMaster, isSnapshot: boolean) => RequestFault = () => ({});
+  faultOfWrite: (master: SiteMaster, kind: WriteKind) => RequestFault = () => ({});
   /** Version of the state at the start of each lineage (see `RaftMachine.lineage`). */
   readonly #firstVersions = new Map<number, number>([[0, 0]]);
   /** Lineages whose masters report that the cluster is led in Kubernetes mode. */

@@ -1,9 +1,10 @@
 /** Lets faults select single writes of a master to the log and to its snapshots. */
 import type { KubeApi } from "../../../src/kubernetes/client/types.js";
 import type { ModelClient } from "../../support/kubernetes/model-client.js";
+import { isReserved } from "../disaster/stored-objects.js";
 import type { Lane } from "../lane.js";
 import type { SiteMaster } from "./site-master.js";
-import type { SiteContext } from "./site-context.js";
+import type { SiteContext, WriteKind } from "./site-context.js";
 
 const logPaths = /\/quidditch(?:logs|snapshots)/;
 
@@ -21,7 +22,7 @@ export function watchedApi(
       if (lane.hasEnded) return new Promise(() => undefined);
       if (method !== "GET" && logPaths.test(path)) {
         master.onApiWrite();
-        client.spoilNext(site.faultOfWrite(master, path.includes("/quidditchsnapshots")));
+        client.spoilNext(site.faultOfWrite(master, kindOf(path, options.body)));
       }
       return client.call(method, path, options);
     },
@@ -30,4 +31,9 @@ export function watchedApi(
       client.close();
     },
   };
+}
+
+function kindOf(path: string, body: unknown): WriteKind {
+  if (path.includes("/quidditchsnapshots")) return "snapshot";
+  return isReserved((body as { readonly spec: unknown }).spec) ? "reservation" : "position";
 }
