@@ -133,13 +133,14 @@ export class ApiLosses {
     site.note(`the log is rolled back from ${String(this.#endPosition)} to ${String(reach)}`);
     site.coverage.count("log rolled back");
     const atMs = site.world.nowMs;
-    const isOverdue = this.#rollback?.isOverdue ?? false;
+    const isOverdue = witnesses.size === 0 || this.#rollback?.isOverdue === true;
     const rollback = { lostPosition: this.#endPosition, atMs, witnesses, isOverdue };
     this.#rollback = rollback;
     site.world.after(downMs + witnessMs, () => {
       this.#onOverdue();
     });
-    if (downMs <= noticedMs) this.#stopRaftReaders();
+    if (isOverdue) this.#onOverdue();
+    else if (downMs <= noticedMs) this.#stopRaftReaders();
     this.#removeLosers();
   }
 

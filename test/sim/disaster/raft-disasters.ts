@@ -61,6 +61,7 @@ export const raftDisasters: Part = {
 
 interface DiskCopy {
   readonly machine: RaftMachine;
+  readonly nodeId: string;
   readonly disk: MemoryDisk;
   readonly position: CopyPosition | undefined;
 }
@@ -151,13 +152,20 @@ class RaftDisasters {
     const disk = copyOf(
       step.amount < 0.5 ? machine.disk : machine.disk.crash(this.#random, "lost"),
     );
-    this.#diskCopies.push({ machine, disk, position: machine.standing() });
+    this.#diskCopies.push({
+      machine,
+      nodeId: machine.options.nodeId,
+      disk,
+      position: machine.standing(),
+    });
     this.#site.note(`the disk of ${machine.name} is copied`);
   }
 
   #resetDisk({ amount }: Step): Undo | undefined {
     const copy = this.#diskCopies.at(amount < 0.7 ? -1 : 0);
     if (copy === undefined) return undefined;
+    // The machine may have been used for a restore under another name since.
+    copy.machine.reconfigure({ nodeId: copy.nodeId });
     const undo = this.#changeDisk(copy.machine, copyOf(copy.disk));
     this.#copies.onReset(copy.machine, copy.position);
     return undo;
