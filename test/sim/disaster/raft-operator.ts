@@ -199,8 +199,8 @@ export class RaftOperator {
         name: "empty the data directory",
         advice:
           /different clusters|with an empty one|empty data directory|start it with --join|start this member with --join/,
-        run: (master) => {
-          this.#reinstall(master);
+        run: (master, message) => {
+          this.#reinstall(master, message);
         },
       },
       {
@@ -231,10 +231,13 @@ export class RaftOperator {
     ];
   }
 
-  #reinstall(master: SiteMaster): void {
+  #reinstall(master: SiteMaster, message: string): void {
     const leader = this.leader();
     const machine = this.#site.machines[master.place];
-    if (leader === undefined || machine?.exit === undefined) return;
+    if (leader === undefined || machine === undefined) return;
+    const hasWaited = (machine.lane?.runningMs ?? 0) > patienceMs;
+    const isUnlisted = hasWaited && message.includes("does not list this member");
+    if (machine.exit === undefined && !isUnlisted) return;
     machine.install({ join: true, peers: [leader.peerAddress] });
     this.#incarnations.onDiskChanged();
   }

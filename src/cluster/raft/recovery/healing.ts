@@ -56,6 +56,7 @@ export function decideHealing(probed: readonly ProbedAddress[], old: DamagedMemb
     if (memberId === undefined) {
       if (old.supersededName !== undefined) return { kind: "removed", leader: address };
       // A new leader may not have applied all membership changes yet.
+      unsupported = unknownMemberText(address);
       continue;
     }
     const support = supportOf(answer, probed, old);
@@ -74,6 +75,13 @@ export function decideHealing(probed: readonly ProbedAddress[], old: DamagedMemb
       : (unsupported ?? `${responding} responded, but none is the leader`);
   const silence = noResponseText(probed);
   return { kind: "wait", why: silence === "" ? status : `${status}; ${silence}` };
+}
+
+function unknownMemberText(leader: string): string {
+  return (
+    `the leader at ${leader} does not list this member. If that lasts, move the contents of its ` +
+    "data directory to another folder, and start it with --join"
+  );
 }
 
 /**

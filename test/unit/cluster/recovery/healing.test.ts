@@ -140,7 +140,7 @@ describe("a member that is not trusted", () => {
     [
       "the leader has not applied yet that it is a member",
       [at("m2:1", { leaderEpoch: 4, members: [] })],
-      /none is the leader/,
+      /the leader at m2:1 does not list this member.*--join/,
     ],
   ])("waits while %s", (_, probed, why) => {
     const step = decideHealing(probed, old);
