@@ -102,7 +102,10 @@ export class ApiRemedies {
       return state === undefined || homeOf(state) === "raft" || state.version > own.version;
     });
     if (hasRaftCluster) return;
-    const stopsAll = this.#losses.mayHaveReopenedRaft;
+    // A cancellation could reopen closed masters, so the operator stops them, as the message says.
+    const stopsAll =
+      this.#losses.mayHaveReopenedRaft ||
+      site.machines.some((one) => !isWaiting(one) && site.mayServe(one));
     for (const machine of site.machines) if (stopsAll || isWaiting(machine)) machine.vacate();
     this.rewrite(pod, true);
   }

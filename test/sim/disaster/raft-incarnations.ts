@@ -146,7 +146,11 @@ export class Incarnations {
 
   #onBegun(machine: RaftMachine, own: IncarnationKey): void {
     const site = this.#site;
-    const restart = this.#announced.get(machine.transport?.options.memberId ?? 0);
+    // A member without data can join before the revived master has been observed.
+    const [restart] = site.machines.flatMap(({ transport }) => {
+      const isInIt = transport?.handlers.describeData().lineage?.incarnationId === own.id;
+      return (isInIt ? this.#announced.get(transport.options.memberId) : undefined) ?? [];
+    });
     site.findings.expect(restart !== undefined, "one cluster", () => {
       return `${machine.name} begins an incarnation without a command`;
     });
