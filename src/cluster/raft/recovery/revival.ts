@@ -443,14 +443,11 @@ export async function writeInitialLog(
   disk: Disk,
 ): Promise<void> {
   const { logIndex, term, cluster } = state;
-  openLog({
-    disk,
-    directory: paths.wal,
-    identity: { memberId, clusterUuid },
-    segmentBytes,
-    witnesses: [],
-    snapshot: undefined,
-  });
+  const identity = { memberId, clusterUuid };
+  const log = { disk, directory: paths.wal, identity, segmentBytes, witnesses: [] };
+  openLog({ ...log, snapshot: undefined });
   const snapshots = new SnapshotStore({ disk, directory: paths.snapshots, clusterUuid });
   await writeSnapshot(snapshots, { logIndex, term, meta: metaOf(state, clusterUuid) }, cluster);
+  // Resets the log to the snapshot. An empty log would hide that the snapshot is lost.
+  openLog({ ...log, snapshot: { logIndex, term } });
 }
