@@ -169,6 +169,11 @@ export class LogFollower {
     return this.#next?.uid;
   }
 
+  /** Position that the log had reached at the last check, even if its record is deleted now. */
+  get recordedPosition(): number {
+    return this.#recordedPosition;
+  }
+
   /** True if the object for the next position was deleted before it was written. */
   get isAtKnownEnd(): boolean {
     const last = this.#deleted.get(this.#deps.ring.placeOf(this.#position + 1));

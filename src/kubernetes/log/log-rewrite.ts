@@ -55,7 +55,9 @@ export class LogRewriter implements LogAdmin {
       checksumAt,
       acceptsDataLoss,
     };
-    const problem = rewriteProblem({ ...self, ...(!follower.isAtKnownEnd && { end }) }, survey);
+    const { recordedPosition, isAtKnownEnd } = follower;
+    const known = { recordedPosition, ...(!isAtKnownEnd && { end }) };
+    const problem = rewriteProblem({ ...self, ...known }, survey);
     if (problem !== undefined)
       throw new MasterError(problem.code, problem.message, problem.details);
     if (follower.position !== after) throw logBusy();

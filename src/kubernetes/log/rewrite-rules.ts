@@ -14,6 +14,8 @@ export interface Rewriter {
    * knows that the next position was never written.
    */
   readonly end?: { readonly base: number; readonly nextUid: string | undefined };
+  /** Highest position that the master has seen recorded. The survey may no longer show it. */
+  readonly recordedPosition?: number;
   /** True if the master has found the log damaged. */
   readonly isDamaged: boolean;
   /** Checksum of the batch that the master applied at a position, if known. */
@@ -106,7 +108,8 @@ function lossText(self: Rewriter, survey: LogSurvey): string | undefined {
     );
   }
   const written = slots.map((slot) => slot.position);
-  const highest = Math.max(survey.snapshot?.position ?? 0, ...written, ...reportedBy(survey));
+  const recorded = [self.recordedPosition ?? 0, survey.snapshot?.position ?? 0];
+  const highest = Math.max(...recorded, ...written, ...reportedBy(survey));
   if (highest > position) {
     return (
       `the log had reached position ${String(highest)}, but this master has applied it only up to ` +

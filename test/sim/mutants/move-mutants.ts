@@ -138,9 +138,9 @@ const bugs: readonly Omit<Mutant, "pitfall">[] = [
     name: "rewrite-ignores-later-entries",
     mode: "disaster",
     file: "kubernetes/log/log-rewrite.ts",
-    find: "{ end }) }, survey);",
+    find: "...known }, survey);",
     replace:
-      "{}) }, { ...survey, masters: [], leasePosition: 0,\n" +
+      "}, { ...survey, masters: [], leasePosition: 0,\n" +
       "      slots: new Map([...survey.slots].filter(([, slot]) => slot.position <= after)) });",
     also: { find: "    await follower.readDespiteDamage();\n", replace: "" },
     foundBy: "one history",

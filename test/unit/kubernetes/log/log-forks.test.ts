@@ -146,6 +146,23 @@ describe("a rewrite that would lose a recorded position", () => {
 });
 
 describe("a log that has lost its end", () => {
+  it("is rewritten only with consent, even if the record of that end is deleted", async () => {
+    const [leader, other] = await start();
+    const { server } = masters.world;
+    await masters.stop(other);
+    const backup = server.backup();
+    await write(leader, "precious");
+    server.stop();
+    server.restore(backup);
+    server.start();
+    await masters.restart(other);
+    await untilDamaged(other);
+    masters.kill(leader);
+    deleteObjects(server, "quidditchmasters");
+    server.answer("DELETE", `${leases}/${masters.name}`);
+    expect(await rewrite(other)).toContain("cluster rewrite --accept-data-loss");
+  });
+
   it("is not continued by a master that starts right after a restore of etcd", async () => {
     const [leader, other] = await start();
     const { server } = masters.world;
