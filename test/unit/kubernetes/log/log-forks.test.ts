@@ -90,6 +90,18 @@ async function rewriteAfterDamage(at: number): Promise<void> {
   await masters.agreement();
 }
 
+/** Starts `other` after a restore of etcd has removed a write that only the leader has applied. */
+async function startOnRestoredEtcd(leader: number, other: number): Promise<void> {
+  const { server } = masters.world;
+  await masters.stop(other);
+  const backup = server.backup();
+  await write(leader, "precious");
+  server.stop();
+  server.restore(backup);
+  server.start();
+  await masters.restart(other);
+}
+
 /** Restarts all masters, and returns the indices that they find. */
 async function storedIndices(): Promise<readonly string[]> {
   for (const at of masters.places) if (masters.isRunning(at)) await masters.stop(at);
@@ -149,13 +161,7 @@ describe("a log that has lost its end", () => {
   it("is rewritten only with consent, even if the record of that end is deleted", async () => {
     const [leader, other] = await start();
     const { server } = masters.world;
-    await masters.stop(other);
-    const backup = server.backup();
-    await write(leader, "precious");
-    server.stop();
-    server.restore(backup);
-    server.start();
-    await masters.restart(other);
+    await startOnRestoredEtcd(leader, other);
     await untilDamaged(other);
     masters.kill(leader);
     deleteObjects(server, "quidditchmasters");
@@ -165,14 +171,7 @@ describe("a log that has lost its end", () => {
 
   it("is not continued by a master that starts right after a restore of etcd", async () => {
     const [leader, other] = await start();
-    const { server } = masters.world;
-    await masters.stop(other);
-    const backup = server.backup();
-    await write(leader, "precious");
-    server.stop();
-    server.restore(backup);
-    server.start();
-    await masters.restart(other);
+    await startOnRestoredEtcd(leader, other);
     expect(await write(other, "fork")).toBe(false);
     expect(await rewrite(leader)).toBe("done");
     expect(await storedIndices()).toEqual(["first", "precious"]);
