@@ -362,6 +362,7 @@ export async function reconcileRestoredCluster(
   { clock, log, dialDataNode, arrivals }: ReconcileDeps,
 ): Promise<CorrectedCluster> {
   const reports = new Map<string, readonly ReportedShard[]>();
+  const foreign = new Set<string>();
   const endMs = clock.monotonicMs() + limits.restoreWaitMsMax;
   let silent: readonly string[] = [];
   let { epoch } = leader;
@@ -374,8 +375,14 @@ export async function reconcileRestoredCluster(
       const client = dialDataNode(addressOf(node), tlsNameOf(node));
       const answer = await answerOf(node.nodeId, client, sender, signal);
       client.close();
-      if (answer !== undefined && !isOpening(answer)) reports.set(node.nodeId, answer.shards);
-      return answer?.epoch ?? 0;
+      foreign.delete(node.nodeId);
+      if (answer === undefined) return 0;
+      if (answer.clusterUuid !== "" && answer.clusterUuid !== leader.clusterUuid) {
+        foreign.add(node.nodeId);
+        return 0;
+      }
+      if (!isOpening(answer)) reports.set(node.nodeId, answer.shards);
+      return answer.epoch;
     });
     const highestEpoch = Math.max(0, ...(await Promise.all(probes)));
     if (highestEpoch > epoch) {
@@ -386,7 +393,7 @@ export async function reconcileRestoredCluster(
     silent = [...expectedNodes(cluster, nodes)].filter((nodeId) => !reports.has(nodeId));
     const leftMs = endMs - clock.monotonicMs();
     if (silent.length === 0 || leftMs <= 0) break;
-    onWait(waitText(silent, leftMs));
+    onWait(waitText(silent, foreign, leftMs));
     await pause(clock, limits.restoreIntervalMs);
   }
   const version = cluster.version + epoch - leader.epoch;
@@ -453,10 +460,7 @@ function expectedNodes(
   return expected;
 }
 
-/**
- * Requests a full report, and returns undefined if there is no answer or it is from another node or
- * cluster.
- */
+/** Requests a full report, and returns undefined if there is no answer or it is from another node. */
 async function answerOf(
   nodeId: NodeRecord["nodeId"],
   client: DataNodeClient,
@@ -465,9 +469,7 @@ async function answerOf(
 ): Promise<NodeAnswer | undefined> {
   const { restoreCallMs: deadlineMs } = limits;
   const answer = await client.getNodeStats({ includeShards: true, leader }, { deadlineMs, signal });
-  if (!answer.ok || answer.value.nodeId !== nodeId) return undefined;
-  const { clusterUuid } = answer.value;
-  return clusterUuid === "" || clusterUuid === leader.clusterUuid ? answer.value : undefined;
+  return answer.ok && answer.value.nodeId === nodeId ? answer.value : undefined;
 }
 
 /** Returns true while the node opens primaries, and so does not know which copies are usable. */
@@ -475,12 +477,20 @@ function isOpening({ shards }: NodeAnswer): boolean {
   return shards.some((one) => one.isPrimary && one.phase === "initializing");
 }
 
-function waitText(silent: readonly string[], leftMs: number): string {
-  const names = silent.slice(0, 8).join(", ");
-  const more = silent.length > 8 ? ` and ${String(silent.length - 8)} more` : "";
+/** `foreign` names those of the `silent` nodes that responded with the UUID of another cluster. */
+function waitText(silent: readonly string[], foreign: ReadonlySet<string>, leftMs: number): string {
   const left = String(Math.max(1, Math.ceil(leftMs / 60_000)));
+  const waiting =
+    `waiting for data nodes ${namesOf(silent)} to report their shards: start them, ` +
+    `or the cluster starts without them in ${left} min`;
+  if (foreign.size === 0) return waiting;
   return (
-    `waiting for data nodes ${names}${more} to report their shards: start them, ` +
-    `or the cluster starts without them in ${left} min`
+    `${waiting}. The data on ${namesOf(silent.filter((nodeId) => foreign.has(nodeId)))} belongs to another cluster: ` +
+    "check the data directory there, and that the masters have the right data"
   );
+}
+
+function namesOf(nodeIds: readonly string[]): string {
+  const more = nodeIds.length > 8 ? ` and ${String(nodeIds.length - 8)} more` : "";
+  return nodeIds.toSorted(compareStrings).slice(0, 8).join(", ") + more;
 }

@@ -17,7 +17,7 @@ import { epochWallMs } from "../lane.js";
 import { streamOf } from "../seeded.js";
 import { dataDir } from "../member-options.js";
 import type { RaftMachine } from "../site/raft-machine.js";
-import type { Remedy } from "../site/recovery.js";
+import { type Remedy, waitsForForeignNode } from "../site/recovery.js";
 import type { SiteMaster } from "../site/site-master.js";
 import type { Site } from "../site/site.js";
 import { copyOf, freeSetAside, incarnationOn, revivableState } from "./raft-disks.js";
@@ -124,6 +124,7 @@ export class RaftOperator {
 
   /** Follows "When most masters lost their data" in docs/members.md, or else docs/backup.md. */
   restartCluster(): void {
+    if (this.installed.some(waitsForForeignNode)) return;
     this.#waitingSinceMs = this.#site.world.nowMs;
     this.run(async () => {
       const machines = this.installed;

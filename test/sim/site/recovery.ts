@@ -5,6 +5,7 @@
 import { clusterFindings } from "../../../src/api/findings/cluster-findings.js";
 import { masterFindings } from "../../../src/api/findings/master-findings.js";
 import type { ClusterFacts } from "../../../src/api/findings/facts.js";
+import { limits as nodeLimits } from "../../../src/data-nodes/limits.js";
 import { homeOf } from "../../../src/state/model.js";
 import type { SiteMaster } from "./site-master.js";
 import type { Site } from "./site.js";
@@ -40,9 +41,13 @@ export class Recovery {
     site.note(`waiting until ${what}`);
     site.messages.clear();
     const endMs = world.nowMs + boundMs;
+    let extraMs = 0;
     let remedyMs = world.nowMs + patienceMs;
     while (!findings.isFailed() && !holds()) {
-      if (world.nowMs >= endMs) findings.add("liveness", `never: ${what}; ${this.#describe()}`);
+      if (site.masters.some(waitsForForeignNode)) extraMs = nodeLimits.restoreWaitMsMax;
+      if (world.nowMs >= endMs + extraMs) {
+        findings.add("liveness", `never: ${what}; ${this.#describe()}`);
+      }
       const followsAdvice = world.nowMs >= remedyMs;
       if (followsAdvice) remedyMs = world.nowMs + remedyEveryMs;
       world.after(0, () => {
@@ -146,6 +151,14 @@ export class Recovery {
     });
     return lines.join("");
   }
+}
+
+/**
+ * A disk that is reset to the time before the founding founds another cluster, which an empty data
+ * node can join. A restore waits for that node until its announced limit.
+ */
+export function waitsForForeignNode({ member }: SiteMaster): boolean {
+  return /waiting for data nodes .* belongs to another cluster/.test(member?.waitsBecause ?? "");
 }
 
 /** Advice and commands that `status` shows on a side that a move has closed. */

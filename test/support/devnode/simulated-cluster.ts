@@ -80,6 +80,8 @@ export class SimulatedCluster {
   readonly unknown: Map<string, Set<string>> = new Map<string, Set<string>>();
   /** Names between which nothing passes, as "from to"; the leader's is "master". */
   readonly cuts: Set<string> = new Set<string>();
+  /** Reasons for which restores have waited, as `status` shows them. */
+  readonly restoreWaits: string[] = [];
   weather: Weather = { delayMsMax: 2, lostOf1000: 0 };
   writesUnderWay = 0;
   readonly #logger: Logger;
@@ -228,7 +230,7 @@ export class SimulatedCluster {
     const restored = await reconcileRestoredCluster(
       { ...backup, version: begins.version },
       { clusterUuid: backup.clusterUuid, epoch: begins.epoch },
-      { onWait: () => undefined, signal: new AbortController().signal },
+      { onWait: (why) => this.restoreWaits.push(why), signal: new AbortController().signal },
       {
         clock,
         log: this.#logger,

@@ -34,3 +34,17 @@ describe("a cluster that begins again twice from the same data", { timeout: 30_0
     expect(cluster.rivals()).toEqual([]);
   });
 });
+
+describe("a restore that meets the data nodes of another cluster", { timeout: 30_000 }, () => {
+  it("names them while it waits, and tells them from a node that is down", async () => {
+    const cluster = await SimulatedCluster.withNodes(1, 3);
+    await cluster.createIndex("logs", 3, 1);
+    expect(await cluster.untilComplete("logs")).toBe(true);
+    cluster.node("n3").crash();
+    const backup = { ...cluster.plane.cluster.state, clusterUuid: "another-cluster" };
+    await restored(cluster, cluster.restore(backup));
+    expect(cluster.restoreWaits[0]).toMatch(
+      /^waiting for data nodes n1, n2, n3 .* 5 min\. The data on n1, n2 belongs to another cluster/,
+    );
+  });
+});
