@@ -201,13 +201,16 @@ describe("a cluster grows and shrinks", () => {
   it("refuses to remove a member that the others need, and says why", async () => {
     const { made, leader, followers } = await started();
     const [one, other] = followers;
-    await made.master(one).kill();
-    const { nodeId } = made.place(one);
-    await eventually("the leader misses it", async () => {
+    const lastContactMs = async (): Promise<number | undefined> => {
       const { members } = await listed(made.place(leader));
-      const missed = members.find((member) => member.node_id === nodeId);
-      return (missed?.last_contact_ms ?? 0) > electionTimeoutMs ? true : undefined;
-    });
+      return members.find((member) => member.node_id === made.place(one).nodeId)?.last_contact_ms;
+    };
+    // A leader needs only one follower, so the other one may not have joined yet.
+    await eventually("the leader has heard from it", lastContactMs);
+    await made.master(one).kill();
+    await eventually("the leader misses it", async () =>
+      ((await lastContactMs()) ?? 0) > electionTimeoutMs ? true : undefined,
+    );
     const needed = made.place(other).nodeId;
     const refused = await runAdmin("member", "remove", needed, ...endpoint(made.place(leader)));
     expect(refused.code).toBe(1);
