@@ -334,15 +334,15 @@ export class SimTransport implements Transport {
     if (!this.#network.hasSearches || address === undefined) return address;
     const other = this.#network.at(address);
     if (other?.options.memberId !== member || this.#rejectedBy.has(other)) return undefined;
-    return other.#cluster === undefined ? undefined : address;
+    return other.#cluster?.removed.includes(this.options.memberId) === false ? address : undefined;
   }
 
   onFound({ memberId, address }: PeerAddress): void {
     const isRemoved = this.#cluster?.removed.includes(memberId) === true;
     this.#moved.set(memberId, address);
-    if (isRemoved || this.#addressOf(memberId) !== undefined) return;
-    this.#guests.set(memberId, address);
-    // A removed member learns of it from members that have joined later.
+    if (isRemoved) return;
+    if (this.#addressOf(memberId) === undefined) this.#guests.set(memberId, address);
+    // A real link connects at once. So a removed member learns of it, even if it has nothing to send.
     this.#toPeer(memberId, () => undefined);
   }
 
@@ -401,7 +401,7 @@ export class SimTransport implements Transport {
   ): void {
     this.#network.carry(this.place, other.place, () => {
       other.lane.run(() => {
-        reportRefusal(as, refusal, other.handlers);
+        reportRefusal({ memberId: as, address: this.options.peerAddress }, refusal, other.handlers);
       });
     });
   }

@@ -505,8 +505,8 @@ export class RaftMember implements ClusterMember {
       trusted: () => (this.isSuspect ? undefined : this.#running),
       mayBeAdded: () => this.#mayBeAdded,
       leavesIfInvited: () => this.#canLeaveOwnCluster,
-      onRefused: (member, code) => {
-        this.#onRefused(member, code);
+      onRefused: (member, code, address) => {
+        this.#onRefused(member, code, address);
       },
     };
     return createPeerTransport(host, this.#deps);
@@ -530,13 +530,13 @@ export class RaftMember implements ClusterMember {
     this.#quarantine.begin(suspicion, running === undefined ? undefined : quarantined(running));
   }
 
-  #onRefused(from: MemberId, code: RefusalCode): void {
+  #onRefused(from: MemberId, code: RefusalCode, address: string): void {
     if (this.#openedDir.suspicion !== undefined) return;
     if (code === "bootRegress") {
       this.#onSuspicion(oldCopySuspicion(from, this.#openedDir.boot));
       return;
     }
-    if (code === "removed") this.#removalCheck.onRejected(from).catch(this.#deps.onFatal);
+    if (code === "removed") this.#removalCheck.onRejected(from, address).catch(this.#deps.onFatal);
     if (code === "outdated")
       this.#exit(outdatedError(this.#options.nodeId, featureVersionOf(this.#options)));
   }

@@ -10,6 +10,7 @@ import type {
   ClusterPeers,
   ForwardRequest,
   ForwardResult,
+  PeerAddress,
   PeerHandlers,
   PeerHello,
   ProbeAnswer,
@@ -74,12 +75,12 @@ function rejectSuperseded(hello: PeerHello, handlers: PeerHandlers): Refusal | u
 
 /** Passes the rejection of a hello to the member that has sent the hello to `by`. */
 export function reportRefusal(
-  by: MemberId,
+  by: Pick<PeerAddress, "memberId" | "address">,
   { code, newer }: Pick<Refusal, "code" | "newer">,
   handlers: PeerHandlers,
 ): void {
   if (newer !== undefined) handlers.onNewerIncarnation(newer);
-  handlers.onRefused(by, code);
+  handlers.onRefused(by.memberId, code, by.address);
 }
 
 function rejectGuest(

@@ -70,7 +70,7 @@ export interface SelfFacts {
 export interface LinkEvents {
   onLost(): void;
   onUnreachable(): void;
-  onRefused(refusal: Refusal): void;
+  onRefused(refusal: Refusal, address: string): void;
 }
 
 export interface LinkDeps {
@@ -383,7 +383,7 @@ export class PeerLink {
     if (code === undefined) return;
     const [bytes] = error.metadata.get(newerMasterKey);
     const newer = Buffer.isBuffer(bytes) ? decodeNewerMaster(bytes) : undefined;
-    this.#events.onRefused({ code, text: error.details, newer });
+    this.#events.onRefused({ code, text: error.details, newer }, this.#addresses.current);
   }
 
   #abortAttempt(stream: ClientWritableStream<PeerFrame>, timer: TimerHandle): void {

@@ -309,8 +309,8 @@ export class GrpcTransport implements Transport {
       onUnreachable: () => {
         this.#handlers.onUnreachable(peer.memberId);
       },
-      onRefused: (refusal: Refusal) => {
-        reportRefusal(peer.memberId, refusal, this.#handlers);
+      onRefused: (refusal: Refusal, address: string) => {
+        reportRefusal({ memberId: peer.memberId, address }, refusal, this.#handlers);
       },
     };
     const deps = { events, clock: this.#clock, log: this.#log, security: this.#security };

@@ -396,7 +396,8 @@ export interface PeerHandlers {
   onPeerLost(member: MemberId): void;
   /** Called for a hello from a member that was not removed. Returns a code to reject it. */
   admit(hello: AdmittedHello): RefusalCode | undefined;
-  onRefused(member: MemberId, code: RefusalCode): void;
+  /** `address` is the one that was called. It differs from the recorded one if `member` has moved. */
+  onRefused(member: MemberId, code: RefusalCode, address: string): void;
   onReport(member: MemberId, report: StateReport): void;
   /** Resolves with the code `not_leader` if this member is not the leader. */
   onAdminister(call: AdministerCall): Promise<AdministerResult>;

@@ -360,7 +360,7 @@ export class MemoryTransport implements Transport {
     to: MemberId = by.options.memberId,
   ): void {
     this.#lane.soon(() => {
-      reportRefusal(to, refusal, this.handlers);
+      reportRefusal({ memberId: to, address: by.options.peerAddress }, refusal, this.handlers);
     });
   }
 

@@ -15,7 +15,7 @@ export interface RemovalCheckDeps {
   readonly selfId: () => MemberId;
   /** Returns undefined while this member does not run Raft. */
   readonly directory: () => Directory | undefined;
-  readonly transport: () => Pick<Transport, "probe" | "onFound">;
+  readonly transport: () => Pick<Transport, "probe" | "onFound" | "connectedAt">;
   /** Aborted when the member closes. */
   readonly signal: AbortSignal;
   /** May be called more than once. */
@@ -38,8 +38,11 @@ export class RemovalCheck {
     this.#refusers.clear();
   }
 
-  /** Call it for each rejection with the code `removed`. The next one repeats a failed probe. */
-  async onRejected(from: MemberId): Promise<void> {
+  /**
+   * Call it for each rejection with the code `removed`, and the address that it came from. The next
+   * rejection repeats a failed probe.
+   */
+  async onRejected(from: MemberId, fromAddress: string): Promise<void> {
     const { selfId, transport, stop, signal } = this.#deps;
     this.#refusers.add(from);
     const directory = this.#deps.directory();
@@ -47,7 +50,7 @@ export class RemovalCheck {
       stop();
       return;
     }
-    const answer = await this.#probe(from, directory);
+    const answer = await this.#probe(from, fromAddress);
     if (signal.aborted || answer?.memberId !== from || !answer.removed.includes(selfId())) return;
     const voters = answer.members.filter(({ suffrage }) => suffrage === "voter");
     const voterIds = voters.map(({ memberId }) => memberId);
@@ -55,17 +58,17 @@ export class RemovalCheck {
       stop();
       return;
     }
-    // Connects to the voters that have joined since, so that they can reject this member too.
+    // Connects to the voters that have joined or moved since, so that they can reject it too.
     for (const { memberId, nodeId, address } of voters) {
-      const isKnown = recordOf(directory, memberId) !== undefined;
-      if (!isKnown) transport().onFound({ memberId, nodeId, address });
+      const isReached =
+        this.#refusers.has(memberId) || transport().connectedAt(memberId) !== undefined;
+      if (isReached || recordOf(directory, memberId)?.address === address) continue;
+      transport().onFound({ memberId, nodeId, address });
     }
   }
 
-  async #probe(memberId: MemberId, directory: Directory): Promise<ProbeAnswer | undefined> {
-    if (this.#deps.signal.aborted) return undefined;
-    const address = recordOf(directory, memberId)?.address;
-    if (address === undefined || this.#probing.has(memberId)) return undefined;
+  async #probe(memberId: MemberId, address: string): Promise<ProbeAnswer | undefined> {
+    if (this.#deps.signal.aborted || this.#probing.has(memberId)) return undefined;
     this.#probing.add(memberId);
     const probing = this.#deps.transport().probe(address, memberProbeTimeoutMs);
     const answer = await probing.catch(() => undefined);

@@ -37,20 +37,24 @@ interface Observed {
 
 /** `respond` returns the response of a member to a probe, or undefined for a timeout. */
 function removedMember(
-  respond: (memberId: number) => ProbeAnswer | undefined,
+  respond: (memberId: number, address: string) => ProbeAnswer | undefined,
   signal: AbortSignal = new AbortController().signal,
 ): [RemovalCheck, Observed] {
   const observed: Observed = { isStopped: false, probesCount: 0, found: [] };
   const probe = (address: string): Promise<ProbeAnswer> => {
     observed.probesCount += 1;
-    const answer = respond(Number(address[1]));
+    const answer = respond(Number(address[1]), address);
     return answer === undefined ? Promise.reject(new Error("timeout")) : Promise.resolve(answer);
   };
   const check = new RemovalCheck({
     signal,
     selfId: () => 1,
     directory: () => directory,
-    transport: () => ({ probe, onFound: (found) => observed.found.push(found) }),
+    transport: () => ({
+      probe,
+      onFound: (found) => observed.found.push(found),
+      connectedAt: () => undefined,
+    }),
     stop: () => {
       observed.isStopped = true;
     },
@@ -61,31 +65,53 @@ function removedMember(
 describe("a removed member", () => {
   it("stops without a probe if a voter of its own list rejects it", async () => {
     const [check, observed] = removedMember(() => undefined);
-    await check.onRejected(2);
+    await check.onRejected(2, "h2:1");
     expect(observed).toEqual({ isStopped: true, probesCount: 0, found: [] });
   });
 
   it("stops once most of the current voters reject it", async () => {
     const [check, observed] = removedMember((id) => answerOf(id, [2, 4, 5]));
-    await check.onRejected(4);
+    await check.onRejected(4, "h4:1");
     expect(observed.isStopped).toBe(false);
-    await check.onRejected(5);
+    await check.onRejected(5, "h5:1");
     expect(observed.isStopped).toBe(true);
   });
 
   it("keeps voting while only learners know of the removal", async () => {
     const [check, observed] = removedMember((id) => answerOf(id, [2, 3]));
-    await check.onRejected(4);
-    await check.onRejected(5);
+    await check.onRejected(4, "h4:1");
+    await check.onRejected(5, "h5:1");
     expect(observed).toEqual({ isStopped: false, probesCount: 2, found: [] });
   });
 
   it("connects to voters that it does not know, and stops when one rejects it", async () => {
     const [check, observed] = removedMember((id) => answerOf(id, [2, 7, 8]));
-    await check.onRejected(4);
+    await check.onRejected(4, "h4:1");
     expect(observed).toMatchObject({ isStopped: false, found: [peer(7), peer(8)] });
-    await check.onRejected(7);
+    await check.onRejected(7, "h7:1");
     expect(observed.isStopped).toBe(true);
+  });
+
+  it("probes a member that has moved at the address of its rejection", async () => {
+    const [check, observed] = removedMember((id, address) =>
+      address === "h4:2" ? answerOf(id, [4]) : undefined,
+    );
+    await check.onRejected(4, "h4:2");
+    expect(observed.isStopped).toBe(true);
+  });
+
+  it("connects to known voters at their new addresses, unless they have rejected it", async () => {
+    const moved = (memberId: number): PeerAddress => ({
+      ...peer(memberId),
+      address: `h${String(memberId)}:2`,
+    });
+    const members = [moved(4), moved(5), peer(2)].map((one) => ({
+      ...one,
+      suffrage: "voter" as const,
+    }));
+    const [check, observed] = removedMember((id) => ({ ...answerOf(id, []), members }));
+    await check.onRejected(4, "h4:2");
+    expect(observed).toMatchObject({ isStopped: false, found: [moved(5)] });
   });
 
   it.each<readonly [string, ProbeAnswer]>([
@@ -94,25 +120,25 @@ describe("a removed member", () => {
     ["a member that lists no voters", answerOf(4, [])],
   ])("ignores the response of %s", async (_, answer) => {
     const [check, observed] = removedMember(() => answer);
-    await check.onRejected(4);
+    await check.onRejected(4, "h4:1");
     expect(observed.isStopped).toBe(false);
   });
 
   it("opens no connection after it has closed", async () => {
     const closed = new AbortController();
     const [check, observed] = removedMember((id) => answerOf(id, [2, 7, 8]), closed.signal);
-    const checking = check.onRejected(4);
+    const checking = check.onRejected(4, "h4:1");
     closed.abort();
-    await Promise.all([checking, check.onRejected(5)]);
+    await Promise.all([checking, check.onRejected(5, "h5:1")]);
     expect(observed).toEqual({ isStopped: false, probesCount: 1, found: [] });
   });
 
   it("sends one probe at a time to a peer, and repeats a failed one", async () => {
     const answers = [undefined, answerOf(4, [4])];
     const [check, observed] = removedMember(() => answers.shift());
-    await Promise.all([check.onRejected(4), check.onRejected(4)]);
+    await Promise.all([check.onRejected(4, "h4:1"), check.onRejected(4, "h4:1")]);
     expect(observed).toMatchObject({ isStopped: false, probesCount: 1 });
-    await check.onRejected(4);
+    await check.onRejected(4, "h4:1");
     expect(observed.isStopped).toBe(true);
   });
 });

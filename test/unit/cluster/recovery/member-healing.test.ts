@@ -321,7 +321,7 @@ describe("a data directory that is an older copy of itself", () => {
     const members = await formed();
     const { suspect } = members.paths(2);
     mkdirSync(`${suspect}.tmp`);
-    members.transport(2).handlers.onRefused(members.idOf(0), "bootRegress");
+    members.transport(2).handlers.onRefused(members.idOf(0), "bootRegress", "");
     const [fatal] = members.takeFatal();
     expect(fatal instanceof FatalError && fatal.exit).toBe(exitCode.dataRefused);
     expect(String(fatal)).toContain(suspect);
