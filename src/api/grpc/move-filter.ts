@@ -9,8 +9,8 @@ import type { StateHead } from "../../state/changes.js";
 export interface MoveFilterOptions {
   /** True while the cluster has moved away from this master. */
   readonly isMoved: () => boolean;
-  /** True if the client has no state yet, so that it needs a snapshot of any version. */
-  readonly isNew: boolean;
+  /** Given for a client that has no state yet. Called instead of sending it such a version. */
+  readonly rejectNew?: (() => void) | undefined;
 }
 
 /** The held versions follow if the move is cancelled. There are at most three. */
@@ -19,12 +19,15 @@ export function withoutSourceVersions(
   options: MoveFilterOptions,
 ): ResumingSink {
   const held: (() => void)[] = [];
-  let needsSnapshot = options.isNew;
+  let { rejectNew } = options;
   const deliver = ({ backendMove }: StateHead, send: () => void): void => {
     const isAfterClose = backendMove?.phase === "cancelling" || backendMove?.phase === "finished";
     held.push(send);
-    if (isAfterClose && !needsSnapshot && options.isMoved()) return;
-    needsSnapshot = false;
+    if (isAfterClose && options.isMoved()) {
+      rejectNew?.();
+      return;
+    }
+    rejectNew = undefined;
     for (const one of held.splice(0)) one();
   };
   return {

@@ -36,6 +36,8 @@ import {
 import { requireCount } from "./convert.js";
 import { withoutSourceVersions } from "./move-filter.js";
 import { Slicer } from "./slicer.js";
+import { movedError } from "../../cluster/machine/machine.js";
+import { homeOf } from "../../state/model.js";
 import { eventsOf, snapshotEvents } from "./watch-events.js";
 
 /** Events can also be written as encoded bytes: see `withReadyBytes` in call.ts. */
@@ -204,7 +206,11 @@ class Watcher {
       },
     };
     const isMoved = (): boolean => controlPlane.leader().movedTo !== undefined;
-    const filtered = withoutSourceVersions(sink, { isMoved, isNew: fromVersion === 0 });
+    const reject = (): void => {
+      this.fail(movedError(homeOf(controlPlane.local().state)));
+    };
+    const rejectNew = fromVersion === 0 ? reject : undefined;
+    const filtered = withoutSourceVersions(sink, { isMoved, rejectNew });
     const subscription = controlPlane.watch(fromVersion, filtered);
     live = true;
     if (this.#isEnded()) subscription.close();

@@ -35,7 +35,7 @@ class Client {
   }
 
   resumeOn(plane: Watched): void {
-    const filter = { isMoved: () => plane.leader().movedTo !== undefined, isNew: false };
+    const filter = { isMoved: () => plane.leader().movedTo !== undefined };
     const sink = withoutSourceVersions(
       {
         onDelta: ({ after, changes }) => {
@@ -81,6 +81,18 @@ describe("a watch", () => {
     client.resumeOn(raft.plane(4));
     expect(kubernetes.plane(0).local().state.backendMove?.phase).toBe("finished");
     expect(client.indices).toContain("first");
+  });
+
+  it("is rejected by the old side if it is new, instead of getting a version of that side", async () => {
+    await homes.moveOut();
+    await homes.pass(2000);
+    const plane = homes.raft.plane(0);
+    const calls: string[] = [];
+    const note = (call: string) => (): void => void calls.push(call);
+    const sink = { onDelta: note("delta"), onSnapshot: note("snapshot"), onEnd: note("end") };
+    const isMoved = (): boolean => plane.leader().movedTo !== undefined;
+    plane.watch(0, withoutSourceVersions(sink, { isMoved, rejectNew: note("rejected") }));
+    expect(calls).toEqual(["rejected"]);
   });
 
   it("gets every version if the move is cancelled", async () => {
