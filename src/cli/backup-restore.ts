@@ -3,12 +3,13 @@
  * next start, that master restarts the cluster from the backup. The command fails if another master
  * may have newer data.
  */
-import { basename, resolve } from "node:path";
+import { basename, dirname, resolve } from "node:path";
 
 import { status, type ServiceError } from "@grpc/grpc-js";
 
 import { exitCode, FatalError, refusedExit } from "../base/errors.js";
 import { openBackup, type BackupHead } from "../cluster/backup/backup-reader.js";
+import { interruptedRestoreIn } from "../cluster/backup/interrupted-restore.js";
 import { restoreInto } from "../cluster/backup/restoration.js";
 import { writeError } from "../cluster/backup/backup-file.js";
 import type { Clock } from "../base/clock.js";
@@ -100,6 +101,7 @@ export async function restoreBackup(
   const hasLock = disk.stat(dataPaths(directory).lock) !== undefined;
   const lock = hasLock ? await lockStopped(directory, openKeyValue) : undefined;
   try {
+    await removeInterrupted(disk, directory);
     await restoreInto(disk, { file, head, directory }, restorer);
   } catch (thrown) {
     await removeIncomplete(disk, directory, restorer.memberId);
@@ -108,6 +110,16 @@ export async function restoreBackup(
     await lock?.release();
   }
   report({ file, directory, head, copyUuid }, deps);
+}
+
+/** The files are only a part of a backup. As below, the identity is removed last. */
+async function removeInterrupted(disk: Disk, directory: string): Promise<void> {
+  const folder = interruptedRestoreIn(disk, directory);
+  if (folder === undefined) return;
+  const { boots, identity } = dataPaths(directory);
+  for (const path of [folder, boots]) await disk.background.remove(path);
+  disk.unlink(identity);
+  disk.syncDirectory(directory);
 }
 
 /** Removes the identity last, so that a master never starts from a part of the files. */
@@ -169,9 +181,11 @@ function leftoversIn(directory: string, socketName: string): readonly string[] {
 
 function requireEmpty(directory: string, { disk, socketName }: RestoreDeps): void {
   const stat = disk.stat(directory);
-  if (stat === undefined) return;
-  if (!stat.isDirectory)
-    throw new FatalError(refusedExit, `${directory} is a file, not a directory`);
+  if (stat?.isDirectory !== true) {
+    requireNoFileOnPath(directory, disk);
+    return;
+  }
+  if (interruptedRestoreIn(disk, directory) !== undefined) return;
   const leftovers = leftoversIn(directory, socketName);
   const names = disk.list(directory).filter((name) => !leftovers.includes(name));
   if (names.length === 0) return;
@@ -181,6 +195,13 @@ function requireEmpty(directory: string, { disk, socketName }: RestoreDeps): voi
     "'quidditch-admin cluster revive'. Otherwise, move the files to another directory, and repeat " +
     "this command";
   throw new FatalError(refusedExit, text);
+}
+
+function requireNoFileOnPath(path: string, disk: Disk): void {
+  const stat = disk.stat(path);
+  if (stat === undefined) requireNoFileOnPath(dirname(path), disk);
+  else if (!stat.isDirectory)
+    throw new FatalError(refusedExit, `${path} is a file, not a directory`);
 }
 
 /** Fails if a master of the cluster responds, because it can have newer data than the backup. */

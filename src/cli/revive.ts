@@ -13,6 +13,10 @@ import type { Logger } from "../base/log.js";
 import { readRestartState, type RestartState } from "../cluster/raft/recovery/revival.js";
 import { homeOf } from "../state/model.js";
 import { createDisk, systemCode, type Disk } from "../storage/disk.js";
+import {
+  interruptedRestoreIn,
+  interruptedRestoreText,
+} from "../cluster/backup/interrupted-restore.js";
 import { dataPaths, readIdentity } from "../storage/data-directory.js";
 import { verifyWal, type WalVerdict } from "../storage/inspect.js";
 import type { OpenKeyValue } from "../storage/key-value.js";
@@ -86,8 +90,12 @@ export async function revive(
   }
   if (disk.stat(dataPaths(directory).identity) === undefined) {
     terminal.err(
-      `quidditch-admin: ${directory} is not the data directory of a member; ${noFilesHint}`,
+      `quidditch-admin: ${directory} is not the data directory of a member; correct the path, but note that ${noFilesHint}`,
     );
+    return refusedExit;
+  }
+  if (interruptedRestoreIn(disk, directory) !== undefined) {
+    terminal.err(`quidditch-admin: ${interruptedRestoreText(directory)}`);
     return refusedExit;
   }
   const lock = await lockStopped(directory, deps.openKeyValue);

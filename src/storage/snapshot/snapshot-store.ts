@@ -49,7 +49,7 @@ export interface SnapshotStoreOptions {
   readonly clusterUuid: string;
 }
 
-const suffix = ".snap";
+export const snapshotSuffix = ".snap";
 const temporarySuffix = ".tmp";
 const idLength = 33;
 const appendBytesMax = snapshotMetaBytesMax + snapshotChunkBytesMax;
@@ -129,7 +129,7 @@ export class SnapshotStore {
    */
   receive(id: string): SnapshotWriter {
     assert(id.length === idLength, "an id has a fixed length");
-    assert(parseName(`${id}${suffix}`) !== undefined, "a snapshot's id is well formed");
+    assert(parseName(`${id}${snapshotSuffix}`) !== undefined, "a snapshot's id is well formed");
     const file = this.#openTemporary();
     return {
       write: (bytes) => file.append(bytes),
@@ -236,7 +236,7 @@ export class SnapshotStore {
     assert(file.bytes > 0, "a snapshot is not empty");
     const id = snapshotId(header);
     try {
-      await disk.background.rename(file.path, join(directory, `${id}${suffix}`));
+      await disk.background.rename(file.path, join(directory, `${id}${snapshotSuffix}`));
       assert(disk.stat(file.path) === undefined, "a published snapshot has no temporary name");
       await disk.background.syncDirectory(directory);
       await this.#deleteOld();
@@ -260,7 +260,7 @@ export class SnapshotStore {
       const count = isUsable ? usableCount : otherCount;
       if (usableCount >= snapshotsKeptCount || count >= snapshotsKeptCount) {
         this.#usableIds.delete(id);
-        await disk.background.remove(join(directory, `${id}${suffix}`));
+        await disk.background.remove(join(directory, `${id}${snapshotSuffix}`));
       } else if (isUsable) usableCount += 1;
       else otherCount += 1;
     }
@@ -269,8 +269,9 @@ export class SnapshotStore {
 
   #pathOf(id: string): string {
     const { disk, directory } = this.#options;
-    const path = join(directory, `${id}${suffix}`);
-    if (parseName(`${id}${suffix}`) !== undefined && disk.stat(path) !== undefined) return path;
+    const path = join(directory, `${id}${snapshotSuffix}`);
+    if (parseName(`${id}${snapshotSuffix}`) !== undefined && disk.stat(path) !== undefined)
+      return path;
     throw new MasterError("invalid_argument", `there is no snapshot ${JSON.stringify(id)} here`);
   }
 

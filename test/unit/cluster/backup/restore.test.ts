@@ -1,6 +1,6 @@
 /** All masters lost their data; one begins the cluster again from a backup, the others join it. */
 import { Metadata, status } from "@grpc/grpc-js";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { globSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
@@ -128,6 +128,30 @@ function hashOf(state: ClusterState): string {
 function names(members: MemberCluster, at: number): string[] {
   return [...members.plane(at).local().state.indices.keys()].sort();
 }
+
+describe("a restore that was killed", { timeout }, () => {
+  it.each(["", "/*", "/*/snapshots", "/*/snapshots/*"])(
+    "can be repeated, and no master starts before that, if it had not created set-aside%s",
+    async (pattern) => {
+      const members = await formed(1);
+      await backUp(members, 0);
+      await members.stop(0);
+      members.wipe(0);
+      await restore(members, 0);
+      const missing = globSync(members.paths(0).setAside + pattern);
+      expect(missing).toHaveLength(1);
+      for (const path of missing) rmSync(path, { recursive: true });
+      await members.restart(0);
+      await expect(members.settle(members.joined(0))).rejects.toThrow("was interrupted: repeat");
+      await members.stop(0);
+      expect(await restore(members, 0)).toContain("restored version");
+      await expect(restore(members, 0)).rejects.toThrow("is not empty");
+      await members.restart(0);
+      await members.leader();
+      expect(names(members, 0)).toEqual(["first", "second"]);
+    },
+  );
+});
 
 describe("a cluster whose masters all lost their data", { timeout }, () => {
   it("begins again from a backup on one, and the others need nothing but a start", async () => {
